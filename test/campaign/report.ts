@@ -1,4 +1,4 @@
-import { byGround, type Result, table } from './results';
+import { byGround, inWords, type Result, table } from './results';
 
 const introduction = `# Random faults
 
@@ -10,11 +10,11 @@ all the time, it watches that
 - service is back without a hand within 45 s from where it is possible again,
 - nobody is fenced, and no stop fails, unless the fault calls for it.
 
-This page is made by \`make campaign REPORT=1\` from campaign.jsonl, to which it adds the runs in build/campaign.`;
+This page is made by \`make campaign REPORT=1\` from campaign.jsonl, to which it adds the runs in build/campaign. It holds the runs of
+earlier versions too, and those that shared the machine with other work.`;
 
 /** All results as a page in Markdown; the plot stands beside it. */
 export function report(results: readonly Result[]): string {
-  const counts = byGround(results).map(([ground, some]) => `- ${ground}: ${some.length} faults`);
   const broken = results
     .filter((result) => result.broken.length > 0)
     .map(({ seed, number, kind, what, broken, idle = 1 }) => {
@@ -23,9 +23,23 @@ export function report(results: readonly Result[]): string {
     });
   const parts = [
     introduction,
-    counts.join('\n'),
+    grounds(results),
     '![Seconds to service after each fault](campaign.svg)',
     table(results),
   ];
   return `${[...parts, ...(broken.length > 0 ? ['## Broken invariants', broken.join('\n')] : [])].join('\n\n')}\n`;
+}
+
+const groundsHead = `| site | faults | with attach=symlink | since an invariant last broke | the worst of these |
+| --- | ---: | ---: | ---: | ---: |`;
+
+/** A line for each kind of site; `results` are in the order of their runs. */
+function grounds(results: readonly Result[]): string {
+  const rows = byGround(results).map(([ground, all]) => {
+    const linked = all.filter(({ attach }) => attach === 'symlink');
+    const since = all.slice(all.findLastIndex(({ broken }) => broken.length > 0) + 1);
+    const worst = since.length > 0 ? inWords(Math.max(...since.map(({ seconds }) => seconds ?? 0))) : '';
+    return `| ${[ground, all.length, linked.length, since.length, worst].join(' | ')} |`;
+  });
+  return [groundsHead, ...rows].join('\n');
 }

@@ -53,7 +53,7 @@ export function byKind(results: readonly Result[]): [kind: string, results: Resu
 
 /** The results on each kind of site. */
 export function byGround(results: readonly Result[]): [ground: string, results: Result[]][] {
-  return groups(results, ({ database, attach, xcat }) => `${database}, attach=${attach}, xCAT: ${xcat}`);
+  return groups(results, ({ database, xcat }) => `${database}, ${xcat} xCAT`);
 }
 
 function groups(results: readonly Result[], nameOf: (result: Result) => string): [string, Result[]][] {

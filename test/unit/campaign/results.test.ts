@@ -61,3 +61,10 @@ test('the page names what broke, and how to repeat it; the plot has a dot for ea
   t.equal(svg.match(/<circle class="stock"/g)?.length, 1);
   t.notMatch(svg, /NaN/);
 });
+
+test('the page counts for each site the faults since an invariant last broke', async (t) => {
+  const linked = { ...held, attach: 'symlink', seconds: 20 } as const;
+  const lines = report([{ ...held, seconds: 40 }, down, held, linked, { ...down, xcat: 'real' }]).split('\n');
+  t.ok(lines.includes('| sqlite, stand-in xCAT | 4 | 1 | 2 | 20.0 s |'));
+  t.ok(lines.includes('| sqlite, real xCAT | 1 | 0 | 0 |  |'));
+});
