@@ -1,12 +1,9 @@
-import { existsSync } from 'node:fs';
-import { jsonValue } from '../../host/files/json';
-import { readLocalFile } from '../../host/files/localfile';
 import { talk } from '../../host/network/talk';
-import { installedUnit } from '../../host/programs/units';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import type { Site } from '../client';
 import { type DhcpBackend, type Distribution, thisDistribution, type UnitNames, unitNames } from '../distribution';
+import { kea } from './kea';
 import { installedUnits, type Service } from './service';
 
 const iscUnit: UnitNames = {
@@ -24,24 +21,10 @@ const iscFiles = [
   '/etc/default/isc-dhcp-server',
 ];
 
-/** The parts of Kea, each a unit and the file that it reads: the one that serves IPv4, then those beside it. */
-const keaParts = [
-  { unit: called('kea-dhcp4', 'kea-dhcp4-server'), file: '/etc/kea/kea-dhcp4.conf' },
-  { unit: called('kea-dhcp6', 'kea-dhcp6-server'), file: '/etc/kea/kea-dhcp6.conf' },
-  { unit: called('kea-dhcp-ddns', 'kea-dhcp-ddns-server'), file: '/etc/kea/kea-dhcp-ddns.conf' },
-  { unit: called('kea-ctrl-agent', 'kea-ctrl-agent'), file: '/etc/kea/kea-ctrl-agent.conf' },
-] as const;
-
-/** Kea's own packages for Debian have names of their own, too. */
-function called(usual: string, onDebian: string): UnitNames {
-  const debian = [onDebian, `isc-${onDebian}`];
-  return { debian, redHat: [usual], suse: [usual], unknown: [...new Set([usual, ...debian])] };
-}
-
 /** ISC dhcpd or Kea: which of them xCAT works with is known once its site table can be read. */
 export const dhcpd: Service = {
   units: () => [...dhcpUnits('isc'), ...dhcpUnits('kea')],
-  candidates: (on) => [iscUnit, keaParts[0].unit].flatMap((names) => unitNames(names, on)),
+  candidates: (on) => [iscUnit, kea.server].flatMap((names) => unitNames(names, on)),
   family: 'network',
   supervisor: 'systemd',
   critical: true,
@@ -49,50 +32,41 @@ export const dhcpd: Service = {
   // Of Debian's, a script of System V, systemd would not notice the end.
   settings: { 'isc-dhcp-server': ['PIDFile=/run/dhcpd.pid', 'RemainAfterExit=no'] },
   data: {
-    directories: ['/etc/dhcp', '/var/lib/dhcp', '/var/lib/dhcpd', '/etc/kea', '/var/lib/kea'],
+    directories: ['/etc/dhcp', '/var/lib/dhcp', '/var/lib/dhcpd', ...kea.directories],
     // ISC dhcpd flushes its leases itself.
-    unflushed: ['/etc/kea', '/var/lib/kea'],
-    madeByUnit: { 'kea-dhcp4-server': '/var/lib/kea' },
+    unflushed: kea.directories,
+    madeByUnit: kea.madeByUnit,
     files: ['/etc/dhcpd.conf', '/etc/default/isc-dhcp-server', '/etc/sysconfig/dhcpd'],
-    namesNode: ['/etc/dhcp/dhcpd.conf', '/etc/dhcpd.conf', '/etc/kea/kea-dhcp4.conf'],
+    namesNode: ['/etc/dhcp/dhcpd.conf', '/etc/dhcpd.conf', kea.serverFile],
     discovery: ['xcat/xnba/nets', 'pxelinux.cfg', 'pxelinux.cfg/p', 'etc'].map((path) => `/tftpboot/${path}`),
-    accounts: ['dhcpd', '_kea', 'kea'],
+    accounts: ['dhcpd', ...kea.accounts],
   },
   making: {
-    writes: [...iscFiles, ...keaParts.map(({ file }) => file)],
+    writes: [...iscFiles, ...kea.files],
     before: [['makedhcp', '-n']],
     after: [['makedhcp', '-a']],
     runsUnmade: true,
   },
   elsewhere: ({ externalDhcp }) => (externalDhcp ? 'site.externaldhcpservers is set' : undefined),
-  beside: configuredBesideKea,
+  beside: kea.beside,
   ask: silence,
 };
 
 /** The units of a DHCP server that this node has, the one that serves IPv4 first; none when that one is not installed. */
 export function dhcpUnits(backend: DhcpBackend): string[] {
-  return installedUnits(backend === 'isc' ? [iscUnit] : keaParts.map(({ unit }) => unit));
-}
-
-/** The units beside Kea's IPv4 server that have something to do: xCAT writes plain JSON, the packages' examples are full of comments. */
-function configuredBesideKea(): string[] {
-  const beside = keaParts.slice(1).filter(({ file }) => typeof jsonValue(readLocalFile(file)) === 'object');
-  return beside.flatMap(({ unit }) => installedUnit(unitNames(unit)) ?? []);
+  return installedUnits(backend === 'isc' ? [iscUnit] : kea.units);
 }
 
 /** Where makedhcp talks to ISC dhcpd, which greets whoever connects (omapi). */
 const omapi = { host: '127.0.0.1', port: 7911 };
-/** Where xCAT has Kea's IPv4 server listen for commands, if it does. */
-const keaSocket = '/run/kea/kea4-ctrl-socket';
 /** While makedhcp adds thousands of hosts, ISC dhcpd waits for the disk at each of them. */
 const answerMs = 30_000;
 
 /** Whether the server hangs, asked where xCAT's own commands reach it; nothing is known of one that offers no such place. */
 async function silence(_site: Site, deadline: Deadline, limitMs = answerMs): Promise<Failure | undefined> {
   const limit = deadline.limit(limitMs);
-  const answers = [talk(omapi, '', limit)];
-  if (existsSync(keaSocket)) answers.push(talk({ path: keaSocket }, '{ "command": "version-get" }', limit));
-  if (!(await Promise.all(answers)).includes('silent')) return undefined;
+  const answers = await Promise.all([talk(omapi, '', limit), kea.ask(limit)]);
+  if (!answers.includes('silent')) return undefined;
   return new Failure('dhcp-silent', 'dhcpd accepts connections of makedhcp and does not answer: it hangs');
 }
 
