@@ -28,6 +28,8 @@ export class Observer {
   readonly sights: Sight[] = [];
   readonly #conflicts: Conflict[] = [];
   #watching = true;
+  /** Ends the wait for xcatd's answer. */
+  #giveUp: () => void = () => undefined;
   #done: Promise<unknown> = Promise.resolve();
   readonly #began = performance.now();
 
@@ -53,10 +55,7 @@ export class Observer {
   async #look(): Promise<void> {
     while (this.#watching) {
       const at = this.now();
-      const [name, xcat] = await Promise.all([
-        this.site.client.resolve(this.site.fullName),
-        this.site.client.xcatAnswers(),
-      ]);
+      const [name, xcat] = await Promise.all([this.site.client.resolve(this.site.fullName), this.#xcatAnswers()]);
       const sight = { at, dns: name === this.site.lab.vip, xcat, holders: this.site.holders() };
       this.sights.push(sight);
       this.onSight(sight);
@@ -64,10 +63,19 @@ export class Observer {
     }
   }
 
+  #xcatAnswers(): Promise<boolean> {
+    return new Promise((resolve, reject) => {
+      this.#giveUp = () => resolve(false);
+      this.site.client.xcatAnswers().then(resolve, reject);
+    });
+  }
+
   /** By itself: where nobody answers, a client's questions take seconds. */
   async #compare(): Promise<void> {
     while (this.#watching) {
       const places = this.site.places();
+      // A host that loses its power closes no connection, and a whole takeover would pass unseen while the client waits.
+      if (places.holders.length === 0) this.#giveUp();
       const isShared = [places.holders, places.attached, places.writing].some((nodes) => nodes.length > 1);
       if (isShared) this.#conflicts.push({ at: this.now(), ...places });
       await sleep(everyMs);
