@@ -3,7 +3,7 @@ import { Observer, type Sight } from '../cluster/observer';
 import type { Site, SiteChoices } from '../cluster/site';
 import { Writer } from '../cluster/writer';
 import { ClusterLog, failedStopsIn } from './clusterlog';
-import type { Consequence, Kind, Scene } from './fault';
+import { type Consequence, inflict, type Scene } from './fault';
 import { broken, secondsToService } from './judge';
 import { draw } from './kinds';
 import { Random } from './random';
@@ -60,7 +60,7 @@ export class Campaign {
     const active = await site.waitActive();
     const scene = { site, active, standby: site.other(active) };
     const [struckAt, clock, processors] = [observer.now(), Date.now(), processorTime()];
-    const { what, mendedAt, trouble } = await this.inflict(kind, scene, random);
+    const { what, mendedAt, trouble } = await inflict(kind, scene, random, client.now);
     const { amiss, possibleAt } = trouble
       ? { amiss: trouble, possibleAt: mendedAt }
       : await becomesWhole(site, client, mendedAt);
@@ -81,26 +81,6 @@ export class Campaign {
     const rounded = seconds === undefined ? null : Math.round(seconds * 10) / 10;
     const result = { kind: kind.name, what, seconds: rounded, broken: broken(course, budget), mendedByHand, idle };
     return { result, log };
-  }
-
-  /** Lets a fault strike and waits until it is over. Tells from when on the fault itself keeps nobody from serving, by the observer's clock. */
-  private async inflict(
-    kind: Kind,
-    scene: Scene,
-    random: Random,
-  ): Promise<{ what: string; mendedAt: number; trouble?: string }> {
-    const { nodes } = this.site.lab;
-    const struckAt = this.observer.now();
-    let what = 'it did not strike';
-    try {
-      const blow = await kind.strike(scene, random);
-      what = blow.what;
-      await blow.mend?.();
-      if (nodes.every((node) => !node.hasPower())) await Promise.all(nodes.map((node) => node.boot()));
-    } catch (error) {
-      return { what, mendedAt: this.observer.now(), trouble: (error as Error).message };
-    }
-    return { what, mendedAt: kind.leavesOneWell ? struckAt : this.observer.now() };
   }
 
   private async lostWrites(): Promise<number[] | undefined> {

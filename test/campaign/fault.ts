@@ -19,6 +19,8 @@ export interface Blow {
   readonly what: string;
   /** Lasts as long as the fault does, and takes away what keeps the cluster from mending the rest. Nothing to do when absent. */
   readonly mend?: (() => Promise<void>) | undefined;
+  /** What the administrator does meanwhile. Service does not depend on it, so the clock does not wait for it. */
+  readonly tidy?: (() => Promise<void>) | undefined;
 }
 
 /** One kind of fault. */
@@ -31,4 +33,28 @@ export interface Kind {
   /** Whether a node could serve all the while; else service is possible from when the fault is mended. */
   readonly leavesOneWell: boolean;
   strike(scene: Scene, random: Random): Promise<Blow>;
+}
+
+/** Lets a fault strike and waits until it is over. Tells from when on, by the clock `now`, the fault itself keeps nobody from serving. */
+export async function inflict(
+  kind: Kind,
+  scene: Scene,
+  random: Random,
+  now: () => number,
+): Promise<{ what: string; mendedAt: number; trouble?: string }> {
+  const struckAt = now();
+  let what = 'it did not strike';
+  try {
+    const blow = await kind.strike(scene, random);
+    what = blow.what;
+    const [overAt] = await Promise.all([outlast(blow, scene).then(now), blow.tidy?.()]);
+    return { what, mendedAt: kind.leavesOneWell ? struckAt : overAt };
+  } catch (error) {
+    return { what, mendedAt: now(), trouble: (error as Error).message };
+  }
+}
+
+async function outlast({ mend }: Blow, { active, standby }: Scene): Promise<void> {
+  await mend?.();
+  if (!active.hasPower() && !standby.hasPower()) await Promise.all([active.boot(), standby.boot()]);
 }

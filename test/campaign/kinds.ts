@@ -136,8 +136,8 @@ export const kinds: readonly Kind[] = [
       const killed = killAgent(node, [action], () => sleep(delayMs));
       // Beside another fault the node may have no power any more; it is awaited below.
       killed.catch(() => undefined);
-      const { mend } = await beginMove(scene);
-      return { what: `${node.name}, ${await killed}`, mend };
+      const { tidy } = await beginMove(scene);
+      return { what: `${node.name}, ${await killed}`, tidy };
     },
   },
   {
@@ -191,6 +191,7 @@ function together(name: string, parts: readonly Kind[], pauseMs: number): Kind {
       return {
         what: blows.map(({ what }) => what).join(' + '),
         mend: async () => void (await Promise.all(blows.map(({ mend }) => mend?.()))),
+        tidy: async () => void (await Promise.all(blows.map(({ tidy }) => tidy?.()))),
       };
     },
   };
@@ -251,7 +252,7 @@ async function beginMove({ site, active, standby }: Scene): Promise<Blow> {
   await ask('--move', '--node', standby.name);
   return {
     what: `${active.name} to ${standby.name}`,
-    mend: async () => {
+    tidy: async () => {
       await site.waitActive(standby.name, 40_000).catch(() => undefined);
       await ask('--clear');
     },

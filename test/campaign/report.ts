@@ -11,7 +11,8 @@ all the time, it watches that
 - nobody is fenced, and no stop fails, unless the fault calls for it.
 
 This page is made by \`make campaign REPORT=1\` from campaign.jsonl, to which it adds the runs in build/campaign. It holds the runs of
-earlier versions too, and those that shared the machine with other work.`;
+earlier versions too, and those that shared the machine with other work. Before seed 2311, a fault that left no node well and
+met a move was timed from the end of that move, which made it look shorter than it was.`;
 
 /** All results as a page in Markdown; the plot stands beside it. */
 export function report(results: readonly Result[]): string {
