@@ -133,11 +133,13 @@ export const kinds: readonly Kind[] = [
     strike: async (scene, random) => {
       const [node, action] = random.pick([[scene.active, 'stop'] as const, [scene.standby, 'start'] as const]);
       const delayMs = random.between(0, 400);
-      const killed = killAgent(node, [action], () => sleep(delayMs));
-      // Beside another fault the node may have no power any more; it is awaited below.
-      killed.catch(() => undefined);
-      const { tidy } = await beginMove(scene);
-      return { what: `${node.name}, ${await killed}`, tidy };
+      // Beside another fault the node may have no power any more. The move's constraint has to be cleared all the same.
+      const killed = killAgent(node, [action], () => sleep(delayMs)).catch((error: unknown) => {
+        if (node.hasPower()) throw error;
+        return 'no longer possible';
+      });
+      const [agent, { tidy }] = await Promise.all([killed, beginMove(scene)]);
+      return { what: `${node.name}, ${agent}`, tidy };
     },
   },
   {
