@@ -1,6 +1,6 @@
 import { groupStarts, latest, type Operated } from '../../cluster/state/history';
 import type { Notice } from '../../cluster/state/log';
-import { localTimeOf, secondsOf } from '../../cluster/state/moment';
+import { localTime, localTimeOf, secondsOf } from '../../cluster/state/moment';
 import type { FencingEvent } from '../../cluster/state/situation';
 
 /** A moment of a move. */
@@ -56,7 +56,9 @@ export function lastMove(
   const start = groupStarts(history, active)[0];
   if (start?.code !== 0) return undefined;
   const { since: at, exact = false } = start;
-  const before = (time: number) => time <= at && time >= at - windowSeconds;
+  // The log has a gap before that, in which the group may have been anywhere.
+  const began = notices.findLast((one) => one.what === 'began' && one.at <= at && one.at >= at - windowSeconds);
+  const before = (time: number) => time <= at && time >= (began?.at ?? at - windowSeconds);
   const failures = history.filter((one) => one.resource.startsWith('xcat-') && hasFailed(one) && before(one.since));
   const isStop = (one: Operated, resource: string) => one.resource === resource && one.task === 'stop';
   // Where a start broke off half-way, or was cleaned up after that, it has not been.
@@ -90,7 +92,8 @@ export function lastMove(
   }
   if (here) return move(active, `restarted in place: ${failureText(here)}`, [failed(here)]);
   if (elsewhere) return move(undefined, failureText(elsewhere), [failed(elsewhere)]);
-  return move(undefined, 'it was started; the cluster remembers nothing before that', []);
+  const when = began ? ` after Pacemaker had come up on this node (${localTime(began.at)})` : '';
+  return move(undefined, `it was started${when}; the cluster remembers nothing before that`, []);
 }
 
 /** A probe may find that it does not run (7); 190 is "degraded". */

@@ -13,9 +13,10 @@ export interface Notice {
   /**
    * `joined`, `lost`: the node has joined the cluster, or was lost. `fenced`: it is known to be off. `leaving`: its cluster software ends in order.
    * `standby`: it was put in standby. `unreachable`: it does not reach the network. `constraint`: a move has set one.
+   * `began`: the cluster software has started on the node that writes the log.
    */
-  readonly what: 'joined' | 'lost' | 'fenced' | 'leaving' | 'standby' | 'unreachable' | 'constraint';
-  /** The node; for a constraint, its id. */
+  readonly what: 'began' | 'joined' | 'lost' | 'fenced' | 'leaving' | 'standby' | 'unreachable' | 'constraint';
+  /** The node; for a constraint, its id; empty for `began`. */
   readonly subject: string;
 }
 
@@ -50,6 +51,7 @@ const directory = '/var/log/pacemaker';
 /** The lines that parseLog reads, for grep. */
 const telling = [
   'state is now (member|lost)',
+  'controller successfully started',
   'was terminated',
   'Setting (shutdown|standby|pingd|xcat-ping)',
   '"standby"|-standby',
@@ -86,6 +88,7 @@ const daySeconds = 86_400;
 const newsSeconds = 3;
 
 const notices: readonly (readonly [Notice['what'], RegExp])[] = [
+  ['began', /^Pacemaker controller successfully started()/],
   ['joined', /^Node (\S+) state is now member/],
   ['lost', /^Node (\S+) state is now lost/],
   ['fenced', /^Peer (\S+) was terminated/],

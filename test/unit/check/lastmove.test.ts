@@ -245,3 +245,16 @@ test('an administrator restarts it in place', async (t) => {
   const history = [operated('mn1', 'start', at + 2), operated('mn1', 'stop', at)];
   t.match(lastMove(history, [], 'mn1'), { from: 'mn1', why: /^restarted in place: by hand/ });
 });
+
+test('both hosts lost their power: what the log has from before that is not the cause', async (t) => {
+  const line =
+    'Nov 25 04:06:20.108 mn1 pacemaker-controld  [81] (do_started) \tnotice: Pacemaker controller successfully started and accepting connections';
+  const { notices } = parseLog(line, new Map(), new Date('2026-11-26'));
+  const earlier = [operated('mn2', 'stop', at - 140), operated('mn1', 'monitor', at - 80, { code: 1 })];
+  t.match(lastMove([...earlier, operated('mn1', 'start', at)], [], 'mn1', notices), {
+    from: undefined,
+    why: /^it was started after Pacemaker had come up on this node \(2026-11-25 04:06:20\)/,
+  });
+  const since = [operated('mn2', 'stop', at + 60), operated('mn1', 'start', at + 62)];
+  t.equal(lastMove([...earlier, ...since], [], 'mn1', notices)?.from, 'mn2', 'a later move is told as ever');
+});
