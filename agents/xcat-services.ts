@@ -270,8 +270,7 @@ async function leaveToXcat(service: PlainService, problem: string, { context, ro
   const told: string[] = [];
   try {
     const kept = roleState && (await keepFormer(service, attached, roleState));
-    const change = 'did not start on its configuration, so xCAT makes it anew; the former one is kept in';
-    if (kept !== undefined) told.push(`${service.name} ${change} ${kept}: ${problem}`);
+    if (kept !== undefined) told.push(`${service.name}'s bad configuration is kept in ${kept}: ${problem}`);
   } catch (error) {
     log.warning(`${service.name} keeps its configuration, which cannot be put aside: ${messageOf(error)}`);
     return false;

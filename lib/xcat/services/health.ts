@@ -222,9 +222,8 @@ function verdict(problems: Problems, critical: readonly string[]): Outcome | und
 /** What could not be made or restored at the start: the services run without it. */
 export function outdatedOutcome({ services, lacking = [], replaced = [] }: Running): Outcome {
   if (replaced.length > 0) return { code: ReturnCode.degraded, id: 'config-replaced', reason: replaced.join('; ') };
-  const what = 'runs, but its configuration could not be made anew and may lack entries';
   const made = services.filter(({ outdated }) => outdated !== undefined);
-  const reasons = made.map(({ name, outdated }) => `${name} ${what}: ${outdated}`);
+  const reasons = made.map(({ name, outdated }) => `${name} may lack entries: ${outdated}`);
   if (reasons.length > 0) {
     return { code: ReturnCode.degraded, id: 'make-outdated', reason: [...reasons, ...lacking].join('; ') };
   }
