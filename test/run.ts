@@ -58,6 +58,7 @@ const phases: readonly Phase[] = [
       'tie',
       'remove',
       'network',
+      'records',
     ],
     timeout: 1800,
     nodes: true,
@@ -71,7 +72,13 @@ const phases: readonly Phase[] = [
 const lots: readonly (readonly (readonly string[])[])[] = [
   // A distribution beside Debian 12: a new machine takes minutes to make the nodes' image of each.
   [
-    ['lab/debian13', 'conformance/cluster-debian13', 'conformance/contract-debian13', 'cluster/life-debian13'],
+    [
+      'lab/debian13',
+      'conformance/cluster-debian13',
+      'conformance/contract-debian13',
+      'cluster/life-debian13',
+      'cluster/records',
+    ],
     ['lab/rhel9', 'conformance/cluster-debian12', 'cluster/life-rhel9', 'cluster/xcat-double/rhel9'],
   ],
   [['conformance/db-mariadb'], ['conformance/db-postgresql']],

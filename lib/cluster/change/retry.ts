@@ -34,13 +34,16 @@ export interface Tried {
   readonly at: number;
 }
 
+/** What keeps a resource off a node. */
+type Bar = Pick<FailedAction, 'resource' | 'node' | 'task' | 'reason' | 'meaning' | 'at'>;
+
 /** A resource that the cluster is to try again, or for a running one, nodes that are to be free for it again. */
 export interface Try {
   readonly resource: string;
   /** Where it runs. */
   readonly runsOn?: string;
   /** The failures to clean up: the latest one on each node where it is retried. */
-  readonly failures: readonly FailedAction[];
+  readonly failures: readonly Bar[];
   /** The node that does the cleanup, so that only one does. */
   readonly by: string;
   /** Including this one. */
@@ -82,7 +85,7 @@ async function forgetFailures(resource: string, node: string): Promise<void> {
   await runToolOk('crm_resource', args, {}, { timeoutMs: 30_000 });
 }
 
-function failureText({ task, node, reason, meaning }: FailedAction): string {
+function failureText({ task, node, reason, meaning }: Bar): string {
   return `its ${task} failed on ${node} (${reason || meaning})`;
 }
 
@@ -109,12 +112,14 @@ export async function dueTries(
   const newestFirst = failures
     .filter(({ code }) => code !== ReturnCode.degraded)
     .sort((one, other) => secondsOf(other.at) - secondsOf(one.at));
+  const root = await parseXml(xml, 'crm_mon');
+  const bars = [...newestFirst, ...reachedThresholds(root)];
   /** The last failure on each node that can run the resource, where its cause may have passed. */
   const failuresOf = (resource: string) =>
     fit
-      .flatMap(({ name }) => newestFirst.find((one) => one.resource === resource && one.node === name) ?? [])
+      .flatMap(({ name }) => bars.find((one) => one.resource === resource && one.node === name) ?? [])
       .filter(({ reason }) => mayPass(reason));
-  const resources = descendants(await parseXml(xml, 'crm_mon'), 'resource');
+  const resources = descendants(root, 'resource');
   const place = nodeOf(shareddata.name, resources);
   const waiting = stopped([...storage, ...groupResources.map(({ name }) => name)], resources, place !== undefined);
   const tries = waiting.flatMap((resource) => tryOf(resource, failuresOf(resource), place, tried[resource], now) ?? []);
@@ -136,6 +141,20 @@ export async function dueTries(
     });
   });
   return [...tries, ...barred];
+}
+
+/** A node whose controller is restarted forgets its failed actions and keeps their fail counts. A retry brings the reason back, if any. */
+function reachedThresholds(root: XmlElement): Bar[] {
+  return descendants(root, 'resource_history')
+    .filter(({ attributes }) => Number(attributes['fail-count']) >= Number(attributes['migration-threshold']))
+    .map(({ attributes, parent }) => ({
+      resource: attributes.id ?? '',
+      node: parent?.attributes.name ?? '',
+      task: 'start or monitor',
+      reason: '',
+      meaning: 'the cluster no longer knows why',
+      at: attributes['last-failure'] ?? '',
+    }));
 }
 
 /** The node on which a resource is started. */
@@ -164,7 +183,7 @@ function stopped(order: readonly string[], resources: readonly XmlElement[], has
  */
 function tryOf(
   resource: string,
-  failures: readonly FailedAction[],
+  failures: readonly Bar[],
   place: string | undefined,
   tried: Tried | undefined,
   now: number,

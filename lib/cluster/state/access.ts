@@ -1,6 +1,6 @@
 import { readLocalFile } from '../../host/files/localfile';
 import { type CommandResult, failureText, type RunOptions, run } from '../../host/programs/run';
-import type { Deadline } from '../../ocf/deadline';
+import { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/returncodes';
 import { type Cib, parseCib } from './cib';
@@ -69,11 +69,29 @@ export async function thisNode(access: ClusterAccess = {}): Promise<string> {
   return (await runToolOk('crm_node', ['--name'], access, { timeoutMs: 15_000 })).stdout.trim();
 }
 
-/** Waits for at most `limitMs` until the cluster is idle. Returns whether it is. */
+/** What crm_resource exits with when its time is up. */
+const timedOut = 124;
+const longestWaitSeconds = 5;
+
+/**
+ * Waits for about `limitMs` at most until the cluster is idle. Returns whether it is. A monitor whose first result is "degraded" stays on
+ * record as pending, and newer releases of crm_resource wait for that forever: so the controller is asked in between.
+ */
 export async function clusterAtRest(limitMs: number, stop?: AbortSignal): Promise<boolean> {
-  const seconds = Math.ceil(limitMs / 1000);
-  const args = ['--wait', `--timeout=${seconds}s`];
-  return (await run('crm_resource', args, { timeoutMs: limitMs + 5000, ...(stop && { stop }) })).code === 0;
+  const deadline = Deadline.in(limitMs);
+  const args = ['--wait', `--timeout=${Math.min(Math.ceil(limitMs / 1000), longestWaitSeconds)}s`];
+  do {
+    const { code } = await run('crm_resource', args, { timeoutMs: deadline.remaining() + 5000, ...(stop && { stop }) });
+    if (code !== timedOut) return code === 0;
+    if (await isControllerIdle()) return true;
+  } while (deadline.remaining() > 0);
+  return false;
+}
+
+async function isControllerIdle(): Promise<boolean> {
+  const ask = async (...args: string[]) => (await run('crmadmin', args, { timeoutMs: 5000 })).stdout;
+  const leader = /: (\S+)$/m.exec(await ask('--dc_lookup'))?.[1];
+  return leader !== undefined && (await ask('--status', leader)).includes('S_IDLE');
 }
 
 /** Where Pacemaker keeps the configuration while it does not run. */

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { isOneBarred, isOneLost, isOneStopped } from '../../../../lib/cli/retry';
+import { isOneBarred, isOneLost, isOneStopped, isPingMissing } from '../../../../lib/cli/retry';
 import { dueTries, type Tried } from '../../../../lib/cluster/change/retry';
 import { triesBefore, unfencedNodes } from '../../../../lib/cluster/change/retryfencing';
 import { secondsOf } from '../../../../lib/cluster/state/moment';
@@ -17,7 +17,10 @@ const servicesBarred = ['xcat-vip', 'xcat-shareddata', 'xcat-db', 'xcat-network'
       new RegExp(`(<resource id="${id}"[^>]*) role="Stopped"([^>]*)/>`),
       '$1 role="Started"$2><node name="mn2"/></resource>',
     ),
-  barred.replaceAll('xcat-vip_start', 'xcat-services_start').replaceAll('[link-down]', '[services-failed]'),
+  barred
+    .replaceAll('xcat-vip_start', 'xcat-services_start')
+    .replaceAll('history id="xcat-vip"', 'history id="xcat-services"')
+    .replaceAll('[link-down]', '[services-failed]'),
 );
 
 function edited(text: string, what: string | RegExp, by: string): string {
@@ -59,6 +62,13 @@ test('a reason that needs a hand keeps its node off', async (t) => {
   t.same(await triesAfter(10, edited(one, '[link-down]', '[no-hostname]')), []);
   const killed = edited(barred, /exitreason="[^"]*"/g as RegExp, 'exitreason=""');
   t.same(await triesAfter(10, killed), ['xcat-vip on mn1,mn2 by mn1'], 'an action that was killed has no reason');
+});
+
+test('a fail count bars a node even when the failed action is no longer on record', async (t) => {
+  const forgotten = edited(barred, /<failure [^>]*>/g, '');
+  t.same(await triesAfter(86_400, forgotten), ['xcat-vip on mn1,mn2 by mn1']);
+  const once = edited(forgotten, /fail-count="\d+"/g, 'fail-count="1"');
+  t.same(await triesAfter(86_400, once), [], 'not one below the threshold');
 });
 
 test('what runs already is not disturbed: tried where it is, once everywhere, in longer and longer pauses', async (t) => {
@@ -131,7 +141,12 @@ test('where the data is attached and a member fails, a node that was kept off be
 
 test('DNS and DHCP are tried beside the group', async (t) => {
   const stopped = edited(servicesBarred, /(id="xcat-network"[^>]*) role="Started"/, '$1 role="Stopped"');
-  const both = edited(stopped, 'xcat-services_start_0" node="mn2"', 'xcat-network_start_0" node="mn2"');
+  const counted = edited(
+    stopped,
+    /(<node name="mn2">.*?history id=")xcat-services(?="[^>]* fail-count)/s,
+    '$1xcat-network',
+  );
+  const both = edited(counted, 'xcat-services_start_0" node="mn2"', 'xcat-network_start_0" node="mn2"');
   t.same(await triesAfter(10, both), ['xcat-services on mn1 by mn1', 'xcat-network on mn2 by mn2']);
 });
 
@@ -164,4 +179,12 @@ test('that all is well is seen without reading the XML', async (t) => {
   t.ok(isOneStopped(barred));
   t.notOk(isOneStopped(recorded('crm_mon-degraded.xml')));
   t.notOk(isOneBarred(recorded('crm_mon-degraded.xml')));
+});
+
+test('a result of the network check is missing where another node has one', async (t) => {
+  const checks = '<resource id="xcat-ping" resource_agent="ocf:pacemaker:ping" role="Started">'.repeat(2);
+  const result = '<attribute name="xcat-ping" value="1000"/>';
+  t.ok(isPingMissing(checks + result));
+  t.notOk(isPingMissing(checks + result + result));
+  t.notOk(isPingMissing(checks), 'the first results are written together, lest the group follow the faster node');
 });

@@ -1,0 +1,59 @@
+import { setTimeout as setFileTimeout, test } from 'tap';
+import { siteChoices } from '../campaign/campaign';
+import { network } from '../lab/network';
+import { waitUntil } from '../lab/processes';
+import { Site } from './site';
+
+// Pacemaker's own records can be wrong, and stay so. On Pacemaker 3, which has all of these cases.
+setFileTimeout(900_000);
+
+let site: Site;
+
+test('a management node on two hosts that check the network', async (t) => {
+  const words = ['--ping', network.outside];
+  site = await Site.fresh('records', (line) => t.comment(line), { ...siteChoices, profile: 'debian13', words });
+  for (const node of ['mn1', 'mn2']) await site.setUp(node);
+  await site.waitActive();
+});
+
+test("the restart of a node's controller erases its result of the network check: it comes back", async (t) => {
+  const here = await site.waitActive();
+  const there = site.other(here);
+  const xpath = `//node_state[@uname="${there.name}"]//nvpair[@name="xcat-ping"]`;
+  const hasResult = async () => (await here.exec(['cibadmin', '--query', '--xpath', xpath])).code === 0;
+  await waitUntil(hasResult, 60_000, 'the passive node has checked the network');
+  await there.run(['pkill', '-KILL', '--full', '/pacemaker-controld$']);
+  const probes = async () =>
+    (await there.readFile('/var/log/pacemaker/pacemaker.log')).match(/Result of probe operation for xcat-ping/g);
+  await waitUntil(async () => ((await probes())?.length ?? 0) > 1, 90_000, `${there.name} has joined again`);
+  await t.resolves(waitUntil(hasResult, 40_000, 'the result is back'));
+});
+
+test('the passive node has a fail count and no record of the failure: it takes over all the same', async (t) => {
+  const here = await site.waitActive();
+  const there = site.other(here);
+  // What a restart of its controller leaves of a failed start.
+  const left = { 'last-failure': String(Math.floor(Date.now() / 1000)), 'fail-count': 'INFINITY' };
+  for (const [name, value] of Object.entries(left)) {
+    await there.run(['attrd_updater', '--name', `${name}-xcat-vip#start_0`, '--update', value]);
+  }
+  await here.cutNetwork();
+  await t.resolves(site.waitActive(there.name, 100_000));
+  await here.restoreNetwork();
+  await here.run(['crm_resource', '--cleanup']);
+});
+
+test('a monitor that says "degraded" from the first stays on record as pending: a failover ends all the same', async (t) => {
+  const here = await site.waitActive();
+  const there = site.other(here);
+  const reaches = async () => /value="[1-9]/.test(await there.run(['attrd_updater', '--query', '--name', 'xcat-ping']));
+  await waitUntil(reaches, 60_000, `${there.name} reaches the network`);
+  await there.run(['sh', '-c', 'echo mistyped >> /etc/apache2/apache2.conf']);
+  const { code, stderr } = await there.exec(['timeout', '--signal=KILL', '100', 'xcatha-failover', '--activate'], {
+    timeoutMs: 110_000,
+  });
+  t.equal(code, 0, stderr);
+  t.match(await there.run(['crm_mon', '-1']), /Monitoring/, 'the record is wrong');
+});
+
+test('the lab is taken down', () => site.lab.down());
