@@ -48,7 +48,7 @@ test('a monitor that says "degraded" from the first stays on record as pending: 
   const there = site.other(here);
   const reaches = async () => /value="[1-9]/.test(await there.run(['attrd_updater', '--query', '--name', 'xcat-ping']));
   await waitUntil(reaches, 60_000, `${there.name} reaches the network`);
-  await there.run(['sh', '-c', 'echo mistyped >> /etc/apache2/apache2.conf']);
+  await there.writeFile('/etc/apache2/apache2.conf', 'mistyped\n');
   const { code, stderr } = await there.exec(['timeout', '--signal=KILL', '100', 'xcatha-failover', '--activate'], {
     timeoutMs: 110_000,
   });

@@ -1,8 +1,7 @@
 import { uptimeSeconds } from '../../host/clock';
 import { withFields } from '../../host/files/json';
-import { run } from '../../host/programs/run';
 import { recall, remember } from '../../host/runstate';
-import { runToolOk, thisNode } from '../state/access';
+import { isIdleDc, runToolOk, thisNode } from '../state/access';
 import { parseSituation } from '../state/situation';
 
 // Pacemaker tries ten times in a row to fence a node that it has lost: some 12 s with a device that refuses at once. Then it gives up, and
@@ -31,7 +30,7 @@ export async function retryFencing(xml: string, say: (text: string) => void): Pr
   if (lost.length === 0 || times === undefined) return;
   const me = await thisNode();
   // Only the DC reports idle, and it does not while it fences.
-  if (!/\bS_IDLE\b/.test((await run('crmadmin', ['--status', me], { timeoutMs: 15_000 })).stdout)) return;
+  if (!(await isIdleDc(me))) return;
   remember(memory, { times: times + 1, at: now } satisfies Tried);
   for (const node of lost) {
     const byHand = `if it is certainly off, run stonith_admin --confirm ${node}`;

@@ -83,15 +83,15 @@ export async function clusterAtRest(limitMs: number, stop?: AbortSignal): Promis
   do {
     const { code } = await run('crm_resource', args, { timeoutMs: deadline.remaining() + 5000, ...(stop && { stop }) });
     if (code !== timedOut) return code === 0;
-    if (await isControllerIdle()) return true;
+    const dc = /: (\S+)$/m.exec((await run('crmadmin', ['--dc_lookup'], { timeoutMs: 5000 })).stdout)?.[1];
+    if (dc !== undefined && (await isIdleDc(dc))) return true;
   } while (deadline.remaining() > 0);
   return false;
 }
 
-async function isControllerIdle(): Promise<boolean> {
-  const ask = async (...args: string[]) => (await run('crmadmin', args, { timeoutMs: 5000 })).stdout;
-  const leader = /: (\S+)$/m.exec(await ask('--dc_lookup'))?.[1];
-  return leader !== undefined && (await ask('--status', leader)).includes('S_IDLE');
+/** Whether a node is the cluster's Designated Controller (DC), and has nothing to do. */
+export async function isIdleDc(node: string): Promise<boolean> {
+  return /\bS_IDLE\b/.test((await run('crmadmin', ['--status', node], { timeoutMs: 15_000 })).stdout);
 }
 
 /** Where Pacemaker keeps the configuration while it does not run. */

@@ -1,4 +1,4 @@
-import { setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { test } from 'tap';
 import { inflict, type Kind, type Scene } from '../../campaign/fault';
 import { Random } from '../../campaign/random';
@@ -6,7 +6,7 @@ import { Random } from '../../campaign/random';
 test('the time to service counts from the end of a fault, not from the end of the move that it met', async (t) => {
   let clock = 0;
   const until = (moment: number) => async () => {
-    await sleep(moment);
+    await nextTurn();
     clock = moment;
   };
   const kind: Kind = {
