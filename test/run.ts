@@ -116,7 +116,7 @@ async function main(asked: readonly string[]): Promise<number> {
   if (leftOut.length > 0) process.stdout.write(`== left out by lot: ${leftOut.join(', ')} (ALL=1 runs them too)\n`);
   const began = performance.now();
   if (haveNodes) await makeImages(leftOut);
-  forgetFaults();
+  if (chosen.some(({ name }) => name === 'conformance')) forgetFaults();
   // What many labs begin with is made once in a run.
   const disks = mkdtempSync(join(tmpdir(), 'xcatha-disks-'));
   process.env.LAB_DISKS = disks;
