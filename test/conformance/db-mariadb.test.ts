@@ -18,7 +18,7 @@ testServer(
     manyConnections: ['SET GLOBAL max_connections = 151'],
     needsRestart: false,
     worksUnasked: true,
-    holdConnection: ['mariadb', '-u', 'root', '-e', 'SELECT SLEEP(61)'],
+    holdConnection: ['mariadb', '-u', 'root', '--unbuffered', '-Ne', "SELECT 'held'; SELECT SLEEP(61)"],
     connections: 10,
     cases: {},
   },

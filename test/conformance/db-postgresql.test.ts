@@ -23,7 +23,7 @@ const postgresql: ServerUnderTest = {
   manyConnections: ['ALTER SYSTEM RESET ALL'],
   needsRestart: true,
   worksUnasked: false,
-  holdConnection: ['psql', '-d', 'xcatdb', '-c', 'SELECT pg_sleep(61)'],
+  holdConnection: ['psql', '-d', 'xcatdb', '-Atc', "SELECT 'held'", '-c', 'SELECT pg_sleep(61)'],
   connections: 2,
   cases: {
     'a pid file of a crash whose number is another process of the same user now': recycledPid,

@@ -23,16 +23,16 @@ async function noConnections(t: Test, agents: AgentNode, server: ServerUnderTest
   succeeds(t, await call(agents, server, 'start'));
   for (const text of server.fewConnections) await node.run(server.sql(text));
   await restart();
+  // Each is in before anybody else asks: a monitor could take the last place for a moment, and the client would be turned away.
+  const hold = ['sh', '-c', 'setsid --fork "$@" </dev/null 2>/dev/null | grep -q held', 'sh', ...server.holdConnection];
   for (let held = 0; held < server.connections; held++)
-    await node.run(['sh', '-c', 'setsid "$@" </dev/null >/dev/null 2>&1 &', 'sh', ...server.holdConnection]);
-  const degraded = async () => (await monitor(agents, server, 10)).code === 190;
-  await waitUntil(degraded, 15_000, 'a monitor sees it');
+    await waitUntil(async () => (await node.exec(hold)).code === 0, 15_000, 'a client holds a connection');
   const full = faulty(server, 'the database server has no connection left');
   const said = { code: 190, id: 'db-connections', seconds: 2 } as const;
   fault(t, await monitor(agents, server, 10), { ...full, ...said, action: 'monitor 10' });
   // Depth 0 asks nobody.
   fault(t, await monitor(agents, server), { ...full, action: 'monitor', code: 0, seconds: 2 });
-  await node.exec(['pkill', '-f', server.holdConnection.at(-1) ?? '']);
+  await node.run(['pkill', '-x', server.holdConnection[0] ?? '']);
   const asSuperuser = async () => (await node.exec(server.sql('SELECT 1'))).code === 0;
   await waitUntil(asSuperuser, 10_000, 'the others are gone');
   for (const text of server.manyConnections) await node.run(server.sql(text));

@@ -25,7 +25,7 @@ export interface ServerUnderTest {
   readonly needsRestart: boolean;
   /** It reads and writes also while nobody asks it for anything. */
   readonly worksUnasked: boolean;
-  /** Words that hold a connection for a minute, and how many of them leave none for xCAT. */
+  /** Words that print "held" and hold a connection for a minute, and how many of them leave none for xCAT. */
   readonly holdConnection: readonly string[];
   readonly connections: number;
   /** More cases of this server alone. */
