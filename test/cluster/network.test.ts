@@ -53,6 +53,8 @@ const recovery = 60;
 test('after a power cut the database recovers for a minute: DNS and DHCP answer', async (t) => {
   const dead = active;
   const next = site.other(dead);
+  // xCAT takes that for the host's own address, and has Kea send the names of leases there.
+  await site.xcat(dead, 'chtab', 'net=10.88.0.0', 'networks.nameservers=<xcatmaster>');
   await allowStrangers(site, dead);
   const late = await learnLate(site, dead);
   await sleep(1000);
@@ -63,8 +65,10 @@ test('after a power cut the database recovers for a minute: DNS and DHCP answer'
   const isBack = async () => (await site.client.resolve(site.fullName)) === site.lab.vip;
   await waitUntil(isBack, 30_000, 'DNS answers on the next management node');
   const since = observer.now();
-  t.match(await askForAddress(site, '52:54:00:aa:00:03'), /^10\.88\.0\.2\d\d$/, 'DHCP gives addresses');
+  const lease = await askForAddress(site, '52:54:00:aa:00:03', 'guest');
+  t.match(lease, /^10\.88\.0\.2\d\d$/, 'DHCP gives addresses');
   await sleep((recovery - 20) * 1000);
+  t.equal(await site.client.resolve(`guest.${site.lab.domain}`), lease, 'and tells their names to this DNS');
   t.notOk(await site.client.xcatAnswers(), 'the database is not there yet');
   t.match(await askForAddress(site, '52:54:00:aa:00:04'), /^10\.88\.0\.2\d\d$/, 'DHCP still does');
   t.equal(observer.outage('dns', since), 0, 'and DNS has answered all that time');

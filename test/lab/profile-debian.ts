@@ -16,8 +16,8 @@ export const xcatNeeds = words(`
   libnet-telnet-perl libcgi-pm-perl libhash-merge-perl libdigest-sha-perl libsnmp-perl`);
 
 const services = words(`
-  bind9 bind9-dnsutils isc-dhcp-server kea-dhcp4-server conserver-server conserver-client apache2 chrony tftpd-hpa
-  nfs-kernel-server rsyslog openssh-server openssh-client sqlite3 postgresql mariadb-server`);
+  bind9 bind9-dnsutils isc-dhcp-server kea-dhcp4-server kea-dhcp-ddns-server conserver-server conserver-client apache2
+  chrony tftpd-hpa nfs-kernel-server rsyslog openssh-server openssh-client sqlite3 postgresql mariadb-server`);
 
 /** Units of the packages above that would start by themselves. */
 export const baseDisabled = words(`
@@ -46,7 +46,7 @@ export const debian12 = {
   packages: [...base, ...cluster, 'crmsh', 'pcs', ...services, ...xcatNeeds],
   disabled: [
     ...baseDisabled,
-    ...words('kea-dhcp4-server apache2 apache-htcacheclean postgresql mariadb'),
+    ...words('kea-dhcp4-server kea-dhcp-ddns-server apache2 apache-htcacheclean postgresql mariadb'),
     // This kernel has no NFS: the server's units are there, and fail when they are started.
     ...words('nfs-server nfs-blkmap nfs-client.target rpcbind'),
   ],

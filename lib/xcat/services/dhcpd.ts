@@ -37,7 +37,7 @@ export const dhcpd: Service = {
     unflushed: kea.directories,
     madeByUnit: kea.madeByUnit,
     files: ['/etc/dhcpd.conf', '/etc/default/isc-dhcp-server', '/etc/sysconfig/dhcpd'],
-    namesNode: ['/etc/dhcp/dhcpd.conf', '/etc/dhcpd.conf', kea.serverFile],
+    namesNode: ['/etc/dhcp/dhcpd.conf', '/etc/dhcpd.conf', ...kea.namesNode],
     discovery: ['xcat/xnba/nets', 'pxelinux.cfg', 'pxelinux.cfg/p', 'etc'].map((path) => `/tftpboot/${path}`),
     accounts: ['dhcpd', ...kea.accounts],
   },

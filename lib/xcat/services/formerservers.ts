@@ -62,10 +62,12 @@ export function withServers(text: string, servers: ReadonlyMap<string, string>, 
   if (gone.length === 0) return text;
   const whole = new RegExp(`(?<![\\d.])(${gone.join('|').replaceAll('.', '\\.')})(?![\\d.])`, 'g');
   const exchanged = (line: string) => line.replace(whole, (address) => servers.get(address) ?? address);
+  // Kea's DDNS server knows no hosts: its "ip-address" is that of a name server.
+  const hasHosts = !text.includes('"DhcpDdns"');
   return text.replace(within, (part) =>
     part
       .split('\n')
-      .map((line) => (ofHosts.test(line) ? line : exchanged(line)))
+      .map((line) => (hasHosts && ofHosts.test(line) ? line : exchanged(line)))
       .join('\n'),
   );
 }

@@ -27,7 +27,7 @@ export const kea = {
   server: parts[0].unit,
   units: parts.map(({ unit }) => unit),
   files: parts.map(({ file }) => file),
-  serverFile: parts[0].file,
+  namesNode: [parts[0].file, parts[2].file],
   directories: ['/etc/kea', '/var/lib/kea'],
   madeByUnit: { 'kea-dhcp4-server': '/var/lib/kea' },
   accounts: ['_kea', 'kea'],

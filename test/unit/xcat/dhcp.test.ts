@@ -58,6 +58,9 @@ host mn1 { hardware ethernet 52:54:00:00:00:01; fixed-address 10.0.0.1; }
     JSON.stringify({ 'next-server': address, reservations: [{ 'ip-address': '10.0.0.1' }] }, null, 3);
   t.equal(withServers(kea('10.0.0.1'), servers), kea('10.0.0.100'));
   t.equal(withServers(kea('10.0.0.3'), servers), kea('10.0.0.3'));
+  const ddns = (address: string) =>
+    JSON.stringify({ DhcpDdns: { 'dns-servers': [{ 'ip-address': address }] } }, null, 3);
+  t.equal(withServers(ddns('10.0.0.1'), servers), ddns('10.0.0.100'), 'where Kea sends the names of leases');
 });
 
 test('named listens where the node has its addresses; other lists of hosts stay', async (t) => {

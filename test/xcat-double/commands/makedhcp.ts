@@ -24,7 +24,8 @@ export async function makeDhcp(context: Context): Promise<void> {
   const site = await siteValues(context.database);
   const isInstalled = (program: string) => Bun.which(program, { PATH: '/usr/sbin:/usr/bin:/sbin:/bin' }) !== null;
   const backend = chooseBackend(site.get('dhcpbackend') ?? '', readOsRelease(), isInstalled);
-  const server = backend === 'kea' ? keaServer() : iscServer(await sharedSecret(context.database));
+  const secret = await sharedSecret(context.database);
+  const server = backend === 'kea' ? keaServer(secret) : iscServer(secret);
   if (context.args.includes('-n')) return makeConfiguration(context, site, server);
   try {
     await manageHosts(context, server);

@@ -6,6 +6,7 @@ import { mustRun as answerOf, run } from '../system/run';
 import { type DhcpHost, type DhcpServer, setAside } from './dhcp-server';
 import {
   CONTROL_SOCKET,
+  ddnsConfiguration,
   findReservation,
   type KeaConfiguration,
   keaConfiguration,
@@ -13,10 +14,16 @@ import {
   withoutHosts,
   withReservations,
 } from './kea-conf';
+import { KEY_ALGORITHM, KEY_NAME } from './omapi-key';
 import { isActive, systemctl } from './service';
 import { unitOf } from './unit-names';
 
-const CONFIGURATION = '/etc/kea/kea-dhcp4.conf';
+/** The programs of Kea, with what xCAT calls them when it complains. */
+const titles = { 'kea-dhcp4': 'Kea DHCPv4', 'kea-dhcp-ddns': 'Kea DHCP-DDNS' } as const;
+type Part = keyof typeof titles;
+
+const fileOf = (part: Part) => `/etc/kea/${part}.conf`;
+const CONFIGURATION = fileOf('kea-dhcp4');
 /** The accounts that the packages run Kea under. */
 const accounts = ['kea', '_kea'];
 
@@ -24,27 +31,22 @@ const accounts = ['kea', '_kea'];
 const REST_OF_NEW = 1200;
 
 /** Kea: hosts are reservations in its configuration file. */
-export function keaServer(): DhcpServer {
+export function keaServer(secret: string): DhcpServer {
   const unit = unitOf('kea-dhcp4');
-
-  /** Brings Kea up with the configuration that has been written. It is enabled at boot by that, as xCAT does. */
-  async function serve(): Promise<void> {
-    if (!(await systemctl('enable', unit))) throw new Error(`Failed to enable ${unit}.`);
-    if ((await isActive(unit)) && (await reload())) return;
-    await systemctl('reset-failed', unit);
-    if (!(await systemctl('restart', unit))) throw new Error(`Failed to restart ${unit}.`);
-  }
+  const key = { name: KEY_NAME, algorithm: KEY_ALGORITHM.toUpperCase(), secret };
 
   async function change(how: (configuration: KeaConfiguration) => KeaConfiguration): Promise<void> {
-    await write(how(read()));
-    await serve();
+    await write('kea-dhcp4', how(read()));
+    await serve('kea-dhcp4');
   }
 
   return {
     async configure(setup, output) {
-      await write(keaConfiguration(setup), () => setAside(CONFIGURATION, output));
+      await write('kea-dhcp4', keaConfiguration(setup), () => setAside(CONFIGURATION, output));
+      await write('kea-dhcp-ddns', ddnsConfiguration(setup, key));
       await pause(REST_OF_NEW);
-      await serve();
+      await serve('kea-dhcp-ddns');
+      await serve('kea-dhcp4');
     },
     async mustRun() {
       if (!(await isActive(unit))) throw new Error(`${unit} is not running. Please start the Kea DHCP service.`);
@@ -61,6 +63,15 @@ export function keaServer(): DhcpServer {
   };
 }
 
+/** Brings a part up with the configuration that has been written. It is enabled at boot by that, as xCAT does. */
+async function serve(part: Part): Promise<void> {
+  const unit = unitOf(part);
+  if (!(await systemctl('enable', unit))) throw new Error(`Failed to enable ${unit}.`);
+  if ((await isActive(unit)) && (await (part === 'kea-dhcp4' ? reload() : systemctl('reload', unit)))) return;
+  await systemctl('reset-failed', unit);
+  if (!(await systemctl('restart', unit))) throw new Error(`Failed to restart ${unit}.`);
+}
+
 /** A host without an address has no subnet, so it gets no reservation, and nobody says so. */
 function reservation({ name, mac, address }: DhcpHost): Reservation[] {
   return address === undefined ? [] : [{ hostname: name, 'hw-address': mac.toLowerCase(), 'ip-address': address }];
@@ -72,17 +83,17 @@ function read(): KeaConfiguration {
 }
 
 /** Puts a configuration in its place once Kea has found it good, after `beforeReplacing`. */
-async function write(configuration: KeaConfiguration, beforeReplacing = () => {}): Promise<void> {
-  const candidate = `${CONFIGURATION}.xcat.${process.pid}`;
-  mkdirSync(dirname(CONFIGURATION), { recursive: true });
+async function write(part: Part, configuration: object, beforeReplacing = () => {}): Promise<void> {
+  const candidate = `${fileOf(part)}.xcat.${process.pid}`;
+  mkdirSync(dirname(candidate), { recursive: true });
   writeFileSync(candidate, `${JSON.stringify(configuration, undefined, 3)}\n`);
   try {
     const account = await keaAccount();
     if (account) chownSync(candidate, 0, account.group);
     chmodSync(candidate, account ? 0o640 : 0o644);
-    await validate(candidate, account?.name);
+    await validate(part, candidate, account?.name);
     beforeReplacing();
-    renameSync(candidate, CONFIGURATION);
+    renameSync(candidate, fileOf(part));
   } catch (error) {
     rmSync(candidate, { force: true });
     throw error;
@@ -90,11 +101,11 @@ async function write(configuration: KeaConfiguration, beforeReplacing = () => {}
 }
 
 /** Asks Kea itself, under the server's own account: what only root may read or write would be found good otherwise. */
-async function validate(file: string, account: string | undefined): Promise<void> {
-  const command = account ? ['runuser', '-u', account, '--', 'kea-dhcp4', '-t', file] : ['kea-dhcp4', '-t', file];
+async function validate(part: Part, file: string, account: string | undefined): Promise<void> {
+  const command = account ? ['runuser', '-u', account, '--', part, '-t', file] : [part, '-t', file];
   const [program = '', ...args] = command;
   const { code, stdout, stderr } = await run(program, args);
-  if (code !== 0) throw new Error(`Kea DHCPv4 configuration validation failed: ${stdout}${stderr}`.trim());
+  if (code !== 0) throw new Error(`${titles[part]} configuration validation failed: ${stdout}${stderr}`.trim());
 }
 
 async function keaAccount(): Promise<{ name: string; group: number } | undefined> {

@@ -34,9 +34,21 @@ export function keaConfiguration({ domain, leaseTime, subnets }: DhcpSetup): Kea
       'reservations-out-of-pool': true,
       'match-client-id': false,
       authoritative: true,
+      'dhcp-ddns': { 'enable-updates': true },
+      'ddns-qualifying-suffix': `${domain}.`,
       subnet4: subnets.map((subnet, index) => keaSubnet(subnet, index + 1, domain)),
     },
   };
+}
+
+/** The configuration of kea-dhcp-ddns, which enters the names of leases at the name server of the first network. */
+export function ddnsConfiguration({ domain, subnets }: DhcpSetup, key: { readonly name: string }): object {
+  const domains = subnets.slice(0, 1).map(({ network, facing, first }) => ({
+    name: `${domain}.`,
+    'key-name': key.name,
+    'dns-servers': [{ 'ip-address': network.nameservers === '<xcatmaster>' ? first : facing.address }],
+  }));
+  return { DhcpDdns: { 'tsig-keys': [key], 'forward-ddns': { 'ddns-domains': domains } } };
 }
 
 function keaSubnet({ network, facing, first }: Subnet, id: number, domain: string): KeaSubnet {

@@ -6,6 +6,7 @@ const candidates = {
   named: ['named', 'bind9'],
   dhcp: ['dhcp3-server', 'dhcpd', 'isc-dhcp-server'],
   'kea-dhcp4': ['kea-dhcp4', 'kea-dhcp4-server', 'isc-kea-dhcp4-server'],
+  'kea-dhcp-ddns': ['kea-dhcp-ddns', 'kea-dhcp-ddns-server'],
   nfs: ['nfsserver', 'nfs-server', 'nfs', 'nfs-kernel-server'],
   http: ['apache2', 'httpd'],
 } as const satisfies Record<string, readonly [string, ...string[]]>;
