@@ -20,17 +20,26 @@ export interface Course {
   readonly amiss: string | undefined;
 }
 
+/** Service that is gone again sooner than this had not come back (ms). */
+const lastingMs = 15_000;
+
 /**
- * The seconds from where service is possible again until a client has it; undefined when it has not come back. What was lost later, as by a
- * move that waits for a node to be free, counts from there. One look without an answer between two with one is a busy machine.
+ * The seconds that a client is without service from where it is possible again; undefined when it has not come back. What is lost later, as
+ * by a move that waits for a node to be free, is added. One look without an answer between two with one is a busy machine.
  */
 export function secondsToService({ sights, possibleAt }: Pick<Course, 'sights' | 'possibleAt'>): number | undefined {
   const fails = (sight: Sight | undefined) => sight !== undefined && !(sight.dns && sight.xcat);
   const isOut = (index: number) => fails(sights[index]) && (fails(sights[index - 1]) || fails(sights[index + 1]));
-  const last = sights.findLastIndex((_sight, index) => isOut(index));
-  if (last < 0) return 0;
-  const [served, back] = [sights[sights.findIndex((_sight, index) => isOut(index)) - 1], sights[last + 1]];
-  return back && Math.max(0, back.at - Math.max(possibleAt, served?.at ?? 0)) / 1000;
+  let without = 0;
+  let backAt = Number.NEGATIVE_INFINITY;
+  for (const index of [...sights.keys()].filter(isOut)) {
+    const [before, after] = [sights[index - 1]?.at ?? 0, sights[index + 1]?.at];
+    if (after === undefined) return undefined;
+    const lostAt = before - backAt < lastingMs ? backAt : before;
+    without += Math.max(0, after - Math.max(possibleAt, lostAt));
+    backAt = after;
+  }
+  return without / 1000;
 }
 
 /** The invariants that a fault has broken, a line each. `budget`: within how many seconds service has to be there. */

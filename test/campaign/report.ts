@@ -12,7 +12,8 @@ all the time, it watches that
 
 This page is made by \`make campaign REPORT=1\` from campaign.jsonl, to which it adds the runs in build/campaign. It holds the runs of
 earlier versions too, and those that shared the machine with other work. Before seed 2311, a fault that left no node well and
-met a move was timed from the end of that move, which made it look shorter than it was.`;
+met a move was timed from the end of that move, which made it look shorter than it was. Before seed 2335, the service between
+two outages counted as outage however long it lasted; now only if it lasts less than 15 s.`;
 
 /** All results as a page in Markdown; the plot stands beside it. */
 export function report(results: readonly Result[]): string {

@@ -64,6 +64,13 @@ test('the time to service counts from where service is possible, and to the end 
   t.equal(secondsToService({ sights: looks('+-+++x+'), possibleAt: 0 }), 0, 'a single look is a busy machine');
 });
 
+test('two outages with lasting service between them are added up', async (t) => {
+  const twice = (between: number) => looks(`+---${'+'.repeat(between)}-----+`);
+  t.equal(secondsToService({ sights: twice(61), possibleAt: 0 }), 5);
+  t.equal(secondsToService({ sights: twice(61), possibleAt: 10_000 }), 3, 'only what came after service was possible');
+  t.equal(secondsToService({ sights: twice(29), possibleAt: 0 }), 19, 'service for 14 s is none');
+});
+
 test('an acknowledged write is lost unless it, or a later one in its place, stands in the table', async (t) => {
   const table =
     '#key,value,comments,disable\n"story1","1001",,\n"story2","2",,\n"story4","4",,\n"master","10.88.0.100",,\n';
