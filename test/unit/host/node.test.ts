@@ -13,6 +13,7 @@ import { listenersAmong, listeningPorts, whoListens } from '../../../lib/host/ne
 import { vouches } from '../../../lib/host/pacemaker';
 import { commandLine, findProcesses, identify, stillRuns } from '../../../lib/host/programs/processes';
 import { bootId, forget, recall, remember } from '../../../lib/host/runstate';
+import { waitUntil } from '../../lab/processes';
 
 test('a value is remembered until it is forgotten, for root alone to read', async (t) => {
   process.env.HA_RSCTMP = t.testdir({});
@@ -70,9 +71,15 @@ test('this boot', async (t) => {
   t.ok(uptimeSeconds() > 0);
 });
 
+/** spawn returns in the middle of the child's exec, when the kernel may not show its arguments yet. */
+function hasBegun(pid = 0): Promise<void> {
+  return waitUntil(async () => commandLine(pid) !== '', 5000, 'the child shows its arguments');
+}
+
 test('a process is told from a later one with its number', async (t) => {
   const child = spawn('sleep', ['60'], { stdio: 'ignore' });
   const pid = child.pid ?? 0;
+  await hasBegun(pid);
   const known = identify(pid);
   t.ok(known);
   t.equal(stillRuns(known ?? { pid, startTime: '' }), true);
@@ -90,7 +97,7 @@ test("another user's process is none that we look for, whatever it calls itself"
   skip: process.getuid?.() !== 0 && 'only root can start one',
 }, async (t) => {
   const child = spawn('sleep', ['61'], { uid: 65534, argv0: 'xcatd: SSL listener' });
-  await once(child, 'spawn');
+  await hasBegun(child.pid);
   t.match(commandLine(child.pid ?? 0), /^xcatd: SSL listener/);
   t.same(
     findProcesses((words) => words.startsWith('xcatd: ')).filter((pid) => pid === child.pid),
