@@ -1,7 +1,7 @@
 import { heldAddresses, isHeldAndUp } from '../lib/host/network/addresses';
 import { interfaceProblem, kernelNic, linkState, splitAlias } from '../lib/host/network/interfaces';
 import { canonicalIp, ipProblem, sameNetwork } from '../lib/host/network/ipaddress';
-import { isInPartition, isThisNode, isToBeFenced } from '../lib/host/pacemaker';
+import { isInPartition, isToBeFenced } from '../lib/host/pacemaker';
 import { Deadline, waitUntil } from '../lib/ocf/deadline';
 import type { FenceAgent, FenceAgentDefinition } from '../lib/ocf/fenceagent';
 import type { Log } from '../lib/ocf/log';
@@ -46,19 +46,21 @@ export const definition: FenceAgentDefinition<typeof parameters> = {
   shortdesc: 'Decides which node may fence the other when they lose each other',
   longdesc: `Fences no node itself. As the first device of a fencing level it decides whether the next device may act. A node that does not
 reach the network may not fence: it would power off a healthy node. Where two nodes have only lost each other, the management node
-fences first, unless it has just failed to stop. A management node that has crashed is fenced at once. Register it with pcmk_off_retries=1, so that a refusal is not
-retried. With several devices in a level, Pacemaker reboots a node by "off" and then "on"; a node that is to stay off needs
-pcmk_on_action=monitor on the device that cuts its power.`,
+fences first, unless it has just failed to stop. A management node that has crashed is fenced at once.
+
+It always refuses when the target has no fencing level, when one of its levels has no device after fence_xcatha, and when the CIB cannot
+be read: its consent would then count as the fencing itself. Running xcatha-setup again repairs the levels.
+
+Register it with pcmk_off_retries=1, so that a refusal is not retried. With several devices in a level, Pacemaker reboots a node by "off"
+and then "on"; a node that is to stay off needs pcmk_on_action=monitor on the device that cuts its power.`,
   parameters,
 };
 
-export const agent: FenceAgent<typeof parameters> = { definition, objection };
+export const agent: FenceAgent<typeof parameters> = { definition, hazard, objection };
 
 type Values = ParameterValues<typeof parameters>;
 
 export interface View {
-  /** Whether the node to fence is this very one. */
-  readonly isSelf: () => Promise<boolean>;
   /** Whether this node, the management node, is itself to be fenced, since a stop has failed here. */
   readonly isDoomed: () => Promise<boolean>;
   /** Whether the node to fence is in this node's partition. */
@@ -71,6 +73,14 @@ export interface View {
 
 /** The agent answers within this time: by default Pacemaker gives a device 60 s. */
 const limitMs = 50_000;
+
+/** Pacemaker takes this agent's success for a fencing wherever no other device has to succeed after it. */
+async function hazard(target: string): Promise<string | undefined> {
+  const { queryCib, thisNode } = await import('../lib/cluster/state/access.js');
+  const { readFencing, whyConsentIsUnsafe } = await import('../lib/cluster/fencing/topology.js');
+  const [cib, self] = await Promise.all([queryCib(), thisNode()]);
+  return whyConsentIsUnsafe(readFencing(cib), target, self);
+}
 
 async function objection(target: string, values: Values, log: Log): Promise<string | undefined> {
   const deadline = Deadline.in(limitMs);
@@ -86,14 +96,13 @@ async function objection(target: string, values: Values, log: Log): Promise<stri
  * for the management node to fence first, ms.
  */
 export async function reasonAgainst(
-  { isSelf, isDoomed, isMember, whyCutOff, isServedElsewhere }: View,
+  { isDoomed, isMember, whyCutOff, isServedElsewhere }: View,
   patience: Readonly<Record<'network' | 'rejoin' | 'tie', number>>,
   deadline: Deadline,
   log: Log,
 ): Promise<string | undefined> {
-  // A node that is still in the partition is fenced because a stop failed there. Where a node is to fence itself, Pacemaker takes the answer
-  // of the first device for that of the whole level: it would count as fenced, stop its cluster software, and go on serving.
-  if (await isMember()) return (await isSelf()) ? 'no node fences itself; another one has to' : undefined;
+  // A node that is still in the partition is fenced because a stop failed there.
+  if (await isMember()) return undefined;
   if (await isDoomed()) {
     log.info('this node is to be fenced itself: the other one fences first');
     if (await waitUntil(isMember, deadline.within(2 * patience.tie), 500)) return rejoined;
@@ -118,7 +127,6 @@ async function viewOf(target: string, values: Values, deadline: Deadline): Promi
   const { ping = [] } = values;
   const hasAddress = () => isHeldAndUp(ip, undefined, undefined);
   return {
-    isSelf: () => isThisNode(target),
     isDoomed: async () => hasAddress() && isToBeFenced(),
     isMember: () => isInPartition(target),
     whyCutOff: async () => {

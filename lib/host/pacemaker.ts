@@ -19,11 +19,6 @@ export async function isInPartition(node: string): Promise<boolean> {
   return stdout.split(/\s+/).includes(node);
 }
 
-/** Whether that is the cluster's name for this node. */
-export async function isThisNode(node: string): Promise<boolean> {
-  return (await ownName()) === node;
-}
-
 async function ownName(): Promise<string> {
   return (await run('crm_node', ['--name'], { timeoutMs: 2000 })).stdout.trim();
 }

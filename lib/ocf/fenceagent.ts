@@ -13,7 +13,9 @@ export interface FenceAgentDefinition<T extends ParameterTable = ParameterTable>
 /** A fence agent that fences no node itself: it decides whether the next device of its fencing level may. */
 export interface FenceAgent<T extends ParameterTable = ParameterTable> {
   readonly definition: FenceAgentDefinition<T>;
-  /** Why a node must not be fenced from here now; undefined: it may be. */
+  /** Why consent could count as the fencing itself; undefined: it cannot. An error here is a refusal. */
+  readonly hazard: (target: string) => Promise<string | undefined>;
+  /** Why a node must not be fenced from here now; undefined: it may be. An error here is no refusal, since a real device follows. */
   readonly objection: (target: string, values: ParameterValues<T>, log: Log) => Promise<string | undefined>;
 }
 
@@ -72,14 +74,18 @@ export async function runFenceAgent<T extends ParameterTable>(
   }
 }
 
-/** An error here must not keep a node from being fenced. */
 async function objectionTo<T extends ParameterTable>(
-  { definition, objection }: FenceAgent<T>,
+  { definition, hazard, objection }: FenceAgent<T>,
   options: Readonly<Record<string, string>>,
   log: Log,
 ): Promise<string | undefined> {
   // Pacemaker gives the node's name beside what the devices may call it.
-  const target = options.nodename ?? options.plug ?? options.port ?? '';
+  const target = options.nodename ?? options.plug ?? options.port;
+  if (target === undefined) return 'no node to fence is named: give it with --plug';
+  const danger = await hazard(target).catch(
+    (error: unknown) => `the fencing levels cannot be checked: ${messageOf(error)}`,
+  );
+  if (danger !== undefined) return `${target} is not fenced from here: ${danger}`;
   try {
     return await objection(target, readTexts(definition.parameters, options), log);
   } catch (error) {

@@ -1,20 +1,14 @@
 import { randomUUID } from 'node:crypto';
 import { requireFenceAgents, requireFencing, requireSymmetry } from '../cluster/change/register';
-import { everyNode, type FenceRequest, fencesOf } from '../cluster/configuration/fencing';
-import { fenceId, groupId } from '../cluster/configuration/model';
+import { type FenceRequest, fencesOf } from '../cluster/configuration/fencing';
+import { groupId, plannedFencing } from '../cluster/configuration/model';
 import { checkTemplates } from '../cluster/configuration/render';
 import { inShell } from '../cluster/configuration/shell';
+import { everyNode, fenceId } from '../cluster/fencing/devices';
+import { fencingGap } from '../cluster/fencing/gaps';
+import { readFencing } from '../cluster/fencing/topology';
 import { queryCib, thisNode } from '../cluster/state/access';
-import {
-  type Cib,
-  clusterNodes,
-  fencingState,
-  findResource,
-  hasWatchdog,
-  isBarred,
-  primitives,
-} from '../cluster/state/cib';
-import { mayFence } from '../cluster/state/fencedhosts';
+import { type Cib, clusterNodes, findResource, isBarred, primitives } from '../cluster/state/cib';
 import { registeredParameters } from '../cluster/state/group';
 import { quorumObstacle, startupObstacle } from '../cluster/state/readiness';
 import { clusterSituation } from '../cluster/state/situation';
@@ -303,12 +297,9 @@ function nodeNamesProblem(
   const fenced = fences.map((fence) => fence.node);
   const stranger = fenced.find((name) => name !== everyNode && !all.includes(name));
   if (stranger) return `--fence ${stranger}: the cluster has no node ${stranger}, it has ${all.join(', ')}`;
-  const { devices } = fencingState(cib);
-  const isFenced = (name: string) =>
-    [everyNode, name].some((each) => fenced.includes(each)) || devices.some((device) => mayFence(cib, device, name));
-  const bare = able.filter((name) => !isFenced(name));
-  if (!fencing || hasWatchdog(cib) || bare.length === 0) return undefined;
-  return `no device fences ${bare.join(', ')}: give one with --fence, for each node that can become the management node`;
+  const planned = plannedFencing(readFencing(cib), fences);
+  const [gap] = fencing ? able.flatMap((name) => fencingGap(planned, name) ?? []) : [];
+  return gap && `${gap.text}: ${inShell(gap.advice)}`;
 }
 
 /** Finds the virtual address its place on this node, beside the addresses that stay with it. @throws Refusal when there is none. */

@@ -1,4 +1,4 @@
-import { fenceId } from '../cluster/configuration/model';
+import { fenceId } from '../cluster/fencing/devices';
 import { savedCib } from '../cluster/state/access';
 import { registeredParameters } from '../cluster/state/group';
 import { readLocalFile } from '../host/files/localfile';

@@ -1,16 +1,10 @@
-import { arbiterHandling, arbiterId } from '../../cluster/configuration/model';
-import {
-  devicesOf,
-  fencingArbiters,
-  fencingLevels,
-  fencingState,
-  findResource,
-  hasWatchdog,
-  isBarred,
-} from '../../cluster/state/cib';
-import { hostsOf, mayFence } from '../../cluster/state/fencedhosts';
+import { arbiterHandling } from '../../cluster/configuration/model';
+import { arbiterId, type Device, hostsOf, mayFence } from '../../cluster/fencing/devices';
+import { fencingGap } from '../../cluster/fencing/gaps';
+import { type Fencing, hasArbiter, levelsFor, readFencing } from '../../cluster/fencing/topology';
+import { fencingState } from '../../cluster/state/cib';
 import { localTimeOf } from '../../cluster/state/moment';
-import { type Cluster, startupObstacle } from '../../cluster/state/readiness';
+import { startupObstacle } from '../../cluster/state/readiness';
 import { failedText } from '../../cluster/state/situation';
 import { hasQuorumDevice } from '../../host/corosync';
 import { type Check, check, listText, ok, problem, together, warning } from '../check';
@@ -29,37 +23,27 @@ export const fencingChecks: readonly Check[] = [
     return obstacle ? problem(obstacle.text, obstacle.advice) : ok(`${offBy} is not false`);
   }),
   check('fencing-devices', 'each node has a fencing device', (look) => {
-    const cluster = theCluster(look);
-    const { devices } = fencingState(cluster.cib);
-    if (devices.length === 0) {
-      if (hasWatchdog(cluster.cib)) return ok('each node has a watchdog that ends it by itself (SBD without a disk)');
+    const { cib, clusterNodes } = theCluster(look);
+    const fencing = readFencing(cib);
+    const devices = actingDevices(fencing).map(({ id }) => id);
+    const gaps = clusterNodes.flatMap((node) => fencingGap(fencing, node) ?? []);
+    if (gaps.length > 0 && devices.length === 0) {
       return problem(
         'the cluster has no fencing device',
         `${risk}: configure one for each node (crm configure primitive … stonith:…)`,
       );
     }
-    const bare = cluster.clusterNodes.filter((node) => !devices.some((device) => mayFence(cluster.cib, device, node)));
-    const [arbiter] = fencingArbiters(cluster.cib);
-    const unreal = cluster.clusterNodes.filter(
-      (node) => arbiter !== undefined && mayFence(cluster.cib, arbiter, node) && !hasLevel(cluster, node),
-    );
-    const noDevice = `no device fences ${listText(bare)} (pcmk_host_list)`;
-    const noPower = `the cluster may consider ${listText(unreal)} fenced as soon as ${arbiter} agrees, although nothing has cut the power`;
-    const level = `give each of these nodes a fencing level with ${arbiter} in front of its device, and list only nodes with such a level in its pcmk_host_list`;
     return together(
-      ok(devices.join(', ')),
-      bare.length === 0 ? ok('') : problem(noDevice, `${risk}: configure one for it`),
-      unreal.length === 0 ? ok('') : problem(noPower, `${risk}: ${level}`),
+      ok(devices.join(', ') || 'each node has a watchdog that ends it by itself (SBD without a disk)'),
+      ...gaps.map(({ text, advice }) => problem(text, `nothing can take over from that node: ${advice}`)),
     );
   }),
   check('fencing-placement', 'no fencing device of one node alone runs on that node', (look) => {
-    const cluster = theCluster(look);
-    const { devices } = fencingState(cluster.cib);
+    const devices = actingDevices(readFencing(theCluster(look).cib));
     if (devices.length === 0) throw new NotApplicable('there is no fencing device');
-    const own = devices.filter((device) => {
-      const hosts = hostsOf(cluster.cib, device);
-      const resource = findResource(cluster.cib, device);
-      return hosts?.length === 1 && resource !== undefined && !isBarred(cluster.cib, resource, hosts[0] ?? '');
+    const own = devices.flatMap((device) => {
+      const [host, ...more] = hostsOf(device) ?? [];
+      return host !== undefined && more.length === 0 && !device.bannedFrom.includes(host) ? [device.id] : [];
     });
     if (own.length === 0) return ok('each is kept off the node that it fences');
     return warning(
@@ -69,15 +53,16 @@ export const fencingChecks: readonly Check[] = [
   }),
   check('fencing-tie', 'a node that is cut off does not fence the other one', (look) => {
     const cluster = theCluster(look);
-    const { devices, enabled } = fencingState(cluster.cib);
-    if (devices.length === 0 || !enabled) throw new NotApplicable('there is no fencing');
+    const fencing = readFencing(cluster.cib);
+    const devices = actingDevices(fencing);
+    if (devices.length === 0 || !fencingState(cluster.cib).enabled) throw new NotApplicable('there is no fencing');
     if (cluster.clusterNodes.length !== 2) throw new NotApplicable('quorum decides who may fence');
-    const decider = whatDecides(cluster, look.corosync ?? '');
+    const decider = whatDecides(fencing, look.corosync ?? '');
     if (decider !== undefined) return ok(decider);
-    const hasTopology = fencingLevels(cluster.cib).length > 0;
+    const hasTopology = fencing.levels.length > 0;
     const level = (node: string) =>
-      `${node}: ${arbiterId},${devices.find((device) => mayFence(cluster.cib, device, node)) ?? 'DEVICE'}`;
-    const asked = cluster.clusterNodes.filter((node) => !hasTopology || hasLevel(cluster, node));
+      `${node}: ${arbiterId},${devices.find((device) => mayFence(device, node))?.id ?? 'DEVICE'}`;
+    const asked = cluster.clusterNodes.filter((node) => !hasTopology || levelsFor(fencing, node).length > 0);
     const own = { ip: look.settings?.ip ?? 'ADDRESS', pcmk_host_list: asked.join(',') };
     const params = Object.entries({ ...own, ...arbiterHandling });
     // Not started before the levels are there: as a device of its own it would report a node as fenced that has its power.
@@ -92,9 +77,8 @@ export const fencingChecks: readonly Check[] = [
   }),
   check('fencing-failures', 'no fencing device and no fencing action has failed', (look) => {
     const { cib, situation } = theCluster(look);
-    const { enabled, devices } = fencingState(cib);
-    const watched = enabled ? [...devices, ...fencingArbiters(cib)] : [];
-    const failed = situation.failures.filter(({ resource }) => watched.includes(resource));
+    const watched = fencingState(cib).enabled ? readFencing(cib).devices.filter(({ isEnabled }) => isEnabled) : [];
+    const failed = situation.failures.filter(({ resource }) => watched.some(({ id }) => id === resource));
     // An older failure that a success followed is history.
     const latest = situation.fencing.filter(
       (event, at, all) => all.findIndex(({ target }) => target === event.target) === at,
@@ -112,19 +96,15 @@ export const fencingChecks: readonly Check[] = [
   }),
 ];
 
-/** What decides which of two nodes fences the other when they lose each other; undefined: chance. */
-function whatDecides({ cib }: Cluster, corosync: string): string | undefined {
-  const asked = fencingArbiters(cib).find((id) => fencingLevels(cib).some((level) => devicesOf(level).includes(id)));
-  if (asked !== undefined) return `${asked} is asked first`;
-  // A delay decides only who is first: with priority-fencing-delay a management node without a network shoots the healthy one.
-  return hasQuorumDevice(corosync) ? 'a quorum device decides' : undefined;
+/** The enabled devices that another node operates. */
+function actingDevices({ devices }: Fencing): Device[] {
+  return devices.filter(({ kind, isEnabled }) => isEnabled && kind === 'power');
 }
 
-/** Whether the fencing topology says how a node is fenced: then no other device is asked. */
-function hasLevel({ cib }: Cluster, node: string): boolean {
-  return fencingLevels(cib).some(({ attributes: { target, 'target-pattern': pattern } }) => {
-    if (target !== undefined) return target === node;
-    // Classes such as [:alnum:] are POSIX's own.
-    return pattern === undefined || pattern.includes('[:') || new RegExp(pattern).test(node);
-  });
+/** What decides which of two nodes fences the other when they lose each other; undefined: chance. */
+function whatDecides(fencing: Fencing, corosync: string): string | undefined {
+  const asked = fencing.levels.find((level) => hasArbiter(fencing, level));
+  if (asked !== undefined) return `${asked.devices[0]} is asked first`;
+  // A delay decides only who is first: with priority-fencing-delay a management node without a network shoots the healthy one.
+  return hasQuorumDevice(corosync) ? 'a quorum device decides' : undefined;
 }

@@ -1,6 +1,9 @@
 import { commandsFor } from '../../cluster/configuration/model';
 import { network } from '../../cluster/configuration/resources';
 import { inShell } from '../../cluster/configuration/shell';
+import { fencingGap, type Gap } from '../../cluster/fencing/gaps';
+import { readFencing } from '../../cluster/fencing/topology';
+import { fencingState } from '../../cluster/state/cib';
 import { type MoveConstraint, moveConstraints } from '../../cluster/state/group';
 import { groupStarts, latest, type Operated, operations } from '../../cluster/state/history';
 import { clusterLog, emptyLog, wholeHistory } from '../../cluster/state/log';
@@ -131,7 +134,7 @@ function notesOf(cluster: Cluster): string[] {
     activeNode === undefined && !isGroupInTransition(cluster) && groupFailures(cluster).failed.length > 0;
   const next = activeNode === undefined ? undefined : successors(cluster, activeNode);
   return [
-    ...groupObstacles(cluster).map(({ text, advice }) => `${text}: ${advice}`),
+    ...[...groupObstacles(cluster), ...fencingGaps(cluster)].map(({ text, advice }) => `${text}: ${advice}`),
     ...(hasGivenUp
       ? [`${commandsFor('crm resource cleanup', ids)} lets the cluster try again where it has given up`]
       : []),
@@ -142,6 +145,12 @@ function notesOf(cluster: Cluster): string[] {
       return obstacle ? [`${node.name} ${obstacle.text}: ${obstacle.advice}`] : [];
     }),
   ];
+}
+
+/** A node that cannot be fenced blocks the failover when it is lost. */
+function fencingGaps({ cib, clusterNodes }: Cluster): Gap[] {
+  const fencing = readFencing(cib);
+  return fencingState(cib).enabled ? clusterNodes.flatMap((node) => fencingGap(fencing, node) ?? []) : [];
 }
 
 /** A constraint belongs to its move until the group is settled. xcatha-failover clears its own, which would also expire. */

@@ -1,6 +1,5 @@
 import { trimSlash } from '../../host/files/paths';
 import { Failure } from '../../ocf/failure';
-import { everyNode } from '../configuration/fencing';
 import {
   type Arbiter,
   type ClusterModel,
@@ -8,7 +7,6 @@ import {
   type Constraint,
   type FenceDevice,
   failureMeta,
-  hostsIn,
   locationPrefix,
   type NetworkResource,
   networkLocationPrefix,
@@ -21,13 +19,14 @@ import {
   sorted,
 } from '../configuration/model';
 import { services } from '../configuration/resources';
+import { arbiterId, everyNode } from '../fencing/devices';
+import { isArbitrated } from '../fencing/plan';
+import { type Level, levelElements, readFencing } from '../fencing/topology';
 import {
   type Cib,
   childrenOf,
   clusterProperty,
   constraints,
-  devicesOf,
-  fencingLevels,
   findConstraint,
   findResource,
   isFalse,
@@ -46,6 +45,8 @@ interface Notes {
   readonly kept: string[];
   /** What is ours in the cluster and says something else by now, or nothing: taken out before the model is loaded. */
   readonly outdated: XmlElement[];
+  /** Levels that the cluster has, with the devices that they are to have. */
+  readonly repaired: Level[];
 }
 
 /** The model as it is to be loaded into this very cluster, and how that differs from what is there. */
@@ -61,7 +62,7 @@ export interface CarriedOver extends Notes {
  * @throws Failure `id-taken` when one of our ids belongs to something else, `partly-registered`.
  */
 export function carryOver(model: ClusterModel, cib: Cib): CarriedOver {
-  const notes: Notes = { changes: [], kept: [], outdated: [] };
+  const notes: Notes = { changes: [], kept: [], outdated: [], repaired: [] };
   const group = findResource(cib, model.id);
   requireWholeGroup(model, cib, group);
   if (!group) notes.changes.push(`add group ${model.id} of ${model.resources.map(({ id }) => id).join(', ')}`);
@@ -75,6 +76,11 @@ export function carryOver(model: ClusterModel, cib: Cib): CarriedOver {
   keepConstraint(model.preference, preferenceText, cib, notes);
   const fences = model.fences.filter((fence) => isNewFence(fence, cib, notes));
   const arbiter = model.arbiter && keepArbiter(model.arbiter, cib, notes);
+  if (!arbiter && model.fences.length > 0) {
+    notes.kept.push(
+      `the fencing topology, without ${arbiterId}: nothing keeps a node that is cut off from fencing the other one`,
+    );
+  }
   const connectivity = model.connectivity && keepConnectivity(model.connectivity, cib, notes);
   const properties = keepProperties(model.properties, cib, notes);
   const merged = { ...model, meta, resources, network, filesystem, fences, arbiter, connectivity, properties };
@@ -236,18 +242,9 @@ function nodeText(node: string): string {
 /** How earlier versions decided a tie: each fencing of the management node was delayed by it. */
 const formerDelay = { name: 'priority-fencing-delay', value: '15s' };
 
-/** Levels are not added to a fencing topology that an administrator has made. */
-function keepArbiter(wanted: Arbiter, cib: Cib, notes: Notes): Arbiter | undefined {
-  const { id, type } = wanted.device;
-  const live = liveHelper(wanted.device, cib);
-  const there = fencingLevels(cib);
-  const isForeign = there.some((level) => !devicesOf(level).includes(id));
-  if (isForeign && !live) {
-    notes.kept.push(
-      `the fencing topology, without ${id}: nothing keeps a node that is cut off from fencing the other one`,
-    );
-    return undefined;
-  }
+function keepArbiter({ device, levels }: Arbiter, cib: Cib, notes: Notes): Arbiter {
+  const { id, type, params } = device;
+  const live = liveHelper(device, cib);
   if (!live) {
     notes.changes.push(`add ${id} (${type}), which decides whether a node may fence another one`);
     const delay = propertyEntry(cib, formerDelay.name);
@@ -256,35 +253,37 @@ function keepArbiter(wanted: Arbiter, cib: Cib, notes: Notes): Arbiter | undefin
       notes.outdated.push(delay);
     }
   }
-  const isThere = ({ by, target, index }: Arbiter['levels'][number]) =>
-    there.some(({ attributes }) => attributes[by] === target && attributes.index === index);
-  const levels = isForeign ? [] : wanted.levels.filter((level) => !isThere(level));
-  for (const { by, target, devices } of levels) {
-    notes.changes.push(`add fencing level for ${by === 'target' ? target : 'every node'}: ${devices}`);
-  }
-  const asked = [...there.filter((level) => devicesOf(level).includes(id)).map(targetOf), ...levels];
-  const isForAll = asked.some(({ by, target }) => by === 'target-pattern' && target === '.');
+  const added = keepLevels(levels, cib, notes);
+  const isUnlimited = levels.some(isArbitrated) && !params.settings.some(({ name }) => name === hostList);
   const listed = live && settingsOf(live, 'instance_attributes').find(({ attributes }) => attributes.name === hostList);
-  if (listed && isForAll) {
+  if (listed && isUnlimited) {
     notes.changes.push(`remove ${id} ${hostList}=${listed.attributes.value}, since a level is for all nodes`);
     notes.outdated.push(listed);
   }
-  return { device: keepResource(withHosts(wanted.device, hostsIn(asked)), live, notes), levels };
+  return { device: keepResource(device, live, notes), levels: added };
 }
 
 const hostList = 'pcmk_host_list';
 
-function targetOf({ attributes }: XmlElement): { readonly by: string; readonly target: string } {
-  const by = ['target', 'target-pattern'].find((name) => attributes[name] !== undefined) ?? 'target-attribute';
-  return { by, target: attributes[by] ?? '' };
-}
-
-/** The arbiter asked about these nodes, and no others; where that cannot be listed, an administrator's list stays. */
-function withHosts(arbiter: Resource, hosts: Readonly<Record<string, string>>): Resource {
-  const { [hostList]: _, ...others } = Object.fromEntries(
-    arbiter.params.settings.map(({ name, value }) => [name, value]),
-  );
-  return { ...arbiter, params: settingSet(arbiter.params.id, sorted({ ...others, ...hosts })) };
+/** Compares the wanted topology with the cluster's, and returns the levels that are new. */
+function keepLevels(wanted: readonly Level[], cib: Cib, notes: Notes): Level[] {
+  const present = readFencing(cib).levels;
+  const targetText = ({ by, target }: Level): string =>
+    by === 'target-pattern' && target === '.' ? 'every node' : target;
+  for (const level of present) {
+    const title = `fencing level ${level.index} for ${targetText(level)}`;
+    const next = wanted.find(({ id }) => id === level.id);
+    if (next === undefined) {
+      notes.changes.push(`remove ${title}, which has no fencing device`);
+      notes.outdated.push(...levelElements(cib).filter(({ attributes }) => attributes.id === level.id));
+    } else if (next.devices.join() !== level.devices.join()) {
+      notes.changes.push(`change ${title} from ${level.devices.join()} to ${next.devices.join()}`);
+      notes.repaired.push(next);
+    }
+  }
+  const added = wanted.filter((level) => !present.some(({ id }) => id === level.id));
+  for (const level of added) notes.changes.push(`add fencing level for ${targetText(level)}: ${level.devices.join()}`);
+  return added;
 }
 
 function keepFilesystem(wanted: Resource, cib: Cib, notes: Notes): Resource {

@@ -3,28 +3,21 @@ import { readLocalFile } from '../../host/files/localfile';
 import { Failure } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/returncodes';
 import type { FenceRequest } from '../configuration/fencing';
-import { arbiterId, buildModel, fenceId, filesystemId, pingId, type Surroundings } from '../configuration/model';
+import { buildModel, filesystemId, pingId, type Surroundings } from '../configuration/model';
 import { render } from '../configuration/render';
 import { type GroupOptions, optionProblems } from '../configuration/resources';
 import { inShell } from '../configuration/shell';
+import { arbiterId, fenceId } from '../fencing/devices';
+import { readFencing } from '../fencing/topology';
 import { type ClusterAccess, queryCib, runTool, runToolOk } from '../state/access';
-import {
-  allNodes,
-  type Cib,
-  clusterNodes,
-  clusterProperty,
-  fencingState,
-  findResource,
-  hasWatchdog,
-  isFalse,
-} from '../state/cib';
+import { allNodes, type Cib, clusterNodes, clusterProperty, fencingState, findResource, isFalse } from '../state/cib';
 import { registeredParameters } from '../state/group';
 import { resolveStorage } from '../state/storage';
 import { type CarriedOver, carryOver } from './carryover';
-import { applyPatch, backUp, backupDirectory, type Draft, draftPatch, verifyDraft } from './change';
+import { applyPatch, backUp, backupDirectory, type Draft, draftPatch, setLevelDevices, verifyDraft } from './change';
 
 /** What is to be registered. */
-export interface RegistrationRequest extends Omit<Surroundings, 'storage' | 'notOn' | 'hasArbiter'> {
+export interface RegistrationRequest extends Omit<Surroundings, 'storage' | 'notOn' | 'existing'> {
   readonly options: GroupOptions;
   /** The resource that provides the shared directory: RESOURCE or RESOURCE:promoted. */
   readonly after?: string | undefined;
@@ -79,8 +72,8 @@ export async function planRegistration(
   const directory = registeredParameters(cib) ? undefined : request.options.directory;
   const storage = request.after === undefined ? undefined : resolveStorage(request.after, cib, directory);
   const notOn = request.nodes && allNodes(cib).filter((node) => !request.nodes?.includes(node));
-  const hasArbiter = findResource(cib, arbiterId) !== undefined;
-  const carried = carryOver(buildModel(request.options, { ...request, storage, notOn, hasArbiter }), cib);
+  const existing = readFencing(cib);
+  const carried = carryOver(buildModel(request.options, { ...request, storage, notOn, existing }), cib);
   const { changes, kept } = carried;
   if (changes.length === 0) return { changes, kept, shell: undefined, before: cib.text, patch: '' };
   let shell: Shell = 'cibadmin';
@@ -149,12 +142,13 @@ export function requireFencing(
   fences: readonly FenceRequest[] = [],
   corosync = readLocalFile(corosyncConf) ?? '',
 ): void {
-  const { enabled, offBy, devices } = fencingState(cib);
+  const { enabled, offBy } = fencingState(cib);
+  const kinds = readFencing(cib).devices.flatMap(({ kind, isEnabled }) => (isEnabled ? [kind] : []));
   // One that is there stays as it is, disabled or not.
   const added = fences.filter(({ node }) => !findResource(cib, fenceId(node)));
   // Two nodes that fence themselves by their watchdogs alone need a third vote.
-  const fencesItself = hasWatchdog(cib) && (clusterNodes(cib).length > 2 || hasQuorumDevice(corosync));
-  if (noFencing || (enabled && (devices.length + added.length > 0 || fencesItself))) return;
+  const fencesItself = kinds.includes('watchdog') && (clusterNodes(cib).length > 2 || hasQuorumDevice(corosync));
+  if (noFencing || (enabled && (kinds.includes('power') || added.length > 0 || fencesItself))) return;
   const seen = enabled
     ? 'the cluster has no fencing device that is enabled'
     : `fencing is turned off in the cluster (${offBy}=false)`;
@@ -190,6 +184,7 @@ async function load(carried: CarriedOver, shell: Shell, draft: Draft, templates:
   for (const { name, attributes } of carried.outdated) {
     await runToolOk('cibadmin', ['--delete', '--xml-text', `<${name} id="${attributes.id}"/>`], draft.access);
   }
+  for (const level of carried.repaired) await setLevelDevices(draft, level);
   const format = shell === 'cibadmin' ? 'cib' : shell;
   const file = draft.writeFile(`group.${format}`, render(carried.model, format, templates));
   const [program, ...args] = {

@@ -1,29 +1,15 @@
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
-import {
-  arbiterId,
-  colocationId,
-  groupId,
-  locationPrefix,
-  orderId,
-  pingId,
-  takeoverProperties,
-} from '../configuration/model';
+import { colocationId, groupId, locationPrefix, orderId, pingId, takeoverProperties } from '../configuration/model';
 import { groupResources, network, resourceDefinitions } from '../configuration/resources';
 import { inShell } from '../configuration/shell';
+import { arbiterId } from '../fencing/devices';
+import { isArbitrated } from '../fencing/plan';
+import { type Level, levelElements, readFencing } from '../fencing/topology';
 import { type ClusterAccess, queryCib, runToolOk } from '../state/access';
-import {
-  type Cib,
-  constraints,
-  descendants,
-  devicesOf,
-  fencingLevels,
-  findResource,
-  propertyEntry,
-  type XmlElement,
-} from '../state/cib';
+import { type Cib, constraints, descendants, findResource, propertyEntry, type XmlElement } from '../state/cib';
 import { clusterSituation } from '../state/situation';
-import { applyPatch, backUp, backupDirectory, draftPatch } from './change';
+import { applyPatch, backUp, backupDirectory, draftPatch, setLevelDevices } from './change';
 
 export interface UnregistrationRequest {
   /** Stop the group first, waiting until this deadline. Without one a group that runs is refused. */
@@ -54,10 +40,7 @@ export async function unregister(
   const objects = ownedObjects(cib);
   if (objects.length === 0) return { removed: [] };
   const patch = await draftPatch(cib.text, access, async (draft) => {
-    for (const { id, devices } of levelsWithoutArbiter(cib)) {
-      const text = `<fencing-level id="${id}" devices="${devices}"/>`;
-      await runToolOk('cibadmin', ['--modify', '--xml-text', text], draft.access);
-    }
+    for (const level of levelsWithoutArbiter(cib)) await setLevelDevices(draft, level);
     for (const { name, attributes } of objects) {
       await runToolOk('cibadmin', ['--delete', '--xml-text', `<${name} id="${attributes.id}"/>`], draft.access);
     }
@@ -78,7 +61,8 @@ export function ownedObjects(cib: Cib): XmlElement[] {
     (constraint) => isOurs(constraint.attributes.id ?? '') || (group !== undefined && namesAny(constraint, ids)),
   );
   const arbiter = findResource(cib, arbiterId);
-  const levels = isOurTopology(cib) ? fencingLevels(cib) : [];
+  const staying = remainingLevels(cib).map(({ id }) => id);
+  const levels = levelElements(cib).filter(({ attributes: { id = '' } }) => !staying.includes(id));
   const resources = [...levels, arbiter, ping, beside, group].filter((element) => element !== undefined);
   if (about.length + resources.length === 0) return [];
   // With another value they belong to an administrator, and also where nothing else is ours.
@@ -107,22 +91,19 @@ function requireNoForeignResources(cib: Cib): void {
   if (problem !== undefined) throw new Failure('group-shared', problem);
 }
 
-/** Each level is as it was registered: the arbiter, and one device that needs no level without it. */
-function isOurTopology(cib: Cib): boolean {
-  return fencingLevels(cib).every((level) => devicesOf(level)[0] === arbiterId && devicesOf(level).length === 2);
+/** The topology without the arbiter. None is left where each level is as it was registered: the arbiter and one device. */
+function remainingLevels(cib: Cib): Level[] {
+  const { levels } = readFencing(cib);
+  if (levels.every(({ devices }) => devices[0] === arbiterId && devices.length <= 2)) return [];
+  return levels
+    .map((level) => ({ ...level, devices: level.devices.filter((id) => id !== arbiterId) }))
+    .filter(({ devices }) => devices.length > 0);
 }
 
-/** In a topology that an administrator has made, or made something of, levels go on with their other devices. */
-export function levelsWithoutArbiter(cib: Cib): { readonly id: string; readonly devices: string }[] {
-  if (isOurTopology(cib)) return [];
-  return fencingLevels(cib)
-    .filter((level) => devicesOf(level).includes(arbiterId))
-    .map((level) => ({
-      id: level.attributes.id ?? '',
-      devices: devicesOf(level)
-        .filter((device) => device !== arbiterId)
-        .join(','),
-    }));
+/** The levels that stay, and lose the arbiter. */
+export function levelsWithoutArbiter(cib: Cib): Level[] {
+  const arbitrated = readFencing(cib).levels.filter(isArbitrated);
+  return remainingLevels(cib).filter((level) => arbitrated.some(({ id }) => id === level.id));
 }
 
 function isOurs(constraintId: string): boolean {

@@ -2,6 +2,7 @@ import { readLocalFile } from '../../host/files/localfile';
 import { readSecretLine } from '../../host/files/secretfile';
 import { Failure, messageOf } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/returncodes';
+import { everyNode } from '../fencing/devices';
 import { inShell } from './shell';
 
 /** A fencing device that is to be registered: what makes sure that a node is off. */
@@ -12,9 +13,6 @@ export interface FenceRequest {
   readonly agent: string;
   readonly params: Readonly<Record<string, string>>;
 }
-
-/** In place of a node's name: the device fences every node, and knows by itself which is which (pcmk_host_map helps it). */
-export const everyNode = 'all';
 
 /** How one is written. */
 export const fenceForm = 'NODE=AGENT:key=value,key=value';

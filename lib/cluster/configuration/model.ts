@@ -1,5 +1,8 @@
 import { definition as fenceAgent } from '../../../agents/fence_xcatha';
-import { everyNode, type FenceRequest } from './fencing';
+import { arbiterId, type Device, everyNode, fenceId, newDevice } from '../fencing/devices';
+import { arbitratedNodes, planLevels } from '../fencing/plan';
+import type { Fencing, Level } from '../fencing/topology';
+import type { FenceRequest } from './fencing';
 import {
   db,
   type GroupOptions,
@@ -24,8 +27,8 @@ export interface Surroundings {
   /** The preferred node of the group. */
   readonly prefer?: string | undefined;
   readonly fences?: readonly FenceRequest[] | undefined;
-  /** The cluster has the arbiter already: it gets the changed parameters. */
-  readonly hasArbiter?: boolean | undefined;
+  /** The fencing that the cluster has already. */
+  readonly existing?: Fencing | undefined;
   /** Addresses that a node with a working network reaches. */
   readonly ping?: readonly string[] | undefined;
 }
@@ -108,13 +111,7 @@ export const networkLocationPrefix = `${network.name}-not-on-`;
 export const pingId = 'xcat-ping';
 /** The resource that mounts the shared directory, where xcatha-setup registers that too. */
 export const filesystemId = 'fs-xcat';
-export const arbiterId = 'fence-xcatha';
 export const provider = 'xcat';
-
-/** The id of a node's fencing device. */
-export function fenceId(node: string): string {
-  return `fence-${node}`;
-}
 
 /** The commands that apply to these resources: each names the group, or the resource beside it. */
 export function commandsFor(command: string, resources: readonly string[], end = ''): string {
@@ -139,9 +136,11 @@ export const takeoverProperties = {
   'transition-delay': '50ms',
 } as const satisfies Readonly<Record<string, string>>;
 
+const noDevices: Fencing = { devices: [], levels: [], nodes: [] };
+
 /** Builds the model. */
 export function buildModel(options: GroupOptions, surroundings: Surroundings = {}): ClusterModel {
-  const { filesystem, noFencing, notOn, prefer, fences = [], hasArbiter, ping } = surroundings;
+  const { filesystem, noFencing, notOn, prefer, fences = [], existing = noDevices, ping } = surroundings;
   const storage = filesystem ? { id: filesystemId, promoted: false } : surroundings.storage;
   const keptOff = (prefix: string, rsc: string) =>
     notOn?.map((node) => ({ id: `${prefix}${node}`, rsc, node, score: '-INFINITY', 'resource-discovery': 'never' }));
@@ -168,7 +167,7 @@ export function buildModel(options: GroupOptions, surroundings: Surroundings = {
     locations: keptOff(locationPrefix, groupId)?.concat(keptOff(networkLocationPrefix, network.name) ?? []),
     preference: prefer === undefined ? undefined : { id: 'g-xcat-prefers', rsc: groupId, node: prefer, score: '50' },
     fences: fences.map(buildFence),
-    arbiter: hasArbiter || fences.length > 0 ? buildArbiter(options, ping, fences) : undefined,
+    arbiter: buildArbiter(options, ping, existing, fences),
     connectivity: ping && buildConnectivity(ping),
     // The set that all tools write cluster properties into.
     properties: settingSet('cib-bootstrap-options', {
@@ -276,46 +275,57 @@ function buildFence({ node, agent, params }: FenceRequest) {
  */
 export const arbiterHandling = { pcmk_action_limit: '-1', pcmk_off_retries: '1' };
 
-export type Arbiter = ReturnType<typeof buildArbiter>;
+/** A device that fences nobody and is asked before the others: it decides whether a node may fence another one. */
+export interface Arbiter {
+  readonly device: Resource;
+  /** The levels to load. In the plain model, this is the whole topology. */
+  readonly levels: readonly Level[];
+}
 
-/**
- * A device that fences nobody and is asked before each of these: it decides whether a node may fence another one. A node with a device of
- * its own has that for all as its second.
- */
-function buildArbiter({ ip, nic }: GroupOptions, ping: readonly string[] | undefined, fences: readonly FenceRequest[]) {
-  const params = { ip, ...(nic && { nic }), ...(ping && { ping: ping.join(' ') }), ...arbiterHandling };
-  const isForAll = fences.some(({ node }) => node === everyNode);
-  const levels = fences.flatMap(({ node }) => [
-    buildLevel(node, 1, node),
-    ...(isForAll && node !== everyNode ? [buildLevel(node, 2, everyNode)] : []),
-  ]);
+function buildArbiter(
+  { ip, nic }: GroupOptions,
+  ping: readonly string[] | undefined,
+  existing: Fencing,
+  fences: readonly FenceRequest[],
+): Arbiter | undefined {
+  const fencing = plannedFencing(existing, fences);
+  if (!fencing.devices.some(({ id }) => id === arbiterId)) return undefined;
+  // Without this limit Pacemaker would also ask it about nodes that have no level.
+  const hosts = arbitratedNodes(fencing)?.join(',');
+  const params = {
+    ip,
+    ...(nic && { nic }),
+    ...(ping && { ping: ping.join(' ') }),
+    ...arbiterHandling,
+    ...(hosts && { pcmk_host_list: hosts }),
+  };
   return {
-    device: buildResource(arbiterId, fenceAgent.name, { ...params, ...hostsIn(levels) }, [['monitor', '60s', '60s']]),
-    levels,
+    device: buildResource(arbiterId, fenceAgent.name, params, [['monitor', '60s', '60s']]),
+    levels: fencing.levels,
   };
 }
 
-/**
- * Limits the arbiter to nodes that have a fencing level. Without that, Pacemaker takes it for a device that fences every node, and one without
- * a level would count as fenced as soon as the arbiter agrees. No limit where a level is for all nodes.
- */
-export function hostsIn(levels: readonly { readonly by: string; readonly target: string }[]): Record<string, string> {
-  if (levels.length === 0 || levels.some(({ by }) => by !== 'target')) return {};
-  return { pcmk_host_list: [...new Set(levels.map(({ target }) => target))].sort().join(',') };
+/** The cluster's fencing once these devices are registered. The arbiter is not added to a topology that an administrator has made. */
+export function plannedFencing(existing: Fencing, fences: readonly FenceRequest[]): Fencing {
+  const isThere = (id: string): boolean => existing.devices.some((device) => device.id === id);
+  const added = fences.filter(({ node }) => !isThere(fenceId(node))).map(deviceFor);
+  const fencing = { ...existing, devices: [...existing.devices, ...added] };
+  const requested = fences.map(({ node }) => node);
+  const isForeign = existing.levels.some(({ devices }) => !devices.includes(arbiterId));
+  if (!isThere(arbiterId) && (fences.length === 0 || isForeign)) return fencing;
+  const arbiter = existing.devices.find(({ id }) => id === arbiterId) ?? newDevice(arbiterId, fenceAgent.name, {});
+  const withHosts = (hosts: readonly string[] | undefined): Fencing => {
+    const { pcmk_host_list: _, ...params } = arbiter.params;
+    const limited = { ...arbiter, params: { ...params, ...(hosts && { pcmk_host_list: hosts.join(',') }) } };
+    return { ...fencing, devices: [...fencing.devices.filter(({ id }) => id !== arbiterId), limited] };
+  };
+  const levels = planLevels(isThere(arbiterId) ? fencing : withHosts(requested), requested);
+  return { ...withHosts(arbitratedNodes({ ...fencing, levels })), levels };
 }
 
-/** "This node is fenced by these devices together, one after the other; by the next level where that fails." */
-function buildLevel(node: string, index: number, device: string) {
-  const isForAll = node === everyNode;
-  return {
-    id: `${fenceId(node)}-level-${index}`,
-    index: String(index),
-    /** The attribute that says whom it is about. */
-    by: isForAll ? 'target-pattern' : 'target',
-    // A dot is in every name.
-    target: isForAll ? '.' : node,
-    devices: `${arbiterId},${fenceId(device)}`,
-  };
+function deviceFor(request: FenceRequest): Device {
+  const { id, type, params } = buildFence(request).device;
+  return newDevice(id, type, Object.fromEntries(params.settings.map(({ name, value }) => [name, value])));
 }
 
 export type Connectivity = ReturnType<typeof buildConnectivity>;

@@ -119,7 +119,11 @@ function scopeOf(model: ClusterModel): Scope {
       ...(arbiter ? [{ ...resourceScope(arbiter.device), keptOff: '' }] : []),
       ...model.fences.map(({ device, keptOff, node }) => ({ ...resourceScope(device), keptOff, node })),
     ],
-    levels: arbiter?.levels ?? [],
+    levels: (arbiter?.levels ?? []).map((level) => ({
+      ...level,
+      index: String(level.index),
+      devices: level.devices.join(','),
+    })),
     pings: connectivity ? [{ ...resourceScope(connectivity.ping), clone: connectivity.clone }] : [],
     connectivities: connectivity
       ? [{ id: connectivity.rule.id, resource: connectivity.rule.rsc, attribute: connectivity.rule['score-attribute'] }]

@@ -120,48 +120,16 @@ export function propertyEntry(cib: Cib, name: string): XmlElement | undefined {
   return pairs.find((pair) => pair.attributes.name === name);
 }
 
-/**
- * Whether failed nodes are fenced, as configured; the property that turns it off, if so; and the ids of the devices that can do it: not those
- * that somebody has disabled.
- */
-export function fencingState(cib: Cib): {
-  readonly enabled: boolean;
-  readonly offBy: string;
-  readonly devices: readonly string[];
-} {
+/** Whether failed nodes are fenced, as configured; and the property that turns it off, if so. */
+export function fencingState(cib: Cib): { readonly enabled: boolean; readonly offBy: string } {
   // Pacemaker 3.0.2 has renamed the property and reads the old name too.
   const off = ['fencing-enabled', 'stonith-enabled'].find((name) => isFalse(clusterProperty(cib, name)));
-  return {
-    enabled: off === undefined,
-    offBy: off ?? 'stonith-enabled',
-    devices: stonithResources(cib, (agent) => !arbiters.includes(agent)),
-  };
-}
-
-/** Whether a node that loses the cluster is reset by its own watchdog: SBD without a disk. */
-export function hasWatchdog(cib: Cib): boolean {
-  const time = clusterProperty(cib, 'stonith-watchdog-timeout') ?? clusterProperty(cib, 'fencing-watchdog-timeout');
-  return isTrue(clusterProperty(cib, 'have-watchdog')) && isTime(time);
+  return { enabled: off === undefined, offBy: off ?? 'stonith-enabled' };
 }
 
 /** Whether a time is set, and not to nothing. */
 export function isTime(text = '0'): boolean {
   return !/^0\D*$/.test(text);
-}
-
-/** Agents that do not fence themselves: they decide whether the next device may. */
-const arbiters = ['fence_xcatha', 'fence_heuristics_ping'];
-
-/** The ids of those that decide whether the others may. */
-export function fencingArbiters(cib: Cib): string[] {
-  return stonithResources(cib, (agent) => arbiters.includes(agent));
-}
-
-function stonithResources(cib: Cib, isWanted: (agent: string) => boolean): string[] {
-  return primitives(cib)
-    .filter(({ attributes }) => attributes.class === 'stonith' && isWanted(attributes.type ?? ''))
-    .filter((primitive) => !isDisabled(primitive))
-    .map((primitive) => primitive.attributes.id ?? '');
 }
 
 /** All primitives, wherever they are. */
@@ -177,23 +145,13 @@ export function isBarred(cib: Cib, resource: XmlElement, node: string): boolean 
 }
 
 /** Whether a resource, or the group or clone that it is in, is stopped on purpose. */
-function isDisabled(resource: XmlElement): boolean {
+export function isDisabled(resource: XmlElement): boolean {
   return isStoppedByRole(resource) || (resource.parent !== undefined && isDisabled(resource.parent));
 }
 
 /** Whether its own target-role stops a resource. */
 export function isStoppedByRole(resource: XmlElement): boolean {
   return /^stopped$/i.test(valuesOf(resource, 'meta_attributes')['target-role'] ?? '');
-}
-
-/** The levels of the fencing topology. */
-export function fencingLevels(cib: Cib): XmlElement[] {
-  return childrenOf(childOf(cib.configuration, 'fencing-topology'), 'fencing-level');
-}
-
-/** The devices of a level, in the order in which they are asked. */
-export function devicesOf(level: XmlElement): string[] {
-  return (level.attributes.devices ?? '').split(',').map((device) => device.trim());
 }
 
 /** The nvpairs in an element's own sets of one kind (`instance_attributes`, `meta_attributes`, ...), those under a rule left out. */

@@ -7,7 +7,6 @@ import { parameterProblem } from '../../../lib/ocf/parameters';
 
 /** A healthy node that has lost one which was not the management node, but for what is said otherwise. */
 const lost: View = {
-  isSelf: async () => false,
   isDoomed: async () => false,
   isMember: async () => false,
   whyCutOff: async () => undefined,
@@ -62,18 +61,20 @@ test('a management node that lives has a head start', async (t) => {
   t.equal(found[0], 'it has joined the cluster again');
 });
 
-test('a node that is alone and to be fenced lets the other one fence first, and never fences itself', async (t) => {
+test('a node that is alone and to be fenced lets the other one fence first', async (t) => {
   const [reason, ms] = await judge({ isDoomed: async () => true });
   t.equal(reason, undefined, 'if nobody has, the other one is dead');
   t.ok(ms >= 2 * patience.tie, `${ms} ms`);
-  const self = await judge({ isMember: async () => true, isSelf: async () => true });
-  t.match(self[0], /no node fences itself/);
 });
 
 /** Runs the agent as Pacemaker does (a text for stdin), or as a person does (words). */
-async function run(given: string | readonly string[], objection = agent.objection) {
+async function run(
+  given: string | readonly string[],
+  objection = agent.objection,
+  hazard: typeof agent.hazard = async () => undefined,
+) {
   const said = { stdout: '', stderr: '' };
-  const code = await runFenceAgent({ ...agent, objection }, typeof given === 'string' ? [] : given, {
+  const code = await runFenceAgent({ ...agent, objection, hazard }, typeof given === 'string' ? [] : given, {
     env: {},
     stdin: () => (typeof given === 'string' ? given : ''),
     stdout: (text) => {
@@ -100,7 +101,24 @@ test('options are understood from stdin and from a command line', async (t) => {
   ]);
 });
 
-test('a refusal is said in one line; what goes wrong in here keeps nobody from being fenced', async (t) => {
+test('it refuses when its consent could count alone, or when it cannot tell', async (t) => {
+  const consent = async () => undefined;
+  const unreadable = async () => {
+    throw new Error('cibadmin timed out');
+  };
+  for (const action of ['off', 'reboot']) {
+    const input = `action=${action}\nnodename=mn1\nip=10.0.0.100\n`;
+    t.match(await run(input, consent, async () => 'no level'), {
+      code: 1,
+      stderr: 'mn1 is not fenced from here: no level',
+    });
+    t.match(await run(input, consent, unreadable), { code: 1, stderr: 'cibadmin timed out' });
+  }
+  t.equal((await run('action=off\nnodename=mn1\nip=ten\n', consent, unreadable)).code, 1, 'also with a bad parameter');
+  t.match(await run('action=off\nip=10.0.0.100\n', consent), { code: 1, stderr: 'no node to fence' });
+});
+
+test('a refusal is said in one line; with a real device behind it, an error keeps nobody from being fenced', async (t) => {
   const off = 'action=off\nnodename=mn1\nip=10.0.0.100\n';
   t.same(await run(off, async () => 'not now'), { code: 1, stdout: '', stderr: 'fence_xcatha: not now\n' });
   const broken = async () => {

@@ -108,7 +108,8 @@ test('every check is shown to find something', async (t) => {
 });
 
 test('a watchdog on each node is fencing too, without a device', async (t) => {
-  const bare = (text: string) => text.replace(/class="stonith" type="fence_lab"/g, 'class="ocf" type="Dummy"');
+  const bare = (text: string) =>
+    text.replaceAll('class="stonith"', 'class="ocf"').replace(/<fencing-topology>.*<\/fencing-topology>/, '');
   const watchdog = (text: string) =>
     bare(text)
       .replace('name="have-watchdog" value="false"', 'name="have-watchdog" value="true"')

@@ -32,8 +32,14 @@ export const fencingDefects: readonly Defect[] = [
   {
     id: 'fencing-devices',
     state: 'problem',
-    evidence: /^the cluster may consider mn2 fenced as soon as fence-xcatha agrees/,
+    evidence: /^mn2 has no fencing level, so the cluster takes fence-xcatha for a device/,
     edits: inCib(/<fencing-level id="level-mn2"[^>]*>/, ''),
+  },
+  {
+    id: 'fencing-devices',
+    state: 'problem',
+    evidence: /^mn2 cannot be fenced: level 1 of mn2 \(fence-xcatha\) has no fencing device after the arbiter$/,
+    edits: inCib('devices="fence-xcatha,fence-mn2"', 'devices="fence-xcatha"'),
   },
   {
     id: 'fencing-placement',

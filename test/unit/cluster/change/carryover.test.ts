@@ -1,6 +1,5 @@
 import { test } from 'tap';
 import { type CarriedOver, carryOver } from '../../../../lib/cluster/change/carryover';
-import { levelsWithoutArbiter, ownedObjects } from '../../../../lib/cluster/change/unregister';
 import { buildModel } from '../../../../lib/cluster/configuration/model';
 import { render } from '../../../../lib/cluster/configuration/render';
 import type { GroupOptions } from '../../../../lib/cluster/configuration/resources';
@@ -315,83 +314,4 @@ test("another provider's resource of our name and type, in our group", async (t)
 test('a group with a member missing is not completed behind the others', async (t) => {
   const live = await registered((text) => text.replace(/<primitive id="xcat-db".*?<\/primitive>/s, ''));
   t.throws(() => carryOver(model(), live), { id: 'partly-registered', message: /lacks xcat-db,/ });
-});
-
-const fence = (node: string) => ({ node, agent: 'fence_x', params: {} });
-const fences = ['mn1', 'mn2'].map(fence);
-const devices = ['mn1', 'mn2'].map((node) => `<primitive id="fence-${node}" class="stonith" type="fence_x"/>`).join('');
-const delay = (value: string) =>
-  `<cluster_property_set id="p"><nvpair id="p1" name="priority-fencing-delay" value="${value}"/></cluster_property_set>`;
-
-test('who decides on fencing comes before devices that are there already, and ends the delay of earlier versions', async (t) => {
-  const wanted = buildModel(usual, { fences });
-  const carried = carryOver(wanted, await cib(devices, '', delay('15s')));
-  t.same(carried.changes.slice(2), [
-    'add fence-xcatha (fence_xcatha), which decides whether a node may fence another one',
-    'remove the cluster property priority-fencing-delay=15s, which fence-xcatha replaces',
-    'add fencing level for mn1: fence-xcatha,fence-mn1',
-    'add fencing level for mn2: fence-xcatha,fence-mn2',
-  ]);
-  t.same(idsOf(carried), ['p1']);
-  t.same(idsOf(carryOver(wanted, await cib(devices, '', delay('20s')))), [], "an administrator's own stays");
-});
-
-/** A cluster where it is registered, with its fencing levels as changed by `edit`. */
-async function arbitrated(edit = (text: string) => text) {
-  const xml = render(buildModel(usual, { fences }), 'cib', templates);
-  const constraints = sectionOf(xml, 'constraints');
-  const { text } = await cib(sectionOf(xml, 'resources'), constraints);
-  const levels = edit(sectionOf(xml, 'fencing-topology'));
-  return parseCib(text.replace('</constraints>', `</constraints><fencing-topology>${levels}</fencing-topology>`));
-}
-
-test('registered, it follows the address, also where no device is named again', async (t) => {
-  t.same(carryOver(buildModel(usual, { fences }), await arbitrated()).changes, []);
-  const moved = buildModel({ ...usual, ip: '10.0.0.101' }, { hasArbiter: true });
-  t.same(carryOver(moved, await arbitrated()).changes, [
-    'change xcat-vip ip from 10.0.0.100 to 10.0.0.101',
-    'change fence-xcatha ip from 10.0.0.100 to 10.0.0.101',
-  ]);
-  const grown = await arbitrated(changed('devices="fence-xcatha,fence-mn1"', 'devices="fence-xcatha,fence-mn1,pdu"'));
-  t.same(carryOver(buildModel(usual, { fences }), grown).changes, [], 'a level that has more devices by now stays');
-});
-
-test('who decides on fencing is asked about nodes with a level alone: another one would count as fenced', async (t) => {
-  const hosts = (carried: ReturnType<typeof carryOver>) =>
-    carried.model.arbiter?.device.params.settings.find(({ name }) => name === 'pcmk_host_list')?.value;
-  t.equal(hosts(carryOver(buildModel(usual, { fences: [fence('mn1')] }), await cib(devices))), 'mn1');
-  const live = await arbitrated();
-  const older = await parseCib(live.text.replace(/<nvpair [^>]*name="pcmk_host_list" value="mn1,mn2"\/>/, ''));
-  t.same(carryOver(buildModel(usual, { hasArbiter: true }), older).changes, [
-    'set fence-xcatha pcmk_host_list=mn1,mn2',
-  ]);
-  const third = carryOver(buildModel(usual, { fences: [fence('mn3')] }), live);
-  t.equal(third.changes.at(-1), 'change fence-xcatha pcmk_host_list from mn1,mn2 to mn1,mn2,mn3');
-  const forAll = carryOver(buildModel(usual, { fences: [fence('all')] }), live);
-  t.equal(hosts(forAll), undefined);
-  t.same(idsOf(forAll), ['fence-xcatha-instance_attributes-pcmk_host_list']);
-});
-
-test("nothing is added to an administrator's own fencing topology", async (t) => {
-  const own = (text: string) => text.replaceAll('fence-xcatha,', '');
-  const live = await arbitrated(own);
-  const bare = await parseCib(live.text.replace(/<primitive id="fence-xcatha".*?<\/primitive>/s, ''));
-  const carried = carryOver(buildModel(usual, { fences }), bare);
-  t.same([carried.changes, carried.model.arbiter], [[], undefined]);
-  t.match(carried.kept.at(-1), /^the fencing topology, without fence-xcatha: /);
-  t.same(carryOver(buildModel(usual, { fences }), live).model.arbiter?.levels, []);
-});
-
-test('what goes of it with the group, and what an administrator has made of its levels', async (t) => {
-  const going = (live: Awaited<ReturnType<typeof cib>>) =>
-    ownedObjects(live)
-      .map(({ attributes }) => attributes.id ?? '')
-      .filter((id) => /^fence-/.test(id));
-  t.same(going(await arbitrated()), ['fence-mn1-level-1', 'fence-mn2-level-1', 'fence-xcatha']);
-  const grown = await arbitrated(changed('devices="fence-xcatha,fence-mn1"', 'devices="fence-xcatha,fence-mn1,pdu"'));
-  t.same(going(grown), ['fence-xcatha']);
-  t.same(levelsWithoutArbiter(grown), [
-    { id: 'fence-mn1-level-1', devices: 'fence-mn1,pdu' },
-    { id: 'fence-mn2-level-1', devices: 'fence-mn2' },
-  ]);
 });

@@ -1,0 +1,70 @@
+import { setTimeout as setFileTimeout, test } from 'tap';
+import type { LabNode } from '../lab';
+import { waitUntil } from '../lab/processes';
+import { check } from './findings';
+import { Site } from './site';
+
+// fence-xcatha powers nothing off, so its consent must never be all that a fencing level consists of.
+setFileTimeout(900_000);
+
+let site: Site;
+let active: LabNode;
+let standby: LabNode;
+
+test('a pair whose fencing devices the set-up registers', async (t) => {
+  site = await Site.fresh('levels', (line) => t.comment(line), { fencedBy: 'setup' });
+  for (const { name } of site.lab.nodes) await site.setUp(name);
+  active = await site.waitActive();
+  standby = site.other(active);
+  t.equal(await askArbiter(standby, active), 0, 'fence_xcatha consents while a device follows it');
+});
+
+test('pcs replaces a device, which leaves fence-xcatha alone in the level', async (t) => {
+  const id = `fence-${active.name}`;
+  const params = [`pcmk_host_list=${active.name}`, 'pcmk_reboot_action=off'];
+  await standby.run(['pcs', 'stonith', 'delete', id], { timeoutMs: 180_000 });
+  await standby.run(['pcs', 'stonith', 'create', id, 'fence_lab', ...params], { timeoutMs: 180_000 });
+  t.match(await levels(), /devices="fence-xcatha"/);
+
+  t.equal(await askArbiter(standby, active), 1, 'fence_xcatha refuses');
+  t.match(
+    (await check(standby)).find((result) => result.id === 'fencing-devices'),
+    { state: 'problem', evidence: `level 1 of ${active.name}` },
+  );
+  t.match(await standby.exec(['xcatha-setup', 'status']), { code: 1, stdout: `${active.name} cannot be fenced` });
+});
+
+test('its cable is pulled: the node does not count as fenced, and nothing takes over', async (t) => {
+  await active.cutNetwork();
+  const outcome = async () => {
+    const status = await standby.run(['crm_mon', '--output-as=xml', '--fence-history=3']);
+    return /<fence_event [^>]*status="(failed|success)"/.exec(status)?.[1];
+  };
+  await waitUntil(async () => (await outcome()) !== undefined, 180_000, 'a fencing attempt has ended');
+  t.equal(await outcome(), 'failed');
+  t.same(site.holders(), [active.name]);
+});
+
+test('the set-up repairs the level: the node is powered off, and the other one takes over', async (t) => {
+  await site.setUp(standby.name);
+  t.match(await levels(), `devices="fence-xcatha,fence-${active.name}"`);
+  await site.waitActive(standby.name, 240_000);
+  t.notOk(active.hasPower());
+});
+
+test('fence_xcatha refuses when it cannot read the CIB', async (t) => {
+  await standby.run(['mount', '--bind', '/bin/false', '/usr/sbin/cibadmin']);
+  t.equal(await askArbiter(standby, active), 1);
+});
+
+test('the lab is taken down', async () => {
+  await site.lab.down();
+});
+
+function levels(): Promise<string> {
+  return standby.run(['cibadmin', '--query', '--scope', 'fencing-topology']);
+}
+
+async function askArbiter(on: LabNode, target: LabNode) {
+  return (await on.exec(['fence_xcatha', '-o', 'off', '-n', target.name, '--ip', site.lab.vip])).code;
+}

@@ -1,0 +1,108 @@
+import { test } from 'tap';
+import { levelsWithoutArbiter, ownedObjects } from '../../../../lib/cluster/change/unregister';
+import type { Cib } from '../../../../lib/cluster/state/cib';
+import { usual } from '../sources';
+import {
+  arbiter,
+  arbiterParams,
+  bothNodes,
+  cluster,
+  device,
+  ipmi,
+  level,
+  lines,
+  ownDevices,
+  ownLevels,
+  planned,
+  registration,
+  request,
+} from './clusters';
+
+const registered = (levels = ownLevels, devices = ownDevices) => cluster([arbiter, ...devices], levels);
+const [mn1Level = ''] = ownLevels;
+const [mn1Device = ''] = ownDevices;
+const whole = ['mn1 1: fence-xcatha,fence-mn1', 'mn2 1: fence-xcatha,fence-mn2'];
+
+test('the arbiter is put in front of devices that are there already, and ends the delay of earlier versions', async (t) => {
+  const carried = registration(await cluster(ownDevices, [], { 'priority-fencing-delay': '15s' }), bothNodes);
+  t.same(carried.changes, [
+    'add fence-xcatha (fence_xcatha), which decides whether a node may fence another one',
+    'remove the cluster property priority-fencing-delay=15s, which fence-xcatha replaces',
+    'add fencing level for mn1: fence-xcatha,fence-mn1',
+    'add fencing level for mn2: fence-xcatha,fence-mn2',
+  ]);
+  t.same(registration(await cluster(ownDevices, [], { 'priority-fencing-delay': '20s' }), bothNodes).outdated, []);
+});
+
+test('once registered, it follows the address, also where no device is named again', async (t) => {
+  t.same(registration(await registered(), bothNodes).changes, []);
+  t.same(registration(await registered(), [], { ...usual, ip: '10.0.0.101' }).changes, [
+    'change fence-xcatha ip from 10.0.0.100 to 10.0.0.101',
+  ]);
+  const grown = await registered([mn1Level, level('mn2', 1, 'fence-xcatha,fence-mn2,pdu')]);
+  t.same(registration(grown, bothNodes).changes, [], 'a level that has more devices by now stays');
+});
+
+test('the arbiter is asked only about nodes that have a level', async (t) => {
+  const hosts = ({ model }: ReturnType<typeof registration>) =>
+    model.arbiter?.device.params.settings.find(({ name }) => name === 'pcmk_host_list')?.value;
+  t.equal(hosts(registration(await cluster(ownDevices), [request('mn1')])), 'mn1');
+  const { pcmk_host_list: _, ...unlimited } = arbiterParams;
+  const older = await cluster([device('fence-xcatha', 'fence_xcatha', unlimited), ...ownDevices], ownLevels);
+  t.same(registration(older).changes, ['set fence-xcatha pcmk_host_list=mn1,mn2']);
+  const third = registration(await registered(), [request('mn3')]);
+  t.equal(third.changes.at(-1), 'change fence-xcatha pcmk_host_list from mn1,mn2 to mn1,mn2,mn3');
+  const forAll = registration(await registered(), [request('all')]);
+  t.equal(hosts(forAll), undefined);
+  t.same(
+    forAll.outdated.map(({ attributes }) => attributes.name),
+    ['pcmk_host_list'],
+  );
+});
+
+test('a level that has lost its device is repaired', async (t) => {
+  const emptied = [mn1Level, level('mn2', 1, 'fence-xcatha')];
+  t.same(registration(await registered(emptied)).changes, [
+    'change fencing level 1 for mn2 from fence-xcatha to fence-xcatha,fence-mn2',
+  ]);
+  t.same(planned(await registered(emptied, [mn1Device]), bothNodes), whole, 'with a device that --fence adds');
+  t.same(planned(await registered([mn1Level, level('mn2', 1, 'fence-xcatha,deleted')])), whole);
+  t.same(planned(await registered([mn1Level, level('mn2', 1, 'fence-mn2,fence-xcatha')])), whole);
+  t.same(planned(await registered([])), whole, 'also when all levels are gone');
+  const renamed = await registered(emptied, [mn1Device, ipmi('bmc2', 'mn2')]);
+  t.equal(planned(renamed)[1], 'mn2 1: fence-xcatha,bmc2');
+  const twoSupplies = await registered(emptied, [mn1Device, ipmi('pdu-a', 'mn2'), ipmi('pdu-b', 'mn2')]);
+  t.equal(planned(twoSupplies)[1], 'mn2 1: fence-xcatha,pdu-a,pdu-b', 'neither may count alone');
+});
+
+test('an empty level for which there is no device is removed', async (t) => {
+  const carried = registration(await registered([...ownLevels, level('mn2', 2, 'fence-xcatha')]));
+  t.same(carried.changes, ['remove fencing level 2 for mn2, which has no fencing device']);
+  t.same(
+    carried.outdated.map(({ attributes }) => attributes.id),
+    ['fence-mn2-level-2'],
+  );
+});
+
+test("nothing is added to an administrator's own fencing topology", async (t) => {
+  const own = ownLevels.map((text) => text.replace('fence-xcatha,', ''));
+  const carried = registration(await cluster(ownDevices, own), bothNodes);
+  t.same([carried.changes, carried.model.arbiter], [[], undefined]);
+  t.match(carried.kept.at(-1), /^the fencing topology, without fence-xcatha: /);
+  t.same(registration(await registered(own), bothNodes).changes, []);
+});
+
+function removed(cib: Cib) {
+  return ownedObjects(cib).map(({ attributes }) => attributes.id);
+}
+
+test('a removal takes our levels with it; those that an administrator has changed lose only the arbiter', async (t) => {
+  t.same(removed(await registered()), ['fence-mn1-level-1', 'fence-mn2-level-1', 'fence-xcatha']);
+  const grown = await registered([
+    mn1Level,
+    level('mn2', 1, 'fence-xcatha,fence-mn2,pdu'),
+    level('mn2', 2, 'fence-xcatha'),
+  ]);
+  t.same(removed(grown), ['fence-mn2-level-2', 'fence-xcatha']);
+  t.same(lines(levelsWithoutArbiter(grown)), ['mn1 1: fence-mn1', 'mn2 1: fence-mn2,pdu']);
+});
