@@ -1,8 +1,9 @@
 import { localAccounts } from '../host/accounts';
 import { listeningPorts } from '../host/network/ports';
+import { errorLine } from '../host/programs/error-line';
 import { releaseUnits, takeOverUnits } from '../host/programs/ownedunits';
 import { commandLine, isSuspended, killProcess, parentOf, processesBelow } from '../host/programs/processes';
-import { lastLines } from '../host/programs/unitlog';
+import { unitError } from '../host/programs/unitlog';
 import { unitProcesses } from '../host/programs/unitprocesses';
 import { disableAtBoot, killUnit, startUnit, stopUnit } from '../host/programs/units';
 import { ResourceMemory } from '../host/runstate';
@@ -67,11 +68,12 @@ async function start(kind: ServerKind, context: DatabaseContext): Promise<void> 
     await kind.requireFittingVersion(server, context);
     await kind.removeStaleFiles?.(server, context);
     await giveDataToServer(kind, server, context);
+    const began = Date.now();
     await startUnit(server.unit, deadline).catch((error: unknown) => {
       // It may only be slow: recovering a long log outlasts the patience of some units' own start commands.
       if (unitProcesses(server.unit).length === 0) context.log.warning(messageOf(error));
     });
-    await waitForTables(kind, server, connection, context);
+    await waitForTables(kind, server, connection, began, context);
   }
   // pgsqlsetup has it start at boot.
   if (!context.keepsBoot) await disableAtBoot(kind.bootUnits(server.unit), deadline);
@@ -110,10 +112,9 @@ async function giveDataToServer(
     const command = ['/bin/chown', '--recursive', '--no-dereference', ...words(from), '--', ...trees];
     const { code, stderr } = await programOnStorage(data, command, deadline, deadline.remaining());
     if (code === 0) continue;
-    const said = stderr.trim().split('\n')[0] ?? '';
     throw new Failure(
       'db-owner',
-      `${data} belongs to number ${from}, not to ${account}, and cannot be changed: ${said}`,
+      `${data} belongs to number ${from}, not to ${account}, and cannot be changed: ${errorLine(stderr)}`,
     );
   }
 }
@@ -126,6 +127,7 @@ async function waitForTables(
   kind: ServerKind,
   server: Server,
   connection: Connection,
+  began: number,
   context: DatabaseContext,
 ): Promise<void> {
   const { deadline } = context;
@@ -133,7 +135,7 @@ async function waitForTables(
   for (;;) {
     const answer = await ask(kind, connection, context);
     if (answer.ok) return;
-    if (unitProcesses(server.unit).length === 0) throw await whyItEnded(kind, server, context);
+    if (unitProcesses(server.unit).length === 0) throw await whyItEnded(kind, server, began, context);
     if (answer.id === 'db-access' || answer.id === 'db-tables') throw failureOf(answer);
     const isDeaf = answer.id === 'db-silent' && listeningPorts().has('tcp', connection.port);
     deafSince = isDeaf ? (deafSince ?? performance.now()) : undefined;
@@ -146,31 +148,21 @@ async function waitForTables(
   }
 }
 
-/** What a server says while it starts or stops, with the words of a failure. */
-const passing = /the database system is (starting up|shutting down)|terminating connection/i;
-
-async function whyItEnded(kind: ServerKind, server: Server, { deadline }: DatabaseContext): Promise<Failure> {
+async function whyItEnded(
+  kind: ServerKind,
+  server: Server,
+  began: number,
+  { deadline }: DatabaseContext,
+): Promise<Failure> {
   const { unit } = server;
-  const own = (await kind.ownLog(server, deadline)).split('\n').filter((line) => line !== '' && !passing.test(line));
-  // The file has earlier starts too. What ended it before it wrote there is in the journal.
-  const since = own.findLastIndex((line) => /starting (PostgreSQL|MariaDB|as process)/i.test(line));
-  const last = await lastLines(unit, 20, deadline);
-  const lines = last.some(isDecisive) ? last : [...last, ...own.slice(since + 1)];
-  const full = lines.find((line) => /No space left on device|disk (is )?full/i.test(line));
-  if (full) {
-    return new Failure(
-      'db-disk-full',
-      `${kind.name} has no space left on the shared directory (${full.slice(0, 200)}); make room`,
-    );
+  const logFile = (await kind.ownLog(server, deadline)).split('\n');
+  // The file has earlier starts too. What ended the server before it wrote there is in the journal.
+  const lastStart = logFile.findLastIndex((line) => /starting (PostgreSQL|MariaDB|as process)/i.test(line));
+  const error = await unitError(unit, began, deadline, logFile.slice(lastStart + 1).join('\n'));
+  if (/No space left on device|disk (is )?full/i.test(error)) {
+    return new Failure('db-disk-full', `${kind.name} has no space left on the shared directory (${error}); make room`);
   }
-  // The cluster keeps little of it: what the server gave up for is said first, without the time of day.
-  const decisive = lines.find(isDecisive)?.replace(/^.*?\b(PANIC|FATAL|ERROR)\b/, '$1');
-  const words = (decisive ?? lines.slice(-3).join('; ')).slice(0, 300);
-  return new Failure('db-down', `${kind.name} (unit ${unit}) ended after its start${words ? `: ${words}` : ''}`);
-}
-
-function isDecisive(line: string): boolean {
-  return /\b(PANIC|FATAL|ERROR)\b/.test(line);
+  return new Failure('db-down', `${kind.name} (unit ${unit}) ended after its start${error && `: ${error}`}`);
 }
 
 function whyItIsDeaf(
@@ -236,17 +228,17 @@ async function end(
   );
 }
 
+/** Older log entries do not explain why a server has just ended, ms. */
+const recentLogMs = 120_000;
+
 /** By what /proc shows: the server's processes, and that the main one is not stopped (SIGSTOP). Starts no program unless it is down. */
 async function check(kind: ServerKind, { resource, deadline }: DatabaseContext): Promise<undefined> {
   const { unit } = requireStarted(kind, resource);
   const pids = unitProcesses(unit);
   const main = pids.find((pid) => kind.isServer(commandLine(pid)) && !pids.includes(parentOf(pid) ?? 0));
   if (main === undefined) {
-    const words = (await lastLines(unit, 3, deadline)).join('; ').slice(0, 300);
-    throw new Failure(
-      'db-down',
-      `${kind.name} (unit ${unit}) does not run${words ? `; last lines of its log: ${words}` : ''}`,
-    );
+    const error = await unitError(unit, Date.now() - recentLogMs, deadline);
+    throw new Failure('db-down', `${kind.name} (unit ${unit}) does not run${error && `: ${error}`}`);
   }
   if (isSuspended(main)) throw hung(kind, main);
   return undefined;

@@ -4,7 +4,7 @@ import { removeFile, replaceFile } from '../host/files/atomicfile';
 import { namesIn, readLocalFile } from '../host/files/localfile';
 import { isBelow } from '../host/files/paths';
 import { prefixLength, sameNetwork } from '../host/network/ipaddress';
-import { run } from '../host/programs/run';
+import { failureCause, run } from '../host/programs/run';
 import { installedUnit, restartUnit, startUnit } from '../host/programs/units';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
@@ -116,11 +116,11 @@ async function driverCharacters(wanted: WantedDatabase, deadline: Deadline): Pro
   const script =
     'use DBI; chomp(my @login = <STDIN>); print DBI->connect(@login, {RaiseError => 1})->selectrow_array(q(SELECT @@character_set_client))';
   const login = `dbi:${mariadbProvision.location(wanted).replaceAll('|', '\n')}\n`;
-  const { code, stdout, stderr } = await run('perl', ['-e', script], { deadline, timeoutMs: 60_000, input: login });
-  if (code === 0 && /^\w+$/.test(stdout)) return stdout;
+  const result = await run('perl', ['-e', script], { deadline, timeoutMs: 60_000, input: login });
+  if (result.code === 0 && /^\w+$/.test(result.stdout)) return result.stdout;
   throw new Failure(
     'db-provision',
-    `Perl's driver for MariaDB does not reach xCAT's database: ${stderr.split('\n')[0]}`,
+    `Perl's driver for MariaDB does not reach xCAT's database: ${failureCause(result)}`,
   );
 }
 

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { readLocalFile } from '../host/files/localfile';
-import { failureText, run } from '../host/programs/run';
+import { failureCause, failureText, run } from '../host/programs/run';
 import { restartUnit, startUnit } from '../host/programs/units';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
@@ -181,7 +181,7 @@ async function initialize(deadline: Deadline): Promise<void> {
     : asPostgres('initdb', '--auth=ident', '-D', data);
   const result = await run(program, args, { deadline, timeoutMs: 120_000 });
   if (result.code === 0) return;
-  throw new Failure('db-provision', `${data} cannot be made: ${result.stderr.split('\n').slice(-3).join('; ')}`);
+  throw new Failure('db-provision', `${data} cannot be made: ${failureCause(result)}`);
 }
 
 /** Owned by its account, so that xCAT may make its tables: nobody else may from PostgreSQL 15 on. */

@@ -1,4 +1,4 @@
-import type { CommandResult, RunOptions } from '../host/programs/run';
+import { type CommandResult, failureCause, type RunOptions } from '../host/programs/run';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import type { TableContent } from './moving';
@@ -88,8 +88,9 @@ export async function runStatements(
   deadline: Deadline,
   stop: AbortSignal | undefined,
 ): Promise<string> {
-  const { code, stdout, stderr } = await client({ deadline, timeoutMs: 60_000, input: `${statements};\n`, stop });
-  if (code === 0) return stdout.trim();
-  const said = stderr.replace(/(IDENTIFIED BY|PASSWORD) '.*'/g, '$1 ...').split('\n')[0];
-  throw new Failure('db-provision', `${server} refused a statement of the set-up: ${said || 'no answer'}`);
+  const result = await client({ deadline, timeoutMs: 60_000, input: `${statements};\n`, stop });
+  if (result.code === 0) return result.stdout.trim();
+  // Standard output has the results of earlier statements, and no error.
+  const cause = failureCause({ ...result, stdout: '' });
+  throw new Failure('db-provision', `${server} refused a statement of the set-up: ${cause}`);
 }

@@ -1,4 +1,4 @@
-import type { CommandResult } from '../host/programs/run';
+import { type CommandResult, failureCause } from '../host/programs/run';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { ReturnCode } from '../ocf/returncodes';
@@ -91,13 +91,9 @@ export async function ask(kind: ServerKind, connection: Connection, context: Dat
   if (result.code === 0 && result.stdout.trim() === '1') return { ok: true };
   if (result.code === 0) return { ok: false, id: 'db-tables', text: `table site of database ${database} is empty` };
   // The cluster keeps little of it.
-  const words = result.stderr
-    .replace(kind.phrases ?? '', '')
-    .replace(/\s+/g, ' ')
-    .trim()
-    .slice(0, 250);
+  const words = failureCause({ ...result, stderr: result.stderr.replace(kind.phrases ?? '', '') });
   const said = result.timedOut ? `no answer within ${context.statementTimeoutMs} ms` : words;
-  const id = kind.meanings.find(([meant]) => meant.test(said))?.[1] ?? 'db-silent';
+  const id = kind.meanings.find(([meant]) => meant.test(result.stderr))?.[1] ?? 'db-silent';
   return { ok: false, id, text: `${kind.name} at ${host}: ${said}` };
 }
 

@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { errorLine } from '../host/programs/error-line';
 import { onStorage, programOnStorage } from '../host/storage/storage';
 import { Failure } from '../ocf/failure';
 import { configurationDirectory } from '../xcat/data/layout';
@@ -69,7 +70,7 @@ async function checkSoundness(
     // It takes the lock twice: for the schema, then for the check. On a busy table that is no dead storage.
     const result = await programOnStorage(configurationDirectory, query, deadline, 2 * statementTimeoutMs + 2000);
     if (result.code === 0 && result.stdout.trim() === 'ok') return undefined;
-    const said = (result.stderr.trim() || result.stdout.trim()).split('\n')[0] ?? '';
+    const said = errorLine(result.stderr, result.stdout);
     if (/database is locked|database is busy/i.test(said)) {
       return {
         id: 'sqlite-locked',

@@ -1,6 +1,6 @@
 import { uptimeSeconds } from '../host/clock';
 import { beganAt, findProcesses } from '../host/programs/processes';
-import { type CommandResult, failureText, type RunOptions, run } from '../host/programs/run';
+import { type CommandResult, failureCause, failureText, type RunOptions, run } from '../host/programs/run';
 import { onStorage, rememberStuckChild } from '../host/storage/storage';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
@@ -87,13 +87,16 @@ async function ask(command: string, args: readonly string[], deadline: Deadline)
 
 /** Exit codes of xCAT's clients (docs/xcat.md, section 2): they are errno values of the connection. */
 function requestFailure(answer: CommandResult): Failure {
-  const certificates = (text: string) => new Failure('xcatd-certificates', text);
+  const certificates = (text: string) => new Failure('xcatd-certificates', `${text} (${failureCause(answer)})`);
   switch (answer.code) {
     case 1:
       if (/client certificates/.test(answer.stdout)) {
         return certificates("xcatd does not know root: root's client certificate in /root/.xcat is missing");
       }
-      return new Failure('xcatd-denies', 'xcatd denies every request, as it does when it cannot read its database');
+      return new Failure(
+        'xcatd-denies',
+        `xcatd denies every request, as it does when it cannot read its database (${failureCause(answer)})`,
+      );
     case 104:
       return certificates(
         'xcatd closes each connection, as it does when its certificates in /etc/xcat/cert cannot be read',

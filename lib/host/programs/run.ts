@@ -3,7 +3,9 @@ import { join } from 'node:path';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { errnoOf, Failure } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/returncodes';
+import { errorLine } from './error-line';
 import { identify, killProcess } from './processes';
+import { redact } from './redact';
 
 /** How a command ended. Output is complete unless it timed out; the final newline is taken off. */
 export interface CommandResult {
@@ -140,20 +142,24 @@ export async function runOk(
   throw new Failure(result.timedOut ? 'command-timeout' : 'command-failed', failureText(result));
 }
 
-/** A failed command in one line: how it ended, and the end of its output. */
+/** A failed command in one line: how it ended, and the error in its output. */
 export function failureText(result: CommandResult): string {
-  const lines = (result.stderr.trim() || result.stdout.trim()).split('\n').filter((line) => line.trim() !== '');
-  // The cause may come before many lines about the consequences.
-  const cause = lines
-    .slice(0, -3)
-    .find((line) => /No space left on device|Disk quota exceeded|Read-only file/.test(line));
-  const words = [...(cause ? [cause] : []), ...lines.slice(-3)].join('; ').slice(0, 300);
-  if (result.missing) return `${result.command}: not installed`;
-  const end = result.timedOut ? 'timed out' : endOf(result);
-  return words ? `${result.command} ${end}: ${words}` : `${result.command} ${end}`;
+  const command = redact(result.command);
+  if (result.missing) return `${command}: not installed`;
+  const error = errorLine(result.stderr, result.stdout);
+  return error ? `${command} ${endOf(result)}: ${error}` : `${command} ${endOf(result)}`;
 }
 
-function endOf({ code, refusal }: CommandResult): string {
+/** Why a command failed, for a message that names the command itself: the error in its output, or else how it ended. */
+export function failureCause(result: CommandResult): string {
+  if (result.missing) return failureText(result);
+  const error = errorLine(result.stderr, result.stdout);
+  if (result.code !== undefined && error) return error;
+  return error ? `it ${endOf(result)}: ${error}` : `it ${endOf(result)}`;
+}
+
+function endOf({ code, refusal, timedOut }: CommandResult): string {
+  if (timedOut) return 'timed out';
   if (refusal !== undefined) return `could not be started (${refusal})`;
   return code === undefined ? 'was killed' : `ended with ${code}`;
 }

@@ -1,44 +1,84 @@
 import type { Deadline } from '../../ocf/deadline';
+import { explain, type OutputLine, outputLines } from './error-line';
 import { run } from './run';
 
 /** Lines that systemd logs for any unit that fails or ends, whatever the cause. */
 const commonplace =
-  /^(Stopp(ed|ing)|Started) |Failed to start |Failed with result |Control process exited|Scheduled restart job|Consumed .* CPU time|Deactivated successfully|Start request repeated|Found left-over/;
+  /^(Stopp(ed|ing)|Started) |Failed to start |Failed with result |Control process exited|Scheduled restart job|Consumed .* CPU time|Deactivated successfully|Found left-over/;
 
-/** How ISC dhcpd ends each of its complaints. */
-const boilerplate =
-  /^(If you think you have received this message due to a bug rather|than a configuration issue please read|bugs on either our web page|before submitting a bug|process and the information we find|exiting\.)/;
-
-/** The last lines in a unit's journal since its start that explain something; none when the journal cannot be asked. */
-export async function lastLines(unit: string, count: number, deadline: Deadline): Promise<string[]> {
-  return telling(await recentLines(unit, deadline)).slice(-count);
-}
-
-/** The latest lines in the journal of a unit, of earlier starts too; none when the journal cannot be asked. */
-export async function recentLines(unit: string, deadline: Deadline): Promise<JournalLine[]> {
-  const args = ['-u', `${unit}.service`, '-n', '60', '-o', 'json', '--output-fields=_PID,MESSAGE', '--no-pager'];
-  const journal = await run('journalctl', args, { deadline, timeoutMs: 3000 });
-  return journal.code === 0 ? journal.stdout.split('\n').flatMap(journalLine) : [];
-}
+/** The unit was ended from outside, so its own errors are not the cause. */
+const killed = /code=killed, status=9\/KILL|killed by the OOM killer/;
 
 /** A line of the journal, and whether it is the service manager's. */
-export interface JournalLine {
-  readonly text: string;
+export interface JournalLine extends OutputLine {
   readonly byManager: boolean;
 }
 
-/** The lines of the last start that explain something; all of its lines where none does. */
-export function telling(lines: readonly JournalLine[]): string[] {
-  const begun = lines.findLastIndex(({ text, byManager }) => byManager && text.startsWith('Starting '));
-  const since = lines.slice(begun + 1);
-  const found = since.filter(({ text, byManager }) => !(byManager ? commonplace : boilerplate).test(text));
-  return (found.length > 0 ? found : since).map(({ text }) => text);
+/**
+ * Why a unit failed, in one line without secrets; empty if its log does not say. Only entries after `since` count (ms since the
+ * epoch). `logFile` is the end of a log that the daemon writes instead of the journal.
+ */
+export async function unitError(unit: string, since: number, deadline: Deadline, logFile = ''): Promise<string> {
+  // systemctl returns before journald has stored the daemon's last lines.
+  await run('journalctl', ['--sync'], { deadline, timeoutMs: 2000 });
+  return journalError(await recentLines(unit, deadline, since), logFile);
 }
 
-/** systemd gives a text with unprintable characters as the numbers of its bytes. */
-function journalLine(line: string): JournalLine[] {
-  if (line === '') return [];
-  const { MESSAGE: said, _PID: pid } = JSON.parse(line) as { MESSAGE?: string | number[] | null; _PID?: string };
-  const text = Array.isArray(said) ? Buffer.from(said).toString() : (said ?? '');
-  return text.trim() === '' ? [] : [{ text, byManager: pid === '1' }];
+/** The error in a unit's journal, as a list of at most `count` lines. */
+export async function lastLines(unit: string, count: number, deadline: Deadline): Promise<string[]> {
+  return [await unitError(unit, 0, deadline)].slice(-count);
+}
+
+/** The latest lines in the journal of a unit, of earlier starts too; none when the journal cannot be asked. */
+export async function recentLines(unit: string, deadline: Deadline, since = 0): Promise<JournalLine[]> {
+  const format = ['-o', 'json', '--output-fields=_PID,PRIORITY,MESSAGE', '--no-pager'];
+  const args = ['-u', `${unit}.service`, '-n', '200', ...format];
+  const journal = await run('journalctl', args, { deadline, timeoutMs: 3000 });
+  return journal.code === 0 ? parseJournal(journal.stdout, since) : [];
+}
+
+/** What unitError makes of these lines: the daemon's own error if there is one, else how systemd saw it end. */
+export function journalError(journal: readonly JournalLine[], logFile = ''): string {
+  const lines = lastRun(journal);
+  const manager = lines.filter(({ byManager }) => byManager).map(({ text }) => text);
+  const own = explain(
+    lines.filter(({ byManager }) => !byManager),
+    outputLines(logFile),
+  );
+  const kill = manager.find((text) => killed.test(text));
+  if (own.isError) return kill === undefined ? own.text : `${kill}; ${own.text}`;
+  const ending = manager.find((text) => !commonplace.test(text));
+  return [ending, own.text].filter(Boolean).join('; ') || (manager.at(-1) ?? '');
+}
+
+/** The lines since the unit's last start. An automatic restart that has not failed yet does not count as a start. */
+function lastRun(lines: readonly JournalLine[]): readonly JournalLine[] {
+  const last = (pattern: RegExp, among = lines) =>
+    among.findLastIndex(({ text, byManager }) => byManager && pattern.test(text));
+  const restart = last(/Scheduled restart job/);
+  const ended = restart > last(/Failed with result /) ? lines.slice(0, restart) : lines;
+  // A unit of Type=simple logs only "Started".
+  const starting = last(/^Starting /, ended);
+  return ended.slice((starting < 0 ? last(/^Started /, ended) : starting) + 1);
+}
+
+interface JournalEntry {
+  /** The numbers of its bytes, if it has unprintable characters. */
+  readonly MESSAGE?: string | number[] | null;
+  readonly PRIORITY?: string;
+  readonly _PID?: string;
+  readonly __REALTIME_TIMESTAMP?: string;
+}
+
+const errorPriority = 3;
+
+/** Parses the output of `journalctl -o json`. Entries before `since` (ms since the epoch) are left out. */
+export function parseJournal(output: string, since = 0): JournalLine[] {
+  const entries = output.split('\n').flatMap((line) => (line === '' ? [] : [JSON.parse(line) as JournalEntry]));
+  return entries.flatMap(({ MESSAGE: message, PRIORITY: priority, _PID: pid, __REALTIME_TIMESTAMP: microseconds }) => {
+    if (Number(microseconds) / 1000 < since) return [];
+    const lines = outputLines(Array.isArray(message) ? Buffer.from(message).toString() : (message ?? ''));
+    const origin = { byManager: pid === '1', isError: Number(priority) <= errorPriority };
+    return lines.filter(({ text }) => text.trim() !== '').map(({ text }) => ({ text, ...origin }));
+  });
 }

@@ -1,0 +1,23 @@
+const secretName = String.raw`[\w.-]*(?:pass(?:word|wd|phrase)?|secret|token|community|api[_-]?key|_pw)`;
+const value = String.raw`(?:"(?:[^"\\]|\\.)*"?|'[^']*'?|[^\s;]+)`;
+
+/** Where programs repeat secrets in their messages. The first group is kept. */
+const secretPatterns: readonly RegExp[] = [
+  // SQL statements, and the fragments that MariaDB and PostgreSQL quote in a syntax error.
+  /(\b(?:IDENTIFIED (?:BY|VIA|WITH)|PASSWORD(?= ?\(?E?')) ?).*/g,
+  /(\bsyntax to use near |\bat or near (?="E?')).*/g,
+  // crm quotes the statement that it cannot parse, with the quotes around its values removed.
+  /(\bparsing '.*? params ).*/g,
+  new RegExp(`(\\bname="${secretName}" value=)${value}`, 'gi'),
+  new RegExp(`(\\b${secretName}(?:=|": *))${value}`, 'gi'),
+  // Keys in named.conf and dhcpd.conf.
+  /(\bsecret )(?:"[^"]*"?|\S+(?=;))/g,
+  // xCAT's cfgloc, and credentials in a URL.
+  /(\bdbname=[^|\s]*\|[^|\s]*\|)\S+/g,
+  /(:\/\/[^\s:/@]+:)[^\s/]+(?=@)/g,
+];
+
+/** One line of a program's output, or a command line, with passwords and keys replaced by `***`. */
+export function redact(line: string): string {
+  return secretPatterns.reduce((text, pattern) => text.replace(pattern, '$1***'), line);
+}
