@@ -8,7 +8,7 @@ import type { KnownValues, ParameterTable, ParameterValues } from '../lib/ocf/pa
 import { ReturnCode } from '../lib/ocf/returncodes';
 import { requireSharedData } from '../lib/xcat/data/attached';
 import { cfglocFile, parseCfgloc, readCfgloc } from '../lib/xcat/data/cfgloc';
-import { databaseEngines } from '../lib/xcat/data/layout';
+import { type DatabaseEngine, databaseEngines } from '../lib/xcat/data/layout';
 
 const parameters = {
   database: {
@@ -40,7 +40,8 @@ export const definition: AgentDefinition<typeof parameters> = {
   longdesc: `Runs the database that xCAT is configured for and makes sure that it answers before xCAT starts. A server (PostgreSQL,
 MariaDB) is started through its systemd unit and is ready when xCAT's own tables answer over the connection that
 /etc/xcat/cfgloc describes, through the virtual address; recovering its log after a crash may take most of the start timeout.
-Stop ends it and checks that no process uses the data. With SQLite, xCAT's default, there is no server: the table files must
+Stop ends the server that was started, whatever the parameters say by then, and checks that no process uses the data.
+With SQLite, xCAT's default, there is no server: the table files must
 be present, belong to the shared data and be sound.`,
   parameters,
   actions: [
@@ -66,6 +67,8 @@ export const agent: Agent<typeof parameters> = { definition, actions: { start, s
 async function start(values: Values, context: ActionContext): Promise<void> {
   requireSharedData(context.log);
   await requireEngine(values.database, context);
+  const earlier = startedEngine(context);
+  if (earlier !== undefined && earlier !== values.database) await stop(values, context);
   memory.remember(context.instance, { database: values.database });
   await databaseFor(values.database).start(databaseContext(values, context));
   context.log.info(`database ${values.database} is ready [Passed]`);
@@ -79,17 +82,30 @@ async function requireEngine(database: string, { deadline }: ActionContext): Pro
   throw new Failure('database-mismatch', text);
 }
 
+/**
+ * Ignores the parameter `database`, which may be invalid or may have changed since the start. Without a record of a start, it stops
+ * a server of any engine that works on the shared data.
+ */
 async function stop(values: Known, context: ActionContext): Promise<void> {
-  await databaseFor(values.database).stop(databaseContext(values, context));
+  const started = startedEngine(context);
+  for (const engine of started === undefined ? databaseEngines : [started]) {
+    await databaseFor(engine).stop(databaseContext(values, context));
+  }
   memory.forget(context.instance);
 }
 
 async function monitor(values: Values, context: ActionContext): Promise<Outcome> {
-  if (memory.recall(context.instance) === undefined) return { code: ReturnCode.notRunning };
-  const engine = databaseFor(values.database);
+  const started = startedEngine(context);
+  if (started === undefined) return { code: ReturnCode.notRunning };
+  const engine = databaseFor(started);
   const surroundings = databaseContext(values, context);
   const degradation = await (context.depth >= 10 ? engine.checkDeeply(surroundings) : engine.check(surroundings));
   return degradation ? { code: ReturnCode.degraded, ...degradation } : { code: ReturnCode.success };
+}
+
+function startedEngine({ instance }: ActionContext): DatabaseEngine | undefined {
+  const recorded = memory.recall(instance)?.database;
+  return databaseEngines.find((engine) => engine === recorded);
 }
 
 function databaseContext(values: Known, { instance, deadline, log }: ActionContext): DatabaseContext {

@@ -184,7 +184,7 @@ async function stop(kind: ServerKind, { resource = registered, deadline, log }: 
   const units = new Set([...(started ? [started.unit] : []), ...unitsOnSharedData(kind)]);
   // Another resource stops its own servers.
   for (const { unit } of memory.all(resource)) units.delete(unit);
-  const storageAnswers = await sharedStorageAnswers();
+  const storageAnswers = units.size === 0 || (await sharedStorageAnswers());
   for (const unit of units) {
     // A shutdown in order writes, and would hang beyond SIGKILL; without one the log is recovered at the next start.
     if (!storageAnswers) await killUnit(unit, deadline);

@@ -1,3 +1,4 @@
+import { writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-db';
 import { type Machine, machine } from './machine';
@@ -10,17 +11,23 @@ const parameters = { database: 'mariadb' };
 const well = { code: 0, reason: '' };
 
 const [stopped, started] = ['systemctl stop mariadb.service', 'systemctl start mariadb.service'];
+/** Database servers that the site runs itself. */
+const siteUnits = ['postgresql', 'other'];
 const reloaded = 'systemctl daemon-reload';
 
 /** A node whose server has these processes after its start, and answers while it runs. */
 function node(t: Test, processes = ['/usr/sbin/mariadbd']): Machine {
   const mn1 = machine(t, {
     files,
-    units: { mariadb: { processes, ports: [3306] } },
+    units: {
+      mariadb: { processes, ports: [3306] },
+      postgresql: { processes: ['/usr/bin/postgres'] },
+      other: { processes: ['/opt/bin/mariadbd'] },
+    },
     programs: {
       mariadbd: () => 'mariadbd  Ver 10.11.6-MariaDB',
       mariadb: () =>
-        mn1.systemd.running().length > 0 ? '1\n' : { code: 1, stderr: 'ERROR 2002 (HY000): no connection\n' },
+        mn1.systemd.running().includes('mariadb') ? '1\n' : { code: 1, stderr: 'ERROR 2002 (HY000): no connection\n' },
     },
   });
   return mn1;
@@ -45,8 +52,52 @@ test('a server that ends at once: the start says so, and the stop leaves nothing
   const mn1 = node(t, []);
   t.match(await mn1.run(agent, 'start', parameters), { code: 1, reason: /^\[db-down\].*ended after its start/ });
   t.match(await mn1.run(agent, 'monitor', parameters), { code: 1, reason: /^\[db-down\]/ });
-  t.strictSame(await mn1.run(agent, 'stop', {}), well, 'without its parameters, too');
+  t.strictSame(await mn1.run(agent, 'stop', parameters), well);
   t.strictSame(mn1.files(), files);
+});
+
+const wrongParameters = [
+  {},
+  { database: 'mariadbb' },
+  { database: 'sqlite' },
+  { database: 'postgresql' },
+  { ...parameters, unit: 'other' },
+];
+
+for (const wrong of wrongParameters) {
+  test(`stop with ${JSON.stringify(wrong)} ends the server that was started, and no other`, async (t) => {
+    const mn1 = node(t);
+    for (const unit of siteUnits) mn1.systemd.systemctl(['start', unit], '');
+    t.strictSame(await mn1.run(agent, 'start', parameters), well);
+    t.strictSame(mn1.systemd.running(), ['mariadb', ...siteUnits]);
+    t.strictSame(await mn1.run(agent, 'stop', wrong), well);
+    t.strictSame(mn1.systemd.running(), siteUnits);
+    t.strictSame(await mn1.run(agent, 'monitor', parameters), { code: 7, reason: '' });
+  });
+}
+
+test("stop leaves the site's own server running if the resource did not start it", async (t) => {
+  const mn1 = node(t);
+  mn1.systemd.systemctl(['start', 'mariadb'], '');
+  for (const given of [parameters, ...wrongParameters]) t.strictSame(await mn1.run(agent, 'stop', given), well);
+  t.strictSame([mn1.changes(), mn1.systemd.running()], [[], ['mariadb']]);
+});
+
+test('monitor watches the server that was started, whatever the parameter says now', async (t) => {
+  const mn1 = node(t);
+  await mn1.run(agent, 'start', parameters);
+  t.strictSame(await mn1.run(agent, 'monitor', { database: 'sqlite' }), well);
+  mn1.systemd.end('mariadb');
+  t.match(await mn1.run(agent, 'monitor', { database: 'sqlite' }), { code: 1, reason: /^\[db-down\] MariaDB/ });
+});
+
+test('a start for another engine stops the server of the earlier start', async (t) => {
+  const mn1 = node(t);
+  await mn1.run(agent, 'start', parameters);
+  writeFileSync('/etc/xcat/cfgloc', '');
+  for (const table of ['site', 'policy', 'nodelist']) writeFileSync(`/etc/xcat/${table}.sqlite`, '');
+  t.strictSame(await mn1.run(agent, 'start', { database: 'sqlite' }), well);
+  t.strictSame(mn1.systemd.running(), []);
 });
 
 test('where xCAT is configured for another engine nothing is touched', async (t) => {
