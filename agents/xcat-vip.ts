@@ -161,6 +161,8 @@ async function start(values: Values, context: ActionContext): Promise<void> {
   const { claimAddress } = await import('../lib/host/network/claim.js');
   const { announceInBackground } = await import('../lib/host/network/neighbours.js');
   const ip = canonicalIp(values.ip);
+  const earlier = memory.recall(context.instance);
+  if (earlier && earlier.address.ip !== ip) await stop(values, context);
   const nic = values.nic === undefined ? undefined : await kernelNic(values.nic, deadline);
   const held = await heldAddresses(deadline);
   const address = placeFor(ip, nic, values.cidr_netmask, held);
@@ -221,7 +223,8 @@ function requireInterface(nic: string, checkLink: boolean): void {
 async function stop(values: KnownValues<typeof parameters>, context: ActionContext): Promise<void> {
   const { deadline, log } = context;
   const known = memory.recall(context.instance);
-  const ip = values.ip === undefined ? known?.address.ip : canonicalIp(values.ip);
+  // The parameter may have changed since the start.
+  const ip = known?.address.ip ?? (values.ip === undefined ? undefined : canonicalIp(values.ip));
   if (ip === undefined) {
     const text = 'parameter ip is missing or invalid, and nothing was started here';
     throw new Failure('bad-parameter', text, ReturnCode.configured);
@@ -233,12 +236,14 @@ async function stop(values: KnownValues<typeof parameters>, context: ActionConte
   const back = () => restoreNames(ip, known?.hostname ?? virtualName, { ...context, deadline: before });
   await changingNames(before, back);
   if (values.cut_connections) await cut(ip, { ...context, deadline: before });
+  let error: string | undefined;
   for (const address of await addressesOf(ip, context)) {
     log.info(`removing ${ip}/${address.prefix} from ${address.nic}`);
-    await removeAddress(address, deadline);
+    error = (await removeAddress(address, deadline)) ?? error;
   }
   const [left] = await addressesOf(ip, context);
-  if (left) throw new Failure('vip-stays', `${ip} is still on ${left.nic} after it was removed`);
+  if (left)
+    throw new Failure('vip-stays', `${ip} is still on ${left.nic} after it was removed${error ? `: ${error}` : ''}`);
   memory.forget(context.instance);
 }
 

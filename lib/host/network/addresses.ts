@@ -2,7 +2,7 @@ import { networkInterfaces } from 'node:os';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { readLocalFile } from '../files/localfile';
-import { failureText, run, runOk } from '../programs/run';
+import { failureCause, failureText, run, runOk } from '../programs/run';
 import { interfaceSetting, linkState, splitAlias, withSettingOn } from './interfaces';
 import { familyOf, hexDigits } from './ipaddress';
 
@@ -117,12 +117,14 @@ export async function addAddress(address: HeldAddress, deadline: Deadline, detec
 
 /**
  * Removes exactly this address; the caller proves that it is gone. With the first IPv4 address of a network the kernel would
- * take all later ones of it away, the node's own among them, were it not told to keep them.
+ * take all later ones of it away, the node's own among them, were it not told to keep them. Returns the error of `ip`, if any.
  */
-export async function removeAddress(address: HeldAddress, deadline: Deadline): Promise<void> {
+export async function removeAddress(address: HeldAddress, deadline: Deadline): Promise<string | undefined> {
   const { nic, ip, prefix, secondary } = address;
   const words = ['address', 'delete', `${ip}/${prefix}`, 'dev', nic];
   const remove = () => run('ip', words, { deadline, timeoutMs: 5000 });
-  if (secondary || familyOf(ip) === 6) await remove();
-  else await withSettingOn(4, nic, 'promote_secondaries', remove);
+  const result = await (secondary || familyOf(ip) === 6
+    ? remove()
+    : withSettingOn(4, nic, 'promote_secondaries', remove));
+  return result.code === 0 ? undefined : failureCause(result);
 }

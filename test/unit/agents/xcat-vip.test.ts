@@ -61,7 +61,7 @@ test('a stop that cannot take the address away fails, after it has tried twice, 
   await mn1.run(agent, 'start', parameters);
   mn1.changes();
   mn1.refuse(removal);
-  t.match(await mn1.run(agent, 'stop', parameters), { code: 1, reason: /^\[vip-stays\]/ });
+  t.match(await mn1.run(agent, 'stop', parameters), { code: 1, reason: /^\[vip-stays\].*: refused$/ });
   t.strictSame(
     mn1.changes().filter((change) => change === removal),
     [removal, removal],
@@ -69,4 +69,25 @@ test('a stop that cannot take the address away fails, after it has tried twice, 
   mn1.refuse(undefined);
   t.strictSame(await mn1.run(agent, 'stop', {}), well, 'without its parameters, too');
   t.strictSame(mn1.files(), before);
+});
+
+for (const ip of ['10.0.0.101', '10.0.0.1']) {
+  test(`stop with ip changed to ${ip} removes the address that was started, and no other`, async (t) => {
+    const mn1 = machine(t, { files });
+    const before = mn1.files();
+    await mn1.run(agent, 'start', parameters);
+    t.strictSame(await mn1.run(agent, 'stop', { ip }), well);
+    t.strictSame(
+      mn1.changes().filter((change) => change.startsWith('ip address delete')),
+      [removal],
+    );
+    t.strictSame(mn1.files(), before);
+  });
+}
+
+test('a start with another ip removes the address of the earlier start', async (t) => {
+  const mn1 = machine(t, { files });
+  await mn1.run(agent, 'start', parameters);
+  t.strictSame(await mn1.run(agent, 'start', { ip: '10.0.0.101', hostname: 'mn' }), well);
+  t.ok(mn1.changes().includes(removal));
 });
