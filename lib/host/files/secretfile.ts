@@ -1,7 +1,8 @@
-import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { messageOf, onFile } from '../../ocf/failure';
+import { onFile } from '../../ocf/failure';
 import { dropLeftovers, runStateDirectory } from '../runstate';
+import { isGarbled, readSmallFile, textLines } from './text-file';
 
 /**
  * Lets `work` give a program a secret in a file: in memory, for root's eyes only, gone when the work is done. What a process
@@ -20,21 +21,15 @@ export async function withSecretFile<T>(text: string, work: (path: string) => Pr
   }
 }
 
-/** The secret in the first line of a file that is for its owner alone. @throws Error with a sentence that begins with the file. */
+/**
+ * The secret in the first line of a file that is for its owner alone: without a BOM and the line end, and otherwise byte for byte.
+ * @throws Error with a sentence that begins with the file.
+ */
 export function readSecretLine(file: string): string {
-  const stats = statFor(file);
-  // Reading a pipe could wait for ever.
-  if (!stats.isFile()) throw new Error(`${file} is no regular file: give one`);
+  const { bytes, stats } = readSmallFile(file);
   if ((stats.mode & 0o077) !== 0) throw new Error(`${file} can be read by others: chmod 600 ${file}`);
-  const line = readFileSync(file, 'utf8').split('\n', 1)[0] ?? '';
+  const [line = ''] = textLines(bytes.toString('utf8'));
+  if (isGarbled(line)) throw new Error(`${file} is not UTF-8 text: save it as UTF-8`);
   if (line.trim() === '') throw new Error(`${file} has nothing in its first line`);
   return line;
-}
-
-function statFor(file: string) {
-  try {
-    return statSync(file);
-  } catch (error) {
-    throw new Error(`${file} cannot be read: ${messageOf(error)}`);
-  }
 }

@@ -1,0 +1,73 @@
+import { closeSync, constants, openSync, readFileSync, readSync, type Stats, statSync } from 'node:fs';
+import { attempt, errnoOf, messageOf } from '../../ocf/failure';
+
+// The one reader for text files that people edit, with any editor on any system. The parser of each format builds on it.
+
+/** The largest configuration or secret file that is accepted. */
+export const sizeLimit = { bytes: 1024 * 1024, text: '1 MiB' } as const;
+
+/** The text of a file of the system, such as /etc/exports; undefined when it does not exist. Throws other system errors. */
+export function readTextFile(path: string): string | undefined {
+  const bytes = attempt(() => readFileSync(path), 'ENOENT', 'ENOTDIR');
+  return bytes && decodeText(bytes);
+}
+
+/**
+ * A file that the user has named, with its owner and mode. A device or FIFO is not opened, and nothing past the size limit is read.
+ * @throws Error with a sentence that begins with the path.
+ */
+export function readSmallFile(path: string): { readonly bytes: Buffer; readonly stats: Stats } {
+  try {
+    const stats = statSync(path);
+    if (!stats.isFile()) throw new Error(`${path} is no regular file: give one`);
+    // The size in the inode proves nothing: files in /proc report 0.
+    const bytes = readAtMost(path, sizeLimit.bytes + 1);
+    if (bytes.length <= sizeLimit.bytes) return { bytes, stats };
+    throw new Error(`${path} is larger than the limit of ${sizeLimit.text}: check that it is the right file`);
+  } catch (error) {
+    throw errnoOf(error) === undefined ? error : new Error(`${path} cannot be read: ${messageOf(error)}`);
+  }
+}
+
+function readAtMost(path: string, limit: number): Buffer {
+  const descriptor = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
+  try {
+    const buffer = Buffer.alloc(limit);
+    let length = 0;
+    while (length < limit) {
+      const count = readSync(descriptor, buffer, length, limit - length, null);
+      if (count === 0) break;
+      length += count;
+    }
+    return buffer.subarray(0, length);
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
+/** Decodes UTF-8, or UTF-16 with a byte order mark (BOM). Bytes that are neither become U+FFFD: in a comment they do no harm. */
+export function decodeText(bytes: Buffer): string {
+  const mark = bytes.toString('hex', 0, 2);
+  if (mark !== 'fffe' && mark !== 'feff') return withoutBom(bytes.toString('utf8'));
+  const units = Buffer.from(bytes.subarray(2, bytes.length - (bytes.length % 2)));
+  return (mark === 'feff' ? units.swap16() : units).toString('utf16le');
+}
+
+/** Whether a decoded text has bytes that were not UTF-8, or the NULs of UTF-16 without a BOM. */
+export function isGarbled(text: string): boolean {
+  return /[\0\uFFFD]/.test(text);
+}
+
+function withoutBom(text: string): string {
+  return text.replace(/^\uFEFF/, '');
+}
+
+/** The lines of a text, whether they end in LF, CRLF or CR, and without a BOM. */
+export function textLines(text: string): string[] {
+  return withoutBom(text).split(/\r*\n|\r/);
+}
+
+/** The words of a line up to its comment, for the formats that have no quotes. */
+export function lineWords(line: string): string[] {
+  return line.split('#', 1)[0]?.match(/\S+/g) ?? [];
+}
