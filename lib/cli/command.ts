@@ -2,6 +2,7 @@ import { Command, Option } from 'commander';
 import { messageOf } from '../ocf/failure';
 import { release } from '../release';
 import { type CommandName, type OptionRow, type Options, optionTable } from '../setup/options';
+import { guardValues, subcommandFirst } from './arguments';
 
 /** Exit codes of both programs. */
 export const exit = { done: 0, failed: 1, refused: 2 } as const;
@@ -32,8 +33,9 @@ export function complaint(text: string, program: string, command = program): str
 
 /** Runs a program. Returns the exit code that its command has set. */
 export async function runProgram(program: Command, args: readonly string[]): Promise<number> {
+  guardValues(program);
   try {
-    await program.parseAsync([...args], { from: 'user' });
+    await program.parseAsync(subcommandFirst(program, args), { from: 'user' });
     return Number(process.exitCode ?? exit.done);
   } catch (error) {
     // What commander throws carries an exit code: 0 for --help and --version.
@@ -50,7 +52,10 @@ export function addOptions(command: Command, name: CommandName): Command {
     if (help === undefined) continue;
     const option = new Option(row.flags, help);
     option.attributeName = () => key;
-    if (row.choices) option.choices(row.choices).default(row.choices[0]);
+    if (row.choices) {
+      const { parseArg: choose } = option.choices(row.choices).default(row.choices[0]);
+      option.argParser((text, earlier) => choose?.(text.toLowerCase(), earlier));
+    }
     if (row.repeats) option.argParser((text, earlier: readonly string[] = []) => [...earlier, text]);
     command.addOption(option);
   }

@@ -1,8 +1,9 @@
 import { type Stats, statSync } from 'node:fs';
-import { type Command, CommanderError, type Option } from 'commander';
-import { readLocalFile } from '../host/files/localfile';
+import type { Command, Option } from 'commander';
+import { decodeText, isGarbled, readSmallFile, textLines } from '../host/files/text-file';
 import { messageOf } from '../ocf/failure';
 import { Refusal } from '../setup/refusal';
+import { allOptions, mayRepeat, warn } from './arguments';
 
 /** Where options may stand that are the same at every run. */
 export const configFile = '/etc/xcatha.conf';
@@ -14,30 +15,40 @@ export interface Setting {
   readonly line: number;
 }
 
+/** Monitoring calls these also where the default file is wrong, or as a user who may not read it: they read only a file that is named. */
+const monitoringCommands = ['status', 'check'];
+
+/** A file that is no configuration at all has a problem in every line. */
+const shownProblems = 20;
+
 /**
- * Lets a program take its options from a file too: `key = value`, where a key is a long option without its hyphens. The command
- * line wins. Returns what names the line of the file behind a problem with an option.
+ * Lets a program and the subcommands that it has by now take their options from a file too: `key = value`, where a key is a long option
+ * without its hyphens. The command line wins. Returns what names the line of the file behind a problem with an option.
  */
 export function addConfigFile(program: Command): (problem: string) => string {
   const places = new Map<string, string>();
-  program.option(
-    '--config <file>',
-    `a file with options, "key = value" in each line (default: ${configFile}, if there is one)`,
-  );
-  program.hook('preAction', (root, action) => {
-    // They need nothing of it, and monitoring asks them also where it is wrong, or as a user who may not read it.
-    if (['status', 'check'].includes(action.name())) return;
+  for (const command of [program, ...program.commands]) {
+    const usual = monitoringCommands.includes(command.name()) ? '' : ` (default: ${configFile}, if there is one)`;
+    command.option('--config <file>', `a file with options, "key = value" in each line${usual}`);
+  }
+  program.hook('preAction', (_program, action) => {
+    const given: string | undefined = action.opts().config;
+    if (given === undefined && monitoringCommands.includes(action.name())) return;
+    const file = given ?? configFile;
     try {
-      const given: string | undefined = root.opts().config;
-      const file = given ?? configFile;
       const settings = readSettings(file, given !== undefined);
-      requireKnownKeys(settings, root, file);
+      requireKnownKeys(settings, program, file);
       for (const setting of settings) apply(setting, action, file);
       for (const { key, line } of settings) places.set(key, `${file} line ${line}`);
+      // The file describes a set-up, so the other subcommands are expected to use little of it.
+      if (action === program || action.name() === 'generate') warnOfUnused(settings, action, program, file);
     } catch (error) {
       const problems = error instanceof Refusal ? error.problems : [messageOf(error)];
-      for (const problem of problems) process.stderr.write(`${program.name()}: ${problem}\n`);
-      throw new CommanderError(2, 'xcatha.config', 'the file with the options cannot be used');
+      const more = problems.length > shownProblems ? [`${file}: ${problems.length - shownProblems} more problems`] : [];
+      const lines = [...problems.slice(0, shownProblems), ...more].map((line) => `${program.name()}: ${line}\n`);
+      // Each command has its own exit code for wrong options.
+      action.configureOutput({ outputError: (_text, write) => write(lines.join('')) });
+      action.error('the file with the options cannot be used');
     }
   });
   return (problem) => {
@@ -47,6 +58,13 @@ export function addConfigFile(program: Command): (problem: string) => string {
   };
 }
 
+function warnOfUnused(settings: readonly Setting[], action: Command, program: Command, file: string): void {
+  const keys = new Set(settings.map(({ key }) => key));
+  const unused = [...keys].filter((key) => !action.options.some((option) => option.name() === key));
+  const user = action === program ? 'the set-up' : action.name();
+  if (unused.length > 0) warn(program.name(), `${file}: ${user} does not use ${unused.join(', ')}`);
+}
+
 function fromFile(program: Command, key: string): boolean {
   const option = program.options.find((candidate) => candidate.name() === key);
   return option !== undefined && program.getOptionValueSource(option.attributeName()) === 'config';
@@ -54,9 +72,7 @@ function fromFile(program: Command, key: string): boolean {
 
 /** The options that the file can have, of the program and its commands. */
 export function settableOptions(program: Command): Option[] {
-  const all = [program, ...program.commands].flatMap((command) => [...command.options]);
-  const known = all.filter((option) => !['version', 'config'].includes(option.name()));
-  return known.filter((option, at) => known.findIndex((other) => other.long === option.long) === at);
+  return allOptions(program).filter((option) => !['version', 'config'].includes(option.name()));
 }
 
 /** Root reads it and does what it says: nobody else may write it. @throws Refusal. */
@@ -67,7 +83,7 @@ function readSettings(file: string, isNeeded: boolean): Setting[] {
   if (!stats.isFile()) throw new Refusal([`${file} is no regular file: put the options into one`]);
   const problem = trustProblem(stats, process.getuid?.() ?? 0);
   if (problem) throw new Refusal([`${file} ${problem}`]);
-  return parseSettings(readLocalFile(file) ?? '', file);
+  return parseSettings(decodeText(readSmallFile(file).bytes), file);
 }
 
 /** Why a file cannot be trusted by a user. */
@@ -77,15 +93,21 @@ export function trustProblem({ uid, mode }: Pick<Stats, 'uid' | 'mode'>, user: n
   return undefined;
 }
 
-/** Reads the lines. `#` begins a comment, double quotes hold a value with blanks or `#`. @throws Refusal naming every bad line. */
+/**
+ * Reads the lines. Letter case does not count in a key. `#` begins a comment, and so does `;` at the start of a line. Quotes hold a value
+ * with blanks or `#`. @throws Refusal naming every bad line.
+ */
 export function parseSettings(text: string, file: string): Setting[] {
+  if (text.includes('\0'))
+    throw new Refusal([`${file} is not a text file, or is UTF-16 without a BOM: save it as UTF-8`]);
   const problems: string[] = [];
-  const settings = text.split('\n').flatMap((raw, index): Setting[] => {
+  const settings = textLines(text).flatMap((raw, index): Setting[] => {
     const line = raw.trim();
-    if (line === '' || line.startsWith('#')) return [];
-    const [, key, rest = ''] = /^([a-z][a-z-]*)\s*=\s*(.*)$/.exec(line) ?? [];
-    const value = rest.startsWith('"') ? /^"([^"]*)"\s*(?:#.*)?$/.exec(rest)?.[1] : rest.replace(/\s+#.*$|^#.*$/, '');
-    if (key !== undefined && value) return [{ key, value, line: index + 1 }];
+    if (line === '' || /^[#;]/.test(line)) return [];
+    const [, name, rest = ''] = /^([\w-]+)\s*=\s*(.*)$/.exec(line) ?? [];
+    const key = name?.toLowerCase().replaceAll('_', '-');
+    const value = valueIn(rest);
+    if (key !== undefined && value && !isGarbled(value)) return [{ key, value, line: index + 1 }];
     problems.push(`${file} line ${index + 1}: ${lineProblem(key, value)}`);
     return [];
   });
@@ -93,28 +115,35 @@ export function parseSettings(text: string, file: string): Setting[] {
   return settings;
 }
 
+/** What follows `key =`, without its comment and enclosing quotes. Inner quotes stay, as in `fence = mn1=agent:username="a #b"`. */
+function valueIn(text: string): string | undefined {
+  if (text.startsWith('"')) return /^"((?:[^"]|="[^"]*")*?)"\s*(?:#.*)?$/.exec(text)?.[1];
+  if (text.startsWith("'")) return /^'((?:[^']|='[^']*')*?)'\s*(?:#.*)?$/.exec(text)?.[1];
+  const comment = [...text.matchAll(/="[^"]*"|='[^']*'|(?<!\S)#/g)].find(([found]) => found === '#');
+  return text.slice(0, comment?.index).trimEnd();
+}
+
 function lineProblem(key: string | undefined, value: string | undefined): string {
   if (key === undefined) return 'must be "key = value", or a comment that begins with #';
   if (value === undefined) return `the value of ${key} has a quote that is not closed, or something behind it`;
+  if (value !== '') return `the value of ${key} is not UTF-8: save the file as UTF-8`;
   return `${key} has no value: give it one, or take the line out`;
 }
 
 function requireKnownKeys(settings: readonly Setting[], program: Command, file: string): void {
   const options = settableOptions(program);
-  const problems = settings.flatMap(({ key, line }, at) => {
+  const firstLines = new Map(settings.toReversed().map(({ key, line }) => [key, line]));
+  const problems = settings.flatMap(({ key, line }) => {
     const option = options.find((candidate) => candidate.name() === key);
+    if (!option && key.startsWith('-'))
+      return [`${file} line ${line}: write the key ${key} without its leading hyphens`];
     if (!option)
       return [`${file} line ${line}: there is no key ${key}: keys are the long options of ${program.name()} --help`];
-    const earlier = settings.slice(0, at).find((other) => other.key === key);
-    if (!earlier || mayRepeat(option)) return [];
-    return [`${file} line ${line}: ${key} has been set in line ${earlier.line} already`];
+    const first = firstLines.get(key);
+    if (first === line || mayRepeat(option)) return [];
+    return [`${file} line ${line}: ${key} has been set in line ${first} already`];
   });
   if (problems.length > 0) throw new Refusal(problems);
-}
-
-/** An option that collects what it is given. */
-function mayRepeat(option: Option): boolean {
-  return option.parseArg !== undefined && option.argChoices === undefined;
 }
 
 /** Gives a command the option, unless it has no such option or the command line has given it. @throws Refusal. */
@@ -134,8 +163,8 @@ function apply({ key, value, line }: Setting, command: Command, file: string): v
 
 function optionValue(option: Option, text: string, earlier: unknown): unknown {
   if (option.isBoolean() || option.negate) {
-    if (!/^(yes|no|true|false)$/.test(text)) throw new Error('must be yes or no');
-    return /^(yes|true)$/.test(text) !== option.negate;
+    if (!/^(yes|no|true|false|on|off|1|0)$/i.test(text)) throw new Error('must be yes or no');
+    return /^(yes|true|on|1)$/i.test(text) !== option.negate;
   }
   return option.parseArg ? option.parseArg(text, earlier) : text;
 }

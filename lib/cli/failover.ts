@@ -2,8 +2,10 @@ import type { Command } from 'commander';
 import { reportOf, statusFacts } from '../check/status/report';
 import { alone, changedNothing, disagreements, planFailover, textProblems } from '../failover/failover';
 import type { Direction, FailoverPlan } from '../failover/plan';
+import { pacemakerRuns } from '../host/pacemaker';
 import { Failure, messageOf } from '../ocf/failure';
 import { flagsOf, type Options, type OptionTexts, valuesOf } from '../setup/options';
+import { warn } from './arguments';
 import { addOptions, exit, newProgram, runProgram } from './command';
 import { interruption, newReporter } from './session';
 import { moveLines } from './status';
@@ -55,6 +57,9 @@ async function failOver(texts: OptionTexts): Promise<number> {
       const way = await planFailover(direction, options.ownerIsOff);
       for (const problem of disagreements(options, way.parameters))
         throw refusal(`${problem}: leave it out, or correct it`);
+      if (options.ownerIsOff !== undefined && pacemakerRuns()) {
+        warn(program, '--owner-is-off has no effect while Pacemaker runs: the cluster goes by its own fencing');
+      }
       if (options.dryRun || way.plan.length === 0) {
         print(`${[...way.plan, ...(way.plan.length > 0 ? [] : [`nothing to do: ${way.standing}`])].join('\n')}\n`);
         return;

@@ -59,13 +59,13 @@ export function setupCommand(): Command {
       write(complaint(isNoCommand ? `there is no command "${program.args[0]}"` : text, program.name()));
     },
   });
-  const placed = addConfigFile(addOptions(program, 'setup'));
-  program.action((texts: OptionTexts) => guarded(() => telling(placed, () => setUp(texts))));
+  addOptions(program, 'setup');
   addRemoveCommands(program);
   addGenerateCommand(program);
   addCheckCommand(program);
   addStatusCommand(program);
-  return program;
+  const placed = addConfigFile(program);
+  return program.action((texts: OptionTexts) => guarded(() => telling(placed, () => setUp(texts))));
 }
 
 /** Names the line of the file of options behind a problem. */

@@ -103,7 +103,8 @@ export const optionTable = {
     flags: '--attach <way>',
     setup: 'how paths are attached to the shared directory: bind (what new data is given) or symlink',
     generate: 'how paths are attached to the shared directory: symlink, bind',
-    problem: oneOf('symlink', 'bind'),
+    problem: (text) => oneOf('symlink', 'bind')(text.toLowerCase()),
+    read: (text: string) => text.toLowerCase(),
   },
   after: {
     flags: '--after <resource>',

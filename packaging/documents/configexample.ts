@@ -1,12 +1,15 @@
 import type { Command, Option } from 'commander';
 import { configFile, settableOptions } from '../../lib/cli/configfile';
+import { sizeLimit } from '../../lib/host/files/text-file';
 import { bold, entry, italic, type Page, plain } from './roff';
 
 /** What the options of the command line do not say of the file. */
 const introduction = [
   `Options of xcatha-setup that are the same at every run may stand in ${configFile}, or in a file that --config names.`,
   'Each line is "key = value"; keys are the long options without their hyphens, and options without a value take yes or no.',
-  'A # begins a comment; double quotes hold a value with a # in it. The command line wins.',
+  'A # begins a comment; single or double quotes hold a value with a # in it. Letter case does not count in keys, yes and no.',
+  'The command line wins. check and status read the file only when --config names it.',
+  `It is UTF-8, or UTF-16 with a byte order mark, has any kind of line end, and is at most ${sizeLimit.text} in size.`,
   'The file has to belong to root and must not be writable by others; with a password in it, it should not be readable either.',
 ];
 

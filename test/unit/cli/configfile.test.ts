@@ -1,11 +1,12 @@
-import { spawnSync } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
 import { parseSettings, settableOptions, trustProblem } from '../../../lib/cli/configfile';
 import { setupCommand } from '../../../lib/cli/setup';
 import { Refusal } from '../../../lib/setup/refusal';
 import { templates } from '../cluster/sources';
+import { savedForms } from '../saved-forms';
 
 /** Runs xcatha-setup as a whole program with a file of options. */
 function runWith(file: string, ...args: string[]) {
@@ -29,7 +30,7 @@ test('every line that is none is named, with what is wrong there', async (t) => 
   const empty = 'vip has no value: give it one, or take the line out';
   const quote = 'the value of vip has a quote that is not closed, or something behind it';
   const cases: readonly (readonly [string, string])[] = [
-    ...['vip', '= 1', 'VIP = 1'].map((line) => [line, form] as const),
+    ...['vip', '= 1', 'vip: 1', '[site]'].map((line) => [line, form] as const),
     ...['vip =', 'vip = # none', 'vip = ""'].map((line) => [line, empty] as const),
     ...['vip = "a" b', 'vip = "a'].map((line) => [line, quote] as const),
   ];
@@ -98,4 +99,57 @@ test('every option of the set-up can stand in the file but those that say what t
   for (const key of ['--shared-directory', '--nic', '--vip', '--no-fencing', '--nodes', '--format'])
     t.ok(keys.includes(key), key);
   for (const key of ['--help', '--version', '--config']) t.notOk(keys.includes(key), key);
+});
+
+test('letter case, indentation, both kinds of quotes and of comments', async (t) => {
+  const cases: readonly (readonly [string, string, string])[] = [
+    ['\tShared_Directory=/Shared', 'shared-directory', '/Shared'],
+    ["NIC = 'eth0' # it's the first", 'nic', 'eth0'],
+    ['nic = "eth0" # or "eth1"', 'nic', 'eth0'],
+    ['fence = mn1=f:username="a #b",ip=1 # BMC', 'fence', 'mn1=f:username="a #b",ip=1'],
+    ['fence = "mn1=f:username="root""', 'fence', 'mn1=f:username="root"'],
+    ["fence = mn1=f:username=o'neil#1 # it's he", 'fence', "mn1=f:username=o'neil#1"],
+  ];
+  for (const [line, key, value] of cases) {
+    t.same(parseSettings(`; comment\n${line}\n`, 'f'), [{ key, value, line: 2 }], line);
+  }
+});
+
+test('the file means the same however it was saved', async (t) => {
+  const file = join(t.testdir(), 'xcatha.conf');
+  const generate = (content: string | Buffer) => {
+    writeFileSync(file, content, { mode: 0o644 });
+    return runWith(file, 'generate', '--templates', templates);
+  };
+  const text = '# für mn1\nshared-directory = /s\nvip = 10.0.0.100\nattach = symlink\nno-fencing = yes\nformat = pcs\n';
+  const expected = generate(text);
+  t.match(expected, { status: 0, stdout: /stonith-enabled --update false/ });
+  for (const [form, bytes] of savedForms(text)) t.same(generate(bytes), expected, form);
+  t.same(generate(Buffer.from(text, 'latin1')), expected, 'Latin-1 in a comment');
+  t.same(generate(text.toUpperCase().replace('/S', '/s')), expected, 'upper case');
+  t.match(generate(Buffer.from(`${text}fence = mn1=f:username=jörg\n`, 'latin1')), {
+    status: 2,
+    stderr: /line 7: the value of fence is not UTF-8/,
+  });
+  t.match(generate(Buffer.from(text, 'utf16le')), { status: 2, stderr: /UTF-16 without a BOM: save it as UTF-8\n$/ });
+});
+
+test('a file that is too large, a FIFO and a file that is no configuration are refused in few words', async (t) => {
+  const directory = t.testdir();
+  const [file, fifo] = [join(directory, 'xcatha.conf'), join(directory, 'fifo')];
+  writeFileSync(file, 'some prose\n'.repeat(1000), { mode: 0o644 });
+  t.match(runWith(file), { status: 2, stderr: /^(.* line \d+: .*\n){20}.*: 980 more problems\n$/ });
+  truncateSync(file, 2 * 1024 * 1024);
+  t.match(runWith(file), { status: 2, stderr: /^xcatha-setup: \S+ is larger than the limit of 1 MiB.*\n$/ });
+  execFileSync('mkfifo', [fifo]);
+  t.match(runWith(fifo), { status: 2, stderr: /fifo is no regular file/ });
+});
+
+test('keys that generate does not use are named', async (t) => {
+  const file = join(t.testdir(), 'xcatha.conf');
+  writeFileSync(file, 'shared-directory = /s\nvip = 10.0.0.100\nnodes = mn1,mn2\nchecksum = yes\n', { mode: 0o644 });
+  t.match(runWith(file, 'generate', '--templates', templates), {
+    status: 0,
+    stderr: `xcatha-setup: warning: ${file}: generate does not use nodes, checksum\n`,
+  });
 });

@@ -1,0 +1,53 @@
+import { Command, type Option } from 'commander';
+import { attempt } from '../ocf/failure';
+
+// What commander would otherwise drop from a command line without a word.
+
+/**
+ * Moves the subcommand to the front, so that it gets the options before it as well as those after it. The program would take the former
+ * for its own, and nothing would use them.
+ */
+export function subcommandFirst(program: Command, args: readonly string[]): string[] {
+  // It knows the options of all commands, to tell their values from the subcommand: `--hostname status`.
+  const scanner = new Command()
+    .passThroughOptions()
+    .exitOverride()
+    .configureOutput({ outputError: () => undefined });
+  for (const { flags } of allOptions(program)) scanner.option(flags);
+  const operands = attempt(() => scanner.parseOptions([...args]).operands) ?? [];
+  const [name = ''] = operands;
+  if (scanner.opts().version || !program.commands.some((command) => command.name() === name)) return [...args];
+  return [name, ...args.toSpliced(args.length - operands.length, 1)];
+}
+
+/** The options of a program and its subcommands, each once. */
+export function allOptions(program: Command): Option[] {
+  const all = [program, ...program.commands].flatMap((command) => command.options);
+  return all.filter((option, at) => all.findIndex((other) => other.long === option.long) === at);
+}
+
+/** Whether an option collects all values that it is given. */
+export function mayRepeat(option: Option): boolean {
+  return option.parseArg !== undefined && option.argChoices === undefined;
+}
+
+/** Refuses an option that would be taken for the value of the one before it, and warns of a value that a later one replaces. */
+export function guardValues(program: Command): void {
+  for (const command of [program, ...program.commands]) {
+    const flags = command.options.flatMap(({ short, long }) => [short, long]);
+    for (const option of command.options.filter(({ required }) => required)) {
+      let earlier: string | undefined;
+      command.on(`option:${option.name()}`, (value: string) => {
+        if (flags.includes(value)) command.error(`option '${option.flags}' argument missing before ${value}`);
+        if (earlier !== undefined && earlier !== value && !mayRepeat(option)) {
+          warn(program.name(), `${option.long} is given more than once: only the last value is used`);
+        }
+        earlier = value;
+      });
+    }
+  }
+}
+
+export function warn(program: string, text: string): void {
+  process.stderr.write(`${program}: warning: ${text}\n`);
+}
