@@ -1,5 +1,6 @@
 import { Failure } from '../ocf/failure';
 import { readLocalFile } from './files/localfile';
+import { textLines } from './files/text-file';
 
 /** Where corosync is configured. */
 export const corosyncConf = '/etc/corosync/corosync.conf';
@@ -10,28 +11,50 @@ export interface CorosyncNode {
   readonly address: string | undefined;
 }
 
-/** The nodelist of a corosync.conf, usually this node's. */
-export function corosyncNodes(text = readLocalFile(corosyncConf) ?? ''): CorosyncNode[] {
-  const sections: string[] = [];
-  const nodes: { name: string | undefined; address: string | undefined }[] = [];
-  for (const line of text.split('\n').map((raw) => raw.trim())) {
-    const opened = /^(\w+)\s*\{$/.exec(line)?.[1];
-    const [, key, value] = /^(\w+)\s*:\s*(.*)$/.exec(line) ?? [];
-    if (opened) sections.push(opened);
-    if (sections.join('.') === 'nodelist.node') {
-      const node = nodes.at(-1);
-      if (opened) nodes.push({ name: undefined, address: undefined });
-      else if (node && key === 'name' && value) node.name = value;
-      else if (node && key === 'ring0_addr' && value) node.address = value;
-    }
-    if (line === '}') sections.pop();
-  }
-  return nodes;
+/** A section of corosync.conf, such as `nodelist.node`, with its own keys. The text outside of all sections has the path ''. */
+interface Section {
+  readonly path: string;
+  readonly values: Map<string, string>;
 }
 
-/** Whether a corosync.conf has a quorum device: a vote beside those of the nodes. */
+/** All sections, in the order of the file. As for corosync itself, letter case counts in keys, and the last value of a key wins. */
+function parseSections(text: string): Section[] {
+  const sections: Section[] = [{ path: '', values: new Map() }];
+  const open = [...sections];
+  for (const line of textLines(text).map((raw) => raw.replace(/(^|\s)#.*/, '').trim())) {
+    const name = /^([\w.]+)[\s:]*\{$/.exec(line)?.[1];
+    const [, key, value] = /^([\w.]+)\s*:\s*(.+)$/.exec(line) ?? [];
+    if (name !== undefined) {
+      const section = { path: pathBelow(open.at(-1), name), values: new Map<string, string>() };
+      sections.push(section);
+      open.push(section);
+    } else if (key !== undefined && value !== undefined) open.at(-1)?.values.set(key, value);
+    else if (line === '}' && open.length > 1) open.pop();
+  }
+  return sections;
+}
+
+function pathBelow(section: Section | undefined, name: string): string {
+  return section?.path ? `${section.path}.${name}` : name;
+}
+
+/** The values that a corosync.conf gives a key such as `quorum.two_node`, in its order. */
+export function corosyncValues(text: string, path: string): string[] {
+  return parseSections(text).flatMap((section) =>
+    [...section.values].flatMap(([key, value]) => (pathBelow(section, key) === path ? [value] : [])),
+  );
+}
+
+/** The nodelist of a corosync.conf, usually this node's. */
+export function corosyncNodes(text = readLocalFile(corosyncConf) ?? ''): CorosyncNode[] {
+  return parseSections(text)
+    .filter(({ path }) => path === 'nodelist.node')
+    .map(({ values }) => ({ name: values.get('name'), address: values.get('ring0_addr') }));
+}
+
+/** Whether a corosync.conf has a quorum device: a vote beside those of the nodes. An empty `device` section is none. */
 export function hasQuorumDevice(text: string): boolean {
-  return /^\s*device\s*\{/m.test(text);
+  return corosyncValues(text, 'quorum.device.model').length > 0;
 }
 
 /**
@@ -39,7 +62,9 @@ export function hasQuorumDevice(text: string): boolean {
  * (votequorum(5)); crmsh and pcs write that by themselves.
  */
 export function keepsQuorumAlone(text: string): boolean {
-  return corosyncNodes(text).length !== 2 || hasQuorumDevice(text) || /^\s*two_node\s*:\s*1\b/m.test(text);
+  return (
+    corosyncNodes(text).length !== 2 || hasQuorumDevice(text) || corosyncValues(text, 'quorum.two_node').at(-1) === '1'
+  );
 }
 
 /** Pacemaker calls a node without a name there by its host name, which changes with the role. @throws Failure `nodes-unnamed`. */

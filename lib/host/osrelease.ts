@@ -1,4 +1,5 @@
-import { readLocalFile } from './files/localfile';
+import { parseShellVariables } from './files/shell-variables';
+import { readTextFile } from './files/text-file';
 
 /** What a node says of its distribution (os-release(5)). */
 export interface OsRelease {
@@ -12,16 +13,12 @@ export interface OsRelease {
 
 /** The distribution of this node. Throws system errors other than a missing file. */
 export function osRelease(): OsRelease {
-  return parseOsRelease(readLocalFile('/etc/os-release') ?? readLocalFile('/usr/lib/os-release') ?? '');
+  return parseOsRelease(readTextFile('/etc/os-release') ?? readTextFile('/usr/lib/os-release') ?? '');
 }
 
 /** Reads the text of an os-release file. */
 export function parseOsRelease(text: string): OsRelease {
-  const values = new Map<string, string>();
-  for (const line of text.split('\n')) {
-    const [, name, value] = /^([A-Z_]+)=(.*)$/.exec(line.trim()) ?? [];
-    if (name && value !== undefined) values.set(name, value.replace(/^(["'])(.*)\1$/, '$2'));
-  }
+  const values = parseShellVariables(text);
   return {
     id: (values.get('ID') ?? 'unknown').toLowerCase(),
     like: (values.get('ID_LIKE') ?? '').toLowerCase().split(/\s+/).filter(Boolean),

@@ -1,5 +1,5 @@
 import { createSocket } from 'node:dgram';
-import { corosyncConf, corosyncNodes } from '../../host/corosync';
+import { corosyncConf, corosyncNodes, corosyncValues } from '../../host/corosync';
 import { readLocalFile } from '../../host/files/localfile';
 import { run } from '../../host/programs/run';
 import { startUnit } from '../../host/programs/units';
@@ -25,7 +25,7 @@ export async function retryCorosync(say: (text: string) => void): Promise<void> 
 
 /** Whether a datagram comes in where corosync would listen, by this configuration. */
 export function isCalled(conf: string, limitMs = listenMs): Promise<boolean> {
-  const port = Number(/^\s*mcastport\s*:\s*(\d+)/m.exec(conf)?.[1] ?? 5405);
+  const port = Number(corosyncValues(conf, 'totem.interface.mcastport')[0] ?? 5405);
   const isIPv6 = corosyncNodes(conf).some(({ address }) => address?.includes(':'));
   return new Promise((resolve) => {
     const socket = createSocket(isIPv6 ? 'udp6' : 'udp4');
