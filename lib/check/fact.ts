@@ -1,10 +1,13 @@
-import { messageOf } from '../ocf/failure';
+import { Failure, messageOf } from '../ocf/failure';
 
 /** Thrown where there is nothing to look for, or to judge, on this node now; the message says why. */
 export class NotApplicable extends Error {}
 
-/** Something that was looked for, or why it could not be seen. `applies` is false where there is nothing to look for on this node now. */
-export type Fact<T> = { readonly known: T } | { readonly why: string; readonly applies?: false };
+/**
+ * Something that was looked for, or why it could not be seen. `applies` is false where there is nothing to look for on this node now;
+ * `id` is that of the Failure, if it was one.
+ */
+export type Fact<T> = { readonly known: T } | { readonly why: string; readonly applies?: false; readonly id?: string };
 
 /** The fact, where it is one. @throws NotApplicable or Error saying why it is not known: the check is skipped, or unknown. */
 export function known<T>(fact: Fact<T>): T {
@@ -32,7 +35,11 @@ export function fact<T>(look: () => T | Promise<T>): () => Promise<Fact<T>> {
     try {
       return { known: await look() };
     } catch (error) {
-      return { why: messageOf(error), ...(error instanceof NotApplicable && { applies: false }) };
+      return {
+        why: messageOf(error),
+        ...(error instanceof NotApplicable && { applies: false }),
+        ...(error instanceof Failure && { id: error.id }),
+      };
     }
   });
 }

@@ -18,6 +18,7 @@ import { provisionFor } from '../database/provisions';
 import { localAccounts } from '../host/accounts';
 import { corosyncConf, requireNodeNames } from '../host/corosync';
 import { readLocalFile } from '../host/files/localfile';
+import { readHosts } from '../host/names/hosts-file';
 import { type HeldAddress, heldAddresses } from '../host/network/addresses';
 import { kernelNic, linkState, placeFor, splitAlias } from '../host/network/interfaces';
 import { hostPartProblem, isIPv4, prefixLength, sameNetwork } from '../host/network/ipaddress';
@@ -96,7 +97,7 @@ export async function lookAround(options: SetupOptions, earlier: Journal | undef
   const isBegun = earlier?.unfinished ?? false;
   add(
     setProblem(directory, manifest, cluster),
-    hostnameProblem(settled.hostname, ip, clusterNodes, readLocalFile('/etc/hosts') ?? ''),
+    hostnameProblem(settled.hostname, ip, clusterNodes, readHosts()),
     ...disagreements(options, settled, placed.address.prefix, records),
     nodesProblem(node, settled.nodes, living),
     await nicProblem(cluster.registeredNic, placed.address.nic, deadline),

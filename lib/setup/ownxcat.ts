@@ -5,6 +5,7 @@ import { provisionFor } from '../database/provisions';
 import { readLocalFile } from '../host/files/localfile';
 import { linkTarget } from '../host/files/paths';
 import { readSecretLine } from '../host/files/secretfile';
+import { readHosts } from '../host/names/hosts-file';
 import { addressesOfName } from '../host/names/nameservice';
 import type { HeldAddress } from '../host/network/addresses';
 import { isIPv4 } from '../host/network/ipaddress';
@@ -136,7 +137,8 @@ export function engineHere(): DatabaseEngine | 'other' {
  */
 export function engineProblem(database: DatabaseEngine, ip: string, held: readonly HeldAddress[]): string | undefined {
   const text = readLocalFile(cfglocFile) ?? null;
-  const { engine, word, host } = parseCfgloc(text);
+  const { engine, word, host, flaw } = parseCfgloc(text);
+  if (flaw !== undefined) return flaw;
   if (engine !== database) {
     return `xCAT's database is ${word} (${cfglocFile}), not ${database}: give its name with --database, or move xCAT to ${database} first`;
   }
@@ -148,13 +150,13 @@ export function engineProblem(database: DatabaseEngine, ip: string, held: readon
 
 /** Why a database cannot go with the management node: no server of this node has it. */
 export function elsewhereProblem(host: string, held: readonly HeldAddress[]): string | undefined {
-  const isUnknown = !isIPv4(host) && addressesOfName(readLocalFile('/etc/hosts') ?? '', host).length === 0;
+  const isUnknown = !isIPv4(host) && addressesOfName(readHosts(), host).length === 0;
   if (isUnknown || isHere(host, held)) return undefined;
   return `xCAT's database is on ${host} (${cfglocFile}), which the cluster does not run: move it to a server of this node first (dumpxCATdb, then restorexCATdb)`;
 }
 
 function isHere(host: string, held: readonly HeldAddress[]): boolean {
-  const known = [host, ...addressesOfName(readLocalFile('/etc/hosts') ?? '', host)];
+  const known = [host.toLowerCase(), ...addressesOfName(readHosts(), host)];
   return known.some((one) => one === 'localhost' || one.startsWith('127.') || held.some(({ ip }) => ip === one));
 }
 

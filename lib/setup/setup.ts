@@ -1,8 +1,8 @@
 import { fenceId } from '../cluster/fencing/devices';
 import { savedCib } from '../cluster/state/access';
 import { registeredParameters } from '../cluster/state/group';
-import { readLocalFile } from '../host/files/localfile';
 import { lockHolder, takeLock } from '../host/lock';
+import { readHosts } from '../host/names/hosts-file';
 import { addressesOfName, isInPlace, lossText, nameSettings, namesOfAddress } from '../host/names/nameservice';
 import { isInstalled, shieldCommands } from '../host/programs/run';
 import { fileSystemAdvice, fileSystemProblem, lacksAttributes } from '../host/storage/mounts';
@@ -138,7 +138,7 @@ function warningsOf(context: SetupContext): string[] {
   if (maskDoubt) warnings.push(maskDoubt);
   if (!options.fencing)
     warnings.push('without fencing two nodes may write the same data: xCAT does not notice, and it is lost');
-  const hosts = readLocalFile('/etc/hosts') ?? '';
+  const hosts = readHosts();
   const [otherName] = namesOfAddress(hosts, address.ip);
   if (addressesOfName(hosts, hostname).length === 0)
     warnings.push(

@@ -12,13 +12,16 @@ export const nameChecks: readonly Check[] = [
     'the virtual name leads to the virtual address, and the management node resolves names as it should',
     (look) => {
       const { ip, hostname } = theSettings(look);
-      const { hosts, lost } = known(look.names);
+      const { hosts, lost, misread } = known(look.names);
       const name = hostname ?? namesOfAddress(hosts, ip)[0];
       if (name === undefined) {
         return problem(`/etc/hosts has no name for ${ip}, and hostname is not set`, 'add the entry on both nodes');
       }
       const wrong = hostnameProblem(name, ip, seen(look.cluster)?.clusterNodes ?? [], hosts);
       if (wrong !== undefined) return together(...problems([wrong]));
+      if (misread !== undefined) {
+        return warning(`/etc/hosts ${misread}, so the resolver misses entries`, 'save it as plain text with LF');
+      }
       if (lost.length > 0) {
         requireActive(look);
         const advice = 'crm resource restart xcat-vip puts it right, in a quiet hour: it restarts what follows too';
@@ -34,7 +37,7 @@ export const nameChecks: readonly Check[] = [
     const { hostname, isFixed } = known(look.names);
     if (!setHostname || virtual === undefined) throw new NotApplicable('the host name is not managed');
     if (isFixed) throw new NotApplicable('the host name stays, since DRBD or LVM needs it');
-    const hasVirtualName = hostname.split('.')[0] === virtual.split('.')[0];
+    const hasVirtualName = hostname.toLowerCase().split('.')[0] === virtual.toLowerCase().split('.')[0];
     if (hasVirtualName === (look.role === 'active')) return ok(hostname);
     return hasVirtualName
       ? warning(

@@ -72,7 +72,8 @@ export const nodeChecks: readonly Check[] = [
     if (missing.length === 0) return ok(clusterNodes.join(', '));
     const addresses = corosyncNodes(look.corosync ?? '');
     const entries = missing.map(
-      (name) => `${addresses.find((node) => node.name === name)?.address ?? 'ADDRESS'} ${name}`,
+      (name) =>
+        `${addresses.find((node) => node.name?.toLowerCase() === name.toLowerCase())?.address ?? 'ADDRESS'} ${name}`,
     );
     return warning(
       `/etc/hosts has no ${listText(missing)}`,

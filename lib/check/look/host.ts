@@ -4,10 +4,12 @@ import { agentDefinitions } from '../../cluster/configuration/resources';
 import type { Situation } from '../../cluster/state/situation';
 import { databaseFor } from '../../database/engines';
 import { corosyncConf, hasQuorumDevice } from '../../host/corosync';
+import { configuredExports } from '../../host/exports';
 import { readLocalFile } from '../../host/files/localfile';
 import { isBelow } from '../../host/files/paths';
 import { currentHostname, isHostnameFixed } from '../../host/names/hostname';
-import { isInPlace, lossText, nameSettings } from '../../host/names/nameservice';
+import { readHosts } from '../../host/names/hosts-file';
+import { isInPlace, lossText, misreadHosts, nameSettings } from '../../host/names/nameservice';
 import type { HeldAddress } from '../../host/network/addresses';
 import { otherHostAnswering } from '../../host/network/neighbours';
 import { listeningPorts } from '../../host/network/ports';
@@ -22,7 +24,7 @@ import { bootUnits } from '../../setup/managed';
 import type { DatabaseEngine } from '../../xcat/data/layout';
 import { catalogue } from '../../xcat/services/catalogue';
 import { serviceProblem } from '../../xcat/services/health';
-import { pathsOf, roleIsExported } from '../../xcat/services/nfs';
+import { roleIsExported } from '../../xcat/services/nfs';
 import { running } from '../../xcat/services/running';
 import type { Settings } from './settings';
 
@@ -156,7 +158,13 @@ export async function otherHolder(
  * node alone. Throws system errors.
  */
 export function nameFacts(settings: Settings | undefined, addresses: readonly HeldAddress[] = []) {
-  const names = { hosts: readLocalFile('/etc/hosts') ?? '', hostname: currentHostname(), isFixed: isHostnameFixed() };
+  const misread = misreadHosts();
+  const names = {
+    hosts: readHosts(),
+    hostname: currentHostname(),
+    isFixed: isHostnameFixed(),
+    ...(misread && { misread }),
+  };
   if (!settings) return { ...names, lost: [] };
   const { ip, hostname, setHostname, setNameserver } = settings;
   const nic = addresses.find((address) => address.ip === ip)?.nic ?? settings.nic ?? '';
@@ -183,10 +191,7 @@ export function serviceFacts() {
 /** The exported paths of the shared data that would have another file handle on the other node; undefined: none is exported. */
 export function exportsWithoutFsid(attachments: readonly Attachment[]): string[] | undefined {
   if (!roleIsExported()) return undefined;
-  const lines = (readLocalFile('/etc/exports') ?? '').replace(/\\\n/g, ' ').split('\n');
   const shared = attachments.flatMap((one) => [one.path, one.source]);
-  return lines
-    .filter((line) => !/\bfsid=/.test(line))
-    .flatMap(pathsOf)
-    .filter((path) => isBelow(path, shared));
+  const without = configuredExports().filter(({ options }) => !options.some((option) => option.startsWith('fsid=')));
+  return [...new Set(without.map(({ path }) => path))].filter((path) => isBelow(path, shared));
 }

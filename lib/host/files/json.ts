@@ -1,8 +1,9 @@
 import { attempt } from '../../ocf/failure';
+import { withoutBom } from './text-file';
 
 /** The value of a JSON text; undefined where that is missing or damaged. */
 export function jsonValue(text: string | null | undefined): unknown {
-  return attempt(() => JSON.parse(text ?? ''));
+  return attempt(() => JSON.parse(withoutBom(text ?? '')));
 }
 
 type KindOf<V> = V extends string

@@ -58,7 +58,7 @@ export function isGarbled(text: string): boolean {
   return /[\0\uFFFD]/.test(text);
 }
 
-function withoutBom(text: string): string {
+export function withoutBom(text: string): string {
   return text.replace(/^\uFEFF/, '');
 }
 
@@ -70,4 +70,15 @@ export function textLines(text: string): string[] {
 /** The words of a line up to its comment, for the formats that have no quotes. */
 export function lineWords(line: string): string[] {
   return line.split('#', 1)[0]?.match(/\S+/g) ?? [];
+}
+
+/**
+ * How a file was saved, if that keeps a program from reading it that splits bytes at LF, as glibc and xCAT do: "has CRLF line ends".
+ * The text may be decoded as UTF-8 or as latin1.
+ */
+export function foreignForm(text: string): string | undefined {
+  if (text.includes('\0')) return 'is saved as UTF-16';
+  if (/^(\uFEFF|\xEF\xBB\xBF)/.test(text)) return 'begins with a byte order mark (BOM)';
+  if (text.includes('\r\n')) return 'has CRLF line ends';
+  return text.includes('\r') ? 'has CR line ends' : undefined;
 }

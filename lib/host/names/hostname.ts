@@ -8,6 +8,7 @@ import { inTurn } from '../lock';
 import { isIPv4 } from '../network/ipaddress';
 import { failureText, run } from '../programs/run';
 import { forget, recall, remember } from '../runstate';
+import { staticHostname } from './static-hostname';
 
 const memory = 'hostname';
 
@@ -103,7 +104,7 @@ export async function restoreHostname(
     if (borrowed && !others.includes(current)) await setTemporaryHostname(other, deadline);
     return;
   }
-  const own = saved?.own ?? readLocalFile('/etc/hostname')?.trim();
+  const own = saved?.own ?? staticHostname();
   try {
     if (borrowed && own && own !== current) await setHostname(own, deadline);
   } finally {

@@ -1,8 +1,11 @@
 import type { Deadline } from '../../ocf/deadline';
-import { Failure, messageOf } from '../../ocf/failure';
+import { attempt, Failure, messageOf } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/returncodes';
+import { foreignForm, textLines } from '../files/text-file';
 import type { HeldAddress } from '../network/addresses';
 import { familyOf, sameIp, sameNetwork } from '../network/ipaddress';
+import { type HostsLine, hostsFile, namesInLine, parseHostsLine, readHosts } from './hosts-file';
+import { filesComeFirst, hostsLine } from './nsswitch';
 import {
   addResolvedServer,
   nameserversOf,
@@ -37,7 +40,6 @@ interface ResolvedServer {
 }
 
 const owner = 'xcat-vip';
-const hostsFile = '/etc/hosts';
 const resolvFile = '/etc/resolv.conf';
 const nsswitchFile = '/etc/nsswitch.conf';
 
@@ -88,12 +90,11 @@ export function firstNameserver(ip: string, path = resolvFile): NameEdit {
 
 /** Host names are looked up in files before DNS. */
 export function filesBeforeDns(path = nsswitchFile): NameEdit {
-  const matches = /^hosts:/;
   const line = 'hosts: files dns';
   return {
     where: path,
     what: line,
-    edited: (text) => (filesComeFirst(text ?? '') ? (text ?? '') : withLineReplaced(text, owner, matches, line)),
+    edited: (text) => (filesComeFirst(text ?? '') ? (text ?? '') : withLineReplaced(text, owner, hostsLine, line)),
     present: filesComeFirst,
   };
 }
@@ -115,7 +116,10 @@ export function isInPlace(setting: NameSetting): boolean {
 
 /** A missing setting, as text. */
 export function lossText({ where, what, keeper }: NameSetting): string {
-  if (keeper === undefined) return `${where} has lost ${what}`;
+  if (keeper === undefined) {
+    const form = where === resolved ? undefined : foreignForm(attempt(() => readNameFile(where)) ?? '');
+    return `${where} has lost ${what}${form === undefined ? '' : `; the file ${form}`}`;
+  }
   return `${where}, kept by ${keeper}, has to begin with ${what}; or set set_nameserver=false`;
 }
 
@@ -181,16 +185,12 @@ export function hostnameOf(ip: string, given: string | undefined): string {
 
 /** The first name that /etc/hosts gives an address, in its short form. */
 export function ownNameOf(ip: string): string | undefined {
-  return namesOfAddress(readNameFile(hostsFile) ?? '', ip)[0]?.split('.')[0];
+  return namesOfAddress(readHosts(), ip)[0]?.split('.')[0];
 }
 
 /** The names that a hosts file gives an address, in its order. */
 export function namesOfAddress(text: string, ip: string): string[] {
-  return text
-    .split('\n')
-    .map(hostsWords)
-    .filter((words) => sameIp(words[0] ?? '', ip))
-    .flatMap((words) => words.slice(1));
+  return entriesOf(textLines(text)).flatMap(({ address, names }) => (sameIp(address, ip) ? names : []));
 }
 
 /**
@@ -210,11 +210,7 @@ export function namesOfHosts(
 
 /** The addresses that a hosts file gives a name, in its order. */
 export function addressesOfName(text: string, name: string): string[] {
-  return text
-    .split('\n')
-    .map(hostsWords)
-    .filter((words) => words.slice(1).includes(name))
-    .map((words) => words[0] ?? '');
+  return addressesInLines(textLines(text), name);
 }
 
 /** An address of the same family as `ip` that a hosts file gives the name too, or instead: the resolver gives all of them. */
@@ -222,28 +218,27 @@ export function strayAddress(text: string, name: string, ip: string): string | u
   return addressesOfName(text, name).find((address) => familyOf(address) === familyOf(ip) && !sameIp(address, ip));
 }
 
-/**
- * Whether the address is the first of its family that the name has. Every monitor asks this, of a file that holds all nodes of
- * the cluster: only lines that may name the host are taken apart.
- */
+/** Whether the address is the first of its family that glibc finds for the name. For glibc only LF ends a line. */
 function namesAddress(text: string, ip: string, hostname: string): boolean {
-  const family = familyOf(ip);
-  for (const line of text.split('\n')) {
-    if (!line.includes(hostname)) continue;
-    const [address = '', ...names] = hostsWords(line);
-    if (names.includes(hostname) && familyOf(address) === family) return sameIp(address, ip);
-  }
-  return false;
+  const first = addressesInLines(text.split('\n'), hostname).find((address) => familyOf(address) === familyOf(ip));
+  return first !== undefined && sameIp(first, ip);
 }
 
-function hostsWords(line: string): string[] {
-  return (line.split('#')[0] ?? '').trim().split(/\s+/);
+/** Every monitor asks this, of a file that holds all nodes of the cluster: only lines that may name the host are taken apart. */
+function addressesInLines(lines: readonly string[], hostname: string): string[] {
+  const name = hostname.toLowerCase();
+  const naming = lines.filter((line) => line.toLowerCase().includes(name) && namesInLine(line).includes(name));
+  return entriesOf(naming).map(({ address }) => address);
 }
 
-/** `hosts:` where files stand before dns (or dns is not asked at all). */
-function filesComeFirst(text: string): boolean {
-  const words = /^hosts:(.*)$/m.exec(text)?.[1]?.trim().split(/\s+/) ?? [];
-  const files = words.indexOf('files');
-  const dns = words.findIndex((word) => word === 'dns' || word === 'resolve');
-  return files >= 0 && (dns < 0 || files < dns);
+function entriesOf(lines: readonly string[]): HostsLine[] {
+  return lines.flatMap((line) => parseHostsLine(line) ?? []);
+}
+
+/** How /etc/hosts was saved, if glibc misses entries because of it; CRLF does no harm there. Throws system errors. */
+export function misreadHosts(): string | undefined {
+  const text = (readNameFile(hostsFile) ?? '').replace(/\r+(\n|$)/g, '\n');
+  // A BOM hides the line that it stands in, also below a block of ours.
+  const [hiddenEntry] = /^\xEF\xBB\xBF[ \t]*[^\s#]/m.exec(text) ?? [];
+  return foreignForm(hiddenEntry ?? text.replace(/^\xEF\xBB\xBF/, ''));
 }

@@ -2,7 +2,7 @@ import { readlinkSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
 import { attempt } from '../../ocf/failure';
-import { readLocalFile } from '../files/localfile';
+import { readTextFile, textLines } from '../files/text-file';
 import { run, runOk } from '../programs/run';
 
 /** A program that writes resolv.conf, recognised by the target of the link or by the comment at the top of the file. */
@@ -38,15 +38,15 @@ export function resolvConfKeeper(path = '/etc/resolv.conf'): string | undefined 
   const target = attempt(() => resolve(dirname(path), readlinkSync(path))); // no link, or nothing there
   const byLink = target && writers.find((writer) => writer.target?.test(target));
   if (byLink) return byLink.program;
-  const lines = attempt(() => readLocalFile(path))?.split('\n') ?? []; // a link to itself, say
-  const head = lines.filter((line) => /^[#;]/.test(line));
+  const lines = textLines(attempt(() => readTextFile(path)) ?? ''); // a link to itself, say
+  const head = lines.filter((line) => /^\s*[#;]/.test(line));
   const byHead = writers.find((writer) => head.some((line) => writer.head.test(line)));
   return byHead?.program ?? (target && `whoever made it a link to ${target}`);
 }
 
-/** The addresses of the name servers in the text of a resolv.conf, in its order. */
+/** The name servers that glibc takes from a resolv.conf, in its order. It skips a line that is indented or has a CR after the address. */
 export function nameserversOf(text: string): string[] {
-  return [...text.matchAll(/^[ \t]*nameserver[ \t]+(\S+)/gm)].map(([, server = '']) => server);
+  return text.split('\n').flatMap((line) => /^nameserver[ \t]+([^\s#;]+)(?:[ \t]|$)/.exec(line)?.[1] ?? []);
 }
 
 /** What systemd-resolved makes of all servers it knows. */
@@ -54,7 +54,7 @@ const resolvedServers = '/run/systemd/resolve/resolv.conf';
 
 /** Whether systemd-resolved asks the name server at an address. No program is started. Throws system errors. */
 export function resolvedAsks(ip: string): boolean {
-  return nameserversOf(readLocalFile(resolvedServers) ?? '').includes(ip);
+  return nameserversOf(readTextFile(resolvedServers) ?? '').includes(ip);
 }
 
 /** Makes an address the first name server of an interface, for this boot. @throws Failure as runOk. */

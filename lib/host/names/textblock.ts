@@ -21,40 +21,67 @@ export function withBlockFirst(text: string | undefined, owner: string, lines: r
   return [begin(owner), ...notes, ...lines, end(owner), ''].join('\n') + (rest ?? '');
 }
 
-/** Puts `line` in a block in the place of the first line that `matches`; at the file's start when none does. */
+/** Puts `line` in a block in the place of each line that `matches`; at the file's start when none does. */
 export function withLineReplaced(text: string | undefined, owner: string, matches: RegExp, line: string): string {
   const rest = withoutBlock(text, owner);
   const lines = rest?.split('\n') ?? [];
-  const at = lines.findIndex((candidate) => matches.test(candidate));
-  if (at < 0) return withBlockFirst(rest, owner, [line]);
-  const block = [begin(owner), `${replaced}${lines[at]}`, line, end(owner)];
-  return [...lines.slice(0, at), ...block, ...lines.slice(at + 1)].join('\n');
+  if (!lines.some((candidate) => matches.test(candidate))) return withBlockFirst(rest, owner, [line]);
+  const block = (original: string) => [begin(owner), `${replaced}${original}`, line, end(owner)];
+  return lines.flatMap((candidate) => (matches.test(candidate) ? block(candidate) : candidate)).join('\n');
 }
 
-/** The text without the owner's block, as it was before; undefined when the file was not there before and holds nothing else. */
+/** The text without the owner's blocks, as it was before; undefined when the file was not there before and holds nothing else. */
 export function withoutBlock(text: string | undefined, owner: string): string | undefined {
-  const lines = text?.split('\n') ?? [];
-  const from = lines.indexOf(begin(owner));
-  const to = lines.indexOf(end(owner), from);
-  if (from < 0 || to < 0) return text;
-  const block = lines.slice(from, to + 1);
-  const original = block.filter((line) => line.startsWith(replaced)).map((line) => line.slice(replaced.length));
-  const rest = [...lines.slice(0, from), ...original, ...lines.slice(to + 1)].join('\n');
-  return rest === '' && block.includes(madeFile) ? undefined : rest;
+  if (text === undefined) return undefined;
+  let rest = text;
+  const blocks = blocksIn(text, owner);
+  for (const { from, to, lines, separator } of blocks.toReversed()) {
+    const original = lines.filter((line) => line.startsWith(replaced)).map((line) => line.slice(replaced.length));
+    const lineEnd = text[to - 1] === separator ? separator : '';
+    rest = rest.slice(0, from) + (original.length > 0 ? original.join(separator) + lineEnd : '') + rest.slice(to);
+  }
+  return rest === '' && blocks.some(({ lines }) => lines.some(isMadeFile)) ? undefined : rest;
 }
 
 /** Whether there is a block of any owner in the text. */
 export function hasBlocks(text: string): boolean {
-  return /^# BEGIN xcatha /m.test(text);
+  return /^(\uFEFF|\xEF\xBB\xBF)?[ \t]*# BEGIN xcatha /m.test(text);
 }
 
 /** The lines in the owner's block, without our notes; none where there is no block. */
 export function linesInBlock(text: string, owner: string): string[] {
-  const all = text.split('\n');
-  const from = all.indexOf(begin(owner));
-  const to = all.indexOf(end(owner), from);
-  if (from < 0 || to < 0) return [];
-  return all.slice(from + 1, to).filter((line) => line !== madeFile && !line.startsWith(replaced));
+  const lines = blocksIn(text, owner).flatMap((block) => block.lines);
+  return lines.filter((line) => !isMadeFile(line) && !line.startsWith(replaced)).map((line) => line.trimEnd());
+}
+
+function isMadeFile(line: string): boolean {
+  return line.trim() === madeFile;
+}
+
+interface Block {
+  /** Where it lies in the text, with its markers and its last line end. */
+  readonly from: number;
+  readonly to: number;
+  /** What stands between the markers. With CRLF, each line keeps its CR. */
+  readonly lines: readonly string[];
+  readonly separator: '\n' | '\r';
+}
+
+/**
+ * The owner's complete blocks. An editor may have saved the file since: with other line ends, with the markers indented, or with a BOM
+ * before the first one. That BOM goes with the block, since it would hide the line that comes first then.
+ */
+function blocksIn(text: string, owner: string): Block[] {
+  const opening = String.raw`^(?:\xEF\xBB\xBF)?[ \t]*${begin(owner)}[ \t]*(\r*\n|\r)`;
+  const closing = String.raw`^[ \t]*${end(owner)}[ \t]*(?:\r*\n|\r|$)`;
+  const markers = text.includes(end(owner)) ? [...text.matchAll(new RegExp(`${opening}|${closing}`, 'gm'))] : [];
+  return markers.flatMap((first, at): Block[] => {
+    const last = markers[at + 1];
+    if (first[1] === undefined || last === undefined || last[1] !== undefined) return [];
+    const separator = first[1] === '\r' ? '\r' : '\n';
+    const lines = text.slice(first.index + first[0].length, last.index).split(separator);
+    return [{ from: first.index, to: last.index + last[0].length, lines: lines.slice(0, -1), separator }];
+  });
 }
 
 /** A name file as text, each byte one character: all that is not ours goes back as it came. Undefined when it is not there. */

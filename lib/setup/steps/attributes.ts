@@ -1,8 +1,10 @@
 import { existsSync } from 'node:fs';
 import { databaseFor } from '../../database/engines';
 import { corosyncNodes } from '../../host/corosync';
-import { namesIn, readLocalFile } from '../../host/files/localfile';
+import { namesIn } from '../../host/files/localfile';
+import { readHosts } from '../../host/names/hosts-file';
 import { namesOfHosts } from '../../host/names/nameservice';
+import { staticHostname } from '../../host/names/static-hostname';
 import { heldAddresses } from '../../host/network/addresses';
 import { sameNetwork } from '../../host/network/ipaddress';
 import { releaseUnits } from '../../host/programs/ownedunits';
@@ -102,9 +104,9 @@ async function wrongAttributes(
   others?: readonly string[],
 ): Promise<WrongAttribute[]> {
   const held = await heldAddresses(deadline);
-  const nodes = [...corosyncNodes().map(({ name }) => name), readLocalFile('/etc/hostname')?.trim()];
+  const nodes = [...corosyncNodes().map(({ name }) => name), staticHostname()];
   const names = namesOfHosts(
-    readLocalFile('/etc/hosts') ?? '',
+    readHosts(),
     nodes.flatMap((name) => name || []),
     held,
     ip,

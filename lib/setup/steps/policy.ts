@@ -1,4 +1,4 @@
-import { readLocalFile } from '../../host/files/localfile';
+import { staticHostname } from '../../host/names/static-hostname';
 import { Deadline } from '../../ocf/deadline';
 import { readSite, readTable } from '../../xcat/client';
 import { readOrigin, writeOrigin } from '../../xcat/data/manifest';
@@ -80,6 +80,6 @@ async function trust(context: SetupContext, progress: (text: string) => void): P
 
 /** The cluster's names of all nodes, this node's own host name where it is another one, and the management node's. */
 function namesOf({ clusterNodes, hostname }: SetupContext): string[] {
-  const own = readLocalFile('/etc/hostname')?.trim().split('.')[0];
+  const own = staticHostname()?.split('.')[0];
   return [...new Set([...clusterNodes, ...(own ? [own] : []), hostname.split('.')[0] ?? hostname])];
 }

@@ -73,7 +73,12 @@ async function readAsManifest(directory: string, path: string, deadline: Deadlin
   if (text === null) return undefined;
   const manifest = jsonValue(text) as Manifest | undefined;
   if (manifest?.layout === 1 && typeof manifest.set === 'string') return manifest;
-  throw new Failure('bad-manifest', `${path} is not a manifest that this version of xcatha understands`);
+  const layout = Number(manifest?.layout);
+  const reason =
+    layout > 1
+      ? `upgrade xcatha on this node: ${path} has layout ${layout}, written by a newer release`
+      : `${path} is damaged: restore it from a backup`;
+  throw new Failure('bad-manifest', reason);
 }
 
 /** @throws Failure `storage-*`. */

@@ -1,9 +1,9 @@
 import { rmSync } from 'node:fs';
 import { discardUnfinished, readRecord, writeRecord } from '../../host/files/atomicfile';
 import { withFields } from '../../host/files/json';
+import { hostsFile, namesInLine, parseHostsLine } from '../../host/names/hosts-file';
 import { editNameFile, readNameFile, withBlockFirst, withoutBlock } from '../../host/names/textblock';
 
-const hostsFile = '/etc/hosts';
 /** Where /etc/hosts is kept as it was, while this node has lines of the management node's. */
 export const hostsRecord = '/var/lib/xcatha/hosts-before.json';
 /** The owner of the block that holds the restored lines. */
@@ -16,18 +16,6 @@ interface HostsRecord {
   readonly made?: readonly string[];
   /** The lines just before makehosts, while it runs: what is there beyond them is its work, also when we are killed meanwhile. */
   readonly making?: readonly string[];
-}
-
-/** A line of /etc/hosts that names an address. */
-export interface HostsLine {
-  readonly address: string;
-  readonly names: readonly string[];
-}
-
-/** What a line of /etc/hosts says; undefined for a comment, an empty line or half an entry. */
-export function parseHostsLine(line: string): HostsLine | undefined {
-  const [address = '', ...names] = (line.split('#')[0] ?? '').trim().split(/\s+/);
-  return address !== '' && names.length > 0 ? { address, names } : undefined;
 }
 
 /** The text of /etc/hosts. Throws system errors. */
@@ -69,7 +57,8 @@ export async function makeNodeLines(nodes: readonly string[], makehosts: () => P
  * changed since: they would win over the saved lines. For `makeNodeLines`, so that a stop gives them back. Throws system errors.
  */
 export function dropFormerNodeLines(nodes: readonly string[]): Promise<void> {
-  const isOther = (line: string) => !madeForm.test(line) && !namesOf(line).some((name) => nodes.includes(name));
+  const namesNode = namingOneOf(nodes);
+  const isOther = (line: string) => !madeForm.test(line) && !namesNode(line);
   return editNameFile(hostsFile, (text = '') => text.split('\n').filter(isOther).join('\n'));
 }
 
@@ -85,9 +74,9 @@ export function hasNewLines(): boolean {
   const record = recordedHosts();
   if (!record) return false;
   const explained = new Set([...record.lines, ...madeLines(record)]);
-  const nodes = new Set(record.nodes);
+  const namesNode = namingOneOf(record.nodes);
   const lines = hostsLines().filter((line) => !explained.has(line) && !madeForm.test(line));
-  return lines.some((line) => namesOf(line).length > 0 && !namesOf(line).some((name) => nodes.has(name)));
+  return lines.some((line) => addressOf(line) !== '' && !namesNode(line));
 }
 
 /** The lines of /etc/hosts that makehosts made. */
@@ -135,7 +124,7 @@ function recordedHosts(): HostsRecord | undefined {
  * A line as makehosts writes it, with a blank at its end: the short name, then the long one. After a crash nobody knows which nodes
  * were defined, and made there by hand, since the last start.
  */
-const madeForm = /^\S+ (\S+) \1\.\S+ $/;
+const madeForm = /^\S+ (\S+) \1\.\S+ \r?$/;
 
 /**
  * The hosts text without the lines that name one of `nodes`, are among `made` or have the form of these, and with those lines of `before` again in
@@ -147,19 +136,19 @@ export function withoutNodeLines(
   before: readonly string[],
   made: readonly string[] = [],
 ): string {
-  const names = new Set(nodes);
-  const original = new Set(before);
-  const ofMakehosts = new Set(made);
-  const isNodeLine = (line: string) =>
-    ofMakehosts.has(line) || madeForm.test(line) || namesOf(line).some((name) => names.has(name));
-  const going = new Set(text.split('\n').filter((line) => isNodeLine(line) && !original.has(line)));
+  const namesNode = namingOneOf(nodes);
+  const original = new Set(before.map(withoutCr));
+  const ofMakehosts = new Set(made.map(withoutCr));
+  const isNodeLine = (line: string) => ofMakehosts.has(withoutCr(line)) || madeForm.test(line) || namesNode(line);
+  const going = new Set(text.split('\n').filter((line) => isNodeLine(line) && !original.has(withoutCr(line))));
   const takenAddresses = new Set([...going].map(addressOf));
   const wasReplaced = (line: string) => isNodeLine(line) || takenAddresses.has(addressOf(line));
 
   let rest = text.split('\n').filter((line) => !going.has(line));
   const result: string[] = [];
   for (const line of before) {
-    const at = rest.indexOf(line);
+    const bare = withoutCr(line);
+    const at = rest.findIndex((other) => withoutCr(other) === bare);
     if (at >= 0) result.push(...rest.slice(0, at + 1));
     else if (wasReplaced(line)) result.push(line);
     rest = rest.slice(at + 1);
@@ -173,6 +162,13 @@ function addressOf(line: string): string {
   return parseHostsLine(line)?.address ?? '';
 }
 
-function namesOf(line: string): readonly string[] {
-  return parseHostsLine(line)?.names ?? [];
+/** Tells whether a line names one of these nodes, in any letter case. */
+function namingOneOf(nodes: readonly string[]): (line: string) => boolean {
+  const names = new Set(nodes.map((node) => node.toLowerCase()));
+  return (line) => namesInLine(line).some((name) => names.has(name));
+}
+
+/** A line is the same line after an editor has saved the file with other line ends. */
+function withoutCr(line: string): string {
+  return line.endsWith('\r') ? line.slice(0, -1) : line;
 }

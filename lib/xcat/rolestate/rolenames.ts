@@ -1,17 +1,10 @@
 import { hostname, networkInterfaces } from 'node:os';
-import { readLocalFile } from '../../host/files/localfile';
+import { textLines } from '../../host/files/text-file';
+import { type HostsLine, namesInLine, parseHostsLine } from '../../host/names/hosts-file';
+import { staticHostname } from '../../host/names/static-hostname';
 import type { Deadline } from '../../ocf/deadline';
 import { definedNodes, make, type Site } from '../client';
-import {
-  appendLines,
-  dropFormerNodeLines,
-  type HostsLine,
-  hostsText,
-  makeNodeLines,
-  parseHostsLine,
-  restoreLines,
-  wholeHostsText,
-} from './nodelines';
+import { appendLines, dropFormerNodeLines, hostsText, makeNodeLines, restoreLines, wholeHostsText } from './nodelines';
 import type { RoleState } from './rolestate';
 
 const savedName = 'hosts';
@@ -53,7 +46,7 @@ export async function restoreNames(
 async function movedNodes(here: readonly string[], saved: readonly string[], deadline: Deadline): Promise<string[]> {
   const pairsIn = (lines: readonly string[]) =>
     lines.flatMap((line) => {
-      const { address = '', names = [] } = parseHostsLine(line) ?? {};
+      const { address = '', names = [] } = parseHostsLine(line.toLowerCase()) ?? {};
       return names.map((name) => ({ name, pair: `${address} ${name}` }));
     });
   const [names, pairs] = [new Set<string>(), new Set<string>()];
@@ -63,8 +56,8 @@ async function movedNodes(here: readonly string[], saved: readonly string[], dea
   }
   const different = pairsIn(here).filter(({ name, pair }) => names.has(name) && !pairs.has(pair));
   if (different.length === 0) return [];
-  const nodes = new Set(await definedNodes(deadline));
-  return different.map(({ name }) => name).filter((name) => nodes.has(name));
+  const moved = new Set(different.map(({ name }) => name));
+  return (await definedNodes(deadline)).filter((node) => moved.has(node.toLowerCase()));
 }
 
 /** Saves the present names for the next node. @throws Failure `storage-*`; system errors. */
@@ -105,15 +98,15 @@ function asLines(value: unknown): string[] | undefined {
 /** The addresses on this node's interfaces, its own name, and the management node's, with the domain and without. */
 function ownNames({ master, domain }: Site): OwnNames {
   const addresses = Object.values(networkInterfaces()).flatMap((nic) => nic?.map(({ address }) => address) ?? []);
-  const hostNames = [hostname(), readLocalFile('/etc/hostname')?.trim() ?? ''].filter(Boolean);
+  const hostNames = [hostname(), staticHostname() ?? ''].filter(Boolean);
   const names = hostNames.flatMap((name) => {
     const short = name.split('.')[0] ?? name;
     return [name, short, ...(domain ? [`${short}.${domain}`] : [])];
   });
-  return { addresses: new Set([...addresses, master]), names: new Set(names) };
+  return { addresses: new Set([...addresses, master]), names: new Set(names.map((name) => name.toLowerCase())) };
 }
 
-/** What a host is known by: its own addresses and names, among them those of the management node that it is just now. */
+/** What a host is known by: its own addresses and names (in lower case), among them those of the management node that it is just now. */
 export interface OwnNames {
   readonly addresses: ReadonlySet<string>;
   readonly names: ReadonlySet<string>;
@@ -124,7 +117,7 @@ const everyHosts = /^(127\.|0\.0\.0\.0$|169\.254\.|255\.|22[4-9]\.|23\d\.|::1?$|
 
 /** What of a hosts text the management node takes with it: all entries that speak neither of this host nor of what every host has. */
 export function linesToSave(text: string, own: OwnNames): string[] {
-  return text.split('\n').filter((line) => {
+  return textLines(text).filter((line) => {
     const entry = parseHostsLine(line);
     return entry !== undefined && !isElsewhere(entry, own);
   });
@@ -132,11 +125,11 @@ export function linesToSave(text: string, own: OwnNames): string[] {
 
 /** The saved lines that a hosts text lacks. A name that the text has already stays what it is there. */
 export function linesToAdd(text: string, saved: readonly string[], own: OwnNames): string[] {
-  const known = new Set(text.split('\n').flatMap((line) => parseHostsLine(line)?.names ?? []));
+  const known = new Set(text.split('\n').flatMap(namesInLine));
   return saved.flatMap((line) => {
     const entry = parseHostsLine(line);
     if (!entry || isElsewhere(entry, own)) return [];
-    const lacking = entry.names.filter((name) => !known.has(name));
+    const lacking = entry.names.filter((name) => !known.has(name.toLowerCase()));
     if (lacking.length === entry.names.length) return [line];
     return lacking.length > 0 ? [`${entry.address} ${lacking.join(' ')}`] : [];
   });
@@ -148,5 +141,5 @@ const hostName = /^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/i;
 /** An entry that stays where it is: of this host, of what every host has, or with a name that is none. */
 function isElsewhere({ address, names }: HostsLine, own: OwnNames): boolean {
   if (everyHosts.test(address) || own.addresses.has(address)) return true;
-  return names.some((name) => !hostName.test(name) || own.names.has(name));
+  return names.some((name) => !hostName.test(name) || own.names.has(name.toLowerCase()));
 }

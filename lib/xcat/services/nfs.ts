@@ -1,5 +1,4 @@
-import { join } from 'node:path';
-import { namesIn, readLocalFile } from '../../host/files/localfile';
+import { configuredExports, currentExports, type NfsExport } from '../../host/exports';
 import { isBelow } from '../../host/files/paths';
 import { listeningPorts } from '../../host/network/ports';
 import { isActive, stopUnit } from '../../host/programs/units';
@@ -7,7 +6,7 @@ import { onStorage, programOnStorage } from '../../host/storage/storage';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure, messageOf } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
-import { attachedPlaces, attachedSet, attachedSets } from '../data/attached';
+import { attachedPlaces, attachedSet, attachedSets, namesOfPath } from '../data/attached';
 import { standardPaths } from '../data/layout';
 import { runBy, type Service } from './service';
 
@@ -85,51 +84,30 @@ async function unlock(deadline: Deadline): Promise<void> {
 
 /** Whether /etc/exports names a path of the management node's data. Reads local files only. */
 export function roleIsExported(): boolean {
-  return configuredExports().some(isOfRole);
+  return configuredPaths().some(isOfRole);
 }
 
 /** Whether all that /etc/exports names is the management node's data: then the NFS server serves nothing else on this node. */
 export function exportsBelongToRole(): boolean {
-  const paths = configuredExports();
+  const paths = configuredPaths();
   return paths.length > 0 && paths.every(isOfRole);
 }
 
-/** What of the management node's data is exported now, and to whom, as mountd reads it (exportfs(8)). */
-function roleExportsNow(): { readonly path: string; readonly client: string }[] {
-  return (readLocalFile('/var/lib/nfs/etab') ?? '').split('\n').flatMap((line) => {
-    const [path = '', client = ''] = line.split('\t');
-    const entry = { path: unescaped(path), client: client.replace(/\(.*$/, '') };
-    return entry.client !== '' && isOfRole(entry.path) ? [entry] : [];
-  });
+/** What of the management node's data is exported now, and to whom. */
+function roleExportsNow(): NfsExport[] {
+  return currentExports().filter(({ path, client }) => client !== '' && isOfRole(path));
 }
 
 /** Which of the management node's paths in /etc/exports is not exported, if so. */
 function exportsProblem(): Failure | undefined {
   const now = new Set(roleExportsNow().map(({ path }) => path));
-  const lost = configuredExports().filter((path) => isOfRole(path) && !now.has(path));
+  // exportfs follows symbolic links: a path that is attached by one is exported under its name on the shared directory.
+  const lost = configuredPaths().filter((path) => isOfRole(path) && !namesOfPath(path).some((name) => now.has(name)));
   return lost.length > 0 ? new Failure('nfs-exports', `nfs: no longer exported: ${lost.join(', ')}`) : undefined;
 }
 
-function configuredExports(): string[] {
-  const directory = '/etc/exports.d';
-  const more = namesIn(directory).filter((name) => name.endsWith('.exports'));
-  const files = ['/etc/exports', ...more.map((name) => join(directory, name))];
-  return files.flatMap((file) => pathsOf(readLocalFile(file) ?? ''));
-}
-
-/** The paths that a text in the form of exports(5) names. */
-export function pathsOf(text: string): string[] {
-  const lines = text.replace(/\\\n/g, ' ').split('\n');
-  return lines.flatMap((line) => {
-    const [, quoted, plain] = /^\s*(?:"([^"]+)"|([^\s#"]+))/.exec(line) ?? [];
-    const path = quoted ?? plain;
-    return path === undefined ? [] : [unescaped(path)];
-  });
-}
-
-/** Blanks and the like stand as a backslash and three octal digits. */
-function unescaped(text: string): string {
-  return text.replace(/\\([0-7]{3})/g, (_whole, digits: string) => String.fromCharCode(Number.parseInt(digits, 8)));
+function configuredPaths(): string[] {
+  return [...new Set(configuredExports().map(({ path }) => path))];
 }
 
 function isOfRole(path: string): boolean {

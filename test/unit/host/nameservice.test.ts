@@ -2,6 +2,7 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
 import {
+  addressesOfName,
   filesBeforeDns,
   firstNameserver,
   hostsEntry,
@@ -9,8 +10,10 @@ import {
   makeEdit,
   namesOfAddress,
   namesOfHosts,
+  strayAddress,
 } from '../../../lib/host/names/nameservice';
 import { withoutBlock } from '../../../lib/host/names/textblock';
+import { savedTexts } from '../saved-forms';
 
 const ip = '10.0.0.100';
 const owner = 'xcat-vip';
@@ -88,7 +91,7 @@ test('the address becomes the first nameserver', async (t) => {
 
 test('a resolv.conf that begins with the address is left alone; behind another server it does not count', async (t) => {
   const edit = firstNameserver(ip);
-  const good = 'search cluster\n nameserver\t10.0.0.100\nnameserver 10.0.0.53\n';
+  const good = 'search cluster\nnameserver\t10.0.0.100\nnameserver 10.0.0.53\n';
   t.equal(edit.edited(good), good);
   const second = 'nameserver 10.0.0.53\nnameserver 10.0.0.100\n';
   t.equal(edit.present(second), false);
@@ -180,4 +183,49 @@ test("a host's names are those of the cluster and of its addresses beside the vi
   const hosts = '10.88.0.1 MN1.xl.test mn1\n10.91.0.1 mn1-ib\n10.88.0.100 xcatmn\n';
   const held = ['10.88.0.1', '10.91.0.1', '10.88.0.100'].map((ip) => ({ ip, prefix: 24 }));
   t.same(namesOfHosts(hosts, ['ha2.xl.test'], held, '10.88.0.100'), ['ha2.xl.test', 'ha2', 'mn1.xl.test', 'mn1']);
+});
+
+test('names are found in any letter case, however the file was saved', async (t) => {
+  for (const [form, text] of savedTexts('10.0.0.1 mn1.cluster\n  10.0.0.100 XCATmn # ours\n10.0.0.9\tXcatMN\n')) {
+    t.strictSame(addressesOfName(text, 'MN1.Cluster'), ['10.0.0.1'], form);
+    t.strictSame(namesOfAddress(text, ip), ['XCATmn'], form);
+    t.equal(strayAddress(text, 'xcatmn', ip), '10.0.0.9', form);
+  }
+});
+
+test('a hosts entry is in place only if glibc finds it first', async (t) => {
+  const edit = hostsEntry(ip, 'xcatmn');
+  t.equal(edit.present('10.0.0.100 XCATMN\n'), true);
+  const hidden = [
+    '10.0.0.9 XCATMN\n10.0.0.100 xcatmn\n',
+    '\xEF\xBB\xBF10.0.0.100 xcatmn\n',
+    '::1 a\r10.0.0.100 xcatmn\r',
+  ];
+  for (const text of hidden) {
+    t.strictSame([edit.present(text), edit.present(edit.edited(text))], [false, true], JSON.stringify(text));
+    t.equal(withoutBlock(edit.edited(text), owner), text);
+  }
+});
+
+test('the hosts line of nsswitch.conf is recognised as glibc does it', async (t) => {
+  const edit = filesBeforeDns();
+  for (const line of [
+    '\t hosts: files dns',
+    'hosts : files\r',
+    'hosts:files[NOTFOUND=return] dns',
+    'hosts files dns',
+  ]) {
+    t.equal(edit.edited(`${line}\n`), `${line}\n`, line);
+  }
+  const wrong = ['\t hosts: dns files', 'hosts : dns files\r', 'hosts: nis # files', 'hosts: files dns\nhosts: dns'];
+  for (const lines of wrong) {
+    const before = `passwd: files\n${lines}\n`;
+    const edited = edit.edited(before);
+    t.strictSame([...new Set(effective(edited))], ['passwd: files', 'hosts: files dns'], lines);
+    t.equal(withoutBlock(edited, owner), before, lines);
+  }
+  for (const before of ['hosts: dns files\rpasswd: files\r', 'passwd: files\rhosts: files\r', 'HOSTS: files\n']) {
+    t.equal(effective(edit.edited(before))[0], 'hosts: files dns');
+    t.equal(withoutBlock(edit.edited(before), owner), before);
+  }
 });

@@ -47,8 +47,10 @@ test('a link leads to its keeper, also while nothing is there', async (t) => {
 });
 
 test('name servers in a resolv.conf', async (t) => {
-  const text = '#nameserver 1.1.1.1\nsearch x\n nameserver\t10.0.0.1 \nnameserver fd00::1\nnameservers 2.2.2.2\n';
+  const text = '#nameserver 1.1.1.1\nsearch x\nnameserver\t10.0.0.1 \nnameserver fd00::1\nnameservers 2.2.2.2\n';
   t.strictSame(nameserversOf(text), ['10.0.0.1', 'fd00::1']);
+  const skipped = ' nameserver 1.1.1.1\nNAMESERVER 1.1.1.2\nnameserver 1.1.1.3\r\nnameserver 1.1.1.4#x\n';
+  t.strictSame(nameserversOf(`${skipped}nameserver 10.0.0.1 # x\r\n`), ['10.0.0.1'], 'only those that glibc takes');
 });
 
 test('the servers of each interface as resolvectl lists them', async (t) => {

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { test } from 'tap';
 import {
   editNameFile,
+  hasBlocks,
   linesInBlock,
   withBlockFirst,
   withLineReplaced,
@@ -89,4 +90,30 @@ test('an edit takes away what a killed one has left beside the file, also with n
     await editNameFile(join(directory, 'hosts'), () => text);
     t.strictSame(readdirSync(directory), ['hosts']);
   }
+});
+
+test('a block is removed after an editor has saved the file in its own way', async (t) => {
+  const text = 'passwd: files\nhosts: dns\nnetworks: files\n';
+  for (const edited of [withBlockFirst(text, 'us', ['a']), withLineReplaced(text, 'us', /^hosts/, 'a')]) {
+    for (const lineEnd of ['\r\n', '\r']) {
+      const saved = edited.replaceAll('\n', lineEnd);
+      t.strictSame(linesInBlock(saved, 'us'), ['a']);
+      t.equal(withoutBlock(saved, 'us'), text.replaceAll('\n', lineEnd));
+    }
+    t.equal(withoutBlock(edited.replace(/^# (BEGIN|END).*/gm, '  $& '), 'us'), text, 'indented');
+  }
+  const withBom = `\xEF\xBB\xBF${withBlockFirst(text, 'us', ['a'])}`;
+  t.ok(hasBlocks(withBom));
+  t.equal(withoutBlock(withBom, 'us'), text);
+  t.equal(withoutBlock(withBlockFirst(undefined, 'us', ['a']).replaceAll('\n', '\r\n'), 'us'), undefined);
+});
+
+test('a block with CRLF that an earlier release left behind goes with the present one', async (t) => {
+  const left = withBlockFirst('b\n', 'us', ['a']).replaceAll('\n', '\r\n');
+  t.equal(withoutBlock(withBlockFirst('', 'us', ['a']) + left, 'us'), 'b\r\n');
+});
+
+test('a block without an end does not take the lines up to the end of the next one', async (t) => {
+  const torn = withBlockFirst('b\n', 'us', ['a']).replace('# END xcatha us\n', '');
+  t.equal(withoutBlock(torn + withBlockFirst('c\n', 'us', ['a']), 'us'), `${torn}c\n`);
 });

@@ -41,3 +41,25 @@ test('the same database at another host, with nothing else changed', async (t) =
   );
   t.equal(withHost(`mysql:dbname=xcatdb${secret}`, '10.0.0.100'), `mysql:dbname=xcatdb;host=10.0.0.100${secret}`);
 });
+
+test('a file that xCAT cannot use says why, and still says what was meant', async (t) => {
+  const line = 'Pg:dbname=xcatdb;host=10.0.0.100|xcatadm|s3cret';
+  const cases: readonly (readonly [string, RegExp])[] = [
+    [`${line}\r\n`, /has CRLF line ends/],
+    [`${line}\r`, /has CR line ends/],
+    [`\uFEFF${line}\n`, /byte order mark/],
+    [Buffer.from(`\uFEFF${line}\r\n`, 'utf16le').toString(), /UTF-16/],
+    [`\n${line}\n`, /empty line or a comment/],
+    [`# ours\n${line}\n`, /empty line or a comment/],
+    [`  ${line}\n`, /blanks/],
+    [`${line} \n`, /blanks/],
+    [line.replace('Pg', 'PG'), /begins with PG.*write Pg$/],
+  ];
+  for (const [text, flaw] of cases) {
+    t.match(parseCfgloc(text), { engine: 'postgresql', host: '10.0.0.100', flaw }, JSON.stringify(text));
+    t.notMatch(parseCfgloc(text).flaw, /s3cret/);
+    t.equal(parseConnection(text).password, 's3cret');
+  }
+  const more = `${line}\n# formerly: SQLite\r\n`;
+  t.strictSame([parseCfgloc(more).flaw, parseConnection(more).password], [undefined, 's3cret'], 'xCAT reads one line');
+});

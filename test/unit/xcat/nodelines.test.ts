@@ -52,3 +52,11 @@ test('after a crash nobody knows the nodes that came since the start: their line
   const text = `${before}10.0.0.9 printer printer.cluster\n${made}`;
   t.equal(without(text, []), `${before}10.0.0.9 printer printer.cluster\n`);
 });
+
+test('node lines go in any letter case, and after the file was saved with CRLF', async (t) => {
+  t.equal(without(`${before}10.0.0.11 CN1\n`), before);
+  const crlf = (text: string) => text.replaceAll('\n', '\r\n');
+  const own = `${before}10.0.0.11 cn1 # by hand\n`;
+  const now = crlf(`${own}10.1.0.12 cn2-ib\n10.0.0.13 cn3 cn3.cluster \n`);
+  t.equal(withoutNodeLines(now, ['cn1', 'cn2'], own.split('\n'), ['10.1.0.12 cn2-ib']), crlf(own));
+});

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { parseHostsLine } from '../../../lib/xcat/rolestate/nodelines';
+import { parseHostsLine } from '../../../lib/host/names/hosts-file';
 import { linesToAdd, linesToSave, type OwnNames } from '../../../lib/xcat/rolestate/rolenames';
 
 const own: OwnNames = {
@@ -77,4 +77,9 @@ test('half an entry and a comment are no lines', async (t) => {
     undefined,
   ]);
   t.strictSame(parseHostsLine(' fe80::1%eth0\ta b #c'), { address: 'fe80::1%eth0', names: ['a', 'b'] });
+});
+
+test('letter case does not count in names, and line ends are not saved', async (t) => {
+  t.strictSame(linesToSave('10.5.0.1 MN1\r\n10.0.0.77 Storage1\r\n', own), ['10.0.0.77 Storage1']);
+  t.strictSame(linesToAdd('10.0.0.78 STORAGE1\n', ['10.0.0.77 Storage1'], own), []);
 });

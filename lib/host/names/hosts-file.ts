@@ -1,0 +1,26 @@
+import { lineWords, readTextFile } from '../files/text-file';
+
+/** The local table of host names (hosts(5)). Letter case does not count in a name. */
+export const hostsFile = '/etc/hosts';
+
+/** A line of /etc/hosts that names an address. */
+export interface HostsLine {
+  readonly address: string;
+  readonly names: readonly string[];
+}
+
+/** The text of /etc/hosts, for looking names up; empty when the file is missing. Throws other system errors. */
+export function readHosts(): string {
+  return readTextFile(hostsFile) ?? '';
+}
+
+/** What a line of /etc/hosts says; undefined for a comment, an empty line or half an entry. */
+export function parseHostsLine(line: string): HostsLine | undefined {
+  const [address = '', ...names] = lineWords(line);
+  return /^[\da-f.:]+(%.+)?$/i.test(address) && names.length > 0 ? { address, names } : undefined;
+}
+
+/** The names in a line of /etc/hosts, in lower case. */
+export function namesInLine(line: string): string[] {
+  return parseHostsLine(line.toLowerCase())?.names.slice() ?? [];
+}

@@ -1,0 +1,51 @@
+import { test } from 'tap';
+import { fact } from '../../../lib/check/fact';
+import { inspect } from '../../../lib/check/inspect';
+import { nameFacts } from '../../../lib/check/look/host';
+import type { Look } from '../../../lib/check/site';
+import { staticHostname } from '../../../lib/host/names/static-hostname';
+import { Deadline } from '../../../lib/ocf/deadline';
+import { engineProblem } from '../../../lib/setup/ownxcat';
+import { localSet, readManifest } from '../../../lib/xcat/data/manifest';
+import { machine } from '../agents/machine';
+import { passiveLook } from './samples';
+
+function resultOf(id: string, look: Look) {
+  return inspect(look).find((result) => result.id === id);
+}
+
+const hosts = '10.88.0.100 XCATMN\n10.88.0.1 MN1\n10.88.0.2 Mn2\n';
+const savedHosts: readonly (readonly [string, string, RegExp | undefined])[] = [
+  ['CRLF', hosts.replaceAll('\n', '\r\n'), undefined],
+  ['a BOM before a comment', `\uFEFF# nodes\n${hosts}`, undefined],
+  ['a BOM before an entry', `\uFEFF${hosts}`, /byte order mark/],
+  ['CR', hosts.replaceAll('\n', '\r'), /CR line ends/],
+];
+
+for (const [form, text, evidence] of savedHosts) {
+  test(`/etc/hosts in upper case and with ${form}`, async (t) => {
+    const good = await passiveLook();
+    machine(t, { files: { '/etc/hosts': text } });
+    const look = { ...good, names: { known: nameFacts(undefined) } };
+    t.match(resultOf('nodes-resolve', look), { state: 'ok' });
+    t.match(resultOf('names-resolution', look), evidence ? { state: 'warning', evidence } : { state: 'ok' });
+  });
+}
+
+test('/etc/hostname with a comment, and set.json with a BOM', async (t) => {
+  const files = { '/etc/hostname': '# by the installer\r\nmn1\r\n', '/var/lib/xcatha/set.json': '\uFEFF{"set":"a"}' };
+  machine(t, { files });
+  t.equal(localSet(), 'a');
+  t.equal(staticHostname(), 'mn1');
+});
+
+test('the set-up refuses a cfgloc that xCAT cannot read', async (t) => {
+  machine(t, { files: { '/etc/xcat/cfgloc': 'Pg:dbname=xcatdb;host=10.88.0.100|xcatadm|secret\r\n' } });
+  t.match(engineProblem('postgresql', '10.88.0.100', []), /cfgloc has CRLF line ends/);
+});
+
+test('a manifest with a newer layout asks for an upgrade', async (t) => {
+  machine(t, { files: { '/shared/.xcatha/manifest.json': '{"layout":2}' } });
+  const storage = await fact(() => readManifest('/shared', Deadline.in(60_000)))();
+  t.match(storage, { id: 'bad-manifest', why: /^upgrade xcatha on this node: .* has layout 2/ });
+});
