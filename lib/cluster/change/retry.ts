@@ -227,6 +227,7 @@ export const needHand: readonly string[] = [
   'path-mounted',
   'path-fixed',
   'database-mismatch',
+  'bad-cfgloc',
   'sqlite-tables',
   'sqlite-damaged',
   'db-no-server',
