@@ -2,8 +2,16 @@ import { statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { findProcesses, killProcess } from '../host/programs/processes';
 import { failureText, type RunOptions, run, runOk } from '../host/programs/run';
-import { lacksAttributes, mountOf, readMounts } from '../host/storage/mounts';
-import { onStorage } from '../host/storage/storage';
+import { lacksAttributes, type Mount, mountOf, readMounts } from '../host/storage/mounts';
+import { onStorage, pathBehindLinks } from '../host/storage/storage';
+import {
+  literalPattern,
+  mountsBelow,
+  mountText,
+  outermost,
+  pseudoMountsBelow,
+  pseudoPathsIn,
+} from '../host/storage/submounts';
 import { Deadline, waitUntil } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { recordsDirectory } from '../xcat/data/layout';
@@ -30,6 +38,38 @@ const attributeFlags = ['-AX', '--filter=-x security.selinux'];
  */
 export function flagsFor(place: string, mounts = readMounts()): string[] {
   return lacksAttributes(mountOf(mounts, place)?.type) ? rsyncFlags : [...rsyncFlags, ...attributeFlags];
+}
+
+/**
+ * Filter rules for what is mounted in the two trees. The content of a pseudo file system is not copied. Nothing is written or deleted in
+ * one that is mounted in the target: it may be this host's /dev.
+ */
+export function mountFilters(from: string, to: string, mounts: readonly Mount[] = readMounts()): string[] {
+  // rsync honours backslashes only in a pattern that has a wildcard.
+  const exactly = (path: string) => (/[*?[]/.test(path) ? literalPattern(path) : path);
+  const rules = [
+    ...pseudoPathsIn(to, mounts).flatMap((path) => [
+      `exclude ${exactly(path)}`,
+      ...parentsOf(path).map((parent) => `protect ${exactly(parent)}`),
+    ]),
+    ...pseudoPathsIn(from, mounts).map((path) => `hide ${literalPattern(path)}/*`),
+  ];
+  return rules.map((rule) => `--filter=${rule}`);
+}
+
+/** For a plan: what a copy of this tree does with the mounts in it. */
+export function mountsPlan(tree: string, mounts: readonly Mount[] = readMounts()): string[] {
+  const top = pathBehindLinks(mounts, tree);
+  const pseudo = pseudoMountsBelow(top, mounts);
+  const copied = outermost(mountsBelow(mounts, top)).filter((mount) => !pseudo.includes(mount));
+  return [
+    ...pseudo.map(leftOutText),
+    ...copied.map((mount) => `copy the content of ${mountText(mount)} too: unmount it first if that is not wanted`),
+  ];
+}
+
+export function leftOutText(mount: Mount): string {
+  return `leave out ${mountText(mount)}: a pseudo file system is mounted there`;
 }
 
 /** Where the copies of a node grow until they are complete. Another node's are no beginning of them: files of one size and time differ. */
@@ -62,7 +102,8 @@ const goodEnough = [0, 23, 24];
 export async function copyAhead(path: string, place: string, copying: Copying): Promise<void> {
   if (!isDirectory(path)) return;
   const target = await targetIn(place, path);
-  const result = await run('rsync', [...flagsFor(target), ...shown, `${path}/`, `${target}/`], copyOptions(copying));
+  const flags = [...flagsFor(target), ...mountFilters(path, target)];
+  const result = await run('rsync', [...flags, ...shown, `${path}/`, `${target}/`], copyOptions(copying));
   if (!goodEnough.includes(result.code ?? -1)) throw new Failure('command-failed', failureText(result));
 }
 
@@ -105,7 +146,7 @@ export async function mirrorTree(
   const kept = keepIn === undefined ? [] : ['--backup', `--backup-dir=${keepIn}`, '--exclude=/*.xcatha-before*'];
   // One of the two is on the shared directory.
   const own = flagsFor(from).length < flagsFor(to).length ? flagsFor(from) : flagsFor(to);
-  const flags = [...own, ...kept, ...(checksum ? ['--checksum'] : [])];
+  const flags = [...own, ...kept, ...mountFilters(from, to), ...(checksum ? ['--checksum'] : [])];
   await runOk('rsync', [...flags, ...shown, ...trees], copyOptions(copying));
   progress('verifying');
   const compare = await runOk('rsync', [...flags, '--dry-run', '--itemize-changes', ...trees], {

@@ -1,5 +1,6 @@
 import type { HeldAddress } from '../host/network/addresses';
 import { sameNetwork } from '../host/network/ipaddress';
+import { literalPattern, pseudoPathsIn } from '../host/storage/submounts';
 import { wordsOf } from '../ocf/parameters';
 import type { Row } from './client';
 import type { NodeRecord } from './data/manifest';
@@ -20,13 +21,17 @@ export interface Difference {
 
 /**
  * The command that tells who owns what below some directories, down to a depth. Images of compute nodes (rootimg) are left out:
- * the numbers in them are those of accounts of the image.
+ * the numbers in them are those of accounts of the image. So are pseudo file systems.
  */
 export function ownersCommand(paths: readonly string[], depth?: number): string[] {
   const down = depth === undefined ? [] : ['-maxdepth', String(depth)];
   const notRoots = ['(', '!', '-uid', '0', '-o', '!', '-gid', '0', ')'];
   const trees = paths.map((path) => `${path}/`);
-  return ['find', ...trees, ...down, '-name', 'rootimg', '-prune', '-o', ...notRoots, '-printf', '%U %G\\n'];
+  const pseudo = paths.flatMap((path) =>
+    pseudoPathsIn(path).flatMap((below) => ['-path', literalPattern(path + below), '-prune', '-o']),
+  );
+  const pruned = [...pseudo, '-name', 'rootimg', '-prune', '-o'];
+  return ['find', ...trees, ...down, ...pruned, ...notRoots, '-printf', '%U %G\\n'];
 }
 
 /** What that command has printed. */

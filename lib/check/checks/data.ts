@@ -52,6 +52,15 @@ export const dataChecks: readonly Check[] = [
       'copy what is needed to the management node, then remove it here',
     );
   }),
+  check('data-mounts', 'nothing has been left mounted below the paths', (look) => {
+    theSettings(look);
+    const mounts = known(look.paths).flatMap((path) => path.mounts);
+    if (mounts.length === 0) return ok('no mounts below them');
+    return warning(
+      `mounted on this node only: ${mounts.join(', ')}`,
+      'a stop of the management node unmounts what is in the shared data; by hand: mount --make-rprivate PATH && umount --recursive PATH',
+    );
+  }),
   check('data-attachable', 'nothing keeps the paths from being attached here', (look) => {
     theSettings(look);
     const paths = known(look.paths);

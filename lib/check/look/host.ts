@@ -16,11 +16,18 @@ import { listeningPorts } from '../../host/network/ports';
 import { run } from '../../host/programs/run';
 import { unitProcesses } from '../../host/programs/unitprocesses';
 import { isEnabledAtBoot } from '../../host/programs/units';
-import { type Attachment, attachmentState, checkAttachable, keptNewer } from '../../host/storage/attachment';
+import {
+  type Attachment,
+  attachmentState,
+  checkAttachable,
+  keptNewer,
+  strayMountTexts,
+} from '../../host/storage/attachment';
 import { freeRoom } from '../../host/storage/directory';
 import type { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { bootUnits } from '../../setup/managed';
+import { standingAttachments } from '../../xcat/data/attached';
 import type { DatabaseEngine } from '../../xcat/data/layout';
 import { catalogue } from '../../xcat/services/catalogue';
 import { serviceProblem } from '../../xcat/services/health';
@@ -137,7 +144,9 @@ export function pathFacts({ attachments, attach }: Settings) {
     } catch (error) {
       obstacle = messageOf(error);
     }
-    return { ...attachment, state: attachmentState(attachment), newer: keptNewer(attachment.path), obstacle };
+    const { path } = attachment;
+    const mounts = strayMountTexts(standingAttachments().find((one) => one.path === path) ?? attachment);
+    return { ...attachment, state: attachmentState(attachment), newer: keptNewer(path), obstacle, mounts };
   });
 }
 

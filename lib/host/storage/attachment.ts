@@ -1,13 +1,15 @@
 import { lstatSync, mkdirSync, readdirSync, renameSync, rmdirSync, symlinkSync, unlinkSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { type Deadline, waitUntil } from '../../ocf/deadline';
+import type { Deadline } from '../../ocf/deadline';
 import { errnoOf, Failure } from '../../ocf/failure';
 import { readLocalFile } from '../files/localfile';
 import { freeName, isBelow, isThere, linkTarget } from '../files/paths';
-import { ancestors, killProcess, processesUsing, programName } from '../programs/processes';
+import { processesUsing } from '../programs/processes';
 import { failureText, run } from '../programs/run';
 import { isBindOf, isForOneNode, type Mount, mountAt, mountOf, readMounts } from './mounts';
-import { rememberStuckChild, stuckChild } from './storage';
+import { pathBehindLinks, rememberStuckChild, stuckChild } from './storage';
+import { isPseudo, mountsBelow, mountText, outermost, pseudoMountsBelow } from './submounts';
+import type { Say } from './unmounting';
 
 /** A local path and the directory on shared storage that is to be seen there. */
 export interface Attachment {
@@ -18,6 +20,8 @@ export interface Attachment {
   readonly device?: string | undefined;
   /** The mount that was at the path before, and is there again afterwards: a file system of this host's own. */
   readonly over?: string | undefined;
+  /** Mount points below the source that the site had before it was attached, such as another disk: they stay. */
+  readonly siteMounts?: readonly string[] | undefined;
 }
 
 /** How a path is made to show the shared directory: see the agent xcat-shareddata. */
@@ -48,23 +52,54 @@ export function successorPath(source: string): string {
   return `${source}.xcatha-next`;
 }
 
-/** Receives messages for the administrator. */
-type Say = (text: string) => void;
-
-/** How long processes that use a path may take to end, ms: once after SIGTERM, once after SIGKILL. */
-const endingMs = 3000;
-
 /**
  * Notes for attachments that are remembered what will tell later what is ours: a bind mount outlives the mount of the shared
  * directory that it was taken from, and a directory in the place of a link has come after it.
  */
-export function located(attachments: readonly Attachment[], by: AttachMode): Attachment[] {
+export function located(
+  attachments: readonly Attachment[],
+  by: AttachMode,
+  before: readonly Attachment[] = [],
+): Attachment[] {
   const mounts = readMounts();
   return attachments.map((attachment) => {
     const { path, source } = attachment;
     const over = isBindOf(mounts, path, source) ? undefined : mountAt(mounts, path)?.id;
-    return { ...attachment, by, device: mountOf(mounts, source)?.device, ...(over === undefined ? {} : { over }) };
+    // What was mounted since an earlier start is not the site's.
+    const earlier = before.find((one) => one.path === path);
+    const siteMounts = earlier ? (earlier.siteMounts ?? []) : storageMountedBelow(mounts, source);
+    return {
+      ...attachment,
+      by,
+      device: mountOf(mounts, source)?.device,
+      ...(over === undefined ? {} : { over }),
+      ...(siteMounts.length === 0 ? {} : { siteMounts }),
+    };
   });
+}
+
+function storageMountedBelow(mounts: readonly Mount[], source: string): string[] {
+  const below = mountsBelow(mounts, pathBehindLinks(mounts, source));
+  return below.filter((mount) => !isPseudo(mount)).map(({ mountPoint }) => mountPoint);
+}
+
+/**
+ * What somebody has mounted below an attached path, and a detach unmounts. With a link it is below the source; below a bind mount it
+ * usually shows in both places. Where the path is not attached: the pseudo file systems below it.
+ */
+export function strayMounts(attachment: Attachment, mounts = readMounts()): Mount[] {
+  const { path, source, siteMounts = [] } = attachment;
+  if (attachmentState(attachment, mounts) !== 'attached') return pseudoMountsBelow(path, mounts);
+  const places = [...(isBound(mounts, attachment) ? [path] : []), pathBehindLinks(mounts, source)];
+  const below = places.flatMap((place) => mountsBelow(mounts, place));
+  return below.filter(({ mountPoint }) => !siteMounts.includes(mountPoint));
+}
+
+/** The same for people: the top of each tree, once, below the local path. */
+export function strayMountTexts(attachment: Attachment, mounts = readMounts()): string[] {
+  const source = pathBehindLinks(mounts, attachment.source);
+  const local = (text: string) => (text.startsWith(`${source}/`) ? attachment.path + text.slice(source.length) : text);
+  return [...new Set(outermost(strayMounts(attachment, mounts)).map(mountText).map(local))];
 }
 
 /** Whether the shared directory is mounted at the path, by us. */
@@ -181,17 +216,35 @@ function putAside(path: string): void {
 }
 
 /**
- * Takes a path off its shared directory, whichever way it was attached, and brings the local original back. What we did not
- * place stays. Needs neither the shared storage nor free space.
+ * Takes a path off its shared directory, whichever way it was attached, with all that was mounted below it, and brings the local
+ * original back. A link or mount that we did not place at the path stays. Needs neither the shared storage nor free space.
  * @throws Failure `path-busy` when the kernel still shows the shared directory there.
  */
 export async function detach(attachment: Attachment, deadline: Deadline, say: Say = () => undefined): Promise<void> {
   const { path, source, by } = attachment;
+  await unmountStrays(attachment, deadline, say);
   await unmountImages(attachment, deadline, say);
   if (isBound(readMounts(), attachment)) await unmount(attachment, deadline, say);
   if (linkTarget(path) === source) unlinkSync(path);
   else if (by === 'symlink') clearPath(path, say);
   if (!isThere(path) && isThere(asidePath(path))) renameSync(asidePath(path), path);
+}
+
+/** What only a stop needs is not loaded by a monitor. */
+function unmounting() {
+  return import('./unmounting.js');
+}
+
+/** They keep the shared file system busy, and their content is not on the next node. Out of reach while the storage hangs. */
+async function unmountStrays(attachment: Attachment, deadline: Deadline, say: Say): Promise<void> {
+  const { path, source } = attachment;
+  const mounts = readMounts();
+  if (attachmentState(attachment, mounts) !== 'attached' || stuckChild(path)) return;
+  const home = mountAt(mounts, path) ?? mountOf(mounts, pathBehindLinks(mounts, source));
+  if (home === undefined || strayMounts(attachment, mounts).length === 0) return;
+  const { unmountAll } = await unmounting();
+  // Half of the time is left for the path itself.
+  await unmountAll(() => strayMounts(attachment), home, deadline.within(deadline.remaining() / 2), say);
 }
 
 /**
@@ -202,6 +255,7 @@ async function unmountImages({ path, source }: Attachment, deadline: Deadline, s
   const mounts = readMounts();
   const home = mountOf(mounts, source);
   if (home === undefined || !isForOneNode(home)) return;
+  const { endProcessesUsing, imageOf } = await unmounting();
   for (const { source: device, mountPoint } of mounts) {
     const image = imageOf(device);
     if (image === undefined || !isBelow(image, [path, source])) continue;
@@ -213,14 +267,9 @@ async function unmountImages({ path, source }: Attachment, deadline: Deadline, s
   }
 }
 
-/** The file behind a loop device; undefined for any other device. */
-function imageOf(device: string): string | undefined {
-  const [, loop] = /^\/dev\/(loop\d+)$/.exec(device) ?? [];
-  return loop === undefined ? undefined : readLocalFile(`/sys/block/${loop}/loop/backing_file`)?.trim();
-}
-
 async function unmount(attachment: Attachment, deadline: Deadline, say: Say): Promise<void> {
   const { path } = attachment;
+  const { endProcessesUsing, makePrivate, unmountCopies } = await unmounting();
   const stillThere = () => isBound(readMounts(), attachment);
   const tried = async (flag: '--recursive' | '--lazy'): Promise<string> => {
     const result = await run('umount', [flag, path], { deadline, timeoutMs: 5000 });
@@ -229,16 +278,24 @@ async function unmount(attachment: Attachment, deadline: Deadline, say: Say): Pr
   };
   const mount = mountAt(readMounts(), path);
   const forOneNode = mount !== undefined && isForOneNode(mount);
+  // What could not be unmounted by itself goes with the path, and must not take the host's own mounts along.
+  const hasMounts = mountsBelow(readMounts(), path).length > 0;
+  const isolated = hasMounts ? await makePrivate(path, deadline) : undefined;
+  if (isolated && isolated.code !== 0) throw busy(path, failureText(isolated));
   let problem = stuckChild(path) ? 'it hangs' : await tried('--recursive');
   if (problem !== '' && forOneNode) {
     await endProcessesUsing(path, deadline, say);
     if (!stuckChild(path)) problem = await tried('--recursive');
-    if (problem !== '') requireUnused(path, problem);
+    if (problem !== '') await requireUnused(path, problem);
   }
   // This works on dead storage too.
   if (problem !== '') problem = await tried('--lazy');
-  if (problem !== '')
-    throw new Failure('path-busy', `${path} cannot be detached from the shared directory: ${problem}`);
+  if (problem !== '') throw busy(path, problem);
+  if (hasMounts && mount) await unmountCopies([mount], deadline, say);
+}
+
+function busy(path: string, problem: string): Failure {
+  return new Failure('path-busy', `${path} cannot be detached from the shared directory: ${problem}`);
 }
 
 /**
@@ -246,27 +303,11 @@ async function unmount(attachment: Attachment, deadline: Deadline, say: Say): Pr
  * node mount it too, which destroys it. It is better to have this node fenced. Where storage hangs, its users cannot be seen.
  * @throws Failure `path-busy`.
  */
-function requireUnused(path: string, problem: string): void {
+async function requireUnused(path: string, problem: string): Promise<void> {
   const users = processesUsing([path]);
   if (users.length === 0 && stuckChild(path)) return;
-  const who = users.length > 0 ? `${namesOf(users)} still there` : problem;
-  throw new Failure('path-busy', `${path} cannot be detached from the shared directory: ${who}`);
-}
-
-/** Politely, then by force, as the cluster's Filesystem does it; never the command that has called us. */
-async function endProcessesUsing(path: string, deadline: Deadline, say: Say): Promise<void> {
-  const spared = ancestors();
-  const users = () => processesUsing([path]).filter((pid) => !spared.includes(pid));
-  const found = users();
-  if (found.length > 0) say(`ending processes that still use ${path}: ${namesOf(found)}`);
-  for (const signal of ['SIGTERM', 'SIGKILL'] as const) {
-    for (const pid of users()) killProcess(pid, signal);
-    if (await waitUntil(() => users().length === 0, deadline.within(endingMs))) return;
-  }
-}
-
-function namesOf(pids: readonly number[]): string {
-  return pids.map((pid) => `${programName(pid)} (${pid})`).join(', ');
+  const { namesOf } = await unmounting();
+  throw busy(path, users.length > 0 ? `${namesOf(users)} still there` : problem);
 }
 
 /** Not mkdir's own way of making parents: where the kernel refuses a name, Node tries it again for ever. */

@@ -2,6 +2,7 @@ import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { type CommandResult, failureText, run, runOk } from '../programs/run';
 import { mountOf, ownFileSystem, readMounts } from './mounts';
+import { literalPattern, pseudoPathsIn } from './submounts';
 
 /** Facts about a directory, shared or not, before anything is written there. */
 export interface DirectoryFacts {
@@ -58,10 +59,11 @@ export interface TreeSize {
   readonly inodes: number;
 }
 
-/** Measures a tree, hard links counted once. @throws Failure as runOk. */
+/** Measures a tree, hard links counted once, pseudo file systems not at all. @throws Failure as runOk. */
 export async function treeSize(path: string, deadline: Deadline): Promise<TreeSize> {
+  const excluded = pseudoPathsIn(path).map((below) => `--exclude=${literalPattern(path + below)}`);
   const measure = async (unit: string) => {
-    const answer = await runOk('du', ['-s', unit, path], { deadline, timeoutMs: deadline.remaining() });
+    const answer = await runOk('du', ['-s', unit, ...excluded, path], { deadline, timeoutMs: deadline.remaining() });
     return Number(answer.stdout.split('\t')[0]);
   };
   return { bytes: await measure('-B1'), inodes: await measure('--inodes') };

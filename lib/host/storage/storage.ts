@@ -184,16 +184,25 @@ export function stuckRecord(directory: string): string {
 }
 
 /** The mount that a path leads to by links on the root file system; what lies on any other one is not touched. */
-export function mountBehindLinks(mounts: readonly Mount[], path: string, depth = 0): Mount | undefined {
+export function mountBehindLinks(mounts: readonly Mount[], path: string): Mount | undefined {
+  return followLinks(mounts, path).mount;
+}
+
+/** The same path as the mount table spells it. */
+export function pathBehindLinks(mounts: readonly Mount[], path: string): string {
+  return followLinks(mounts, path).path;
+}
+
+function followLinks(mounts: readonly Mount[], path: string, depth = 0): { path: string; mount: Mount | undefined } {
   const names = path.split('/').filter(Boolean);
   for (const index of names.keys()) {
     const place = `/${names.slice(0, index + 1).join('/')}`;
     const mount = mountOf(mounts, place);
-    if (mount?.mountPoint !== '/') return mount;
+    if (mount?.mountPoint !== '/') return { path, mount };
     const target = linkTarget(place);
     if (target === undefined || depth > 8) continue;
     const behind = join(resolve(dirname(place), target), ...names.slice(index + 1));
-    return mountBehindLinks(mounts, behind, depth + 1);
+    return followLinks(mounts, behind, depth + 1);
   }
-  return mountOf(mounts, '/');
+  return { path, mount: mountOf(mounts, '/') };
 }

@@ -131,6 +131,7 @@ export async function goodLook(changes: Partial<Look> = {}, edits: Edits = {}): 
         state: 'attached',
         obstacle: undefined,
         newer: [],
+        mounts: [],
       })),
     },
     addresses: { known: [own, vip] },

@@ -82,6 +82,19 @@ export const dataDefects: readonly Defect[] = [
     }),
   },
   {
+    id: 'data-mounts',
+    state: 'warning',
+    evidence: /\/install\/rootimg\/dev \(devtmpfs\)/,
+    look: ({ paths }) => ({
+      paths: {
+        known: ('known' in paths ? paths.known : []).map((one) => ({
+          ...one,
+          mounts: one.path === '/install' ? ['/install/rootimg/dev (devtmpfs)'] : [],
+        })),
+      },
+    }),
+  },
+  {
     id: 'data-attachable',
     state: 'problem',
     evidence: /both there/,

@@ -1,0 +1,50 @@
+import { type Mount, mountAt, mountOf, readMounts } from './mounts';
+import { pathBehindLinks } from './storage';
+
+/** File systems that show the running kernel or live in memory: nothing on them is xCAT's data. */
+const pseudoTypes = new Set([
+  ...['proc', 'sysfs', 'devtmpfs', 'devpts', 'tmpfs', 'ramfs', 'hugetlbfs', 'mqueue', 'cgroup', 'cgroup2', 'cpuset'],
+  ...['debugfs', 'tracefs', 'securityfs', 'selinuxfs', 'configfs', 'efivarfs', 'pstore', 'bpf', 'binfmt_misc'],
+  ...['fusectl', 'rpc_pipefs', 'nfsd', 'nsfs', 'resctrl', 'fuse.lxcfs'],
+]);
+
+export function isPseudo({ type }: Mount): boolean {
+  return pseudoTypes.has(type);
+}
+
+/** What is mounted below a directory. Mounts that a later mount at or above the directory covers are left out. */
+export function mountsBelow(mounts: readonly Mount[], directory: string): Mount[] {
+  const home = mountOf(mounts, directory);
+  const later = home ? mounts.slice(mounts.indexOf(home) + 1) : [];
+  return later.filter(({ mountPoint }) => mountPoint.startsWith(`${directory}/`));
+}
+
+/** The tops of the trees that these mounts form; of several at one mount point, the visible one. */
+export function outermost(mounts: readonly Mount[]): Mount[] {
+  return mounts.filter(
+    (mount) =>
+      mountAt(mounts, mount.mountPoint) === mount &&
+      !mounts.some(({ mountPoint }) => mount.mountPoint.startsWith(`${mountPoint}/`)),
+  );
+}
+
+/** The pseudo file systems that a walk through a directory would enter, such as the /proc of an image build. */
+export function pseudoMountsBelow(directory: string, mounts: readonly Mount[] = readMounts()): Mount[] {
+  return outermost(mountsBelow(mounts, pathBehindLinks(mounts, directory)).filter(isPseudo));
+}
+
+/** Their mount points as seen from the directory, each with a leading slash. */
+export function pseudoPathsIn(directory: string, mounts: readonly Mount[] = readMounts()): string[] {
+  const top = pathBehindLinks(mounts, directory);
+  return pseudoMountsBelow(top, mounts).map(({ mountPoint }) => mountPoint.slice(top.length));
+}
+
+/** A path as a wildcard pattern of du, find or rsync that matches only itself. */
+export function literalPattern(path: string): string {
+  return path.replace(/[\\*?[]/g, '\\$&');
+}
+
+/** For messages: `/install/img/proc (proc)`. */
+export function mountText({ mountPoint, type }: Mount): string {
+  return `${mountPoint} (${type})`;
+}
