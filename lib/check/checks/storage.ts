@@ -41,7 +41,7 @@ export const storageChecks: readonly Check[] = [
     const { freeBytes, freeInodes } = there(look);
     const inodes = freeInodes === undefined ? '' : `, ${freeInodes} files`;
     const evidence = `${Math.floor(freeBytes / mib)} MiB${inodes} free`;
-    const advice = 'make room, or make it larger: a full disk ends in failed monitors';
+    const advice = 'make room, or make it larger: on a full disk xCAT saves nothing, and takeovers use up the reserve';
     if (freeBytes < noBytes || freeInodes === 0) return problem(evidence, advice);
     const isLittle = freeBytes < littleBytes || (freeInodes !== undefined && freeInodes < littleInodes);
     return isLittle ? warning(evidence, advice) : ok(evidence);

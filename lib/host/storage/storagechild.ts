@@ -1,13 +1,25 @@
-import { mkdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
+import {
+  closeSync,
+  fstatSync,
+  fsyncSync,
+  ftruncateSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeSync,
+} from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { messageOf } from '../../ocf/failure';
+import { errnoOf, messageOf } from '../../ocf/failure';
 import { uptimeSeconds } from '../clock';
 import { syncDirectory, writeDurably } from '../files/atomicfile';
 import { readLocalFile } from '../files/localfile';
 import { freeName, isThere } from '../files/paths';
 import { successorPath } from './attachment';
 
-/** What this program's own child does on shared storage. Every write is whole and on the disk, or not there at all. */
+/** What this program's own child does on shared storage. Every write is whole and on the disk, or not there at all; but see overwrite. */
 export type OwnRequest =
   /** Replaces a file, which keeps its owner and mode, making its directory when it is missing; `first`: another one before it. */
   | ({ readonly op: 'write'; readonly first?: NewText } & NewText)
@@ -55,9 +67,40 @@ function write({ path, text }: NewText, expired: () => boolean): void {
     renameSync(temporary, path);
   } catch (error) {
     rmSync(temporary, { force: true });
-    throw error;
+    if (!old || !['ENOSPC', 'EDQUOT'].includes(errnoOf(error) ?? '')) throw error;
+    requireFresh(expired);
+    overwrite(path, text, error);
   }
   syncDirectory(dirname(path));
+}
+
+/**
+ * The last resort on a full disk: the new text goes into the blocks that the file has. The file is first padded with line ends to its new
+ * length, so that it keeps its old text where the new one does not fit. Only a crash in the middle of a text of several blocks can leave a
+ * mixture of both. Throws `noRoom` where it does not fit, and system errors.
+ */
+function overwrite(path: string, text: string, noRoom: unknown): void {
+  const file = openSync(path, 'r+');
+  try {
+    const { size } = fstatSync(file);
+    const padded = Buffer.alloc(Math.max(size, Buffer.byteLength(text)), '\n');
+    const writeFrom = (position: number) => {
+      const length = padded.length - position;
+      if (writeSync(file, padded, position, length, position) < length) throw noRoom;
+      fsyncSync(file);
+    };
+    try {
+      writeFrom(size);
+    } catch (error) {
+      ftruncateSync(file, size);
+      throw error;
+    }
+    const length = padded.write(text);
+    writeFrom(0);
+    ftruncateSync(file, length);
+  } finally {
+    closeSync(file);
+  }
 }
 
 function requireFresh(expired: () => boolean): void {

@@ -17,6 +17,7 @@ import {
 } from '../../host/storage/attachment';
 import { freeRoom, type TreeSize, treeSize } from '../../host/storage/directory';
 import { fileSystemAdvice, fileSystemProblem, mountOf, readMounts } from '../../host/storage/mounts';
+import { pseudoMountsBelow } from '../../host/storage/submounts';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { attachmentsOf, standardPaths } from '../../xcat/data/layout';
@@ -30,6 +31,7 @@ import {
   writeOrigin,
 } from '../../xcat/data/manifest';
 import { readOwner } from '../../xcat/data/owner';
+import { reserveDirectory } from '../../xcat/data/reserve';
 import { ownersCommand, ownersIn } from '../../xcat/differences';
 import { roleStateDirectory } from '../../xcat/rolestate/rolestate';
 import { knownDirectories } from '../../xcat/services/servicedata';
@@ -42,8 +44,10 @@ import {
   flagsFor,
   flushStorage,
   incomingPlace,
+  leftOutText,
   makeParents,
   mirrorTree,
+  mountsPlan,
   moveTree,
   removeEmptyParents,
   removeIncoming,
@@ -107,6 +111,7 @@ export const data: Step<DataMemo> = {
         ({ path, source }) =>
           `rsync ${flags.join(' ')} ${path}/ ${source}/ (by way of ${incomingPlace(directory, node)})`,
       ),
+      ...attachments.flatMap(({ path }) => mountsPlan(path)),
       `${bytesText(size.bytes)} in ${size.inodes} files; write ${directory}/.xcatha/manifest.json`,
     );
   },
@@ -167,6 +172,7 @@ export const data: Step<DataMemo> = {
     if (!(await isOurs(memo))) return;
     await removeRecord(manifestPath(directory));
     await removeRecord(originPath(directory));
+    await removeRecord(reserveDirectory(directory));
     for (const path of [...moved].reverse()) {
       const source = `${directory}${path}`;
       if (await treeThere(directory, source)) await moveTree(source, join(incoming, path));
@@ -342,6 +348,9 @@ export const copyBack: RemovalStep = {
             : `what is there now becomes ${former(path)}`;
           return `rsync ${source}/ ${path}/ (${now})`;
         }),
+      ...attachments.flatMap(({ path, source }) =>
+        left.includes(path) ? pseudoMountsBelow(source).map(leftOutText) : [],
+      ),
       `${directory} keeps its copy`,
     );
   },
@@ -354,6 +363,8 @@ export const copyBack: RemovalStep = {
     let copied = await writeCopyProgress({ ...known, claim });
     const attached = attachments.find((attachment) => attachmentState(attachment) === 'attached');
     if (attached) throw new Error(`${attached.path} still leads to ${attached.source}`);
+    // No node takes this data over any more.
+    await removeRecord(reserveDirectory(directory));
     for (const { path, source } of attachments) {
       if (copied.paths.includes(path)) continue;
       hold.require();
