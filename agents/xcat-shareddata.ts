@@ -1,5 +1,6 @@
 import { uptimeSeconds } from '../lib/host/clock';
 import { absolutePathListProblem, absolutePathProblem, trimSlash } from '../lib/host/files/paths';
+import { pacemakerRuns } from '../lib/host/pacemaker';
 import {
   type Attachment,
   attach,
@@ -75,7 +76,7 @@ const parameters = {
     check: ownerTimeoutProblem,
     shortdesc: 'when an inactive owner may be replaced',
     longdesc:
-      "How long the record of another owner on the shared directory must have been unchanged, by this node's own clock, before start may replace it. Where fencing is enabled, the cluster starts this resource only after it has stopped on the other node or that node was fenced, and start does not wait. Without fencing it waits; if the record changes meanwhile, start goes on waiting while it has time. Set 30s or more: the monitor renews the record every 10 s, and busy storage may take another 15 s.",
+      "How long the record of another owner on the shared directory must have been unchanged, by this node's own clock, before start may replace it. Where fencing is enabled, start does not wait for that: it requires that the other node has been fenced, has rebooted or has flushed its writes, and otherwise has it fenced. Without fencing it waits; if the record changes meanwhile, start goes on waiting while it has time. Set 30s or more: the monitor renews the record every 10 s, and busy storage may take another 15 s.",
   },
 } as const satisfies ParameterTable;
 
@@ -129,8 +130,10 @@ async function start(values: Values, context: ActionContext): Promise<void> {
   await requireSet(directory, values.database, attachments, context);
   for (const attachment of attachments) checkAttachable(attachment, mode);
   // Some time is reserved for attaching.
-  await takeOwnership(directory, claimantFor(context.node), values.owner_timeout, deadline.keeping(10_000), log);
-  const noted = located(attachments, mode);
+  const me = claimantFor(context.node);
+  await takeOwnership(directory, me, values.owner_timeout, deadline.keeping(10_000), log, values.database);
+  await prepareRoom(directory, values.database, context);
+  const noted = located(attachments, mode, attachedBy(context.instance)?.attachments);
   // Where all is attached already, nothing is changed under the running services.
   const since = notAttached(attachments).length === 0 ? attachedBy(context.instance)?.since : undefined;
   rememberAttached(context.instance, { directory, attachments: noted, since });
@@ -148,6 +151,24 @@ async function start(values: Values, context: ActionContext): Promise<void> {
     await detachPaths(attachments, deadline, log);
     throw error;
   }
+}
+
+/** Where the disk has room, some is reserved for a later takeover; where it is full, the database may use what is left. */
+async function prepareRoom(
+  directory: string,
+  database: DatabaseEngine,
+  { deadline, log }: ActionContext,
+): Promise<void> {
+  const { maintainReserve, measureRoom, needsRootBlocks, shareRootBlocks } = await import(
+    '../lib/xcat/data/reserve.js'
+  );
+  const room = await measureRoom(directory, deadline);
+  if (!room) return;
+  // After a start that has drawn on it, or once it is there, the monitor looks after it.
+  if (room.reserveBytes === 0) await maintainReserve(directory, room, database, deadline);
+  if (database === 'sqlite' || !needsRootBlocks(room, database)) return;
+  const { serverKinds } = await import('../lib/database/engines.js');
+  await shareRootBlocks(directory, serverKinds[database].account, deadline, log);
 }
 
 /** xcatd and database servers keep the files open that they started with: they are stopped before the shared data is attached. */
@@ -201,7 +222,7 @@ async function requireSet(
 async function stop(values: KnownValues<typeof parameters>, context: ActionContext): Promise<void> {
   const { deadline, log } = context;
   const known = attachedBy(context.instance);
-  const directory = values.directory === undefined ? known?.directory : trimSlash(values.directory);
+  const directory = known?.directory ?? (values.directory === undefined ? undefined : trimSlash(values.directory));
   if (directory === undefined) {
     const text = 'parameter directory is missing or invalid, and nothing was attached here';
     throw new Failure('bad-parameter', text, ReturnCode.configured);
@@ -218,17 +239,34 @@ async function stop(values: KnownValues<typeof parameters>, context: ActionConte
     const paths = left.map((attachment) => attachment.path).join(', ');
     throw new Failure('path-busy', `still attached to the shared directory: ${paths}`);
   }
+  if (!others.some((set) => set.directory === directory)) await release(directory, values.database, known, context);
+  forgetAttached(context.instance);
+}
+
+/** A released record tells the next owner that all is written. Where it cannot be released, this node reports that later. Never throws. */
+async function release(
+  directory: string,
+  database: DatabaseEngine,
+  known: AttachedSet | undefined,
+  { node, deadline, log }: ActionContext,
+): Promise<void> {
+  const { hasPendingWrites, notePendingWrites } = await import('../lib/xcat/data/pendingwrites.js');
+  const { drawOnReserve } = await import('../lib/xcat/data/reserve.js');
+  // Outside of a cluster nobody waits for a report.
+  const isInCluster = () => node !== undefined && pacemakerRuns();
+  let hangs = false;
   try {
-    const isShared = others.some((set) => set.directory === directory);
-    if (!isShared) await releaseOwnership(directory, claimantFor(context.node), deadline);
+    if (!(hasPendingWrites(directory) && isInCluster())) {
+      // The next node may have an earlier release, which does not know the reserve.
+      if (known) await drawOnReserve(directory, database, deadline, log);
+      if ((await releaseOwnership(directory, claimantFor(node), deadline)) || !known) return;
+    }
   } catch (error) {
     log.warning(`the owner record could not be released: ${messageOf(error)}`);
-    if (error instanceof Failure && error.id === 'storage-hung') {
-      const { notePendingWrites } = await import('../lib/xcat/data/pendingwrites.js');
-      await notePendingWrites(directory, log);
-    }
+    hangs = error instanceof Failure && error.id === 'storage-hung';
   }
-  forgetAttached(context.instance);
+  if (node === undefined || !isInCluster()) return;
+  await notePendingWrites(directory, node, { device: known?.attachments[0]?.device, hangs }, log);
 }
 
 /** Copies content that has replaced links into the shared data, for the next node. The stop goes on where that fails. */
@@ -247,9 +285,15 @@ async function takeInNewer({ directory, attachments }: AttachedSet, context: Act
   }
 }
 
-async function monitor(_values: Values, context: ActionContext): Promise<Outcome> {
+async function monitor(values: Values, context: ActionContext): Promise<Outcome> {
   const set = attachedBy(context.instance);
-  if (!set) return { code: ReturnCode.notRunning };
+  if (!set) {
+    if (context.isProbe && context.node !== undefined && pacemakerRuns()) {
+      const { announceWrites } = await import('../lib/xcat/data/pendingwrites.js');
+      await announceWrites(trimSlash(values.directory));
+    }
+    return { code: ReturnCode.notRunning };
+  }
   const me = claimantFor(context.node);
   // A child works on the storage while the paths are checked here. Problems with the paths are reported first.
   const renewal = renewOwnership(set.directory, me, context.deadline);
@@ -262,7 +306,27 @@ async function monitor(_values: Values, context: ActionContext): Promise<Outcome
   await requireOwnership(set.directory, me, context.deadline);
   // Busy storage has written once: a second write would wait as long, and for longer than there is time.
   if (performance.now() - began > busyMs) return paths.value;
-  return (await fullDisk(set.directory, context.deadline)) ?? paths.value;
+  const full = await fullDisk(set.directory, context.deadline);
+  if (performance.now() - began > busyMs) return full ?? paths.value;
+  return (await keepReserve(set, values.database, context.deadline)) ?? full ?? paths.value;
+}
+
+/** How long after a start its services may still need the room that was freed for them, s. */
+const startingSeconds = 50;
+
+/** Refills the reserve. Returns "degraded" where neither disk nor reserve has room for a takeover. @throws Failure `storage-hung`. */
+async function keepReserve(
+  { directory, since = 0 }: AttachedSet,
+  database: DatabaseEngine,
+  deadline: Deadline,
+): Promise<Outcome | undefined> {
+  const { isExhausted, maintainReserve, measureRoom } = await import('../lib/xcat/data/reserve.js');
+  const room = await measureRoom(directory, deadline);
+  if (!room) return undefined;
+  if (uptimeSeconds() - since > startingSeconds) await maintainReserve(directory, room, database, deadline);
+  if (!isExhausted(room, database)) return undefined;
+  const reason = `${directory} has no room for a takeover: ${database} would not start; free some space there`;
+  return { code: ReturnCode.degraded, id: 'storage-exhausted', reason };
 }
 
 /** Time limit for a write to reach the disk, ms. While a distribution is copied into /install, that takes seconds. */
@@ -314,9 +378,9 @@ async function pathsOutcome({ directory, attachments }: AttachedSet, depth: numb
   throw new Failure('path-replaced', text);
 }
 
-/** The background process that a stop leaves where the storage hangs. Returns the exit code. */
-export async function awaitWritten([directory = '']: readonly string[]): Promise<number> {
+/** The background process that a stop leaves where it could not release the owner record. Returns the exit code. */
+export async function awaitWritten([directory = '', node = '']: readonly string[]): Promise<number> {
   const { awaitOwnWrites } = await import('../lib/xcat/data/pendingwrites.js');
-  await awaitOwnWrites(directory);
+  await awaitOwnWrites(directory, node);
   return 0;
 }

@@ -46,6 +46,18 @@ export async function clusterVouches(node: string, that: Vouched, deadline: Dead
 
 /** The same, read from crm_mon's XML. */
 export async function vouches(xml: string, node: string, that: Vouched): Promise<boolean> {
+  const entry = await fenceableNode(xml, node);
+  return entry?.unclean === 'false' && (that === 'clear' || entry.online === 'false');
+}
+
+/** Whether fencing is enabled and the node is one of the cluster's; undefined when the cluster cannot be asked. */
+export async function clusterCanFence(node: string, deadline: Deadline): Promise<boolean | undefined> {
+  const answer = await run('crm_mon', ['-1', '--output-as=xml'], { deadline, timeoutMs: 10_000 });
+  return answer.code === 0 ? (await fenceableNode(answer.stdout, node)) !== undefined : undefined;
+}
+
+/** What crm_mon says of a node, where fencing is enabled. */
+async function fenceableNode(xml: string, node: string): Promise<Record<string, string> | undefined> {
   const { parseStringPromise } = await import('xml2js');
   const document = (await parseStringPromise(xml)) as Readonly<Record<string, View | undefined>>;
   const view = document['pacemaker-result'] ?? document.crm_mon;
@@ -53,5 +65,5 @@ export async function vouches(xml: string, node: string, that: Vouched): Promise
   // Pacemaker 3.0.2 renamed the property.
   const fencing = options['fencing-enabled'] ?? options['stonith-enabled'];
   const entry = view?.nodes?.[0]?.node?.find((candidate) => candidate.$.name === node)?.$;
-  return fencing === 'true' && entry?.unclean === 'false' && (that === 'clear' || entry.online === 'false');
+  return fencing === 'true' ? entry : undefined;
 }

@@ -14,6 +14,7 @@ import {
   wrongData,
 } from './shareddata/attaching';
 import { killed, powerCut } from './shareddata/crash';
+import { fullWithoutReserve, mountsBelow } from './shareddata/limits';
 import { lostOwner, otherOwner } from './shareddata/owner';
 import { agent, data, localPicture, mountData, type Scene, storageChildren, unmountData } from './shareddata/stage';
 import { deadStorage, directoryRenamed, directoryUnmounted, readOnlyStorage } from './shareddata/storage';
@@ -36,6 +37,8 @@ const cases: Readonly<Record<string, (t: Test, scene: Scene) => Promise<void>>> 
   'stopped with the shared directory renamed': directoryRenamed,
   'stopped with somebody at work there': busyPath,
   'stopped with an image mounted whose file is there': mountedImage,
+  'stopped with mounts below a path, both ways': mountsBelow,
+  'taken over on a full disk without a reserve': fullWithoutReserve,
   'storage that has become read-only': readOnlyStorage,
   'storage that hangs': deadStorage,
   'after a power cut the links still stand, and yet nothing is active': powerCut,

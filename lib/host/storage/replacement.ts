@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
 import { syncDirectory } from '../files/atomicfile';
 import { freeName, isThere } from '../files/paths';
+import { errorLine } from '../programs/error-line';
 import { type Attachment, asidePath, successorPath } from './attachment';
 import { onStorage, programOnStorage } from './storage';
 
@@ -80,7 +81,7 @@ export async function copyIn({ path, source }: Attachment, directory: string, de
   const incoming = `${source}.xcatha-incoming`;
   const step = async (...words: string[]) => {
     const { code, stderr } = await programOnStorage(directory, words, deadline, copyMs);
-    if (code !== 0) throw new Error(stderr.trim() || `${words[0]} ended with ${code}`);
+    if (code !== 0) throw new Error(errorLine(stderr) || `${words[0]} ended with ${code}`);
   };
   await step('rm', '--recursive', '--force', '--one-file-system', '--', incoming); // half a copy of ours
   await step('mkdir', '--parents', '--', dirname(source));

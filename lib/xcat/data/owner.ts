@@ -1,32 +1,18 @@
-import { join } from 'node:path';
 import { uptimeSeconds } from '../../host/clock';
 import { jsonValue } from '../../host/files/json';
 import { readLocalFile } from '../../host/files/localfile';
 import { clusterVouches } from '../../host/pacemaker';
 import { bootId } from '../../host/runstate';
 import { isNetworkMount, mountOf, readMounts } from '../../host/storage/mounts';
-import { onStorage } from '../../host/storage/storage';
+import { onStorage, programOnStorage } from '../../host/storage/storage';
 import { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
-import { recordsDirectory } from './layout';
+import { type DatabaseEngine, recordsDirectory } from './layout';
 import { readShared, storageLimitMs } from './manifest';
+import { type OwnerRecord, recordPath, signPath } from './owner-record';
 
-/**
- * The record on the shared directory that says which node has the data attached: the second lock behind the cluster's
- * fencing. Beside it the owner has a sign of life, a file named after it with a sequence number that moves with every monitor:
- * another node sees life without comparing clocks. Who takes the data over removes the former owner's sign first, so that a
- * node whose own one is gone knows that it has lost the data, without reading the record every few seconds.
- */
-export interface OwnerRecord {
-  readonly node: string;
-  /** An owner with this node's name but another boot is this node in an earlier life: certainly dead. */
-  readonly boot: string;
-  readonly claim: string;
-  readonly state: 'held' | 'released';
-  /** The cluster has it held, as a resource. Of any other owner, such as a set-up, it knows nothing, and can vouch for nothing. */
-  readonly byCluster?: true;
-}
+export type { OwnerRecord };
 
 export type Claimant = Pick<OwnerRecord, 'node' | 'boot' | 'byCluster'>;
 
@@ -48,14 +34,6 @@ export async function owns(directory: string, me: Claimant, deadline: Deadline):
   return isHeldBy(await readOwner(directory, deadline), me);
 }
 
-function recordPath(directory: string): string {
-  return join(recordsDirectory(directory), 'owner.json');
-}
-
-function signPath(directory: string, node: string): string {
-  return join(recordsDirectory(directory), `owner.alive.${node}`);
-}
-
 /** The current record, or undefined when there is none (or none that can be read as one). @throws Failure `storage-*`. */
 export async function readOwner(directory: string, deadline: Deadline): Promise<OwnerRecord | undefined> {
   const record = jsonValue(await readShared(directory, recordPath(directory), deadline)) as OwnerRecord | undefined;
@@ -63,7 +41,7 @@ export async function readOwner(directory: string, deadline: Deadline): Promise<
 }
 
 /**
- * Makes this node the owner, as soon as it is certain that no other one is.
+ * Makes this node the owner, as soon as it is certain that no other one is. On a full disk it frees room for a start with that database.
  * @throws Failure `owned` naming the other owner; `storage-*`.
  */
 export async function takeOwnership(
@@ -72,33 +50,69 @@ export async function takeOwnership(
   ownerTimeoutMs: number,
   deadline: Deadline,
   log: Log,
+  database: DatabaseEngine = 'sqlite',
 ): Promise<void> {
-  let found = await readOwner(directory, deadline);
-  if (found && !isFree(found, me)) {
-    const enough = found.byCluster && me.byCluster ? 'clear' : 'dead';
-    if (await clusterVouches(found.node, enough, deadline)) {
-      // Loaded here, and not by every monitor.
-      const { awaitWritesOf } = await import('./pendingwrites.js');
-      await awaitWritesOf(found.node, deadline, log);
-      const why = 'the cluster vouches that nothing works on it there any more';
-      log.info(`taking ${directory} over from ${found.node}: ${why}`);
-    } else {
-      found = await waitForSilence(directory, found, me, ownerTimeoutMs, deadline, log);
-    }
+  const found = await readOwner(directory, deadline);
+  const former =
+    found && !isFree(found, me) ? await awaitEnd(directory, found, me, ownerTimeoutMs, deadline, log) : found;
+  // Loaded here, and not by every monitor.
+  const { drawOnReserve } = await import('./reserve.js');
+  if (await drawOnReserve(directory, database, deadline, log)) await inheritSign(directory, me, deadline);
+  if (former && former.node !== me.node) {
+    await onStorage(directory, { op: 'remove', path: signPath(directory, former.node) }, deadline, storageLimitMs);
   }
-  if (found && found.node !== me.node) {
-    await onStorage(directory, { op: 'remove', path: signPath(directory, found.node) }, deadline, storageLimitMs);
-  }
-  const record: OwnerRecord = { ...me, claim: crypto.randomUUID(), state: 'held' };
+  const record: OwnerRecord = { ...me, claim: crypto.randomUUID(), since: uptimeSeconds(), state: 'held' };
   // The new sign of life comes first.
   const first = { path: signPath(directory, me.node), text: nextNumber() };
   const request = { op: 'write', path: recordPath(directory), text: JSON.stringify(record), first } as const;
-  await onStorage(directory, request, deadline, storageLimitMs);
+  await onStorage(directory, request, deadline, storageLimitMs).catch(async (error: unknown) => {
+    if (!(error instanceof Failure && error.id === 'storage-full')) throw error;
+    await drawOnReserve(directory, database, deadline, log, true);
+    await onStorage(directory, request, deadline, storageLimitMs);
+  });
   const written = await readOwner(directory, deadline);
   if (written?.claim !== record.claim) {
     const who = written?.node ?? 'another node';
     throw new Failure('owned', `${who} became the owner of ${directory} in the same moment`);
   }
+}
+
+/** Waits until an owner that has not released the data can no longer write to it. Returns the record that was seen last. */
+async function awaitEnd(
+  directory: string,
+  owner: OwnerRecord,
+  me: Claimant,
+  ownerTimeoutMs: number,
+  deadline: Deadline,
+  log: Log,
+): Promise<OwnerRecord | undefined> {
+  const { awaitRest, proofOfRest, requireRestAfterSilence } = await import('./late-writes.js');
+  const areBothResources = (other: OwnerRecord) => other.byCluster === true && me.byCluster === true;
+  if (await clusterVouches(owner.node, areBothResources(owner) ? 'clear' : 'dead', deadline)) {
+    // A set-up has nobody fenced.
+    const proof = await (me.byCluster
+      ? awaitRest(directory, owner, deadline, log)
+      : proofOfRest(directory, owner, deadline));
+    if (proof !== undefined) {
+      log.info(`taking ${directory} over from ${owner.node}: the cluster vouches that it has stopped, and ${proof}`);
+      return owner;
+    }
+  }
+  const last = await waitForSilence(directory, owner, me, ownerTimeoutMs, deadline, log);
+  if (!last || isFree(last, me)) return last;
+  await requireRestAfterSilence(directory, last, areBothResources(last), deadline, log);
+  log.warning(
+    `taking ${directory} over from ${last.node}: its sequence number stood still for ${ownerTimeoutMs / 1000} s`,
+  );
+  return last;
+}
+
+/** Where no file can be made, a former owner's sign of life becomes this node's. */
+async function inheritSign(directory: string, me: Claimant, deadline: Deadline): Promise<void> {
+  const own = signPath(directory, me.node);
+  const others = ['-maxdepth', '1', '-name', 'owner.alive.*', '!', '-path', own];
+  const words = ['/usr/bin/find', recordsDirectory(directory), ...others, '-exec', 'mv', '--', '{}', own, ';'];
+  await programOnStorage(directory, words, deadline, storageLimitMs);
 }
 
 function isFree(record: OwnerRecord, me: Claimant): boolean {
@@ -144,7 +158,6 @@ async function waitForSilence(
     if (owner === first) log.info(`${now.node} is alive, and may be letting go of ${directory}: watching it on`);
     [owner, sequence, silence] = [now, next, Deadline.in(ownerTimeoutMs)];
   }
-  log.warning(`taking ${directory} over from ${owner.node}: its sequence number stood still for ${seconds} s`);
   return owner;
 }
 
@@ -184,10 +197,10 @@ function nextNumber(): string {
   return `${uptimeSeconds().toFixed(2).padStart(14, '0')}\n`;
 }
 
-/** Gives the data free, if it is this node's. @throws Failure `storage-*`. */
-export async function releaseOwnership(directory: string, me: Claimant, deadline: Deadline): Promise<void> {
+/** Gives the data free, if it is this node's. Returns false where there is no record, as on storage that is not mounted. @throws Failure `storage-*`. */
+export async function releaseOwnership(directory: string, me: Claimant, deadline: Deadline): Promise<boolean> {
   const record = await readOwner(directory, deadline);
-  if (record?.node !== me.node || record.state === 'released') return;
+  if (record?.node !== me.node || record.state === 'released') return record !== undefined;
   const path = recordPath(directory);
   const text = JSON.stringify({ ...record, state: 'released' });
   try {
@@ -196,4 +209,5 @@ export async function releaseOwnership(directory: string, me: Claimant, deadline
     // No record is as good as one that is released, and taking it away needs no room on the disk.
     await onStorage(directory, { op: 'remove', path }, deadline, storageLimitMs).catch(() => Promise.reject(error));
   }
+  return true;
 }

@@ -1,73 +1,160 @@
+import { join } from 'node:path';
+import { uptimeSeconds } from '../../host/clock';
+import { withFields } from '../../host/files/json';
+import { attributeOf, deleteAttribute, setAttribute } from '../../host/node-attributes';
 import { run } from '../../host/programs/run';
 import { startInBackground } from '../../host/programs/self';
-import { programOnStorage } from '../../host/storage/storage';
+import { bootId, recall, remember } from '../../host/runstate';
+import { mountOf, readMounts } from '../../host/storage/mounts';
+import { onStorage, programOnStorage } from '../../host/storage/storage';
 import { Deadline } from '../../ocf/deadline';
-import { Failure, messageOf } from '../../ocf/failure';
+import { messageOf } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
+import { recordsDirectory } from './layout';
+import { readShared, storageLimitMs } from './manifest';
 
-// A stop succeeds on storage that hangs, since the storage may be gone for good, and its last process may still be closing its files in the
-// kernel. Can a write of this node follow when another one works on the data? On a local file system it cannot: that is mounted on one
-// node, and unmounting it waits until all is written, or fails, after which the cluster fences the node. On NFS, mounted on both, it can:
-// what a program has written before it was killed is sent when the server answers again, over whatever is there by then. So the node says
-// of itself that it has such writes until all is written, and who takes the data over waits for that, or has the node fenced.
+// A stop succeeds on storage that hangs, since the storage may be gone for good. The node may then still have writes in its kernel, which
+// NFS sends when the server answers again, over whatever another node has written by then. So a node that could not release the owner
+// record flushes in the background, and reports when that is done. The next owner waits for the report (late-writes.ts).
+//
+// A report is a fact that stays true: "in this boot, all that was attached before this uptime is written". It goes into a node attribute,
+// which needs no storage, and into a file on the shared directory, which needs no Pacemaker on this node.
 
-/** An attribute of the node in the cluster, which ends with the boot: a node that was fenced writes nothing any more. */
-const attribute = 'xcatha-pending-writes';
-const commandLimitMs = 5000;
+/** That a node has flushed a shared directory. */
+export interface FlushReport {
+  readonly boot: string;
+  /** In seconds after that boot; 0 where it has had nothing to flush. */
+  readonly upTo: number;
+}
+
+/** The last stop that could not release the owner record. */
+interface UnreleasedStop {
+  /** In seconds after boot. */
+  readonly at: number;
+  /** The file system that the data was on. */
+  readonly device?: string | undefined;
+  readonly hangs: boolean;
+}
+
+/** Set while the storage hangs. Nodes with an earlier release go by this attribute alone. */
+const hangingAttribute = 'xcatha-pending-writes';
 const syncLimitMs = 10_000;
+const dayMs = 24 * 3600 * 1000;
 const pauseMs = 1000;
-/** How long another node is given to write all, ms: what is on its way arrives at once where its storage answers. */
-const patienceMs = 5000;
-const fencingLimitMs = 60_000;
 
-/** Notes that this node may still write to a shared directory that hangs, until all is written. Outside of a cluster nobody could read that. */
-export async function notePendingWrites(directory: string, log: Log): Promise<void> {
-  const { code } = await attributeTool('--update', '1');
-  if (code !== 0) return;
-  log.warning(`${directory} hangs: another node takes the data over when this one has written all, or is fenced`);
-  await startInBackground(['written', directory]).catch((error: unknown) =>
-    log.warning(`nobody waits for that here, so that this node will be fenced: ${messageOf(error)}`),
-  );
+/** The name of an attribute or of a value in the run state, for one shared directory. */
+function nameFor(what: 'stopped' | 'flushed', directory: string): string {
+  return `xcatha-${what}${directory.replace(/[^\w.]/g, '-')}`;
 }
 
-/** The background part: waits until the storage answers and has all, or is unmounted. */
-export async function awaitOwnWrites(directory: string): Promise<void> {
-  const flush = ['/bin/sync', '--file-system', directory];
-  for (;;) {
-    const done = await programOnStorage(directory, flush, Deadline.in(syncLimitMs), syncLimitMs).catch(() => undefined);
-    // Without a code it hangs still, or somebody has killed the child, which proves nothing.
-    if (typeof done?.code === 'number') break;
-    await new Promise((resolve) => setTimeout(resolve, pauseMs));
+function reportPath(directory: string, node: string): string {
+  return join(recordsDirectory(directory), `owner.flushed.${node}`);
+}
+
+function flushedUpTo(directory: string): number {
+  return Number(recall(nameFor('flushed', directory)) ?? 0);
+}
+
+function ownReport(directory: string): string {
+  return `${bootId()}/${flushedUpTo(directory)}`;
+}
+
+function pendingStop(directory: string): UnreleasedStop | undefined {
+  const stop = withFields<UnreleasedStop>(recall(nameFor('stopped', directory)), { at: 'number', hangs: 'boolean' });
+  return stop && stop.at > flushedUpTo(directory) ? stop : undefined;
+}
+
+/** Whether writes from before an earlier stop on this node may still be on their way. */
+export function hasPendingWrites(directory: string): boolean {
+  return pendingStop(directory) !== undefined;
+}
+
+/** After a stop that has not released the owner record: flushes in the background. Never throws. */
+export async function notePendingWrites(
+  directory: string,
+  node: string,
+  { device, hangs }: Omit<UnreleasedStop, 'at'>,
+  log: Log,
+): Promise<void> {
+  log.warning(`another node takes ${directory} over when this one has flushed its writes, or has been fenced`);
+  try {
+    const earlier = pendingStop(directory);
+    const stop: UnreleasedStop = {
+      at: uptimeSeconds(),
+      device: earlier?.device ?? device ?? mountOf(readMounts(), directory)?.device,
+      hangs: hangs || earlier?.hangs === true,
+    };
+    if (stop.hangs) await setAttribute(hangingAttribute, '1', 'public');
+    remember(nameFor('stopped', directory), stop);
+    await startInBackground(['written', directory, node]);
+  } catch (error) {
+    log.warning(`the flush could not be started, so this node will be fenced: ${messageOf(error)}`);
   }
-  await attributeTool('--delete');
 }
 
-/**
- * Before the data is taken over from a node that has stopped in order: waits until that one has written all; where that takes long, its
- * way to the storage is gone, and it is fenced. @throws Failure `owned` where it cannot be.
- */
-export async function awaitWritesOf(node: string, deadline: Deadline, log: Log): Promise<void> {
-  const patience = deadline.within(patienceMs);
-  while (await hasPendingWrites(node, deadline)) {
-    if (patience.passed()) return fence(node, deadline, log);
-    await patience.sleep(pauseMs);
+/** The background process: flushes, and reports it. It leaves the work to the process of a later stop. */
+export async function awaitOwnWrites(directory: string, node: string): Promise<void> {
+  const stop = pendingStop(directory);
+  if (!stop) return;
+  const isLatest = () => pendingStop(directory)?.at === stop.at;
+  while (isLatest() && !(await flush(directory, stop))) await Deadline.in(pauseMs).sleep(pauseMs);
+  if (!isLatest()) return;
+  remember(nameFor('flushed', directory), stop.at);
+  const request = { op: 'write', path: reportPath(directory, node), text: ownReport(directory) } as const;
+  const deadline = Deadline.in(2 * storageLimitMs);
+  const writeReport = async () => {
+    // Not into the mount point of storage that is not mounted.
+    const { kinds } = await onStorage(
+      directory,
+      { op: 'kinds', paths: [recordsDirectory(directory)] },
+      deadline,
+      storageLimitMs,
+    );
+    if (kinds[0] === 'directory') await onStorage(directory, request, deadline, storageLimitMs);
+  };
+  await Promise.allSettled([writeReport(), announceWrites(directory), deleteAttribute(hangingAttribute)]);
+}
+
+/** Whether all is written now. */
+async function flush(directory: string, { device }: UnreleasedStop): Promise<boolean> {
+  if (mountOf(readMounts(), directory)?.device === device) {
+    const words = ['/bin/sync', '--file-system', directory];
+    const result = await programOnStorage(directory, words, Deadline.in(syncLimitMs), syncLimitMs).catch(
+      () => undefined,
+    );
+    // Without a code it still hangs, or somebody has killed the child.
+    if (typeof result?.code !== 'number') return false;
+    if (result.code === 0) return true;
   }
+  // A file system that fails, or was unmounted lazily, cannot be reached by its path, but may still have writes.
+  return (await run('sync', [], { timeoutMs: dayMs })).code === 0;
 }
 
-async function hasPendingWrites(node: string, deadline: Deadline): Promise<boolean> {
-  const words = ['--name', attribute, '--query', '--node', node];
-  const { stdout } = await run('attrd_updater', words, { deadline, timeoutMs: commandLimitMs });
-  return /value="1"/.test(stdout);
+/** Tells the cluster how this node stands. The probe calls it too: Pacemaker has erased the attributes if it was restarted here. */
+export async function announceWrites(directory: string): Promise<void> {
+  await setAttribute(nameFor('flushed', directory), ownReport(directory), 'private');
+  if (pendingStop(directory)?.hangs) await setAttribute(hangingAttribute, '1', 'public');
 }
 
-async function fence(node: string, deadline: Deadline, log: Log): Promise<void> {
-  log.warning(`${node} may still write to the shared data, and does not reach it: it is fenced`);
-  const result = await run('stonith_admin', ['--reboot', node], { deadline, timeoutMs: fencingLimitMs });
-  if (result.code === 0) return;
-  const advice = 'look at its storage, or switch it off';
-  throw new Failure('owned', `${node} may still write to the shared data, and cannot be fenced: ${advice}`);
+/** What another node has reported: `current` through the cluster, in its present boot; `stored` in any boot. @throws Failure `storage-*`. */
+export async function flushReportsOf(
+  node: string,
+  directory: string,
+  deadline: Deadline,
+): Promise<Record<'current' | 'stored', FlushReport | undefined>> {
+  const [current, stored] = await Promise.all([
+    attributeOf(node, nameFor('flushed', directory), deadline),
+    readShared(directory, reportPath(directory, node), deadline),
+  ]);
+  return { current: parseReport(current ?? ''), stored: parseReport(stored ?? '') };
 }
 
-function attributeTool(...words: readonly string[]) {
-  return run('attrd_updater', ['--name', attribute, ...words, '--delay', '0'], { timeoutMs: commandLimitMs });
+function parseReport(text: string): FlushReport | undefined {
+  const [, boot, upTo] = /^([\w-]+)\/([\d.]+)$/.exec(text.trim()) ?? [];
+  return boot === undefined ? undefined : { boot, upTo: Number(upTo) };
+}
+
+/** Whether another node says that its storage hangs. False proves nothing. */
+export async function reportsHanging(node: string, deadline: Deadline): Promise<boolean> {
+  return (await attributeOf(node, hangingAttribute, deadline)) === '1';
 }

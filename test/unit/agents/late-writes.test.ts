@@ -1,0 +1,151 @@
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { type Test, test } from 'tap';
+import { agent, awaitWritten } from '../../../agents/xcat-shareddata';
+import { announceWrites } from '../../../lib/xcat/data/pendingwrites';
+import { machine, type Program } from './machine';
+
+const manifest = { layout: 1, set: 'our-set', database: 'sqlite', xcatVersion: '2.17', paths: [] };
+const data = {
+  '/shared/.xcatha/manifest.json': JSON.stringify(manifest),
+  '/shared/install/file': 'shared',
+};
+const parameters = { directory: '/shared', links: '/install' };
+const record = '/shared/.xcatha/owner.json';
+const held = { node: 'mn2', boot: 'b1', claim: 'c', since: 100, state: 'held', byCluster: true };
+const fencing = 'stonith_admin --reboot mn2';
+const claimAgeSeconds = 3600;
+
+/** What the cluster knows of mn2, whose record is still held. */
+interface Peer {
+  readonly owner?: object;
+  readonly attributes?: Readonly<Record<string, string>>;
+  readonly storedReport?: string;
+  readonly history?: readonly { readonly secondsAgo: number; readonly action?: string; readonly status?: string }[];
+  readonly failing?: readonly string[];
+  readonly hasFencing?: boolean;
+}
+
+async function takeOver(t: Test, peer: Peer) {
+  const { owner = held, attributes = {}, storedReport, history = [], failing = [], hasFencing = true } = peer;
+  const events = history.map(({ secondsAgo, action = 'reboot', status = 'success' }) => {
+    const completed = new Date(Date.now() - 1000 * secondsAgo).toISOString().replace('T', ' ');
+    return `<fence_event action="${action}" target="mn2" status="${status}" completed="${completed}"/>`;
+  });
+  // The clock of the file server is years behind.
+  const stamps = `${1e9}\n${1e9 - claimAgeSeconds}\n`;
+  const programs: Record<string, Program> = {
+    crm_mon: () =>
+      `<pacemaker-result><summary><cluster_options stonith-enabled="${hasFencing}"/></summary>
+      <nodes><node name="mn2" online="false" unclean="false"/></nodes></pacemaker-result>`,
+    attrd_updater: ([, name = '']) =>
+      name in attributes ? `name="${name}" value="${attributes[name]}"` : { code: 105 },
+    stonith_admin: ([verb]) =>
+      verb === '--history' ? `<pacemaker-result><history>${events.join('')}</history></pacemaker-result>` : undefined,
+    touch: () => undefined,
+    stat: (args) => {
+      const path = args.at(-1) ?? '';
+      if (args[0]?.endsWith('Y')) return stamps;
+      return existsSync(path) ? `directory:${path}` : { code: 1, stderr: 'stat: No such file or directory' };
+    },
+  };
+  for (const program of failing) programs[program] = () => ({ code: 102, stderr: 'not connected' });
+  const files = {
+    ...data,
+    [record]: JSON.stringify(owner),
+    ...(storedReport && { '/shared/.xcatha/owner.flushed.mn2': storedReport }),
+  };
+  const mn1 = machine(t, { files, programs });
+  mn1.systemd.begin('/usr/sbin/pacemakerd', 4_900_000);
+  const outcome = await mn1.run(agent, 'start', { ...parameters, owner_timeout: '5s' });
+  return { ...outcome, fenced: mn1.changes().includes(fencing), owner: JSON.parse(readFileSync(record, 'utf8')).node };
+}
+
+const proofs: Readonly<Record<string, Peer>> = {
+  'was fenced after its claim': { history: [{ secondsAgo: 2 }] },
+  'was fenced, with the record of an earlier release': {
+    history: [{ secondsAgo: 2 }],
+    owner: { ...held, since: undefined },
+  },
+  'has rebooted': { attributes: { 'xcatha-flushed-shared': 'b2/0' } },
+  'reports a flush through the cluster': { attributes: { 'xcatha-flushed-shared': 'b1/200' } },
+  'reports a flush on the shared directory': { storedReport: 'b1/200' },
+  'has released the record': { owner: { ...held, state: 'released' }, failing: ['attrd_updater', 'stonith_admin'] },
+};
+
+for (const [what, peer] of Object.entries(proofs)) {
+  test(`the data is taken over without fencing from a node that ${what}`, async (t) => {
+    t.match(await takeOver(t, peer), { code: 0, fenced: false, owner: 'mn1' });
+  });
+}
+
+const doubts: Readonly<Record<string, Peer>> = {
+  'has left the cluster, and its attributes with it': {},
+  'says that its storage hangs': { attributes: { 'xcatha-pending-writes': '1' } },
+  'has restarted Pacemaker and flushed nothing': { attributes: { 'xcatha-flushed-shared': 'b1/0' } },
+  'has flushed only before its claim': { attributes: { 'xcatha-flushed-shared': 'b1/50' } },
+  'has left a report from an earlier boot': { storedReport: 'b0/9000' },
+  'was fenced only before its claim': { history: [{ secondsAgo: claimAgeSeconds + 60 }] },
+  'was only unfenced, or not fenced successfully': {
+    history: [
+      { secondsAgo: 2, action: 'on' },
+      { secondsAgo: 2, status: 'failed' },
+    ],
+  },
+  'cannot be asked for its attributes': { failing: ['attrd_updater'] },
+  'is silent while crm_mon fails': { failing: ['crm_mon'] },
+};
+
+for (const [what, peer] of Object.entries(doubts)) {
+  test(`a node is fenced first that ${what}`, async (t) => {
+    t.match(await takeOver(t, peer), { code: 0, fenced: true, owner: 'mn1' });
+  });
+}
+
+test('where that fencing fails, the data is not taken', async (t) => {
+  t.match(await takeOver(t, { failing: ['stonith_admin'] }), {
+    code: 1,
+    reason: /^\[owned\].*--confirm mn2/,
+    owner: 'mn2',
+  });
+});
+
+test('without fencing a silent owner is replaced, unless it says that its storage hangs', async (t) => {
+  await t.test('silent', async (t) => {
+    t.match(await takeOver(t, { hasFencing: false }), { code: 0, fenced: false, owner: 'mn1' });
+  });
+  await t.test('hanging', async (t) => {
+    const peer = { hasFencing: false, attributes: { 'xcatha-pending-writes': '1' } };
+    t.match(await takeOver(t, peer), { code: 1, reason: /^\[owned\]/, fenced: false, owner: 'mn2' });
+  });
+});
+
+test('a stop that cannot release the record reports a flush only after one has succeeded', async (t) => {
+  const told: string[] = [];
+  const attrd_updater: Program = (args) => void (args.includes('--private') && told.push(args[3] ?? ''));
+  const sync: Program = (args) => ({ code: args.length > 0 ? 1 : 0 });
+  const mn1 = machine(t, { files: data, programs: { attrd_updater, sync } });
+  mn1.systemd.begin('/usr/sbin/pacemakerd', 4_900_000);
+  await mn1.run(agent, 'start', parameters);
+  writeFileSync('/proc/uptime', '2000.00 900.00\n');
+  rmSync(record);
+  t.match(await mn1.run(agent, 'stop', parameters), { code: 0 });
+  t.ok(mn1.changes().includes('xcatha internal written /shared mn1'));
+  await announceWrites('/shared');
+  t.strictSame(told, ['this-boot/0']);
+
+  await awaitWritten(['/shared', 'mn1']);
+  t.strictSame(
+    mn1.changes().filter((change) => change.startsWith('sync')),
+    ['sync --file-system /shared', 'sync'],
+    'an error from the file system proves nothing',
+  );
+  t.equal(told.at(-1), 'this-boot/2000');
+  t.equal(mn1.files()['/shared/.xcatha/owner.flushed.mn1'], 'this-boot/2000');
+});
+
+test('a stop releases the directory that was attached, whatever the parameter says by then', async (t) => {
+  const mn1 = machine(t, { files: data });
+  await mn1.run(agent, 'start', parameters);
+  t.match(await mn1.run(agent, 'stop', { ...parameters, directory: '/elsewhere' }), { code: 0 });
+  t.match(JSON.parse(readFileSync(record, 'utf8')), { state: 'released' });
+});
