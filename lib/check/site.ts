@@ -22,7 +22,7 @@ import type { DatabaseEngine } from '../xcat/data/layout';
 import { localSet as readLocalSet } from '../xcat/data/manifest';
 import { missingOfXcat } from '../xcat/installation';
 import { type Answers, fact, known, NotApplicable, once, seen } from './fact';
-import { clientsWithoutAccess, databaseAnswer, databaseMisfit } from './look/database';
+import { clientsWithoutAccess, databaseAnswer, databaseFilesOutside, databaseMisfit } from './look/database';
 import * as host from './look/host';
 import { type Settings, settingsKnown } from './look/settings';
 import { fileOwners, type StorageFacts, storageFacts } from './look/shared';
@@ -143,6 +143,9 @@ export function siteQuestions(deadline: Deadline) {
     /** Why the database server of this node cannot work on the shared data; undefined: it can. */
     databaseMisfit: ofData((database, directory) =>
       directory === undefined ? undefined : databaseMisfit(database, directory, deadline),
+    ),
+    databaseFilesOutside: ofData(async (_, directory) =>
+      databaseFilesOutside(await settings(), directory, (await role()) === 'active', deadline),
     ),
     xcatd: ofXcat(() => {
       requireXcatd();

@@ -5,15 +5,25 @@ import { namesIn, readLocalFile } from '../host/files/localfile';
 import { isBelow } from '../host/files/paths';
 import { prefixLength, sameNetwork } from '../host/network/ipaddress';
 import { failureCause, run } from '../host/programs/run';
+import { unitProcesses } from '../host/programs/unitprocesses';
 import { installedUnit, restartUnit, startUnit } from '../host/programs/units';
 import type { Deadline } from '../ocf/deadline';
-import { Failure } from '../ocf/failure';
+import { Failure, messageOf } from '../ocf/failure';
 import { noLog } from '../ocf/log';
 import { parseConnection } from '../xcat/data/cfgloc';
 import { placesOf } from '../xcat/data/servers';
 import { mariadb, mariadbUnits, runMariadb } from './mariadb';
+import { missingPrivileges } from './mariadb-grants';
+import { configuredLocations, locationsInVariables, locationsQuery } from './mariadb-locations';
 import { fillTables } from './moving';
-import { databaseName, type Provision, runStatements, type ServerBefore, type WantedDatabase } from './provision';
+import {
+  databaseName,
+  type FileLocation,
+  type Provision,
+  runStatements,
+  type ServerBefore,
+  type WantedDatabase,
+} from './provision';
 
 const account = 'xcatadmin';
 
@@ -42,6 +52,10 @@ export const mariadbProvision: Provision = {
   ],
   location: ({ address, password }) => `mysql:dbname=${databaseName};host=${address}|${account}|${password}`,
   before,
+  isInitialized: async () => existsSync(join(placesOf('mariadb').data, 'mysql')),
+  rightsProblem,
+  fileLocations,
+  locallyConfiguredFiles: async (deadline) => (settingsAreShared() ? [] : configuredLocations(deadline)),
   start,
   open,
   hosts: accountHosts,
@@ -66,6 +80,28 @@ export const mariadbProvision: Provision = {
 async function before(deadline: Deadline): Promise<ServerBefore> {
   const { unit } = await mariadb.find(parseConnection('mysql:'), { deadline, log: noLog, statementTimeoutMs: 0 });
   return { unit };
+}
+
+async function rightsProblem(deadline: Deadline): Promise<string | undefined> {
+  let answer: string;
+  try {
+    answer = await sql('SELECT CURRENT_USER(); SHOW GRANTS', deadline);
+  } catch (error) {
+    const advice = /access denied/i.test(messageOf(error))
+      ? 'write its password into /root/.my.cnf, as password=… below [client], on both nodes'
+      : 'check that the command mariadb works for root';
+    return `root cannot log in to mariadb (${messageOf(error)}): ${advice}`;
+  }
+  const missing = missingPrivileges(answer);
+  if (missing.length === 0) return undefined;
+  const advice = 'grant that, or name an account with all privileges in /root/.my.cnf, on both nodes';
+  return `root logs in to MariaDB as ${answer.split('\n', 1)[0]}, which lacks ${missing.join(', ')}: ${advice}`;
+}
+
+async function fileLocations(deadline: Deadline): Promise<FileLocation[]> {
+  const { unit } = await before(deadline);
+  const inUse = unitProcesses(unit).length > 0 ? locationsInVariables(await sql(locationsQuery, deadline)) : [];
+  return [...inUse, ...(await configuredLocations(deadline))];
 }
 
 function settingsFile(): string {

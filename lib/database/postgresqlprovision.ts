@@ -2,15 +2,24 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { readLocalFile } from '../host/files/localfile';
 import { failureCause, failureText, run } from '../host/programs/run';
+import { unitProcesses } from '../host/programs/unitprocesses';
 import { restartUnit, startUnit } from '../host/programs/units';
 import type { Deadline } from '../ocf/deadline';
-import { Failure } from '../ocf/failure';
+import { Failure, messageOf } from '../ocf/failure';
 import { noLog } from '../ocf/log';
-import { parseConnection } from '../xcat/data/cfgloc';
+import { type Connection, parseCfgloc, parseConnection, readCfgloc } from '../xcat/data/cfgloc';
 import { placesOf } from '../xcat/data/servers';
 import { fillTables } from './moving';
 import { hasClusters, postgresql } from './postgresql';
-import { databaseName, type Provision, runStatements, type ServerBefore, type WantedDatabase } from './provision';
+import {
+  databaseName,
+  type FileLocation,
+  type Provision,
+  runStatements,
+  type ServerBefore,
+  type WantedDatabase,
+} from './provision';
+import type { Server } from './serverkind';
 
 const account = 'xcatadm';
 /** Marks our lines in pg_hba.conf: those of the set-up, and those that stay after its removal. */
@@ -30,6 +39,11 @@ export const postgresqlProvision: Provision = {
   ],
   location: ({ address, password }) => `Pg:dbname=${databaseName};host=${address}|${account}|${password}`,
   before,
+  isInitialized: async (deadline) => existsSync(join((await localServer(deadline)).data, 'PG_VERSION')),
+  rightsProblem,
+  fileLocations,
+  // Its configuration moves with the data.
+  locallyConfiguredFiles: async () => [],
   start,
   open,
   // It keeps that in pg_hba.conf, which is `open`'s.
@@ -61,11 +75,43 @@ function missing(): string[] {
   return problems;
 }
 
+/** xCAT's connection to PostgreSQL; one to the default port while xCAT uses another engine. */
+async function xcatConnection(deadline: Deadline): Promise<Connection> {
+  const cfgloc = (await readCfgloc(deadline)) ?? '';
+  return parseConnection(parseCfgloc(cfgloc).engine === 'postgresql' ? cfgloc : 'Pg:');
+}
+
+async function localServer(deadline: Deadline): Promise<Server> {
+  return postgresql.find(await xcatConnection(deadline), { deadline, log: noLog, statementTimeoutMs: 0 });
+}
+
 async function before(deadline: Deadline): Promise<ServerBefore> {
-  const context = { deadline, log: noLog, statementTimeoutMs: 0 };
-  const { unit, data } = await postgresql.find(parseConnection('Pg:'), context);
+  const { unit, data } = await localServer(deadline);
   const own = /^listen_addresses = '(.*)'/m.exec(readLocalFile(join(data, 'postgresql.auto.conf')) ?? '')?.[1];
   return { unit, ...(own === undefined ? {} : { listens: own }) };
+}
+
+async function rightsProblem(deadline: Deadline): Promise<string | undefined> {
+  try {
+    if ((await sql('SHOW is_superuser', deadline)) === 'on') return undefined;
+    return 'the role postgres is not a superuser of PostgreSQL: make it one (ALTER ROLE postgres SUPERUSER)';
+  } catch (error) {
+    const advice = 'let it in without a password, with "local all postgres peer" as the first rule of pg_hba.conf';
+    return `the user postgres cannot log in to PostgreSQL (${messageOf(error)}): ${advice}`;
+  }
+}
+
+/** The WAL directory has no setting: it is a symbolic link in the data directory, as tablespaces are. */
+async function fileLocations(deadline: Deadline): Promise<FileLocation[]> {
+  const { unit, data } = await localServer(deadline);
+  const configured = { what: 'data directory', path: data };
+  if (unitProcesses(unit).length === 0) return [configured];
+  const answer = await sql(
+    `SELECT 'tablespace ' || spcname, pg_tablespace_location(oid) FROM pg_tablespace;
+      SELECT name, setting FROM pg_settings WHERE name IN ('data_directory', 'config_file', 'hba_file')`,
+    deadline,
+  );
+  return [...[...answer.matchAll(/^(.+?)\|(\/.*)$/gm)].map(([, what = '', path = '']) => ({ what, path })), configured];
 }
 
 async function exists(deadline: Deadline): Promise<boolean> {
@@ -233,8 +279,10 @@ async function listenAt(listens: string | undefined, deadline: Deadline): Promis
 }
 
 /** Runs statements as the server's superuser. */
-function sql(statements: string, deadline: Deadline, database = 'postgres', stop?: AbortSignal): Promise<string> {
-  const [program = '', ...args] = asPostgres('psql', '-X', '-q', '-A', '-t', '-v', 'ON_ERROR_STOP=1', '-d', database);
+async function sql(statements: string, deadline: Deadline, database = 'postgres', stop?: AbortSignal): Promise<string> {
+  const { port } = await xcatConnection(deadline);
+  const flags = ['-X', '-w', '-q', '-A', '-t', '-v', 'ON_ERROR_STOP=1'];
+  const [program = '', ...args] = asPostgres('psql', ...flags, '-p', String(port), '-d', database);
   return runStatements('PostgreSQL', (options) => run(program, args, options), statements, deadline, stop);
 }
 

@@ -20,6 +20,13 @@ export interface ServerBefore {
   readonly listens?: string;
 }
 
+/** A file or directory that a database needs. */
+export interface FileLocation {
+  /** The setting, tablespace or link that names it. */
+  readonly what: string;
+  readonly path: string;
+}
+
 /**
  * How one database server is made ready for xCAT, once, by the set-up: what pgsqlsetup and mysqlsetup do (docs/xcat.md,
  * section 3), but in steps that can be killed and run again, without a password in any argument, and on the releases of today.
@@ -37,6 +44,14 @@ export interface Provision {
   readonly location: (wanted: WantedDatabase) => string;
   /** What the server is like now. @throws Failure `db-no-server`. */
   readonly before: (deadline: Deadline) => Promise<ServerBefore>;
+  /** Whether the server's data directory has been created. @throws Failure `db-no-server`. */
+  readonly isInitialized: (deadline: Deadline) => Promise<boolean>;
+  /** Why the set-up cannot log in to the running server or lacks privileges there, with what to do. Changes nothing. */
+  readonly rightsProblem: (deadline: Deadline) => Promise<string | undefined>;
+  /** Where this node's server keeps its files, by its configuration and, if it runs, by its own answer. @throws Failure `db-*`. */
+  readonly fileLocations: (deadline: Deadline) => Promise<FileLocation[]>;
+  /** Where configuration that stays on this node would put them after a takeover. @throws Failure `db-provision`. */
+  readonly locallyConfiguredFiles: (deadline: Deadline) => Promise<FileLocation[]>;
   /**
    * Starts the server. Also called where it runs: a restart that an earlier run has begun may be under way still, and is waited for.
    * @throws Failure `unit-start`, `db-provision`.

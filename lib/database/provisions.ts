@@ -10,6 +10,8 @@ const provisions: Readonly<Record<ServerEngine, Provision>> = {
 };
 
 /** How a database server of this engine is made ready for xCAT; undefined for SQLite, which is none. */
+export function provisionFor(engine: ServerEngine): Provision;
+export function provisionFor(engine: DatabaseEngine): Provision | undefined;
 export function provisionFor(engine: DatabaseEngine): Provision | undefined {
   return engine === 'sqlite' ? undefined : provisions[engine];
 }

@@ -1,3 +1,4 @@
+import { locationsText } from '../../database/outside-files';
 import { sameIp } from '../../host/network/ipaddress';
 import { type Check, check, ok, problem, together, warning } from '../check';
 import { known, NotApplicable, seen } from '../fact';
@@ -58,6 +59,14 @@ export const databaseChecks: readonly Check[] = [
     if (risks.length === 0) return ok('no setting that risks data');
     const advice = 'what was written last is lost with the power: set it back to the default of the server';
     return warning(risks.slice(0, 3).join(', '), advice);
+  }),
+  check('database-files', 'all files of the database move with the management node', (look) => {
+    const outside = known(look.databaseFilesOutside);
+    if (outside.length === 0) return ok('none is outside the shared data');
+    return problem(
+      `not in the shared data: ${locationsText(outside)}`,
+      'the other node does not have them: stop the database, move them into its data directory, and remove the setting or link',
+    );
   }),
   check('database-version', 'the database server of this node can work on the data', (look) => {
     if (theSettings(look).database === 'sqlite') throw new NotApplicable('SQLite has no server');

@@ -1,12 +1,15 @@
 import { databaseFor, serverKinds } from '../../database/engines';
+import { filesOutside } from '../../database/outside-files';
+import type { FileLocation } from '../../database/provision';
 import { provisionFor } from '../../database/provisions';
 import { ask, riskySettings } from '../../database/serverkind';
 import type { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { noLog } from '../../ocf/log';
 import { type DatabaseClient, databaseClients } from '../../setup/steps/database';
-import { parseConnection } from '../../xcat/data/cfgloc';
-import type { DatabaseEngine } from '../../xcat/data/layout';
+import { parseCfgloc, parseConnection } from '../../xcat/data/cfgloc';
+import { type DatabaseEngine, standardPaths } from '../../xcat/data/layout';
+import type { Settings } from './settings';
 import { cfglocText } from './xcat';
 
 function contextOf(deadline: Deadline) {
@@ -70,4 +73,20 @@ export async function databaseMisfit(
     if (problem !== undefined) return problem;
   }
   return undefined;
+}
+
+/**
+ * The files of xCAT's database that do not move with the management node. Before the set-up: those that would not.
+ * `directory` is the shared one, once it holds the data. @throws Failure `db-*`, `storage-*`.
+ */
+export async function databaseFilesOutside(
+  settings: Settings | undefined,
+  directory: string | undefined,
+  isActive: boolean,
+  deadline: Deadline,
+): Promise<FileLocation[]> {
+  const engine = settings?.database ?? parseCfgloc(await cfglocText(undefined, deadline)).engine;
+  if (engine === 'other') return [];
+  const sharedPaths = settings?.attachments.map(({ path }) => path) ?? standardPaths(engine);
+  return filesOutside({ engine, sharedPaths, directory, isLocal: isActive || directory === undefined }, deadline);
 }

@@ -7,10 +7,10 @@ import { discardUnfinished, replaceFile, writeDurably } from '../../host/files/a
 import { readLocalFile } from '../../host/files/localfile';
 import { addressesOf } from '../../host/names/resolver';
 import { Deadline } from '../../ocf/deadline';
-import { messageOf } from '../../ocf/failure';
 import { serviceNodes } from '../../xcat/client';
 import { cfglocFile, type DatabaseLocation, parseCfgloc, parseConnection, withHost } from '../../xcat/data/cfgloc';
 import { makeTables, tableNames } from '../../xcat/tables';
+import { databaseProblem, outsideFilesProblem } from '../database-preflight';
 import { startXcatd, stopXcatd } from '../managed';
 import { Finding, isActiveHere, type RemovalContext, type SetupContext, type Step, type Work } from '../step';
 import { needsActivation } from './activation';
@@ -40,9 +40,12 @@ export const database: Step<DatabaseMemo> = {
     engine === 'sqlite' ? "xCAT's tables are in SQLite" : `xCAT's tables are in ${engine} at ${address.ip}`,
 
   async check(context) {
-    if (context.mode === 'join') return checkAccess(context);
+    if (context.mode === 'join') {
+      const outside = context.isNew ? await outsideFilesProblem(context) : undefined;
+      return outside === undefined ? checkAccess(context) : Finding.impossible(outside);
+    }
     if (context.journal.isDone('database') || !needsActivation(context)) return Finding.done('there by an earlier run');
-    const refusal = context.database === 'sqlite' ? undefined : await refusalOfRoot(context);
+    const refusal = context.journal.entry('database') ? undefined : await databaseProblem(context);
     if (refusal !== undefined) return Finding.impossible(refusal);
     const clients = await clientAddresses();
     if (context.engine !== context.database) {
@@ -153,15 +156,6 @@ function withoutAccess(context: SetupContext, clients: readonly string[]): Promi
   return provisionOf(context)
     .withoutAccess(clients, Deadline.in(lookMs))
     .catch(() => clients);
-}
-
-/** `mysqlsetup` may have given the server's root a password, and then nobody is known by the socket. */
-async function refusalOfRoot(context: SetupContext): Promise<string | undefined> {
-  const problem = await provisionOf(context)
-    .hosts(Deadline.in(lookMs))
-    .then(() => '', messageOf);
-  if (!/access denied/i.test(problem)) return undefined;
-  return `root cannot log in to ${context.database} (${problem}): write its password into /root/.my.cnf, as password=… below [client], on both nodes`;
 }
 
 async function clientAddresses(): Promise<string[]> {

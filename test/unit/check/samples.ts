@@ -160,6 +160,7 @@ export async function goodLook(changes: Partial<Look> = {}, edits: Edits = {}): 
     databaseAnswer: { known: { problem: undefined, denied: false, risks: [] } },
     withoutAccess: { known: [] },
     databaseMisfit: { known: undefined },
+    databaseFilesOutside: { known: [] },
     xcatd: { known: { engine: 'SQLite', host: undefined } },
     tables: {
       known: {

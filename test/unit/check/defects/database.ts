@@ -72,6 +72,12 @@ export const databaseDefects: readonly Defect[] = [
     }),
     also: ['data-set', 'nodes-agree', 'database-cfgloc', 'xcatd-answers'],
   },
+  {
+    id: 'database-files',
+    state: 'problem',
+    evidence: /\/srv\/undo \(innodb_undo_directory\)$/,
+    look: () => ({ databaseFilesOutside: { known: [{ what: 'innodb_undo_directory', path: '/srv/undo' }] } }),
+  },
   { id: 'database-dump', state: 'warning', evidence: /dumpxCATdb/, look: () => ({ dumps: { known: [] } }) },
   {
     id: 'xcat-installed',
