@@ -7,7 +7,7 @@ import { Failure } from '../lib/ocf/failure';
 import type { KnownValues, ParameterTable, ParameterValues } from '../lib/ocf/parameters';
 import { ReturnCode } from '../lib/ocf/returncodes';
 import { requireSharedData } from '../lib/xcat/data/attached';
-import { cfglocFile, parseCfgloc, readCfgloc } from '../lib/xcat/data/cfgloc';
+import { cfglocFile, parseCfgloc, readCfgloc, requireUsable } from '../lib/xcat/data/cfgloc';
 import { type DatabaseEngine, databaseEngines } from '../lib/xcat/data/layout';
 
 const parameters = {
@@ -74,9 +74,10 @@ async function start(values: Values, context: ActionContext): Promise<void> {
   context.log.info(`database ${values.database} is ready [Passed]`);
 }
 
-/** @throws Failure `database-mismatch` when xCAT is configured for another engine than this resource. */
+/** @throws Failure `bad-cfgloc`; `database-mismatch` when xCAT is configured for another engine than this resource. */
 async function requireEngine(database: string, { deadline }: ActionContext): Promise<void> {
   const location = parseCfgloc(await readCfgloc(deadline));
+  requireUsable(location);
   if (location.engine === database) return;
   const text = `${cfglocFile} says ${location.word}, the parameter database says ${database}; correct one of them`;
   throw new Failure('database-mismatch', text);
@@ -99,7 +100,14 @@ async function monitor(values: Values, context: ActionContext): Promise<Outcome>
   if (started === undefined) return { code: ReturnCode.notRunning };
   const engine = databaseFor(started);
   const surroundings = databaseContext(values, context);
-  const degradation = await (context.depth >= 10 ? engine.checkDeeply(surroundings) : engine.check(surroundings));
+  const isDeep = context.depth >= 10;
+  const flaw = isDeep ? parseCfgloc(await readCfgloc(context.deadline)).flaw : undefined;
+  if (flaw !== undefined) {
+    await engine.check(surroundings);
+    // A running xcatd has read cfgloc already, and would not come up again after a restart.
+    return { code: ReturnCode.degraded, id: 'bad-cfgloc', reason: flaw };
+  }
+  const degradation = await (isDeep ? engine.checkDeeply(surroundings) : engine.check(surroundings));
   return degradation ? { code: ReturnCode.degraded, ...degradation } : { code: ReturnCode.success };
 }
 

@@ -8,7 +8,8 @@ import { registeredCluster, requireActive, requireFinished, theSettings } from '
 export const databaseChecks: readonly Check[] = [
   check('database-cfgloc', 'cfgloc names the database that the group runs, at the virtual address', (look) => {
     const { database, ip } = theSettings(look);
-    const { engine, word, host } = known(look.cfgloc);
+    const { engine, word, host, flaw } = known(look.cfgloc);
+    if (flaw !== undefined) return problem(flaw, 'xcat-db refuses to start until that is corrected');
     if (engine !== database) requireFinished(look);
     const wrongEngine = problem(
       `/etc/xcat/cfgloc says ${word}, the group ${database}`,
