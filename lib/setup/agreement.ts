@@ -1,4 +1,4 @@
-import { type FileSystemRequest, fileSystemOf } from '../cluster/configuration/storage';
+import { type FileSystemRequest, fileSystemOf, withDevicePath } from '../cluster/configuration/storage';
 import { databaseFor } from '../database/engines';
 import { namesOfAddress, ownNameOf, strayAddress } from '../host/names/nameservice';
 import { osRelease } from '../host/osrelease';
@@ -27,13 +27,14 @@ export interface Settled {
 /** Works out what was left out. @throws Refusal when the virtual address has no name. */
 export function settle(options: SetupOptions, records: readonly NodeRecord[]): Settled {
   const first = records[0];
+  const recorded = first?.filesystem && withDevicePath(first.filesystem);
   return {
     hostname: options.hostname ?? first?.hostname ?? nameFromHosts(options.ip),
     // A bind mount cannot be replaced by other content, as a link can.
     attach: options.attach ?? first?.attach ?? 'bind',
     // One registers the storage, the other names it: giving one here excludes the other.
     after: options.after ?? (options.device ? undefined : first?.after),
-    filesystem: fileSystemOf(options) ?? (options.after === undefined ? first?.filesystem : undefined),
+    filesystem: fileSystemOf(options) ?? (options.after === undefined ? recorded : undefined),
     nodes: options.nodes ?? widestNodes(records),
     prefer: options.prefer ?? first?.prefer,
     ping: options.ping ?? first?.ping,
@@ -127,7 +128,7 @@ export function disagreements(
 const toChange = 'to change it, take the set-up back first: xcatha-setup remove on each node that is set up';
 
 function deviceText(filesystem: FileSystemRequest | undefined): string | undefined {
-  return filesystem && [filesystem.device, filesystem.type, filesystem.options ?? ''].join(' ').trim();
+  return filesystem && [withDevicePath(filesystem).device, filesystem.type, filesystem.options ?? ''].join(' ').trim();
 }
 
 function said(value: string | undefined): string {

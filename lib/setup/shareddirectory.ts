@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { type FileSystemRequest, mountCommand } from '../cluster/configuration/storage';
 import { directoryFacts, isOpenToAll } from '../host/storage/directory';
 import { isNfs, type Mount, mountAt } from '../host/storage/mounts';
@@ -67,6 +67,9 @@ export function mountProblems(filesystem: FileSystemRequest, directory: string, 
     problems.push(
       `${directory} is ${mount.type}, --fstype says ${filesystem.type}: mount the right one, or correct it`,
     );
+  } else {
+    const problem = deviceProblem(filesystem.device, mount);
+    if (problem) problems.push(problem);
   }
   if (!existsSync(agentFile)) {
     problems.push(
@@ -74,6 +77,26 @@ export function mountProblems(filesystem: FileSystemRequest, directory: string, 
     );
   }
   return problems;
+}
+
+/** Why the cluster could not mount the device, or would mount other data than the set-up works on. */
+function deviceProblem(device: string, { source, mountPoint, device: mounted }: Mount): string | undefined {
+  if (!device.startsWith('/dev/')) return undefined;
+  if (!existsSync(device)) {
+    return `${mountPoint} is mounted from ${source}, and this node has no ${device}: correct --device (for a new label or UUID, udevadm trigger makes the link)`;
+  }
+  const numbers = blockNumbers(device);
+  // Btrfs, which may span several devices, is listed under the major number 0.
+  if (numbers === undefined || numbers === mounted || mounted.startsWith('0:')) return undefined;
+  return `${mountPoint} is mounted from ${source}, and --device ${device} is another device: mount the right one, or correct it`;
+}
+
+/** major:minor of a block device, as mountinfo writes them; undefined for any other file. */
+function blockNumbers(path: string): string | undefined {
+  const stats = statSync(path, { bigint: true });
+  if (!stats.isBlockDevice()) return undefined;
+  const { rdev } = stats;
+  return `${(rdev >> 8n) & 0xfffn}:${(rdev & 0xffn) | ((rdev >> 12n) & 0xfff00n)}`;
 }
 
 /** What to do before the set-up of the next node; undefined where both may have it mounted. */

@@ -16,6 +16,7 @@ import { type Check, check, listText, ok, problem, together, warning } from '../
 import { known, NotApplicable, seen } from '../fact';
 import { missingBonds, operationProblems, orderOf } from '../registration';
 import { isCopiedBack, registeredCluster, theCluster, theSettings, theStorage } from '../site';
+import { deviceCheck } from './device';
 
 const resourceNames = resourceDefinitions.map(({ name }) => name);
 
@@ -91,6 +92,7 @@ export const groupChecks: readonly Check[] = [
       `the group may start where the data is not: run xcatha-setup again with --after ${told ?? mounted[0]?.[0]}`,
     );
   }),
+  deviceCheck,
   check('group-nodes', 'the group may run on the nodes that are set up, at least two, and on no other', (look) => {
     const { cib, clusterNodes } = registeredCluster(look);
     const joined = theStorage(look).records.map(({ node }) => node);

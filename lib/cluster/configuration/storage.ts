@@ -1,6 +1,8 @@
+import { shellWord } from '../../host/programs/shell-word';
 import { isClusterFileSystem } from '../../host/storage/mounts';
 import { Failure } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/returncodes';
+import { isDeviceTag, linkOfTag } from './device-tag';
 import { resourceDefinitions } from './resources';
 
 /** The resource that provides the shared directory, which the group starts after and runs with. */
@@ -24,7 +26,7 @@ export function readStorage(text: string): Storage {
 
 /** A file system that the cluster mounts at the shared directory, on one node at a time. */
 export interface FileSystemRequest {
-  /** A block device, LABEL=… or UUID=…, or server:/path of NFS. */
+  /** The path of a block device, or server:/path of NFS. */
   readonly device: string;
   readonly type: string;
   /** Options of mount(8), separated by commas. */
@@ -37,11 +39,10 @@ type FileSystemTexts = { readonly [option in 'device' | 'fstype' | 'mountOptions
 /** What is wrong with these texts, one sentence each that names the option. */
 export function fileSystemProblems({ device, fstype, mountOptions, after }: FileSystemTexts): string[] {
   const problems: string[] = [];
-  if (
-    device !== undefined &&
-    !/^(\/[^\s,]+|(LABEL|UUID|PARTUUID|PARTLABEL)=[^\s,]+|[^\s:,/]+:\/[^\s,]*)$/.test(device)
-  ) {
-    problems.push('--device must be a block device (/dev/…), LABEL=… or UUID=…, or server:/path');
+  if (device !== undefined && !isDevice(device)) {
+    problems.push(
+      '--device must be a block device (/dev/…), one tag with its value (UUID=, LABEL=, PARTUUID=, PARTLABEL= or ID=), or server:/path',
+    );
   }
   if (fstype !== undefined && !/^[a-z][a-z0-9._-]*$/.test(fstype)) {
     problems.push('--fstype must be the type of a file system, such as xfs');
@@ -62,13 +63,23 @@ export function fileSystemProblems({ device, fstype, mountOptions, after }: File
   return problems;
 }
 
+function isDevice(text: string): boolean {
+  return isDeviceTag(text) ? linkOfTag(text) !== undefined : /^(\/[^\s,]+|[^\s:,/]+:\/[^\s,]*)$/.test(text);
+}
+
 /** Reads them; undefined where none was given. Call fileSystemProblems first. */
 export function fileSystemOf({ device, fstype, mountOptions }: FileSystemTexts): FileSystemRequest | undefined {
   if (device === undefined || fstype === undefined) return undefined;
-  return { device, type: fstype, ...(mountOptions === undefined ? {} : { options: mountOptions }) };
+  return withDevicePath({ device, type: fstype, ...(mountOptions === undefined ? {} : { options: mountOptions }) });
+}
+
+/** Replaces a tag, as it is typed or as earlier releases have recorded it, by the path that the Filesystem agent needs. */
+export function withDevicePath(filesystem: FileSystemRequest): FileSystemRequest {
+  return { ...filesystem, device: linkOfTag(filesystem.device) ?? filesystem.device };
 }
 
 /** The words that mount it by hand, for the time of the set-up. */
 export function mountCommand({ device, type, options }: FileSystemRequest, directory: string): string {
-  return ['mount', '-t', type, ...(options === undefined ? [] : ['-o', options]), device, directory].join(' ');
+  const words = ['mount', '-t', type, ...(options === undefined ? [] : ['-o', options]), device, directory];
+  return words.map(shellWord).join(' ');
 }

@@ -70,15 +70,21 @@ function hasOldRoles({ schema }: Cib): boolean {
 
 /** The cluster's Filesystem resources that mount the directory, or one above it: each by its id and those of what it is in. */
 export function filesystemsOf(cib: Cib, directory: string): string[][] {
-  return descendants(cib.configuration, 'primitive').flatMap((primitive) => {
-    if (primitive.attributes.type !== 'Filesystem') return [];
-    const point = settingsOf(primitive, 'instance_attributes').find((pair) => pair.attributes.name === 'directory');
-    const path = point?.attributes.value?.replace(/\/+$/, '');
-    if (path === undefined || !`${directory}/`.startsWith(`${path}/`)) return [];
+  return filesystemResources(cib, directory).map((primitive) => {
     const ids: string[] = [];
     for (let one: XmlElement | undefined = primitive; one && one.name !== 'resources'; one = one.parent) {
       ids.push(one.attributes.id ?? '');
     }
-    return [ids];
+    return ids;
+  });
+}
+
+/** The primitives of these resources. */
+export function filesystemResources(cib: Cib, directory: string): XmlElement[] {
+  return descendants(cib.configuration, 'primitive').filter((primitive) => {
+    if (primitive.attributes.type !== 'Filesystem') return false;
+    const point = settingsOf(primitive, 'instance_attributes').find((pair) => pair.attributes.name === 'directory');
+    const path = point?.attributes.value?.replace(/\/+$/, '');
+    return path !== undefined && `${directory}/`.startsWith(`${path}/`);
   });
 }

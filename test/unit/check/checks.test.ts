@@ -7,10 +7,10 @@ import type { Defect } from './defects/edits';
 import { goodLook, passiveLook, record } from './samples';
 
 /** What does not apply to a management node on SQLite whose directory the cluster does not mount. */
-const skippedOnActive = ['group-storage', 'database-clients', 'database-durable', 'database-version'];
+const skippedOnActive = ['group-storage', 'group-device', 'database-clients', 'database-durable', 'database-version'];
 
 const skippedOnPassive = [
-  ...['group-storage', 'nodes-interfaces', 'database-answers', 'database-clients', 'database-durable'],
+  ...['group-storage', 'group-device', 'nodes-interfaces', 'database-answers', 'database-clients', 'database-durable'],
   ...['database-version', 'xcatd-answers', 'tables-address', 'site-domain', 'policy-trust'],
 ];
 

@@ -22,7 +22,7 @@ test('what is left out stays open, and a directory has one spelling', async (t) 
   t.match(around, { prefer: 'mn1', ping: ['10.0.0.1', '10.0.0.2'], fences: ['mn1=fence_x'] });
   const mounted = readOptions({ ...good, device: '/dev/a', fstype: 'xfs', mountOptions: 'noatime' });
   t.same(fileSystemOf(mounted), { device: '/dev/a', type: 'xfs', options: 'noatime' });
-  for (const device of ['LABEL=xcat', 'filer:/xcat', '/dev/mapper/a-b']) {
+  for (const device of ['filer:/xcat', '/dev/mapper/a-b']) {
     t.same(fileSystemOf(readOptions({ ...good, device, fstype: 'nfs' })), { device, type: 'nfs' });
   }
 });

@@ -20,6 +20,12 @@ test('what is to be mounted by the cluster is mounted by hand first', async (t) 
   t.match(ofMount(mountProblems(xfs, '/shared', mounted('ext4'))), [/^\/shared is ext4, --fstype says xfs/]);
 });
 
+test('a device that this node does not have is refused, although something is mounted', async (t) => {
+  t.match(ofMount(mountProblems({ ...xfs, device: '/dev/disk/by-uuid/mistyped' }, '/shared', mounted('xfs'))), [
+    /^\/shared is mounted from \/dev\/mapper\/xcat, and this node has no \/dev\/disk\/by-uuid\/mistyped: /,
+  ]);
+});
+
 test('no two nodes have a local file system mounted at once', async (t) => {
   t.equal(handOver(nfs, '/shared'), undefined);
   t.match(handOver(xfs, '/shared'), /^before that, umount \/shared here, and there mount -t xfs /);

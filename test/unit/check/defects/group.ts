@@ -55,6 +55,16 @@ export const groupDefects: readonly Defect[] = [
     look: storage({ records: [record('mn1', { after: 'drbd:promoted' }), record('mn2')] }),
   },
   {
+    id: 'group-device',
+    state: 'problem',
+    evidence: /fs has device=LABEL=xcat, which the Filesystem agent cannot mount/,
+    edits: inCib(
+      '</resources>',
+      filesystem.replace('<nvpair', '<nvpair id="fs-v" name="device" value="LABEL=xcat"/><nvpair'),
+    ),
+    also: ['group-storage'],
+  },
+  {
     id: 'group-nodes',
     state: 'problem',
     evidence: /mn3/,
