@@ -3,6 +3,7 @@ import { findConstraint } from '../cluster/state/cib';
 import { stoppedOnPurpose } from '../cluster/state/group';
 import { operations } from '../cluster/state/history';
 import { type Cluster, queryCluster } from '../cluster/state/readiness';
+import { installedRelease } from '../cluster/state/release';
 import { isInTransition } from '../cluster/state/situation';
 import { localAccounts } from '../host/accounts';
 import { corosyncConf } from '../host/corosync';
@@ -155,6 +156,7 @@ export function siteQuestions(deadline: Deadline) {
     certificates: ofData((_, directory) => certificateFacts(directory, deadline)),
     dumps: fact(host.dumpFiles),
     exportsWithoutFsid: fact(async () => host.exportsWithoutFsid((await settings())?.attachments ?? [])),
+    pacemakerRelease: fact(() => installedRelease(deadline)),
     clusterUnits: fact(() => host.clusterUnits(deadline)),
   };
 }

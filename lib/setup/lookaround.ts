@@ -8,9 +8,10 @@ import { everyNode, fenceId } from '../cluster/fencing/devices';
 import { fencingGap } from '../cluster/fencing/gaps';
 import { readFencing } from '../cluster/fencing/topology';
 import { queryCib, thisNode } from '../cluster/state/access';
-import { type Cib, clusterNodes, findResource, isBarred, primitives } from '../cluster/state/cib';
+import { type Cib, clusterNodes, clusterProperty, findResource, isBarred, primitives } from '../cluster/state/cib';
 import { registeredParameters } from '../cluster/state/group';
 import { quorumObstacle, startupObstacle } from '../cluster/state/readiness';
+import { installedRelease, releaseFinding } from '../cluster/state/release';
 import { clusterSituation } from '../cluster/state/situation';
 import { resolveStorage } from '../cluster/state/storage';
 import { missingReader } from '../database/moving';
@@ -224,6 +225,8 @@ async function lookAtCluster(options: SetupOptions, deadline: Deadline) {
   const access = { deadline };
   const fences = fencesOf(options);
   const cib = await queryCib(access);
+  const release = releaseFinding(await installedRelease(deadline), clusterProperty(cib, 'dc-version'));
+  if (release?.isRefused) throw new Refusal([`${release.text}: ${release.advice}`]);
   requireNodeNames(readLocalFile(corosyncConf) ?? '');
   requireSymmetry(cib);
   requireFencing(cib, !options.fencing, fences);
@@ -244,6 +247,7 @@ async function lookAtCluster(options: SetupOptions, deadline: Deadline) {
   return {
     node,
     clusterNodes: clusterNodes(cib),
+    releaseWarning: release && `${release.text}: ${release.advice}`,
     keptFences: fences.map((fence) => fence.node).filter((name) => findResource(cib, fenceId(name))),
     registered: registered !== undefined,
     registeredNic: registered?.[firstResource]?.nic,

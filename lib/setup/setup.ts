@@ -136,6 +136,7 @@ function warningsOf(context: SetupContext): string[] {
     );
   if (ownFileSystem) warnings.push(`${directory} is on ${ownFileSystem}: is the shared storage mounted?`);
   if (maskDoubt) warnings.push(maskDoubt);
+  if (context.releaseWarning) warnings.push(context.releaseWarning);
   if (!options.fencing)
     warnings.push('without fencing two nodes may write the same data: xCAT does not notice, and it is lost');
   const hosts = readHosts();

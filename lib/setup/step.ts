@@ -63,6 +63,8 @@ export interface SetupContext extends NodeContext, Settled {
   readonly registeredAttach?: AttachMode | undefined;
   /** The node on which the group's virtual address is active. */
   readonly activeOn: string | undefined;
+  /** What does not work with the cluster's release of Pacemaker. */
+  readonly releaseWarning?: string | undefined;
   /** The nodes whose fencing devices are there already, and stay as they are. */
   readonly keptFences: readonly string[];
   /** The virtual address in its place on this node, and what may be wrong with it though it can be put there. */

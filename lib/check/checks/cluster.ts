@@ -1,9 +1,10 @@
 import { startAdvice } from '../../cluster/state/access';
 import { groupObstacles, nodeObstacle, quorumObstacle } from '../../cluster/state/readiness';
+import { releaseFinding } from '../../cluster/state/release';
 import { requireNodeNames } from '../../host/corosync';
 import { messageOf } from '../../ocf/failure';
 import { type Check, check, listText, ok, problem, problems, together, warning } from '../check';
-import { known, NotApplicable } from '../fact';
+import { known, NotApplicable, seen } from '../fact';
 import { theCluster } from '../site';
 
 /** Corosync and Pacemaker. */
@@ -14,6 +15,15 @@ export const clusterChecks: readonly Check[] = [
     if (!cluster.known) return judged('no cluster software here', 'install corosync, pacemaker and crmsh or pcs');
     const { node, situation } = cluster.known;
     return ok(`Pacemaker ${situation.release ?? ''}, this node is ${node}`);
+  }),
+  // Also without an answer from the cluster: crm_mon of a release before 2.0.3 gives none that we can read.
+  check('cluster-release', 'Pacemaker is 2.1.0 or later', (look) => {
+    const here = known(look.pacemakerRelease);
+    const ofDc = seen(look.cluster)?.situation.release;
+    const found = releaseFinding(here, ofDc);
+    if (found) return (found.isRefused ? problem : warning)(found.text, found.advice);
+    if (here === undefined && ofDc === undefined) throw new NotApplicable('this node has no Pacemaker');
+    return ok(`Pacemaker ${here ?? ofDc}`);
   }),
   check('cluster-at-boot', 'the cluster starts at boot', (look) => {
     theCluster(look);

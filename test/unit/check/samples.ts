@@ -152,6 +152,7 @@ export async function goodLook(changes: Partial<Look> = {}, edits: Edits = {}): 
     time: { known: { service: 'chrony', synchronised: true } },
     room: { known: ['/run', '/tmp', '/var/lib', '/var/log'].map((path) => ({ path, freeBytes: 1e9 })) },
     tools: { known: Object.fromEntries(Object.keys(toolFacts()).map((name) => [name, true])) },
+    pacemakerRelease: { known: '2.1.5' },
     missingAgents: [],
     assumptions: undefined,
     missingOfXcat: [],

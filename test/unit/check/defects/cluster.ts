@@ -2,6 +2,18 @@ import { type Defect, inCib, inMon } from './edits';
 
 export const clusterDefects: readonly Defect[] = [
   {
+    id: 'cluster-release',
+    state: 'problem',
+    evidence: /this node has Pacemaker 2\.0\.4, which is older than 2\.0\.5/,
+    look: () => ({ pacemakerRelease: { known: '2.0.4' } }),
+  },
+  {
+    id: 'cluster-release',
+    state: 'warning',
+    evidence: /DC has Pacemaker 2\.0\.5, which is older than 2\.1\.0/,
+    edits: inMon(/ version="2\.1\.5-/, ' version="2.0.5-'),
+  },
+  {
     id: 'cluster-at-boot',
     state: 'warning',
     evidence: /pacemaker/,
