@@ -2,9 +2,11 @@ import { readFileSync, realpathSync } from 'node:fs';
 import { basename } from 'node:path';
 import { noteAnswer } from './lib/host/degradedentries';
 import { writeOut } from './lib/host/files/output';
+import { deferDegraded, withdrawDegraded } from './lib/host/first-result';
 import { setSelfCommand } from './lib/host/programs/self';
 import type { Agent } from './lib/ocf/agent';
-import { readEnvironment, runAction } from './lib/ocf/dispatch';
+import { Deadline } from './lib/ocf/deadline';
+import { actionBudget, readEnvironment, runAction } from './lib/ocf/dispatch';
 import { messageOf } from './lib/ocf/failure';
 import type { ParameterTable } from './lib/ocf/parameters';
 import { ReturnCode } from './lib/ocf/returncodes';
@@ -43,18 +45,28 @@ async function main(): Promise<number> {
 }
 
 async function runAgent<T extends ParameterTable>(agent: Agent<T>, [action = '']: readonly string[]): Promise<number> {
+  const { instance: resource, node, interval, timeoutMs, exitReasonPrefix } = readEnvironment(action, process.env);
+  // What follows the action may use half of the time that it leaves before the cluster's limit.
+  const budget = actionBudget(action, timeoutMs, agent.definition.actions);
+  const deadline = Deadline.in((budget + (timeoutMs ?? budget)) / 2);
+  let reason = '';
   const code = await runAction(agent, action, {
     env: process.env,
     release,
     uid: process.getuid?.() ?? 0,
     stdout: (text) => write(1, text),
-    stderr: (text) => write(2, text),
+    stderr: (text) => {
+      if (text.startsWith(exitReasonPrefix)) reason = text.slice(exitReasonPrefix.length).trim();
+      write(2, text);
+    },
   });
-  const { instance: resource, node, interval } = readEnvironment(action, process.env);
   const isAnswer = (action === 'monitor' && interval > 0) || (action === 'stop' && code === ReturnCode.success);
-  if (isAnswer && resource !== undefined && node !== undefined) {
-    await noteAnswer({ resource, node, interval }, code === ReturnCode.degraded);
-  }
+  if (!isAnswer || resource === undefined || node === undefined) return code;
+  const answered = { resource, node, interval };
+  const isDegraded = code === ReturnCode.degraded;
+  await noteAnswer(answered, isDegraded);
+  if (isDegraded) return (await deferDegraded(answered, reason, deadline)) ? ReturnCode.success : code;
+  await withdrawDegraded(answered, deadline);
   return code;
 }
 

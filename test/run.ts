@@ -78,6 +78,7 @@ const lots: readonly (readonly (readonly string[])[])[] = [
       'conformance/contract-debian13',
       'cluster/life-debian13',
       'cluster/records',
+      'cluster/pcs-move',
     ],
     ['lab/rhel9', 'conformance/cluster-debian12', 'cluster/life-rhel9', 'cluster/xcat-double/rhel9'],
   ],

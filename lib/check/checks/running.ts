@@ -1,4 +1,5 @@
 import { commandsFor } from '../../cluster/configuration/model';
+import { type DegradedResult, deferredResults } from '../../cluster/state/deferred-results';
 import { failCounts, isOver, operations } from '../../cluster/state/history';
 import type { Cluster } from '../../cluster/state/readiness';
 import { type FailedAction, failedText, isStarted } from '../../cluster/state/situation';
@@ -12,14 +13,15 @@ export function groupFailures({ cib, situation: { resources, failures } }: Clust
   const history = operations(cib);
   const own = failures.filter((one) => resources.some(({ id }) => id === one.resource));
   const isDegraded = ({ code }: FailedAction) => code === ReturnCode.degraded;
+  const said: DegradedResult[] = [
+    ...own.filter((one) => isDegraded(one) && !isOver(one, history)),
+    ...deferredResults(cib),
+  ];
   return {
     failed: own.filter((one) => !isDegraded(one)),
-    // The cluster keeps the last result, also of a node that is no longer the management node.
-    degraded: own.filter(
-      (one) =>
-        isDegraded(one) &&
-        !isOver(one, history) &&
-        resources.some(({ id, nodes }) => id === one.resource && nodes.includes(one.node)),
+    // One for each resource, where it runs: the cluster keeps the last result, also of a node that is no longer the management node.
+    degraded: resources.flatMap(
+      ({ id, nodes }) => said.find(({ resource, node }) => resource === id && nodes.includes(node)) ?? [],
     ),
   };
 }

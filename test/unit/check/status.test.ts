@@ -171,3 +171,18 @@ test('a removal that was killed is named, with the command that goes on', async 
   t.equal(statusCode(parting), 1);
   t.same((await report({ removing: { known: true }, atWork: 42 })).notes, [], 'it is at work');
 });
+
+test('a degraded result that a monitor has published in a node attribute counts where the resource runs', async (t) => {
+  const attributes = [20_000, 60_000].map(
+    (interval) =>
+      `<nvpair id="a${interval}" name="xcatha-degraded-xcat-network-${interval}" value="[service-degraded] http"/>`,
+  );
+  const set = `<transient_attributes id="t"><instance_attributes id="i">${attributes.join('')}</instance_attributes></transient_attributes>`;
+  const on = (node: string) => ({
+    cib: (text: string) => text.replace('</status>', `<node_state uname="${node}">${set}</node_state></status>`),
+  });
+  const active = await report({}, on('mn2'));
+  t.same(active.degraded, ['xcat-network on mn2: [service-degraded] http']);
+  t.equal(statusCode(active), 1);
+  t.same((await report({}, on('mn1'))).degraded, []);
+});

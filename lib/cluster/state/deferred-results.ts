@@ -1,0 +1,20 @@
+import { monitorOfAttribute } from '../../host/first-result';
+import { type Cib, descendants } from './cib';
+
+/** A monitor that reports a resource as degraded on a node. */
+export interface DegradedResult {
+  readonly resource: string;
+  readonly node: string;
+  readonly reason: string;
+}
+
+/** What monitors have published in node attributes, because their first result may not be 190 (lib/host/first-result.ts). */
+export function deferredResults({ configuration }: Cib): DegradedResult[] {
+  const nodes = configuration.parent ? descendants(configuration.parent, 'node_state') : [];
+  return nodes.flatMap((state) =>
+    descendants(state, 'nvpair').flatMap(({ attributes: { name = '', value: reason } }) => {
+      const monitor = monitorOfAttribute(name);
+      return monitor && reason ? [{ resource: monitor.resource, node: state.attributes.uname ?? '', reason }] : [];
+    }),
+  );
+}
