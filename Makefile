@@ -32,9 +32,13 @@ FENCING  := fence_xcatha
 UNITS    := xcatha-tidy.service xcatha-carry.path xcatha-carry.service xcatha-retry.timer xcatha-retry.service
 PAGES    := README.md CONTRIBUTING.md LICENSE CHANGELOG.md
 
+CHECK_CPU := sh packaging/packages/check-cpu.sh
+# Follows a command that runs Bun: where the processor is the cause of its failure, that is said.
+OR_EXPLAIN := || { $(CHECK_CPU); exit 1; }
+
 .DEFAULT_GOAL := build
 .DELETE_ON_ERROR:
-.PHONY: help build install uninstall deb rpm lint format unit test sweep demo bench campaign clean xcat-double
+.PHONY: help build runnable install uninstall deb rpm lint format unit test sweep demo bench campaign clean xcat-double
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -47,17 +51,28 @@ build: $(PROGRAM) $(DOCUMENTS) ## compile the executable (RUNTIME=bun or RUNTIME
 build/bun/xcatha: build/js/.stamp
 	@mkdir -p $(@D)
 	$(BIN)/bun build --compile --bytecode --format=esm --splitting --compile-jit-policy=100 \
-	    --no-compile-autoload-dotenv --no-compile-autoload-bunfig xcatha.ts --outfile $@
+	    --no-compile-autoload-dotenv --no-compile-autoload-bunfig xcatha.ts --outfile $@ $(OR_EXPLAIN)
 
 # The marker beside it keeps Node from taking the script for a module of some package above it.
 build/node/xcatha: build/js/.stamp
 	@mkdir -p $(@D)
-	$(BIN)/bun build --target=node --format=cjs --banner='#!$(INTERPRETER)' build/js/xcatha.js --outfile $@
+	$(BIN)/bun build --target=node --format=cjs --banner='#!$(INTERPRETER)' build/js/xcatha.js --outfile $@ $(OR_EXPLAIN)
 	printf '{ "type": "commonjs" }\n' > $(@D)/package.json
 	chmod 755 $@
 
+# A program that cannot run here must not replace one that can: every monitor would fail, and then every stop.
+runnable: build
+ifeq ($(RUNTIME),node)
+	@node=$$(sed -n '1s/^#!//p' $(PROGRAM)); "$$node" -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)' || { \
+	    echo "xcatha: $$node is not Node 20 or later: install that, or make clean and name another one with INTERPRETER=" >&2; exit 1; }
+else
+	@$(CHECK_CPU)
+endif
+	@$(PROGRAM) --version >/dev/null || { \
+	    echo "xcatha: $(PROGRAM) does not run on this machine, so nothing was installed; see RUNTIME=node in docs/guide/installing.md" >&2; exit 1; }
+
 # The program is replaced in one step: a monitor that found half of it would move the management node.
-install: build ## install below DESTDIR and PREFIX
+install: build $(if $(DESTDIR),,runnable) ## install below DESTDIR and PREFIX
 	install -d $(libexec) $(agentsdir) $(sbindir) $(datadir)/crm-templates $(docdir)/docs
 	install -m 755 $(PROGRAM) $(libexec)/xcatha.new
 	mv -f $(libexec)/xcatha.new $(libexec)/xcatha
@@ -96,7 +111,7 @@ $(DOCUMENTS): build/js/.stamp docs/exit-reasons.md $(wildcard crm-templates/*)
 	@touch $@
 
 node_modules: package-lock.json
-	npm ci --no-fund --no-audit
+	npm ci --no-fund --no-audit $(OR_EXPLAIN)
 	@touch $@
 
 # What Node runs (tests, lab, demo): the sources compiled file by file.

@@ -37,6 +37,10 @@ async function main(): Promise<number> {
       return (await import('./lib/cli/failover.js')).runFailover(args);
     default:
       if (args[0] === 'internal') return runInternal(args.slice(1));
+      if (args[0] === '--version') {
+        write(1, `xcatha ${release}\n`);
+        return 0;
+      }
       process.stderr.write(
         `xcatha ${release}: call it by one of its names: xcat-vip, xcat-shareddata, xcat-db, xcat-services, fence_xcatha, xcatha-setup, xcatha-failover\n`,
       );

@@ -12,6 +12,8 @@ export interface Facts {
   /** The licence's own text. */
   readonly licenseText: string;
   readonly changelog: string;
+  /** The shell script that refuses a processor on which the self-contained executable cannot run. */
+  readonly cpuCheck: string;
 }
 
 /** Number of the package of one version: raised by whoever packages the same version again. */
@@ -30,7 +32,8 @@ export function readFacts(top: string): Facts {
   if (!version || !summary || !license) throw new Error('package.json lacks version, description or license');
   if (latest !== version) throw new Error(`package.json has version ${version}, CHANGELOG.md begins with ${latest}`);
   const flowing = description.replace(/\s+/g, ' ');
-  return { version, summary, description: flowing, license, licenseText: read('LICENSE'), changelog };
+  const cpuCheck = read('packaging/packages/check-cpu.sh');
+  return { version, summary, description: flowing, license, licenseText: read('LICENSE'), changelog, cpuCheck };
 }
 
 /** A way to run the program: the self-contained executable, or the script for Node. */

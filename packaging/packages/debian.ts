@@ -31,6 +31,11 @@ export function makeDeb(facts: Facts, runtime: Runtime, stage: string, target: s
   writeFileSync(join(control, 'md5sums'), sumsOf(stage));
   writeFileSync(join(control, 'prerm'), removalScript);
   chmodSync(join(control, 'prerm'), 0o755);
+  if (runtime === 'bun') {
+    // It runs before anything is unpacked: when it fails, an installed version stays as it is.
+    writeFileSync(join(control, 'preinst'), installationScript(facts));
+    chmodSync(join(control, 'preinst'), 0o755);
+  }
   writeFileSync(join(control, 'control'), controlFile(facts, runtime, architecture, sizeOf(stage)));
   const file = join(target, `xcatha_${debianVersion(facts)}_${architecture}.deb`);
   tool('dpkg-deb', ['--root-owner-group', '-Zxz', '-z1', '--build', stage, file], 'dpkg');
@@ -54,6 +59,11 @@ function controlFile(facts: Facts, runtime: Runtime, architecture: string, insta
     ['Description', `${facts.summary}\n ${wrapped(facts.description, 78).join('\n ')}`],
   ];
   return `${fields.map(([name, value]) => `${name}: ${value}`).join('\n')}\n`;
+}
+
+/** dpkg also calls it with `abort-upgrade`, to return to this version: that must not fail. */
+function installationScript({ cpuCheck }: Facts): string {
+  return cpuCheck.replace('\n', '\n[ "$1" = abort-upgrade ] && exit 0\n');
 }
 
 /** What is asked before the package goes: dpkg says `remove`, or `upgrade` when a newer one follows. */

@@ -85,6 +85,8 @@ function specFile(facts: Facts, runtime: Runtime, stage: string, files: readonly
     'mkdir -p %{buildroot}',
     `cp -a ${stage}/. %{buildroot}`,
     '',
+    // When it fails, an installed version stays as it is.
+    ...(runtime === 'bun' ? ['%pre', facts.cpuCheck] : []),
     '%preun',
     'if [ "$1" = 0 ]; then',
     ...refusalToGo.split('\n'),

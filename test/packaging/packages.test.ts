@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { copyFileSync, readFileSync } from 'node:fs';
+import { copyFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { setTimeout as setFileTimeout, test } from 'tap';
 import { Lab, type LabNode } from '../lab';
@@ -97,6 +97,31 @@ test('an upgrade leaves running what runs', async (t) => {
   t.match(await node.run(['ip', '-4', '-o', 'address', 'show', 'dev', 'eth0']), lab.vip, 'the address is still there');
   t.equal((await node.exec([...agent, 'monitor'], { env })).code, 0, 'and the agent knows it');
   await node.run([...agent, 'stop'], { env });
+});
+
+test('on a processor that cannot run the executable, no way of installing replaces anything', async (t) => {
+  const refusal = /x86-64-v2 processor, and this one lacks: ssse3 sse4_1 sse4_2 popcnt\.[\s\S]*RUNTIME=node/;
+  const cpuinfo = join(lab.sharedDirectory, 'cpuinfo');
+  // The flags of QEMU's model qemu64 that matter here.
+  writeFileSync(cpuinfo, 'processor\t: 0\nflags\t\t: fpu mmx fxsr sse sse2 lm pni cx16 hypervisor lahf_lm\n');
+  const onQemu64 = (file: string) => ['--mount', 'sh', '-c', 'mount --bind "$0" /proc/cpuinfo && exec "$@"', file];
+
+  const inode = () => node.run(['stat', '--format=%i', '/usr/lib/xcatha/xcatha']);
+  const before = await inode();
+  const dpkg = ['dpkg', '--install', `/shared/${basename(deb)}`];
+  t.match(await node.exec(['unshare', ...onQemu64('/shared/cpuinfo'), ...dpkg]), { code: 1, stderr: refusal });
+  t.equal(await inode(), before);
+  t.match(await node.run(['dpkg', '--status', 'xcatha']), /^Status: install ok installed$/m);
+
+  const script = await run('rpm', ['-qp', '--queryformat', '%{PREIN}', await makePackage('rpm', 'bun')]);
+  await t.rejects(run('unshare', [...onQemu64(cpuinfo), 'sh', '-c', script]), refusal);
+  await t.resolves(run('sh', ['-c', script]));
+
+  const prefix = t.testdir();
+  await t.rejects(run('unshare', [...onQemu64(cpuinfo), 'make', 'install', `PREFIX=${prefix}`]), refusal);
+  t.same(readdirSync(prefix), []);
+  await run('make', ['install', `PREFIX=${prefix}`]);
+  t.match(await run(join(prefix, 'sbin/xcatha-setup'), ['--version']), /^xcatha-setup \d/);
 });
 
 test("the crm shell's wizard is known, and registers what generate writes", async (t) => {
