@@ -40,6 +40,8 @@ export interface ActionContext {
   readonly isProbe: boolean;
   /** 0 or 10. */
   readonly depth: number;
+  /** The reloadable parameters whose values are invalid. The action gets their defaults. */
+  readonly ignoredParameters: readonly string[];
   /** By when the action must have answered; earlier than the cluster's own limit. */
   readonly deadline: Deadline;
   readonly log: Log;

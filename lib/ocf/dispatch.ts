@@ -4,14 +4,13 @@ import { Failure, messageOf } from './failure';
 import { type Log, openLog } from './log';
 import { metadataDocument } from './metadata';
 import {
-  badReloadable,
-  type KnownValues,
   knownParameters,
   type ParameterTable,
-  type ParameterValues,
+  type ParameterTexts,
   parameterProblems,
   parameterTexts,
   readTexts,
+  withoutBadReloadable,
 } from './parameters';
 import { ReturnCode } from './returncodes';
 
@@ -75,21 +74,30 @@ async function runClusterAction<T extends ParameterTable>(
   const environment = readEnvironment(action, around.env);
   const instance = environment.instance ?? agent.definition.name;
   const log = openLog(`${agent.definition.name}(${instance})[${process.pid}]`, around.env);
+  const table = agent.definition.parameters;
+  const { usable, ignored, problems } = withoutBadReloadable(table, parameterTexts(table, around.env));
   const context: ActionContext = {
     ...environment,
     instance,
+    ignoredParameters: ignored,
     deadline: Deadline.in(actionBudget(action, environment.timeoutMs, agent.definition.actions)),
     log,
   };
+  const finish = (outcome: Outcome) =>
+    report(withIgnored(outcome, problems, action, log), environment.exitReasonPrefix, log, around);
   try {
     if (around.uid !== 0) throw new Failure('not-root', `${action} needs root`, ReturnCode.permission);
-    const outcome = await inTime(perform(agent, action, context, around.env), context.deadline.remaining(), undefined);
-    if (outcome) return report(outcome, environment.exitReasonPrefix, log, around);
+    const outcome = await inTime(
+      perform(agent, action, context, usable),
+      context.deadline.remaining(),
+      undefined,
+    );
+    if (outcome) return finish(outcome);
     // The last resort when a step took longer than it was given: the agent answers before the cluster kills it.
     const reason = `${action} did not finish in time; raise the operation's timeout if it only needs longer`;
     throw new Failure('timeout', reason);
   } catch (error) {
-    return report(outcomeOf(error), environment.exitReasonPrefix, log, around);
+    return finish(outcomeOf(error));
   } finally {
     await log.flush();
   }
@@ -99,16 +107,13 @@ async function perform<T extends ParameterTable>(
   agent: Agent<T>,
   action: 'start' | 'stop' | 'monitor',
   context: ActionContext,
-  env: NodeJS.ProcessEnv,
+  texts: ParameterTexts,
 ): Promise<Outcome> {
   const table = agent.definition.parameters;
-  const texts = parameterTexts(table, env);
   if (action === 'stop') {
     await stopPatiently(() => agent.actions.stop(knownParameters(table, texts), context), context);
     return { code: ReturnCode.success };
   }
-  const bad = action === 'monitor' && !context.isProbe ? badReloadable(table, texts) : undefined;
-  if (bad !== undefined) return monitorWithout(bad, agent, context, knownParameters(table, texts));
   const values = readTexts(table, texts);
   const across = agent.actions.validate?.(values);
   if (across) throw new Failure('bad-parameter', across, ReturnCode.configured);
@@ -118,20 +123,18 @@ async function perform<T extends ParameterTable>(
 }
 
 /**
- * When a reloadable parameter becomes invalid, a running resource continues with the default and reports it: a typing error must not
- * stop the management node. A resource that does not run fails at once, as its start would.
+ * Adds the problems of ignored parameters to an outcome. Pacemaker accepts a typo in a reloadable parameter without restarting anything,
+ * so it may only matter days later, at a recovery; code 6 would then stop the resource on every node. Instead a monitor that finds
+ * nothing else returns "degraded", and any other result keeps its own code and reason.
  */
-async function monitorWithout<T extends ParameterTable>(
-  problem: string,
-  agent: Agent<T>,
-  context: ActionContext,
-  values: KnownValues<T>,
-): Promise<Outcome> {
-  const outcome = await agent.actions.monitor(values as ParameterValues<T>, context).catch(() => undefined);
-  if (outcome?.code === ReturnCode.degraded) return outcome;
-  if (outcome?.code !== ReturnCode.success) throw new Failure('bad-parameter', problem, ReturnCode.configured);
-  const reason = `${problem}; the default is used meanwhile, and a start would fail: correct it`;
-  return { code: ReturnCode.degraded, id: 'parameter-ignored', reason };
+function withIgnored(outcome: Outcome, problems: readonly string[], action: string, log: Log): Outcome {
+  if (problems.length === 0) return outcome;
+  const reason = `${problems.join('; ')}; ignored until it is corrected`;
+  if (outcome.reason) return { ...outcome, reason: `${outcome.reason}; ${reason}` };
+  if (outcome.code !== ReturnCode.success) return outcome;
+  if (action === 'monitor') return { code: ReturnCode.degraded, id: 'parameter-ignored', reason };
+  log.warning(reason);
+  return outcome;
 }
 
 /** A stop that fails costs this node its power: it is tried twice, since what failed may have failed for that moment only. */

@@ -44,7 +44,7 @@ export type KnownValues<T extends ParameterTable> = {
   readonly [K in keyof T]: ValueOf<T[K]> | (T[K] extends { default: string } ? never : undefined);
 };
 
-type ParameterTexts = Readonly<Record<string, string>>;
+export type ParameterTexts = Readonly<Record<string, string>>;
 
 /** The texts of the parameters that are set: `OCF_RESKEY_name`, where an empty text counts as not set. */
 export function parameterTexts(table: ParameterTable, env: NodeJS.ProcessEnv): Record<string, string> {
@@ -73,12 +73,17 @@ export function readTexts<T extends ParameterTable>(table: T, texts: ParameterTe
   return valuesOf(table, texts) as ParameterValues<T>;
 }
 
-/** What is wrong with the parameters that may change without a restart, where all others are well. */
-export function badReloadable(table: ParameterTable, texts: ParameterTexts): string | undefined {
-  const problems = parameterProblems(table, texts);
-  if (problems.length === 0) return undefined;
-  const fixed = Object.fromEntries(Object.entries(table).filter(([, { reloadable }]) => !reloadable));
-  return parameterProblems(fixed, texts).length === 0 ? problems.join('; ') : undefined;
+/** Separates the invalid texts of reloadable parameters, which actions ignore, from all others. */
+export function withoutBadReloadable(
+  table: ParameterTable,
+  texts: ParameterTexts,
+): { readonly usable: ParameterTexts; readonly ignored: string[]; readonly problems: string[] } {
+  const bad = Object.entries(table).filter(
+    ([name, row]) => row.reloadable && texts[name] !== undefined && parameterProblem(row, texts[name]) !== undefined,
+  );
+  const ignored = bad.map(([name]) => name);
+  const usable = Object.fromEntries(Object.entries(texts).filter(([name]) => !ignored.includes(name)));
+  return { usable, ignored, problems: parameterProblems(Object.fromEntries(bad), texts) };
 }
 
 /** The values that can be understood, else the defaults: stop must clean up also when a parameter has become invalid. */

@@ -82,13 +82,19 @@ async function badParameters(t: Test, agents: AgentNode, subject: Subject): Prom
     const validated = await agents.call(name, 'validate-all', parameters);
     t.match(validated.stdout, /^ERROR: parameter .*\n$/, `${what}: validate-all`);
     // One table judges the texts for all actions: with one text of each parameter they show that they heed it.
-    const others = seen.has(parameter)
-      ? {}
-      : {
-          start: await agents.call(name, 'start', parameters),
-          monitor: await agents.monitor(name, parameters),
-          probe: await agents.call(name, 'monitor', parameters),
-        };
+    // Actions ignore an invalid reloadable parameter: a probe finds the resource stopped.
+    const isIgnored = subject.definition.parameters[parameter]?.reloadable === true;
+    if (isIgnored && !seen.has(parameter)) {
+      ends(t, await agents.call(name, 'monitor', parameters), 7, undefined, `${what}: probe`);
+    }
+    const others =
+      isIgnored || seen.has(parameter)
+        ? {}
+        : {
+            start: await agents.call(name, 'start', parameters),
+            monitor: await agents.monitor(name, parameters),
+            probe: await agents.call(name, 'monitor', parameters),
+          };
     seen.add(parameter);
     for (const [action, outcome] of Object.entries({ 'validate-all': validated, ...others })) {
       ends(t, outcome, 6, 'bad-parameter', `${what}: ${action}`);

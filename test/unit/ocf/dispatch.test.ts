@@ -214,35 +214,51 @@ test('the action learns what surrounds it', async (t) => {
   t.match(seen, { instance: 'fake', node: undefined, isProbe: true, depth: 0 });
 });
 
-test('what runs goes on when a reloadable parameter becomes wrong, on its default, and says so', async (t) => {
-  const weights: number[] = [];
-  const agent = fake({
-    monitor: async ({ weight }) => {
-      weights.push(weight);
+/** The same agent, with `weight` reloadable. */
+function tolerant(actions: Partial<Actions> = {}): Agent<typeof parameters> {
+  const agent = fake(actions);
+  const reloadable = { ...parameters, weight: { ...parameters.weight, reloadable: true } };
+  return { ...agent, definition: { ...agent.definition, parameters: reloadable } };
+}
+
+const typo = { OCF_RESKEY_weight: 'x' };
+const recurring = { ...typo, OCF_RESKEY_CRM_meta_interval: '10000' };
+
+test('start, monitor and probe use the default of an invalid reloadable parameter; the resource is degraded', async (t) => {
+  const seen: unknown[] = [];
+  const agent = tolerant({
+    start: async ({ weight }, { ignoredParameters }) => void seen.push([weight, ignoredParameters]),
+    monitor: async ({ weight }, { ignoredParameters }) => {
+      seen.push([weight, ignoredParameters]);
       return { code: ReturnCode.success };
     },
   });
-  const reloadable = { ...parameters, weight: { ...parameters.weight, reloadable: true } };
-  const tolerant = { ...agent, definition: { ...agent.definition, parameters: reloadable } } as typeof agent;
-  const wrong = { OCF_RESKEY_weight: 'x' };
-  const recurring = { ...wrong, OCF_RESKEY_CRM_meta_interval: '10000' };
-  const { code, stderr } = await act(tolerant, 'monitor', recurring);
-  t.equal(code, 190);
-  t.match(stderr, /^ocf-exit-reason:\[parameter-ignored\] parameter weight="x": must be a whole number.*\n$/);
-  t.strictSame(weights, [1]);
-  t.equal((await act(tolerant, 'monitor', wrong)).code, 6, 'a probe');
-  t.equal((await act(tolerant, 'start', wrong)).code, 6, 'a start');
-  t.equal((await act(agent, 'monitor', recurring)).code, 6, 'one that is not reloadable');
-  t.equal(
-    (await act(tolerant, 'monitor', { ...recurring, OCF_RESKEY_color: 'green' })).code,
-    6,
-    'beside one that is not',
-  );
-  const failing = {
-    ...tolerant,
-    actions: { ...agent.actions, monitor: async () => ({ code: ReturnCode.notRunning }) },
-  };
-  t.equal((await act(failing, 'monitor', recurring)).code, 6, 'what does not run any more');
+  t.strictSame(await act(agent, 'start', typo), { code: 0, ...silent });
+  const stderr = /^ocf-exit-reason:\[parameter-ignored\] parameter weight="x": must be a whole number.*\n$/;
+  t.match(await act(agent, 'monitor', recurring), { code: 190, stderr });
+  t.match(await act(agent, 'monitor', typo), { code: 190, stderr }, 'a probe');
+  t.strictSame(seen, Array(3).fill([1, ['weight']]));
+  t.equal((await act(agent, 'validate-all', typo)).code, 6);
+});
+
+test('an invalid reloadable parameter hides no other result', async (t) => {
+  const fail = () => Promise.reject(new Failure('died', 'it died'));
+  const stderr = /^ocf-exit-reason:\[died\] it died; parameter weight="x"/;
+  t.match(await act(tolerant({ monitor: fail }), 'monitor', recurring), { code: 1, stderr });
+  t.match(await act(tolerant({ start: fail }), 'start', typo), { code: 1, stderr });
+  const stopped = tolerant({ monitor: async () => ({ code: ReturnCode.notRunning }) });
+  for (const env of [typo, recurring]) t.strictSame(await act(stopped, 'monitor', env), { code: 7, ...silent });
+  const drifting = tolerant({ monitor: async () => ({ code: ReturnCode.degraded, id: 'drift', reason: 'it drifts' }) });
+  t.match(await act(drifting, 'monitor', recurring), {
+    code: 190,
+    stderr: /\[drift\] it drifts; parameter weight="x"/,
+  });
+});
+
+test('an invalid parameter that is not reloadable is still 6', async (t) => {
+  t.equal((await act(fake(), 'monitor', recurring)).code, 6);
+  const both = await act(tolerant(), 'monitor', { ...recurring, OCF_RESKEY_color: 'green' });
+  t.match(both, { code: 6, stderr: /\[bad-parameter\] parameter color="green"/ });
 });
 
 test('reload-agent, where it is offered, is done at once: a wrong parameter is told by the monitor of what runs on', async (t) => {
