@@ -54,7 +54,9 @@ async function runAgent<T extends ParameterTable>(agent: Agent<T>, [action = '']
   const budget = actionBudget(action, timeoutMs, agent.definition.actions);
   const deadline = Deadline.in((budget + (timeoutMs ?? budget)) / 2);
   let reason = '';
+  const shutdown = action === 'start' ? await import('./lib/host/programs/shutdown.js') : undefined;
   const code = await runAction(agent, action, {
+    ...(shutdown && { awaitStart: shutdown.unlessShuttingDown }),
     env: process.env,
     release,
     uid: process.getuid?.() ?? 0,

@@ -21,6 +21,8 @@ export interface Surroundings {
   readonly uid: number;
   readonly stdout: (text: string) => void;
   readonly stderr: (text: string) => void;
+  /** Waits for a start, and may give it up by throwing. */
+  readonly awaitStart?: (start: Promise<void>) => Promise<void>;
 }
 
 const stopPauseMs = 500;
@@ -88,7 +90,7 @@ async function runClusterAction<T extends ParameterTable>(
   try {
     if (around.uid !== 0) throw new Failure('not-root', `${action} needs root`, ReturnCode.permission);
     const outcome = await inTime(
-      perform(agent, action, context, usable),
+      perform(agent, action, context, usable, around),
       context.deadline.remaining(),
       undefined,
     );
@@ -108,6 +110,7 @@ async function perform<T extends ParameterTable>(
   action: 'start' | 'stop' | 'monitor',
   context: ActionContext,
   texts: ParameterTexts,
+  { awaitStart = (start) => start }: Surroundings,
 ): Promise<Outcome> {
   const table = agent.definition.parameters;
   if (action === 'stop') {
@@ -118,7 +121,7 @@ async function perform<T extends ParameterTable>(
   const across = agent.actions.validate?.(values);
   if (across) throw new Failure('bad-parameter', across, ReturnCode.configured);
   if (action === 'monitor') return agent.actions.monitor(values, context);
-  await agent.actions.start(values, context);
+  await awaitStart(agent.actions.start(values, context));
   return { code: ReturnCode.success };
 }
 

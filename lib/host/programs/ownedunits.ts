@@ -5,15 +5,28 @@ import { removeFile, replaceFile } from '../files/atomicfile';
 import { jsonValue, withFields } from '../files/json';
 import { namesIn, readLocalFile } from '../files/localfile';
 import { run, runOk } from './run';
+import { hasUnitFile } from './units';
 
 const runtimeDirectory = '/run/systemd/system';
 const dropInName = '50-xcatha.conf';
 
+/** pacemaker.service is ordered after this target of the resource-agents package, which systemd stops only at shutdown. */
+export const stopOrderTarget = 'resource-agents-deps.target';
+
+/** While the cluster owns a unit, systemd restarts it only if its settings say so (xcatd's own unit has Restart=on-failure). */
+const noRestart = 'Restart=no';
+
 /**
- * While the cluster owns a unit, systemd does not restart it, unless its settings say so, and at shutdown it
- * outlives pacemaker, which stops it in order (docs/xcat.md, section 1: xcatd's own unit has Restart=on-failure).
+ * At shutdown an owned unit outlives Pacemaker, which stops it in order. With Before=pacemaker.service every job of the unit would also wait
+ * during a plain `systemctl stop pacemaker`, while Pacemaker waits for the agent that asked for the job. Ordered through the target, jobs
+ * wait only at shutdown (shutdown.ts).
  */
-const dropInLines = ['[Unit]', 'Before=pacemaker.service', '[Service]', 'Restart=no'];
+function dropInText(settings: readonly string[]): string {
+  const order = hasUnitFile(stopOrderTarget)
+    ? [`Wants=${stopOrderTarget}`, `Before=${stopOrderTarget}`]
+    : ['Before=pacemaker.service'];
+  return `${['[Unit]', ...order, '[Service]', noRestart, ...settings].join('\n')}\n`;
+}
 
 /** A unit that the cluster controls, with lines for its [Service] section while it does. */
 export interface OwnedUnit {
@@ -26,10 +39,7 @@ const loadedUnitsFile = '/run/xcatha-units.json';
 
 /** Puts units under the cluster's control, until releaseUnits or the next boot. @throws Failure as runOk; system errors. */
 export async function takeOverUnits(units: readonly OwnedUnit[], deadline: Deadline): Promise<void> {
-  const wanted = units.map(({ unit, settings = [] }) => ({
-    unit,
-    text: `${[...dropInLines, ...settings].join('\n')}\n`,
-  }));
+  const wanted = units.map(({ unit, settings = [] }) => ({ unit, text: dropInText(settings) }));
   const toWrite = wanted.filter(({ unit, text }) => readLocalFile(dropInFile(unit)) !== text);
   for (const { unit, text } of toWrite) {
     mkdirSync(dropInDirectory(unit), { recursive: true, mode: 0o755 });
@@ -42,6 +52,20 @@ export async function takeOverUnits(units: readonly OwnedUnit[], deadline: Deadl
   if (toWrite.length > 0 || (await needReload(names, deadline))) await reloadUnits(deadline);
   const read = { ...known, ...Object.fromEntries(unread.map(({ unit, text }) => [unit, text])) };
   await replaceFile(loadedUnitsFile, JSON.stringify(read));
+}
+
+/** Updates the drop-ins that an earlier release has written, and keeps their settings. @throws as takeOverUnits. */
+export function updateOwnedUnits(deadline: Deadline): Promise<void> {
+  const units = ownedUnitsNow().map((unit) => {
+    const lines = (readLocalFile(dropInFile(unit)) ?? '').trimEnd().split('\n');
+    return { unit, settings: lines.slice(lines.indexOf(noRestart) + 1) };
+  });
+  return takeOverUnits(units, deadline);
+}
+
+/** Whether `updateOwnedUnits` would rewrite a drop-in. */
+export function hasOutdatedDropIns(): boolean {
+  return ownedUnitsNow().some((unit) => !readLocalFile(dropInFile(unit))?.startsWith(dropInText([])));
 }
 
 /**

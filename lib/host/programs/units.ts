@@ -43,6 +43,12 @@ export function installedUnit(
   return undefined;
 }
 
+/** Whether a unit, named with its suffix, has a file of its own: not only a mask, or one that was generated from a System V script. */
+export function hasUnitFile(name: string): boolean {
+  const files = unitDirectories.filter((path) => !path.includes('/generator')).map((path) => join(path, name));
+  return files.some((file) => existsSync(file) && realpathSync(file) !== '/dev/null');
+}
+
 function systemctl(words: readonly string[], deadline: Deadline, timeoutMs = 5000): Promise<CommandResult> {
   return run('systemctl', words, { deadline, timeoutMs });
 }
@@ -67,7 +73,7 @@ export async function startTrigger(unit: Trigger, deadline: Deadline): Promise<v
 
 /** Stops it, and its service. */
 export async function stopTrigger(unit: Trigger, deadline: Deadline): Promise<void> {
-  await systemctl(['stop', unit, unit.replace(/\w+$/, 'service')], deadline);
+  await systemctl(['stop', ...(await jobMode(deadline)), unit, unit.replace(/\w+$/, 'service')], deadline);
 }
 
 /** Whether it is active. */
@@ -118,8 +124,7 @@ export function isChanging(state: string, since: number, now: number): boolean {
  * @throws Failure `unit-stop` when processes remain.
  */
 export async function stopUnit(unit: string, deadline: Deadline, politeMs: number, hurry?: string): Promise<void> {
-  const stop = ['stop', ...(await jobMode(deadline)), `${unit}.service`];
-  const ask = () => systemctl(stop, deadline, politeMs);
+  const ask = () => askToStop(unit, deadline, politeMs);
   // A unit in auto-restart has no process but would be started again: so systemd is told to stop it even when nothing runs.
   const { code, timedOut } = await ask();
   if (hurry && !unitEnded(unit)) {
@@ -130,6 +135,20 @@ export async function stopUnit(unit: string, deadline: Deadline, politeMs: numbe
   if (!unitEnded(unit)) await killUnit(unit, deadline);
   // systemd takes a unit that ended without its doing as failed, and may restart it.
   if (code !== 0 && code !== notLoaded && !timedOut) await ask();
+}
+
+/** Has systemd stop a unit. A shutdown that begins in the same moment holds the job back: a second request releases it. */
+async function askToStop(unit: string, deadline: Deadline, timeoutMs: number): Promise<CommandResult> {
+  const stop = (mode: readonly string[]) => systemctl(['stop', ...mode, `${unit}.service`], deadline, timeoutMs);
+  const first = await jobMode(deadline);
+  if (first.length > 0) return stop(first);
+  const timer = setInterval(async () => {
+    const mode = await jobMode(deadline);
+    if (mode.length === 0) return;
+    clearInterval(timer);
+    await stop(mode);
+  }, 2 * jobModeMs);
+  return stop(first).finally(() => clearInterval(timer));
 }
 
 /** systemctl's exit code for a unit that systemd does not know. */
@@ -154,8 +173,8 @@ export async function killUnit(unit: string, deadline: Deadline): Promise<void> 
 }
 
 /**
- * A unit that the cluster owns is ordered to stop after pacemaker (ownedunits.ts). While pacemaker is being stopped, at shutdown
- * or by an administrator, a stop that was asked for in the ordinary way would wait for pacemaker, which waits for it.
+ * A unit that the cluster owns is ordered to stop after Pacemaker (ownedunits.ts). At shutdown an ordinary stop would wait for Pacemaker,
+ * which waits for it; with the drop-in of an earlier release also when only Pacemaker is being stopped.
  */
 function jobMode(deadline: Deadline): Promise<string[]> {
   // An action stops many units at once.

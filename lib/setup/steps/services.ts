@@ -6,7 +6,14 @@ import {
   keepFiles,
   restoreKeptFiles,
 } from '../../host/files/keptfiles';
-import { configureUnit, ownedUnitsNow, releaseUnits, takeOverUnits } from '../../host/programs/ownedunits';
+import {
+  configureUnit,
+  hasOutdatedDropIns,
+  ownedUnitsNow,
+  releaseUnits,
+  takeOverUnits,
+  updateOwnedUnits,
+} from '../../host/programs/ownedunits';
 import { unitProcesses } from '../../host/programs/unitprocesses';
 import { disableAtBoot, enableAtBoot, isEnabledAtBoot, startUnit, stopUnit } from '../../host/programs/units';
 import { Deadline } from '../../ocf/deadline';
@@ -66,12 +73,14 @@ export const services: Step<ServicesMemo> = {
     const running = runningHere(context);
     const enabled = await enabledAmong(bootUnits(context.database));
     const keeps = isToKeep(context);
-    if (running.length === 0 && enabled.length === 0 && !keeps)
+    const isOutdated = hasOutdatedDropIns();
+    if (running.length === 0 && enabled.length === 0 && !keeps && !isOutdated)
       return Finding.done(bootUnits(context.database).join(', '));
     return Finding.todo(
       ...[...running].reverse().map((unit) => `systemctl stop ${unit}`),
       ...enabled.map((unit) => `systemctl disable ${unit}`),
       ...(keeps ? ['keep the configuration of DNS, DHCP and consoles as it is on this node'] : []),
+      ...(isOutdated ? ['update the systemd drop-ins of an earlier release'] : []),
     );
   },
 
@@ -86,6 +95,7 @@ export const services: Step<ServicesMemo> = {
     if (!isActiveHere(context)) await stopServices(context.database, progress);
     // Now and at each boot: a reload of systemd would slow down a takeover.
     await takeOverUnits(roleOwnedUnits(), Deadline.in(limitMs));
+    await updateOwnedUnits(Deadline.in(limitMs));
     const disabled = await disableAtBoot(bootUnits(context.database), Deadline.in(limitMs));
     progress(`disabled at boot: ${disabled.join(', ') || 'none was enabled'}`);
     const still = await enabledAmong(bootUnits(context.database));

@@ -34,7 +34,7 @@ async function startAndStop(t: Test, agents: AgentNode): Promise<void> {
     const shown = await node.run(['systemctl', 'show', unit, '-p', 'Restart', '-p', 'Before']);
     const byCluster = ['xcatd', 'conserver-server'].includes(unit);
     t.match(shown, byCluster ? /^Restart=no$/m : /^Restart=always$/m, `who restarts ${unit}`);
-    t.match(shown, /^Before=.*pacemaker\.service/m, `${unit} ends after pacemaker at shutdown`);
+    t.match(shown, /^Before=.*resource-agents-deps\.target/m, `${unit} ends after pacemaker at shutdown`);
   }
   const dropIns = await node.run([
     'sh',

@@ -1,0 +1,37 @@
+import { Failure, messageOf } from '../../ocf/failure';
+import { ownedUnitsNow, stopOrderTarget } from './ownedunits';
+import { run } from './run';
+
+const pollMs = 1000;
+
+/**
+ * Waits for a start action, unless the node shuts down first. Pacemaker waits for a running start before it stops anything, and from the
+ * beginning of a shutdown systemd refuses to start our units and holds their stop jobs back until Pacemaker has ended. So the start could
+ * never finish, nor could an xCAT command that it has called. The stop action that follows cleans up, as after a start that was killed.
+ * @throws Failure `node-stopping`, or what `start` throws.
+ */
+export async function unlessShuttingDown(start: Promise<void>): Promise<void> {
+  const reason = 'the start was given up because this node is shutting down';
+  let timer: NodeJS.Timeout | undefined;
+  const shutdown = new Promise<never>((_resolve, reject) => {
+    timer = setInterval(async () => {
+      if (await unitsWaitForPacemaker()) reject(new Failure('node-stopping', reason));
+    }, pollMs);
+  });
+  const explained = start.catch(async (error: unknown) => {
+    throw (await unitsWaitForPacemaker()) ? new Failure('node-stopping', `${reason} (${messageOf(error)})`) : error;
+  });
+  await Promise.race([explained, shutdown]).finally(() => clearInterval(timer));
+}
+
+/** Whether Pacemaker is being stopped, and a job of an owned unit, or of the target that orders them, is waiting. Never throws. */
+async function unitsWaitForPacemaker(): Promise<boolean> {
+  const { stdout } = await run('systemctl', ['list-jobs', '--full', '--no-legend'], { timeoutMs: 5000 });
+  const jobs = stdout.split('\n').map((line) => {
+    const [, unit = '', type, state] = line.trim().split(/\s+/);
+    return { unit, type, state };
+  });
+  if (!jobs.some(({ unit, type }) => unit === 'pacemaker.service' && type !== 'start')) return false;
+  const ordered = [stopOrderTarget, ...ownedUnitsNow().map((unit) => `${unit}.service`)];
+  return jobs.some(({ unit, state }) => state === 'waiting' && ordered.includes(unit));
+}
