@@ -1,5 +1,5 @@
 import { forgetElsewhere } from '../lib/host/degradedentries';
-import { releaseUnits, takeOverUnits } from '../lib/host/programs/ownedunits';
+import { releaseUnits, takeOverUnits, updateOwnedUnits } from '../lib/host/programs/ownedunits';
 import { identify } from '../lib/host/programs/processes';
 import { unitProcesses } from '../lib/host/programs/unitprocesses';
 import { disableAtBoot, startTrigger, stopTrigger } from '../lib/host/programs/units';
@@ -19,7 +19,7 @@ import { openRoleState, type RoleState, restore } from '../lib/xcat/rolestate/ro
 import { restoreOwnRootKeys, restoreRootKeys, saveComingRootKeys, saveRootKeys } from '../lib/xcat/rolestate/rootkeys';
 import { catalogue, roleUnits, type ServiceName, serviceNames } from '../lib/xcat/services/catalogue';
 import {
-  askedServices,
+  askedOf,
   type Chosen,
   chooseServices,
   exceptProblem,
@@ -31,8 +31,10 @@ import {
   withChosenDhcp,
 } from '../lib/xcat/services/chosen';
 import { renewConserver, saveConsoleServer } from '../lib/xcat/services/consoles';
+import { missingAtStart, missingReason, readServiceRecord, withMissing } from '../lib/xcat/services/expected';
 import { outdatedOutcome, watchServices, xcatdElsewhere } from '../lib/xcat/services/health';
 import { nfsRuns } from '../lib/xcat/services/nfs';
+import { lastRecorded, recordServices, reportServices } from '../lib/xcat/services/reports';
 import {
   forgetSite,
   isSiteTold,
@@ -73,14 +75,14 @@ const parameters = {
     type: 'list',
     reloadable: true,
     shortdesc: 'services of the management node',
-    longdesc: `Services to run, separated by commas or blanks: ${serviceNames.join(', ')} (one console server). Unset: those of them that this node has; of two console servers the one in use; nfs where /etc/exports names a path of the shared data. xcatd is one of them, named or not. dhcpd is ISC dhcpd or Kea, as site.dhcpbackend and the distribution say. tftp is not: xcatd runs its own.`,
+    longdesc: `Services to run, separated by commas or blanks: ${serviceNames.join(', ')} (one console server). Unset: those of them that this node has; of two console servers the one in use; nfs where /etc/exports names a path of the shared data. xcatd is one of them, named or not. Where a service that the management node has been running is not installed, the others start, and monitor reports "degraded". dhcpd is ISC dhcpd or Kea, as site.dhcpbackend and the distribution say. tftp is not: xcatd runs its own.`,
     check: servicesProblem,
   },
   except: {
     type: 'list',
     reloadable: true,
     shortdesc: 'services that another resource runs',
-    longdesc: `Services to leave to another resource: names, or words that stand for several: network (${networkServices}: what needs neither xcatd nor its database) and consoles. The management node has two resources of this agent: xcat-services with except=network, and xcat-network with except=xcatd,consoles.`,
+    longdesc: `Services to leave to another resource, or to give up: names, or words that stand for several: network (${networkServices}: what needs neither xcatd nor its database) and consoles. The management node has two resources of this agent: xcat-services with except=network, and xcat-network with except=xcatd,consoles.`,
     check: exceptProblem,
   },
   critical: {
@@ -174,7 +176,7 @@ async function start(values: Values, context: ActionContext): Promise<void> {
   requireSharedData(context.log);
   const roleState = await openRoleState(context.node, context.deadline);
   const startup: Startup = { values, context, around: serviceContext(values, context), roleState, failures: [] };
-  const { services, site } = await begin(startup);
+  const { services, site, asked } = await begin(startup);
   const runsXcatd = services.some(({ name }) => name === 'xcatd');
   const plain = services.filter(isPlain);
   const restored = restoreAll(plain, startup);
@@ -189,30 +191,39 @@ async function start(values: Values, context: ActionContext): Promise<void> {
   await disableAtBoot(unitsOwnedFor(services), context.deadline);
   note(context.instance, () => ({ tftp: runsTftp() }));
   if (startup.failures.length > 0) throw new Failure('services-failed', startup.failures.join('; '));
+  const started = running.recall(context.instance);
+  if (started) await recordServices(started, asked, context);
 }
 
 /** Chooses the services, and takes over their units for the cluster, unless that was done at boot. */
-async function begin({ values, context, roleState }: Startup): Promise<Running> {
+async function begin({ values, context, roleState }: Startup): Promise<Running & Required<Pick<Running, 'asked'>>> {
   const { deadline, log, instance } = context;
   const known = running.recall(instance);
-  const [savedSite, chosen] = await Promise.all([
+  const [savedSite, record] = await Promise.all([
     known?.site ?? roleState?.read('site'),
-    chooseServices(askedServices(values), roleState, deadline),
+    roleState && readServiceRecord(instance, roleState),
   ]);
   const saved: Site = { ...unknownSite, ...(savedSite as Partial<Site> | undefined) };
+  const asked = askedOf(values, context, record?.asked);
+  const missing = record ? missingAtStart(record, asked, saved) : [];
+  if (missing.length > 0) log.warning(missingReason(missing, instance));
+  const names = asked.names.filter((name) => !missing.some((one) => one.name === name));
+  const chosen = await chooseServices({ ...asked, names }, roleState, deadline);
   // The resource that runs xcatd leaves out what another resource runs, whatever the parameters say: two would fight over it.
   const runsXcatd = chosen.some(({ name }) => name === 'xcatd');
   const others = runsXcatd ? running.all(instance).flatMap((other) => namesOf(other.services)) : [];
   const own = chosen.filter(({ name }) => !others.includes(name));
   const site = runsXcatd ? saved : ((await siteNow(saved, context)) ?? saved);
   const services = site.master === '' ? own : withChosenDhcp(own, site, log);
-  const now: Running = {
+  const now = {
     node: context.node,
+    asked,
+    missing,
     starter: identify(process.pid),
     ...{ services, site, databaseHost: known?.databaseHost, unmade: [], knowledge: known?.knowledge ?? [] },
     nfsRanBefore: known?.nfsRanBefore ?? (services.some(({ name }) => name === 'nfs') && (await nfsRuns(deadline))),
     ...{ settled: known?.settled ?? false, tftp: false, listeners: [] },
-  };
+  } satisfies Running;
   running.remember(instance, now);
   await takeOverUnits(ownedUnits(services), deadline);
   return now;
@@ -351,7 +362,7 @@ async function stop(values: Known, context: ActionContext): Promise<void> {
   if (known?.settled) await saveRoleState(known.site, roleState, log);
   running.leave(instance);
   const others = running.all().flatMap((other) => other.services);
-  const services = servicesToStop(askedServices(values), known?.services ?? [], others);
+  const services = servicesToStop(askedOf(values, context, known?.asked), known?.services ?? [], others);
   const daemon = services.filter(({ name }) => name === 'xcatd');
   const plain = services.filter(isPlain);
   const ofOurs = (known?.services ?? []).filter(({ name }) => services.some((one) => one.name === name));
@@ -385,6 +396,7 @@ async function stop(values: Known, context: ActionContext): Promise<void> {
     await tryOrWarn(dropRoleLines());
     await tryOrWarn(restoreOwnRootKeys(log));
   }
+  lastRecorded.forget(instance);
   running.forget(instance);
 }
 
@@ -413,13 +425,14 @@ async function stopAll(services: readonly Chosen[], ranBefore: boolean, around: 
 
 async function monitor(values: Values, context: ActionContext): Promise<Outcome> {
   const known = recallRunning(context.instance);
+  const asked = askedOf(values, context, known?.asked);
+  if (context.isProbe) await reportServices(known, asked, context);
   if (!known) return { code: ReturnCode.notRunning };
   // A service whose configuration xCAT has yet to make waits for xcatd and for a start. One that the parameters no longer name
   // belongs to another resource.
   const { unmade = [] } = known;
   const waits = unmade.length > 0 && (isStarting() || !xcatdIsUp(known.site));
-  const asked = askedServices(values).names;
-  const isMissed = ({ name }: Chosen) => asked.includes(name) && !(waits && unmade.includes(name));
+  const isMissed = ({ name }: Chosen) => asked.names.includes(name) && !(waits && unmade.includes(name));
   const { critical, database } = values;
   const watched = { ...known, database, services: known.services.filter(isMissed) };
   const trouble = await watchServices(watched, critical, () => isDatabaseSilent(database, context), context);
@@ -433,9 +446,17 @@ async function monitor(values: Values, context: ActionContext): Promise<Outcome>
       context.log.info(`${disabled.join(', ')}: no longer started at boot, the cluster does that`);
   }
   const isDeep = context.depth >= 10 && watched.services.some(({ name }) => name === 'xcatd');
+  if (context.depth >= 10) await recordServices(known, asked, context);
+  // After an upgrade of xcatha, services that keep running have the drop-ins of the earlier release.
+  if (isDeep && trouble === undefined) {
+    await updateOwnedUnits(context.deadline).catch((error: unknown) =>
+      context.log.warning(`the drop-ins of the cluster's units were not updated: ${messageOf(error)}`),
+    );
+  }
   if (isDeep && context.node !== undefined) await forgetElsewhere(context.node);
   const elsewhere = async () => (isDeep ? xcatdElsewhere(context.node, known.site.xcatdPort) : undefined);
-  return trouble ?? (await elsewhere()) ?? outdatedOutcome(watched);
+  const missing = (known.missing ?? []).filter(({ name }) => asked.names.includes(name));
+  return withMissing(trouble ?? (await elsewhere()) ?? outdatedOutcome(watched), missing, context.instance);
 }
 
 /** Saves files of the role state that have changed, for the next node. Run by xcatha-carry.service. Returns the exit code. */

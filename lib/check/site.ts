@@ -25,6 +25,7 @@ import { missingOfXcat } from '../xcat/installation';
 import { type Answers, fact, known, NotApplicable, once, seen } from './fact';
 import { clientsWithoutAccess, databaseAnswer, databaseFilesOutside, databaseMisfit } from './look/database';
 import * as host from './look/host';
+import { roleServiceFacts } from './look/services';
 import { type Settings, settingsKnown } from './look/settings';
 import { fileOwners, type StorageFacts, storageFacts } from './look/shared';
 import { certificateFacts, cfglocText, requireXcatd, tableFacts } from './look/xcat';
@@ -127,6 +128,7 @@ export function siteQuestions(deadline: Deadline) {
     ),
     units: fact(async () => host.unitFacts((await settings())?.database ?? 'sqlite', deadline)),
     services: fact(host.serviceFacts),
+    roleServices: ofXcat(async (_, directory) => roleServiceFacts(seen(await cluster()), directory, deadline)),
     time: fact(() => host.timeFacts(deadline)),
     room: fact(() => host.localRoom(deadline)),
     tools: fact(toolFacts),

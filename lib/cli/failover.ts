@@ -54,7 +54,7 @@ async function failOver(texts: OptionTexts): Promise<number> {
       throw refusal('--owner-is-off goes with --activate: it says whose data may be taken');
     }
     await alone(async () => {
-      const way = await planFailover(direction, options.ownerIsOff);
+      const way = await planFailover(direction, options);
       for (const problem of disagreements(options, way.parameters))
         throw refusal(`${problem}: leave it out, or correct it`);
       if (options.ownerIsOff !== undefined && pacemakerRuns()) {
@@ -83,6 +83,7 @@ async function perform(way: FailoverPlan): Promise<void> {
     .then(reportOf)
     .catch(() => undefined);
   if (report?.lastMove) process.stdout.write(`last move: ${moveLines(report.lastMove).join('\n')}\n`);
+  for (const line of report?.degraded ?? []) process.stdout.write(`degraded: ${line}\n`);
 }
 
 function directionOf({ activate, deactivate }: Options): Direction {

@@ -15,7 +15,8 @@ import {
   requireNoOtherMove,
   requireOnlyMove,
 } from './constraint';
-import type { Direction, FailoverPlan, FailoverWork } from './plan';
+import { requireServicesOn } from './missing-services';
+import type { Direction, FailoverOptions, FailoverPlan, FailoverWork } from './plan';
 import { destinations, type Found, isAsWanted, lookAround, opposingMoves } from './situation';
 
 const silenceMs = 30_000;
@@ -28,9 +29,13 @@ const limitMs = resourceDefinitions
 /**
  * The failover where Pacemaker runs: Pacemaker is asked to move the group, and waited for. The constraint is cleared in any case: one
  * that stays would keep the group from failing over. Anybody else's constraint is left alone.
- * @throws Failure as lookAround and destinations.
+ * @throws Failure as lookAround, destinations and requireServicesOn.
  */
-export async function byCluster(direction: Direction, deadline: Deadline): Promise<FailoverPlan> {
+export async function byCluster(
+  direction: Direction,
+  deadline: Deadline,
+  { force, dryRun = false }: FailoverOptions,
+): Promise<FailoverPlan> {
   const found = await lookAround(deadline);
   const { node, parameters, leftovers, situation } = found;
   const standing = standingText(node, situation);
@@ -47,9 +52,11 @@ export async function byCluster(direction: Direction, deadline: Deadline): Promi
     return { parameters, plan: cleared, standing, go: clearLeftovers };
   }
   const targets = destinations(found, direction);
+  const unchecked = force ? [] : await requireServicesOn(targets, found, dryRun, deadline);
   const own: OwnConstraint = { resource: groupId, way: direction === 'activate' ? 'to' : 'from', node };
   const plan = [...cleared, moveCommand(own).join(' '), clearCommand(own).join(' ')];
   const go = async (work: FailoverWork) => {
+    for (const target of unchecked) work.show.say(`${target} does not report its packages: it may lack a service`);
     await clearLeftovers(work);
     return standingText(node, await move(found, own, targets, work));
   };

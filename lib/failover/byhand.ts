@@ -8,18 +8,20 @@ import { ReturnCode } from '../ocf/returncodes';
 import { Journal } from '../setup/journal';
 import { type NodeRecord, readManifest, readNodeRecord } from '../xcat/data/manifest';
 import { claimantFor, readOwner } from '../xcat/data/owner';
-import type { Direction, FailoverPlan, FailoverWork } from './plan';
+import { packagesText } from '../xcat/services/expected';
+import { missingHere, refuseMissing } from './missing-services';
+import type { Direction, FailoverOptions, FailoverPlan, FailoverWork } from './plan';
 
 /**
  * The failover where Pacemaker does not run on this node: the agents' own start actions, in order, or their stop actions, in reverse.
  * The agents keep two nodes from being the management node at once, by a look for the address and by the owner record. Without a
  * cluster no monitor renews that record, so the administrator has to confirm that its owner is off: `ownerOff` is that node.
- * @throws Failure as recorded; `owner-held`, `not-mounted-here`.
+ * @throws Failure as recorded; `owner-held`, `not-mounted-here`, `target-incomplete`.
  */
 export async function byHand(
   direction: Direction,
   deadline: Deadline,
-  ownerOff: string | undefined,
+  { ownerIsOff: ownerOff, force }: FailoverOptions,
 ): Promise<FailoverPlan> {
   const record = await recorded(deadline);
   const { parameters } = record;
@@ -28,6 +30,9 @@ export async function byHand(
   const isThere = await areActive(resources, record);
   const activates = direction === 'activate';
   if (activates && !isThere) await requireNoOwner(record, ownerOff, deadline);
+  const lacking = activates && !isThere ? await missingHere(parameters, deadline) : [];
+  // Taking over from a node that is off is no planned move.
+  if (!force && ownerOff === undefined) refuseMissing(record.node ?? 'this node', lacking);
   const missing = isThere ? [] : resources;
   // All are stopped, also where nothing is active: what a crash has left here goes too, and every agent proves that nothing is left.
   const order = activates ? missing : [...resources].reverse();
@@ -35,7 +40,7 @@ export async function byHand(
   const standing = (active: boolean) => `this node is ${active ? '' : 'not '}the management node`;
   const go = async (work: FailoverWork) => {
     await actOnAll(action, order, record, work);
-    return standing(activates);
+    return lacking.length > 0 ? `${standing(activates)}, without ${packagesText(lacking)}` : standing(activates);
   };
   return { parameters, plan: order.map((one) => agentCommand(one, action)), standing: standing(isThere), go };
 }

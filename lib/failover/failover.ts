@@ -15,7 +15,7 @@ import { Failure } from '../ocf/failure';
 import { ReturnCode } from '../ocf/returncodes';
 import { byCluster } from './bycluster';
 import { byHand } from './byhand';
-import type { Direction, FailoverPlan } from './plan';
+import type { Direction, FailoverOptions, FailoverPlan } from './plan';
 
 /** Failures that end a failover before it has changed anything: somebody else was faster. */
 export const changedNothing: readonly string[] = ['move-under-way', 'already-there'];
@@ -24,12 +24,12 @@ const lockFile = '/run/xcatha-failover.lock';
 const lookMs = 60_000;
 
 /**
- * Finds the way that a failover takes on this node, changing nothing. `ownerOff`: the node that the administrator says is switched
- * off; the cluster finds that out by itself. @throws Failure as byCluster and byHand.
+ * Finds the way that a failover takes on this node. It may have another node probed, and changes nothing else.
+ * @throws Failure as byCluster and byHand.
  */
-export async function planFailover(direction: Direction, ownerOff?: string): Promise<FailoverPlan> {
+export async function planFailover(direction: Direction, options: FailoverOptions = {}): Promise<FailoverPlan> {
   const deadline = Deadline.in(lookMs);
-  return pacemakerRuns() ? byCluster(direction, deadline) : byHand(direction, deadline, ownerOff);
+  return pacemakerRuns() ? byCluster(direction, deadline, options) : byHand(direction, deadline, options);
 }
 
 /** Keeps a second failover off this node while `work` runs. @throws Failure `locked`, `not-root` (4). */

@@ -3,6 +3,15 @@ import type { Reporter } from '../setup/runner';
 /** Whether this node is to become the management node, or to give that up. */
 export type Direction = 'activate' | 'deactivate';
 
+/** What the administrator has said besides the direction. */
+export interface FailoverOptions {
+  /** Without Pacemaker: the node that is switched off for certain. */
+  readonly ownerIsOff?: string | undefined;
+  /** Move also to a node that lacks the package of a service. */
+  readonly force?: boolean | undefined;
+  readonly dryRun?: boolean | undefined;
+}
+
 /** What a failover works with. */
 export interface FailoverWork {
   readonly show: Reporter;

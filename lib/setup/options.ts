@@ -188,6 +188,10 @@ export const optionTable = {
     flags: '--owner-is-off <node>',
     failover: 'without Pacemaker: this node, which owns the shared data, is switched off for certain',
   },
+  force: {
+    flags: '--force',
+    failover: 'move also to a node that lacks the package of a service; the management node is then degraded',
+  },
   dryRun: {
     flags: '--dry-run',
     setup: 'print what would be done and change nothing',

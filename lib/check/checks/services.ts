@@ -1,3 +1,4 @@
+import { packagesText } from '../../xcat/services/expected';
 import { type Check, check, listText, ok, problem, warning } from '../check';
 import { known, NotApplicable } from '../fact';
 import { isActive, theSettings, theStorage } from '../site';
@@ -29,6 +30,16 @@ export const serviceChecks: readonly Check[] = [
     const wrong = services.flatMap(({ problem: why }) => why ?? []);
     if (wrong.length === 0) return ok(services.map(({ name }) => name).join(', '));
     return problem(wrong.join('; '), 'docs/exit-reasons.md, xcat-services; systemctl status of the unit');
+  }),
+  check('services-installed', 'this node has the package of each service that the management node runs', (look) => {
+    theSettings(look);
+    const services = known(look.roleServices);
+    if (!services) throw new NotApplicable('the management node has not reported its services');
+    if (services.missing.length === 0) return ok(services.running.map(({ name }) => name).join(', '));
+    return problem(
+      `not installed: ${packagesText(services.missing)}`,
+      'install what is missing; to give a service up, add it to the parameter except of its resource',
+    );
   }),
   check('exports-fsid', 'NFS exports of the shared data have a file system id', (look) => {
     theSettings(look);

@@ -11,12 +11,13 @@ import { localTimeOf } from '../../cluster/state/moment';
 import { type Cluster, groupObstacles, nodeObstacle, successors } from '../../cluster/state/readiness';
 import { type FencingEvent, failedText, isInTransition, type NodeStatus } from '../../cluster/state/situation';
 import { Deadline } from '../../ocf/deadline';
+import { packagesText } from '../../xcat/services/expected';
 import { retryUnderWay } from '../../xcat/services/runservice';
 import { type OwnRuns, unfinishedRun } from '../checks/host';
 import { groupFailures } from '../checks/running';
 import { answersTo, fact, once, seen } from '../fact';
 import { isGroupInTransition, siteQuestions } from '../site';
-import { lastMove } from './lastmove';
+import { type LastMove, lastMove } from './lastmove';
 
 /** No status takes longer than this, ms. */
 const statusMs = 45_000;
@@ -32,9 +33,11 @@ export type StatusFacts = Awaited<ReturnType<typeof statusFacts>>;
 
 /** Asks what the status shows, changing nothing. Never throws. */
 export async function statusFacts() {
-  const { cluster, registered, storage, services, atWork, unfinished, removing } = siteQuestions(Deadline.in(statusMs));
+  const { cluster, registered, storage, services, roleServices, atWork, unfinished, removing } = siteQuestions(
+    Deadline.in(statusMs),
+  );
   return answersTo({
-    ...{ cluster, settings: registered, storage, services, atWork, unfinished, removing },
+    ...{ cluster, settings: registered, storage, services, roleServices, atWork, unfinished, removing },
     /** What an agent on this node is retrying. */
     retrying: fact(retryUnderWay),
     /** What this node has logged of the cluster. */
@@ -66,6 +69,8 @@ export function reportOf(found: StatusFacts) {
   const starts = members.flatMap(({ since }) => since ?? []);
   const state = groupStateOf(facts);
   const { failed = [], degraded = [] } = facts ? groupFailures(facts) : {};
+  const { running, missing = [] } = seen(found.roleServices) ?? {};
+  const move = place === undefined ? undefined : lastMove(history, fencing.filter(isOfNode), place, log.notices);
   return {
     /** This node, by its name in the cluster. */
     thisNode: facts?.node,
@@ -85,7 +90,7 @@ export function reportOf(found: StatusFacts) {
     owner: owner && { node: owner.node, state: owner.state },
     /** Why the shared directory cannot be looked at, where it cannot. */
     storageProblem: settings && !('known' in storage) ? storage.why : undefined,
-    lastMove: place === undefined ? undefined : lastMove(history, fencing.filter(isOfNode), place, log.notices),
+    lastMove: move && running && !running.some(({ name }) => name === 'named') ? withoutDns(move) : move,
     /** What the cluster remembers of fencing, the newest first. */
     fencing,
     /** Resources that run and report that they are degraded. */
@@ -95,10 +100,16 @@ export function reportOf(found: StatusFacts) {
     /** What holds the cluster up: an agent that is retrying, or settings of an administrator. */
     notes: [
       ...interruptedRun(found),
+      ...(missing.length > 0 ? [`this node lacks ${packagesText(missing)}`] : []),
       ...(retrying === undefined ? [] : [`the agent on this node is retrying: ${retrying}`]),
       ...(facts ? notesOf(facts).map((note) => inShell(note)) : []),
     ],
   };
+}
+
+/** The start of xcat-network brings DNS back only where named runs. */
+function withoutDns(move: LastMove): LastMove {
+  return { ...move, course: move.course.filter(({ event }) => event !== 'DNS') };
 }
 
 /** An interrupted run of xcatha-setup, which continues only when it is started again. */

@@ -1,4 +1,5 @@
 import type { OwnedUnit } from '../../host/programs/ownedunits';
+import type { ActionContext } from '../../ocf/agent';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
@@ -10,6 +11,7 @@ import { belongsToRole, catalogue, rivalsOf, type ServiceName, serviceNames, uni
 import { consoleServerInUse, isConsoleServer } from './consoles';
 import { chooseDhcp, dhcpUnits } from './dhcpd';
 import { roleIsExported } from './nfs';
+import { packageOf } from './packages';
 import type { Service } from './service';
 
 /** The services that a resource is to run. */
@@ -27,6 +29,23 @@ export function askedServices({ services = [], except = [] }: Asking): AskedServ
   const isMeant = (name: ServiceName) => !areRequired || name === 'xcatd' || services.includes(name);
   const isLeftOut = (name: ServiceName) => except.includes(name) || except.includes(catalogue[name].family);
   return { names: serviceNames.filter((name) => isMeant(name) && !isLeftOut(name)), areRequired };
+}
+
+/**
+ * The same for an action. Where one of the two parameters is invalid, the `last` valid ones hold: by the defaults a resource would start
+ * and stop services that the site has left out, or that are the other resource's.
+ */
+export function askedOf(
+  values: Asking,
+  { instance, ignoredParameters }: Pick<ActionContext, 'instance' | 'ignoredParameters'>,
+  last: AskedServices | undefined,
+): AskedServices {
+  const isExceptIgnored = ignoredParameters.includes('except');
+  if (last && (isExceptIgnored || ignoredParameters.includes('services'))) return last;
+  // It starts before the database, so it must not run xcatd.
+  if (isExceptIgnored && instance === 'xcat-network')
+    return askedServices({ ...values, except: ['xcatd', 'consoles'] });
+  return askedServices(values);
 }
 
 export function needsNoXcatd({ name }: { readonly name: ServiceName }): boolean {
@@ -60,7 +79,7 @@ export interface Chosen {
 
 /**
  * The services to run, in starting order: those that were asked for, or that this node has of them; of the two console servers only one.
- * @throws Failure `service-absent` (5) for one that is required and not installed; `storage-*`.
+ * @throws Failure `service-absent` (5) for xcatd, or one that is required, where it is not installed; `storage-*`.
  */
 export async function chooseServices(
   { names, areRequired }: AskedServices,
@@ -69,12 +88,14 @@ export async function chooseServices(
 ): Promise<Chosen[]> {
   const isToChoose = !areRequired && names.some(isConsoleServer);
   const consoleServer = isToChoose ? await consoleServerInUse(roleState, deadline) : undefined;
-  const isHere = (name: ServiceName) => isPresent(name) && (!isConsoleServer(name) || name === consoleServer);
+  const isHere = (name: ServiceName) =>
+    name === 'xcatd' || (isPresent(name) && (!isConsoleServer(name) || name === consoleServer));
   return (areRequired ? names : names.filter(isHere)).map((name) => {
     const units = unitsOf(name);
     if (units.length > 0) return { name, units };
-    const candidates = catalogue[name].candidates().join(' or ');
-    const text = `service ${name} is not installed on this node (no unit ${candidates})`;
+    const candidates = catalogue[name].candidates();
+    const advice = `install the package ${packageOf(candidates[0] ?? name)}`;
+    const text = `service ${name} is not installed on this node (no unit ${candidates.join(' or ')}): ${advice}`;
     throw new Failure('service-absent', text, ReturnCode.installed);
   });
 }

@@ -73,8 +73,8 @@ export async function consoleServerInUse(
   if (installed.length < 2) return installed[0];
   const running = runningConsoleServer();
   if (running) return running;
-  const saved = await roleState?.read(savedName);
-  if (saved === 'conserver' || saved === 'goconserver') return saved;
+  const saved = roleState && (await savedConsoleServer(roleState));
+  if (saved) return saved;
   const lock = await readShared(configurationDirectory, consoleLock, deadline);
   if (lock) return /^.*goconserver/.test(lock) ? 'goconserver' : 'conserver';
   if (isOfXcat(readLocalFile(goconserverFile))) return 'goconserver';
@@ -84,6 +84,12 @@ export async function consoleServerInUse(
 /** The console server that runs now, if any: the administrator may have changed from one to the other meanwhile. */
 function runningConsoleServer(): ConsoleServer | undefined {
   return names.find((name) => consoleServers[name].units().some((unit) => unitProcesses(unit).length > 0));
+}
+
+/** The console server that last ran on the management node, if any did. @throws Failure `storage-*`. */
+export async function savedConsoleServer(roleState: RoleState): Promise<ConsoleServer | undefined> {
+  const saved = await roleState.read(savedName);
+  return names.find((name) => name === saved);
 }
 
 /** Saves which console server runs, for the next node. @throws Failure `storage-*`. */

@@ -10,13 +10,18 @@ import type { Site } from '../client';
 import { attachedSet } from '../data/attached';
 import { readNodeRecord } from '../data/manifest';
 import type { ServiceName } from './catalogue';
-import type { Chosen } from './chosen';
+import type { AskedServices, Chosen } from './chosen';
+import type { Expected } from './expected';
 
 /** What a resource of xcat-services runs on this node, or sets out to run: written before the first service is touched. */
 export interface Running {
   /** This node, by the cluster's name for it. */
   readonly node?: string | undefined;
   readonly services: readonly Chosen[];
+  /** What the parameters asked for at the start; undefined where an earlier release started the resource. */
+  readonly asked?: AskedServices;
+  /** Services that the management node has been running, and that were not installed here at the start. */
+  readonly missing?: readonly Expected[];
   /** Before xcatd is up, as the management node had it on the node before. */
   readonly site: Site;
   readonly databaseHost: string | undefined;

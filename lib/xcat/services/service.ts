@@ -1,8 +1,10 @@
-import { installedUnit } from '../../host/programs/units';
+import { isInstalled } from '../../host/programs/run';
+import { hasUnitFile, installedUnit } from '../../host/programs/units';
 import type { Deadline } from '../../ocf/deadline';
 import type { Failure } from '../../ocf/failure';
 import type { Site } from '../client';
 import { type Distribution, type UnitNames, unitNames } from '../distribution';
+import { programOf } from './packages';
 
 /**
  * One service of the management node: all that is particular about it. Its name stands in the catalogue. How services are chosen,
@@ -104,8 +106,14 @@ export function runBy(main: UnitNames, ...beside: readonly UnitNames[]): Pick<Se
 
 /** Those of this node; none where the first is not installed. */
 export function installedUnits(names: readonly UnitNames[]): string[] {
-  const units = names.map((each) => installedUnit(unitNames(each)));
+  const units = names.map((each) => installedUnit(unitNames(each).filter(hasSoftware)));
   return units[0] === undefined ? [] : units.filter((unit) => unit !== undefined);
+}
+
+/** A removed Debian package can leave a mask behind, or its System V script, from which systemd generates a unit. */
+function hasSoftware(unit: string): boolean {
+  const program = programOf(unit);
+  return program === undefined || hasUnitFile(`${unit}.service`) || isInstalled(program);
 }
 
 /** Whether xCAT has made a configuration: its first line says so. */

@@ -198,6 +198,11 @@ export async function noteMade(service: Chosen, roleState: RoleState): Promise<v
   await writeNote(roleState, service.name, note, { ...note, ...made });
 }
 
+/** The unit that xCAT has made the configuration of a service for, if it has. @throws Failure `storage-*`. */
+export async function configuredUnit(name: ServiceName, roleState: RoleState): Promise<string | undefined> {
+  return (await readNote(roleState, name)).madeFor?.split(' ')[0];
+}
+
 /** Saves single configuration files of services, where xCAT has made them. @throws Failure `storage-*`; system errors. */
 export async function saveServiceFiles(names: readonly ServiceName[], roleState: RoleState): Promise<void> {
   for (const name of names) {

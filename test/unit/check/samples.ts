@@ -149,6 +149,7 @@ export async function goodLook(changes: Partial<Look> = {}, edits: Edits = {}): 
     },
     units: { known: [{ unit: 'xcatd', enabled: false, running: true }] },
     services: { known: [{ name: 'xcatd', units: ['xcatd'], problem: undefined }] },
+    roleServices: { known: { running: [{ name: 'named', unit: 'named' }], missing: [] } },
     time: { known: { service: 'chrony', synchronised: true } },
     room: { known: ['/run', '/tmp', '/var/lib', '/var/log'].map((path) => ({ path, freeBytes: 1e9 })) },
     tools: { known: Object.fromEntries(Object.keys(toolFacts()).map((name) => [name, true])) },

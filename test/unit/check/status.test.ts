@@ -40,6 +40,17 @@ test('the management node runs, after its other node was fenced', async (t) => {
   t.match(describeStatus(fenced, coloured, now), /\x1b\[32mxcatmn/);
 });
 
+test('the last move has no time for DNS where named does not run, and a missing package is no clean status', async (t) => {
+  const cluster = await fencedCluster();
+  const events = ({ lastMove }: StatusReport) => lastMove?.course.map(({ event }) => event);
+  t.ok(events(await report({ cluster }))?.includes('DNS'));
+  const roleServices = { known: { running: [], missing: [{ name: 'named', unit: 'named' }] } } as const;
+  t.notOk(events(await report({ cluster, roleServices }))?.includes('DNS'));
+  const lacking = await report({ roleServices });
+  t.match(lacking.notes, [/^this node lacks package bind9? \(service named\)$/]);
+  t.equal(statusCode(lacking), 1);
+});
+
 const stoppedByHand =
   '<meta_attributes id="by-hand"><nvpair id="role" name="target-role" value="Stopped"/></meta_attributes>';
 

@@ -23,6 +23,16 @@ export const servicesDefects: readonly Defect[] = [
     }),
   },
   {
+    id: 'services-installed',
+    state: 'problem',
+    evidence: /package bind9? \(service named\)/,
+    on: 'passive',
+    look: () => {
+      const named = [{ name: 'named', unit: 'named' }] as const;
+      return { roleServices: { known: { running: named, missing: named } } };
+    },
+  },
+  {
     id: 'exports-fsid',
     state: 'warning',
     evidence: /\/install/,

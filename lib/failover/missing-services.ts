@@ -1,0 +1,72 @@
+import { queryCib, runToolOk } from '../cluster/state/access';
+import type { Cib } from '../cluster/state/cib';
+import { failCounts, operations } from '../cluster/state/history';
+import { type Deadline, waitUntil } from '../ocf/deadline';
+import { Failure } from '../ocf/failure';
+import { type Expected, installedServices, missingServices, packagesText } from '../xcat/services/expected';
+import { installedOn } from '../xcat/services/reports';
+import { roleServices, serviceResources } from '../xcat/services/takeover';
+import type { FailoverPlan } from './plan';
+import type { Found } from './situation';
+
+const probeMs = 20_000;
+
+/**
+ * Refuses a move that would cost the management node a service. A dry run probes no node, and goes by its last probe.
+ * Returns the targets that do not report what they have installed. @throws Failure `target-incomplete`, `cluster-refused`.
+ */
+export async function requireServicesOn(
+  targets: readonly string[],
+  found: Found,
+  isDryRun: boolean,
+  deadline: Deadline,
+): Promise<string[]> {
+  const { node, parameters, situation } = found;
+  // Where the management node is down, any node is better than none.
+  if (situation.activeNode === undefined) return [];
+  const services = await roleServices(parameters, situation.activeNode, directoryOf(parameters), deadline);
+  if (!services) return [];
+  const unknown: string[] = [];
+  for (const target of targets) {
+    if (target !== node && !isDryRun) await probe(target, found, deadline);
+    const installed = target === node ? installedServices() : await installedOn(target, deadline);
+    if (installed) refuseMissing(target, missingServices(services.running, services.asked, installed));
+    else unknown.push(target);
+  }
+  return unknown;
+}
+
+/** The recorded services that this node lacks, for a failover without Pacemaker. */
+export async function missingHere(parameters: FailoverPlan['parameters'], deadline: Deadline): Promise<Expected[]> {
+  const services = await roleServices(parameters, undefined, directoryOf(parameters), deadline);
+  return services ? missingServices(services.running, services.asked, installedServices()) : [];
+}
+
+/** @throws Failure `target-incomplete` unless `missing` is empty. */
+export function refuseMissing(node: string, missing: readonly Expected[]): void {
+  if (missing.length === 0) return;
+  const advice = 'install what is missing there, or add --force to move without it';
+  throw new Failure('target-incomplete', `${node} lacks ${packagesText(missing)}: ${advice}`);
+}
+
+function directoryOf(parameters: FailoverPlan['parameters']): string | undefined {
+  return parameters['xcat-shareddata']?.directory;
+}
+
+/**
+ * Has Pacemaker probe a resource on a passive node, where no monitor runs: the probe reports what is installed now. A refresh also clears
+ * the resource's fail count there, so one that has failed is left alone.
+ */
+async function probe(node: string, { cib, parameters }: Found, deadline: Deadline): Promise<void> {
+  const failed = failCounts(cib).filter((one) => one.node === node);
+  const resource = serviceResources.find((id) => id in parameters && !failed.some((one) => one.resource === id));
+  if (resource === undefined) return;
+  const probeTimes = (state: Cib) =>
+    operations(state)
+      .filter((one) => one.resource === resource && one.node === node && one.task === 'monitor' && one.interval === 0)
+      .map(({ since }) => since);
+  const before = probeTimes(cib);
+  await runToolOk('crm_resource', ['--refresh', '--force', '--resource', resource, '--node', node], { deadline });
+  const isProbed = async () => probeTimes(await queryCib({ deadline })).some((time) => !before.includes(time));
+  await waitUntil(isProbed, deadline.within(probeMs), 200);
+}

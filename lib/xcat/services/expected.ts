@@ -1,0 +1,94 @@
+import { withFields } from '../../host/files/json';
+import type { Outcome } from '../../ocf/agent';
+import { ReturnCode } from '../../ocf/returncodes';
+import type { Site } from '../client';
+import type { RoleState } from '../rolestate/rolestate';
+import { catalogue, type ServiceName, serviceNames, unitsOf } from './catalogue';
+import type { AskedServices } from './chosen';
+import { isConsoleServer, savedConsoleServer } from './consoles';
+import { packageOf } from './packages';
+import { configuredUnit } from './servicedata';
+
+// A resource runs the services that its node has installed. So that none is dropped unnoticed on a node that lacks a package, the role
+// state records which ones it has been running. A site gives a service up with the parameter `except` or `services`.
+
+/** A service that the management node has been running, and the unit that ran it. */
+export interface Expected {
+  readonly name: ServiceName;
+  readonly unit: string;
+}
+
+/** What is saved in the role state for each resource. */
+export interface ServiceRecord {
+  /** What its last valid parameters asked for; undefined where an earlier release ran it. */
+  readonly asked?: AskedServices | undefined;
+  readonly expected: readonly Expected[];
+}
+
+function recordName(resource: string): string {
+  return `resource-${encodeURIComponent(resource)}`;
+}
+
+/** The record of a resource. Earlier releases kept none: what they saved shows DNS, DHCP and consoles. @throws Failure `storage-*`. */
+export async function readServiceRecord(resource: string, roleState: RoleState): Promise<ServiceRecord> {
+  const record = withFields<ServiceRecord>(await roleState.read(recordName(resource)), { expected: 'list' });
+  if (record) return record;
+  const consoles = await savedConsoleServer(roleState);
+  const units = {
+    named: await configuredUnit('named', roleState),
+    dhcpd: await configuredUnit('dhcpd', roleState),
+    ...(consoles && { [consoles]: catalogue[consoles].candidates()[0] }),
+  } as Partial<Record<ServiceName, string>>;
+  return { expected: serviceNames.flatMap((name) => (units[name] ? [{ name, unit: units[name] }] : [])) };
+}
+
+/** @throws Failure `storage-*`. */
+export function writeServiceRecord(resource: string, record: ServiceRecord, roleState: RoleState): Promise<void> {
+  return roleState.write(recordName(resource), record);
+}
+
+/** The services that this node has the software for. */
+export function installedServices(): ServiceName[] {
+  return serviceNames.filter((name) => unitsOf(name).length > 0);
+}
+
+/** The expected services that are still asked for and are not installed. One console server can replace the other. */
+export function missingServices(
+  expected: readonly Expected[],
+  asked: readonly ServiceName[],
+  installed: readonly ServiceName[],
+): Expected[] {
+  const usable = installed.filter((name) => asked.includes(name));
+  const isCovered = (name: ServiceName) =>
+    usable.includes(name) || (isConsoleServer(name) && usable.some(isConsoleServer));
+  return expected.filter(({ name }) => asked.includes(name) && !isCovered(name));
+}
+
+/** Those that a start goes on without: not xcatd, and none that the site table leaves to other hosts by now. */
+export function missingAtStart({ expected }: ServiceRecord, asked: AskedServices, site: Site): Expected[] {
+  const missing = missingServices(expected, asked.names, installedServices());
+  return missing.filter(({ name }) => name !== 'xcatd' && catalogue[name].elsewhere?.(site) === undefined);
+}
+
+/** Such as `package bind9 (service named)`. */
+export function packagesText(missing: readonly Expected[]): string {
+  const plural = missing.length > 1 ? 's' : '';
+  const packages = missing.map(({ unit }) => packageOf(unit)).join(', ');
+  return `package${plural} ${packages} (service${plural} ${missing.map(({ name }) => name).join(', ')})`;
+}
+
+/** Why services that were missing at the start of `resource` do not run, and what to do. */
+export function missingReason(missing: readonly Expected[], resource: string): string {
+  const restart = `restart ${resource}`;
+  if (missing.every(({ name }) => unitsOf(name).length > 0)) {
+    return `${packagesText(missing)}: installed after the start; ${restart}`;
+  }
+  return `not installed on this node: ${packagesText(missing)}; install and ${restart}, or add to its parameter except`;
+}
+
+/** Makes the result of a monitor "degraded" where services are missing. They come first: Pacemaker keeps 128 characters of a reason. */
+export function withMissing(outcome: Outcome, missing: readonly Expected[], resource: string): Outcome {
+  if (missing.length === 0) return outcome;
+  const reason = [missingReason(missing, resource), outcome.reason ?? []].flat().join('; ');
+  return { code: ReturnCode.degraded, id: 'service-missing', reason };
+}
