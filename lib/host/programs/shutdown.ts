@@ -11,7 +11,7 @@ const pollMs = 1000;
  * @throws Failure `node-stopping`, or what `start` throws.
  */
 export async function unlessShuttingDown(start: Promise<void>): Promise<void> {
-  const reason = 'the start was given up because this node is shutting down';
+  const reason = 'start given up: the node or Pacemaker is shutting down, and systemd holds our units back';
   let timer: NodeJS.Timeout | undefined;
   const shutdown = new Promise<never>((_resolve, reject) => {
     timer = setInterval(async () => {
@@ -24,7 +24,10 @@ export async function unlessShuttingDown(start: Promise<void>): Promise<void> {
   await Promise.race([explained, shutdown]).finally(() => clearInterval(timer));
 }
 
-/** Whether Pacemaker is being stopped, and a job of an owned unit, or of the target that orders them, is waiting. Never throws. */
+/**
+ * Whether Pacemaker is being stopped, and a job waits that a start may need. Without a shutdown that happens through a unit that Pacemaker
+ * is ordered after: DHCP servers start after time-sync.target, whose own start waits until Pacemaker has ended. Never throws.
+ */
 async function unitsWaitForPacemaker(): Promise<boolean> {
   const { stdout } = await run('systemctl', ['list-jobs', '--full', '--no-legend'], { timeoutMs: 5000 });
   const jobs = stdout.split('\n').map((line) => {
@@ -33,5 +36,6 @@ async function unitsWaitForPacemaker(): Promise<boolean> {
   });
   if (!jobs.some(({ unit, type }) => unit === 'pacemaker.service' && type !== 'start')) return false;
   const ordered = [stopOrderTarget, ...ownedUnitsNow().map((unit) => `${unit}.service`)];
-  return jobs.some(({ unit, state }) => state === 'waiting' && ordered.includes(unit));
+  const waiting = jobs.filter(({ state }) => state === 'waiting');
+  return waiting.some(({ unit, type }) => ordered.includes(unit) || (type === 'start' && unit.endsWith('.service')));
 }

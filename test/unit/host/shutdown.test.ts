@@ -14,7 +14,11 @@ const pacemakerStops = 'pacemaker.service stop running';
 const endless = () => new Promise<void>(() => undefined);
 const failing = () => Promise.reject(new Failure('unit-start', 'refused'));
 
-for (const job of ['resource-agents-deps.target stop waiting', 'named.service start waiting']) {
+for (const job of [
+  'resource-agents-deps.target stop waiting',
+  'named.service stop waiting',
+  'ntpd.service start waiting',
+]) {
   test(`a start is given up while Pacemaker stops and "${job}"`, async (t) => {
     withJobs(t, pacemakerStops, job);
     t.match(await failureFrom(() => unlessShuttingDown(endless())), { id: 'node-stopping' });
@@ -24,7 +28,7 @@ for (const job of ['resource-agents-deps.target stop waiting', 'named.service st
 }
 
 for (const jobs of [
-  [pacemakerStops, 'corosync.service stop waiting', 'named.service start running'],
+  [pacemakerStops, 'corosync.service stop waiting', 'time-sync.target start waiting', 'named.service start running'],
   ['named.service start waiting'],
 ]) {
   test(`a start keeps its own result with the jobs: ${jobs.join(', ')}`, async (t) => {
