@@ -49,7 +49,7 @@ export const serviceChecks: readonly Check[] = [
     const { type } = theStorage(look);
     if (/^(ext[34]|xfs)$/.test(type)) return ok(`${type} has an id that is the same on both nodes`);
     return warning(
-      `no fsid= in /etc/exports: ${without.join(', ')}`,
+      `no fsid= in /etc/exports or /etc/exports.d: ${without.join(', ')}`,
       'clients would lose their mounts at a move: give each path the same fsid= on both nodes',
     );
   }),

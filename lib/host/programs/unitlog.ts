@@ -24,11 +24,6 @@ export async function unitError(unit: string, since: number, deadline: Deadline,
   return journalError(await recentLines(unit, deadline, since), logFile);
 }
 
-/** The error in a unit's journal, as a list of at most `count` lines. */
-export async function lastLines(unit: string, count: number, deadline: Deadline): Promise<string[]> {
-  return [await unitError(unit, 0, deadline)].slice(-count);
-}
-
 /** The latest lines in the journal of a unit, of earlier starts too; none when the journal cannot be asked. */
 export async function recentLines(unit: string, deadline: Deadline, since = 0): Promise<JournalLine[]> {
   const format = ['-o', 'json', '--output-fields=_PID,PRIORITY,MESSAGE', '--no-pager'];

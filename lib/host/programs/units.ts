@@ -5,8 +5,8 @@ import { Failure } from '../../ocf/failure';
 import { uptimeSeconds } from '../clock';
 import { namesIn } from '../files/localfile';
 import { hasEnded } from './processes';
-import { type CommandResult, run, runOk } from './run';
-import { lastLines } from './unitlog';
+import { type CommandResult, failureCause, run, runOk } from './run';
+import { unitError } from './unitlog';
 import { unitEnded, unitProcesses } from './unitprocesses';
 
 /** Where systemd looks for unit files, generated ones (System V scripts) included. */
@@ -53,12 +53,13 @@ function systemctl(words: readonly string[], deadline: Deadline, timeoutMs = 500
   return run('systemctl', words, { deadline, timeoutMs });
 }
 
-/** Starts a unit and waits until systemd reports it started. @throws Failure `unit-start`, with the last lines of its log. */
+/** Starts a unit and waits until systemd reports it started. @throws Failure `unit-start`, with the error in its log. */
 export async function startUnit(unit: string, deadline: Deadline, verb: 'start' | 'restart' = 'start'): Promise<void> {
+  const began = Date.now();
   const result = await systemctl([verb, `${unit}.service`], deadline, deadline.remaining());
   if (result.code === 0) return;
-  const words = result.timedOut ? 'it did not come up in time' : (await lastLines(unit, 3, deadline)).join('; ');
-  throw new Failure('unit-start', `unit ${unit} does not start: ${(words || result.stderr).slice(0, 300)}`);
+  const words = result.timedOut ? 'it did not come up in time' : await unitError(unit, began, deadline);
+  throw new Failure('unit-start', `unit ${unit} does not start: ${words || failureCause(result)}`);
 }
 
 /** The same for one that may run already. */

@@ -5,6 +5,7 @@ import { endOfLinks, replaceFile } from '../../host/files/atomicfile';
 import { readLocalFile } from '../../host/files/localfile';
 import { isBelow } from '../../host/files/paths';
 import { interfaceNames } from '../../host/network/interfaces';
+import { errorLine } from '../../host/programs/error-line';
 import { type Attachment, attach, attachmentState, detach, located } from '../../host/storage/attachment';
 import { copyIn } from '../../host/storage/replacement';
 import { onStorage, programOnStorage } from '../../host/storage/storage';
@@ -182,7 +183,7 @@ export async function keepFormer(
 
 async function workOn(directory: string, words: string[], deadline: Deadline, place = directory): Promise<void> {
   const { code, stderr } = await programOnStorage(directory, words, deadline, storageLimitMs);
-  if (code !== 0) throw new Failure('storage-error', `${place}: ${stderr.trim()}`);
+  if (code !== 0) throw new Failure('storage-error', `${place}: ${errorLine(stderr)}`);
 }
 
 /** Notes that xCAT has made the configuration of a service for this node. @throws Failure `storage-*`. */

@@ -1,7 +1,7 @@
 import { inTurn } from '../../host/lock';
 import { listeningPorts } from '../../host/network/ports';
 import { killProcess } from '../../host/programs/processes';
-import { recentLines } from '../../host/programs/unitlog';
+import { recentLines, unitError } from '../../host/programs/unitlog';
 import { unitProcesses } from '../../host/programs/unitprocesses';
 import { restartUnit, startUnit, stopUnit } from '../../host/programs/units';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
@@ -49,15 +49,33 @@ export async function startService(
   basis: Basis,
   context: ServiceContext,
 ): Promise<Chosen | undefined> {
-  const work = (deadline: Deadline) => bringUp(service, site, basis, deadline);
+  const work = (deadline: Deadline) => {
+    const began = Date.now();
+    return bringUp(service, site, basis, deadline).catch(async (error: unknown) => {
+      throw await withDaemonError(error, service, began, deadline);
+    });
+  };
   const nothingToDo = await runService(`start ${service.name}`, work, context);
   if (nothingToDo === undefined) return withRunningUnits(service);
   context.log.info(`${service.name} is not started: ${nothingToDo}`);
   return undefined;
 }
 
+/** Adds the daemon's own error to a failure that lacks it: xCAT only says that a start failed, and some units start and then exit. */
+async function withDaemonError(
+  error: unknown,
+  { units: [unit = ''] }: PlainService,
+  since: number,
+  deadline: Deadline,
+): Promise<unknown> {
+  if (!(error instanceof Failure) || !['make-failed', 'not-visible'].includes(error.id)) return error;
+  const cause = unitProcesses(unit).length === 0 ? await unitError(unit, since, deadline) : '';
+  if (cause !== '') error.message = `${error.message}; ${unit}: ${cause}`;
+  return error;
+}
+
 /**
- * The same, after xCAT has made its configuration. Success is judged by the running service, not by the exit code alone: xCAT's
+ * Starts a service after xCAT has made its configuration. Success is judged by the running service, not by the exit code alone: xCAT's
  * commands may return 0 on failure (docs/xcat.md, section 5). A service that is useful without a new configuration runs on the
  * present one, and is reported. @throws Failure `make-failed`, or as startService.
  */
