@@ -17,6 +17,7 @@ import {
 } from './constraint';
 import { requireServicesOn } from './missing-services';
 import type { Direction, FailoverOptions, FailoverPlan, FailoverWork } from './plan';
+import { requireRoomForTakeover } from './room';
 import { destinations, type Found, isAsWanted, lookAround, opposingMoves } from './situation';
 
 const silenceMs = 30_000;
@@ -29,7 +30,7 @@ const limitMs = resourceDefinitions
 /**
  * The failover where Pacemaker runs: Pacemaker is asked to move the group, and waited for. The constraint is cleared in any case: one
  * that stays would keep the group from failing over. Anybody else's constraint is left alone.
- * @throws Failure as lookAround, destinations and requireServicesOn.
+ * @throws Failure as lookAround, destinations, requireRoomForTakeover and requireServicesOn.
  */
 export async function byCluster(
   direction: Direction,
@@ -52,6 +53,7 @@ export async function byCluster(
     return { parameters, plan: cleared, standing, go: clearLeftovers };
   }
   const targets = destinations(found, direction);
+  if (!force) await requireRoomForTakeover(found, parameters, deadline);
   const unchecked = force ? [] : await requireServicesOn(targets, found, dryRun, deadline);
   const own: OwnConstraint = { resource: groupId, way: direction === 'activate' ? 'to' : 'from', node };
   const plan = [...cleared, moveCommand(own).join(' '), clearCommand(own).join(' ')];

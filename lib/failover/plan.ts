@@ -7,7 +7,7 @@ export type Direction = 'activate' | 'deactivate';
 export interface FailoverOptions {
   /** Without Pacemaker: the node that is switched off for certain. */
   readonly ownerIsOff?: string | undefined;
-  /** Move also to a node that lacks the package of a service. */
+  /** Move also to a node that lacks the package of a service, or when the shared disk is full. */
   readonly force?: boolean | undefined;
   readonly dryRun?: boolean | undefined;
 }

@@ -190,7 +190,7 @@ export const optionTable = {
   },
   force: {
     flags: '--force',
-    failover: 'move also to a node that lacks the package of a service; the management node is then degraded',
+    failover: 'move even if the target node lacks the package of a service, or the shared disk is full',
   },
   dryRun: {
     flags: '--dry-run',
