@@ -37,7 +37,7 @@ const parameters = {
     default: '10s',
     shortdesc: 'head start of the management node',
     longdesc:
-      'How long a node waits before it fences a management node that is alive. It must be longer than the fencing device takes to cut the power of a node, and at most 25s.',
+      'How long a node waits before it fences a management node that is alive. It must be longer than any fencing delay (pcmk_delay_max) plus the time that the device takes to cut the power. Above 25s, raise pcmk_off_timeout to twice this value plus 40s. xcatha-setup raises both where the devices have delays.',
   },
 } as const satisfies ParameterTable;
 
@@ -52,7 +52,8 @@ It always refuses when the target has no fencing level, when one of its levels h
 be read: its consent would then count as the fencing itself. Running xcatha-setup again repairs the levels.
 
 Register it with pcmk_off_retries=1, so that a refusal is not retried. With several devices in a level, Pacemaker reboots a node by "off"
-and then "on"; a node that is to stay off needs pcmk_on_action=monitor on the device that cuts its power.`,
+and then "on"; a node that is to stay off needs pcmk_reboot_action=off on the device that cuts its power, and pcmk_on_action=monitor
+if Pacemaker is older than 2.1.5.`,
   parameters,
 };
 
@@ -71,9 +72,6 @@ export interface View {
   readonly isServedElsewhere: () => Promise<boolean>;
 }
 
-/** The agent answers within this time: by default Pacemaker gives a device 60 s. */
-const limitMs = 50_000;
-
 /** Pacemaker takes this agent's success for a fencing wherever no other device has to succeed after it. */
 async function hazard(target: string): Promise<string | undefined> {
   const { queryCib, thisNode } = await import('../lib/cluster/state/access.js');
@@ -83,8 +81,9 @@ async function hazard(target: string): Promise<string | undefined> {
 }
 
 async function objection(target: string, values: Values, log: Log): Promise<string | undefined> {
-  const deadline = Deadline.in(limitMs);
   const patience = { network: 25_000, rejoin: 5000, tie: values.tie_delay };
+  // 50 s by default, of the 60 s that Pacemaker gives a device.
+  const deadline = Deadline.in(2 * patience.tie + patience.network + patience.rejoin);
   const reason = await reasonAgainst(await viewOf(target, values, deadline), patience, deadline, log);
   if (reason === undefined) log.info(`${target} may be fenced`);
   return reason && `${target} is not fenced from here: ${reason}`;

@@ -17,11 +17,20 @@
 {{#each fences}}
 {{! What makes sure that a node is off; it never runs on that node itself. fence-xcatha fences nobody: it decides whether the others may. }}
     <primitive id="{{id}}" class="stonith" type="{{type}}">
+{{#if params}}
       <instance_attributes id="{{paramSet}}">
 {{#each params}}
         <nvpair id="{{id}}" name="{{name}}" value="{{value}}"/>
 {{/each}}
       </instance_attributes>
+{{/if}}
+{{#if meta}}
+      <meta_attributes id="{{metaSet}}">
+{{#each meta}}
+        <nvpair id="{{id}}" name="{{name}}" value="{{value}}"/>
+{{/each}}
+      </meta_attributes>
+{{/if}}
       <operations>
 {{#each operations}}
         <op id="{{id}}" name="{{name}}" interval="{{interval}}" timeout="{{timeout}}"/>

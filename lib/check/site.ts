@@ -1,4 +1,5 @@
 import { groupId, locationPrefix } from '../cluster/configuration/model';
+import { inspectDevices } from '../cluster/fencing/traits';
 import { findConstraint } from '../cluster/state/cib';
 import { stoppedOnPurpose } from '../cluster/state/group';
 import { operations } from '../cluster/state/history';
@@ -97,6 +98,11 @@ export function siteQuestions(deadline: Deadline) {
     registered,
     settings,
     storage,
+    /** What the fence agents and SBD's disks say of the cluster's devices. */
+    fenceTraits: fact(async () => {
+      const cib = seen(await cluster())?.cib;
+      return cib ? inspectDevices(cib) : {};
+    }),
     /** corosync.conf; undefined where there is none. */
     corosync: once(() => readLocalFile(corosyncConf)),
     /** The process of xcatha-setup that changes this node just now. */

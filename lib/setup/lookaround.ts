@@ -1,14 +1,12 @@
 import { randomUUID } from 'node:crypto';
-import { requireFenceAgents, requireFencing, requireSymmetry } from '../cluster/change/register';
+import { requireSymmetry } from '../cluster/change/register';
 import { type FenceRequest, fencesOf } from '../cluster/configuration/fencing';
-import { groupId, plannedFencing } from '../cluster/configuration/model';
+import { groupId } from '../cluster/configuration/model';
 import { checkTemplates } from '../cluster/configuration/render';
 import { inShell } from '../cluster/configuration/shell';
-import { everyNode, fenceId } from '../cluster/fencing/devices';
-import { fencingGap } from '../cluster/fencing/gaps';
-import { readFencing } from '../cluster/fencing/topology';
+import { everyNode } from '../cluster/fencing/devices';
 import { queryCib, thisNode } from '../cluster/state/access';
-import { type Cib, clusterNodes, clusterProperty, findResource, isBarred, primitives } from '../cluster/state/cib';
+import { type Cib, clusterNodes, clusterProperty, isBarred, primitives } from '../cluster/state/cib';
 import { registeredParameters } from '../cluster/state/group';
 import { quorumObstacle, startupObstacle } from '../cluster/state/readiness';
 import { installedRelease, releaseFinding } from '../cluster/state/release';
@@ -41,6 +39,7 @@ import {
   versionsHere,
   withoutLost,
 } from './agreement';
+import { reviewFencing } from './fencing';
 import { Hold } from './hold';
 import { Journal } from './journal';
 import type { SetupOptions } from './options';
@@ -229,8 +228,6 @@ async function lookAtCluster(options: SetupOptions, deadline: Deadline) {
   if (release?.isRefused) throw new Refusal([`${release.text}: ${release.advice}`]);
   requireNodeNames(readLocalFile(corosyncConf) ?? '');
   requireSymmetry(cib);
-  requireFencing(cib, !options.fencing, fences);
-  await requireFenceAgents(fences, cib, access);
   const registered = registeredParameters(cib);
   if (!registered) {
     const corosync = readLocalFile(corosyncConf) ?? '';
@@ -248,7 +245,7 @@ async function lookAtCluster(options: SetupOptions, deadline: Deadline) {
     node,
     clusterNodes: clusterNodes(cib),
     releaseWarning: release && `${release.text}: ${release.advice}`,
-    keptFences: fences.map((fence) => fence.node).filter((name) => findResource(cib, fenceId(name))),
+    fencingWarnings: await reviewFencing(cib, fences, options),
     registered: registered !== undefined,
     registeredNic: registered?.[firstResource]?.nic,
     registeredAttach: registered?.['xcat-shareddata']?.attach as AttachMode | undefined,
@@ -281,9 +278,9 @@ function rivalProblem(cib: Cib, database: keyof typeof databaseTypes, nodes: rea
   return `the cluster runs ${type} already, as its resource ${id}, and would start it again while its data is copied: ${advice}`;
 }
 
-/** Why --nodes, --prefer and --fence do not fit the nodes of the cluster, each of which has to be fenced by some device. */
+/** Why --nodes, --prefer and --fence do not fit the nodes of the cluster. */
 function nodeNamesProblem(
-  { nodes, prefer, fencing }: SetupOptions,
+  { nodes, prefer }: SetupOptions,
   fences: readonly FenceRequest[],
   cib: Cib,
   node: string,
@@ -301,10 +298,7 @@ function nodeNamesProblem(
   }
   const fenced = fences.map((fence) => fence.node);
   const stranger = fenced.find((name) => name !== everyNode && !all.includes(name));
-  if (stranger) return `--fence ${stranger}: the cluster has no node ${stranger}, it has ${all.join(', ')}`;
-  const planned = plannedFencing(readFencing(cib), fences);
-  const [gap] = fencing ? able.flatMap((name) => fencingGap(planned, name) ?? []) : [];
-  return gap && `${gap.text}: ${inShell(gap.advice)}`;
+  return stranger && `--fence ${stranger}: the cluster has no node ${stranger}, it has ${all.join(', ')}`;
 }
 
 /** Finds the virtual address its place on this node, beside the addresses that stay with it. @throws Refusal when there is none. */

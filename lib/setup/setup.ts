@@ -1,4 +1,3 @@
-import { fenceId } from '../cluster/fencing/devices';
 import { savedCib } from '../cluster/state/access';
 import { registeredParameters } from '../cluster/state/group';
 import { lockHolder, takeLock } from '../host/lock';
@@ -114,7 +113,7 @@ function journalHere(): Journal | undefined {
 }
 
 function warningsOf(context: SetupContext): string[] {
-  const { ownFileSystem, fileSystem, directory, database, options, address, maskDoubt, hostname, keptFences } = context;
+  const { ownFileSystem, fileSystem, directory, database, options, address, maskDoubt, hostname } = context;
   const { origin, unusedNodes } = context;
   const warnings: string[] = [];
   if (takesEmptyXcat(context)) {
@@ -151,10 +150,7 @@ function warningsOf(context: SetupContext): string[] {
     warnings.push(
       `this node's xCAT knows ${unusedNodes} nodes, that on ${directory} ${origin.nodes}: its own stays on this node's disk, unused`,
     );
-  for (const node of keptFences)
-    warnings.push(
-      `--fence ${node}: the cluster has ${fenceId(node)} already, which stays as it is: change it there, or delete it first`,
-    );
+  warnings.push(...context.fencingWarnings);
   const foreign = nameSettings(address, undefined, true).find((one) => one.keeper !== undefined && !isInPlace(one));
   if (foreign) warnings.push(`${lossText(foreign)}; else the management node is shown as degraded`);
   warnings.push(...differenceWarnings(context));

@@ -65,8 +65,8 @@ export interface SetupContext extends NodeContext, Settled {
   readonly activeOn: string | undefined;
   /** What does not work with the cluster's release of Pacemaker. */
   readonly releaseWarning?: string | undefined;
-  /** The nodes whose fencing devices are there already, and stay as they are. */
-  readonly keptFences: readonly string[];
+  /** Where a device of --fence will not have the effect that the administrator expects. */
+  readonly fencingWarnings: readonly string[];
   /** The virtual address in its place on this node, and what may be wrong with it though it can be put there. */
   readonly address: HeldAddress;
   readonly maskDoubt: string | undefined;

@@ -11,7 +11,6 @@ const request: RegistrationRequest = { options: usual, templates: nodeTemplates 
 /** What is registered beside the group, by id. */
 const haste = ['load-threshold', 'transition-delay'].map((name) => `cib-bootstrap-options-${name}`);
 const besides = ['xcat-network', 'xcat-network-after-data', 'xcat-network-stops-last', 'xcat-network-with-data'];
-const arbiter = ['fence-xcatha', 'fence-mn1-level-1', 'fence-mn1-level-2', 'fence-all-level-1'];
 const shells: readonly Shell[] = ['crm', 'pcs', 'cibadmin'];
 
 /** The version that changes with every change of the configuration. */
@@ -80,6 +79,8 @@ export async function testRegistration(t: Test, lab: Lab, { crmTakesOldRoles }: 
         'add fence-xcatha (fence_xcatha), which decides whether a node may fence another one',
         'add fencing level for mn1: fence-xcatha,fence-mn1',
         'add fencing level for mn1: fence-xcatha,fence-all',
+        'add fencing level for mn2: fence-xcatha,fence-mn2',
+        'add fencing level for mn2: fence-xcatha,fence-all',
         'add fencing level for every node: fence-xcatha,fence-all',
         'add clone xcat-ping-clone of xcat-ping',
         'add location: g-xcat prefers nodes with a higher xcat-ping',
@@ -116,7 +117,20 @@ export async function testRegistration(t: Test, lab: Lab, { crmTakesOldRoles }: 
       t.equal(stays, undefined);
       t.same(
         removed?.toSorted(),
-        [...haste, 'g-xcat', 'g-xcat-prefers', 'g-xcat-with-network', ...besides, 'xcat-ping-clone', ...arbiter].sort(),
+        [
+          ...haste,
+          'g-xcat',
+          'g-xcat-prefers',
+          'g-xcat-with-network',
+          ...besides,
+          'xcat-ping-clone',
+          'fence-xcatha',
+        ].sort(),
+      );
+      t.match(
+        await node.readFile(cibFile),
+        /devices="fence-mn1".*devices="fence-all"/s,
+        'the order of the devices stays',
       );
       await node.writeFile('/root/cib/before.xml', before);
       t.match(await difference(node, '/root/cib/before.xml', cibFile), /fence-all/, 'the device stays in the cluster');

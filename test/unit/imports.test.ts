@@ -25,7 +25,7 @@ const rooms: Readonly<Record<string, Room>> = {
   },
   'lib/xcat': { ours: ['lib/host', 'lib/ocf'] },
   'lib/database': { ours: ['lib/host', 'lib/ocf', 'lib/xcat'] },
-  'lib/cluster/fencing': { ours: ['lib/cluster/state/cib.ts'] },
+  'lib/cluster/fencing': { ours: ['lib/cluster/state/cib.ts', 'lib/cluster/state/moment.ts', 'lib/host'] },
   'lib/cluster/configuration': { ours: ['agents', 'lib/cluster/fencing', 'lib/host', 'lib/ocf'] },
   'lib/cluster/state': { ours: ['lib/cluster/configuration', 'lib/host', 'lib/ocf'], packages: ['xml2js'] },
   'lib/cluster/change': {

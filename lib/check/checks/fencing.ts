@@ -1,15 +1,17 @@
-import { arbiterHandling } from '../../cluster/configuration/model';
-import { arbiterId, type Device, hostsOf, mayFence } from '../../cluster/fencing/devices';
-import { fencingGap } from '../../cluster/fencing/gaps';
-import { type Fencing, hasArbiter, levelsFor, readFencing } from '../../cluster/fencing/topology';
+import { canHarm, missingHeadStart, withNewArbiter } from '../../cluster/configuration/arbiter';
+import { arbiterId, type Device, hostsOf } from '../../cluster/fencing/devices';
+import { fencingGap, unusedDevices } from '../../cluster/fencing/gaps';
+import { arbitratedDevices, isArbitrated } from '../../cluster/fencing/plan';
+import { longestDelayMs, missingParameters, secondsText } from '../../cluster/fencing/timing';
+import { deviceOf, type Fencing, hasArbiter, levelsFor, readFencing } from '../../cluster/fencing/topology';
 import { fencingState } from '../../cluster/state/cib';
 import { localTimeOf } from '../../cluster/state/moment';
 import { startupObstacle } from '../../cluster/state/readiness';
 import { failedText } from '../../cluster/state/situation';
 import { hasQuorumDevice } from '../../host/corosync';
-import { type Check, check, listText, ok, problem, together, warning } from '../check';
-import { NotApplicable } from '../fact';
-import { theCluster } from '../site';
+import { type Check, check, listText, ok, problem, together, type Verdict, warning } from '../check';
+import { NotApplicable, seen } from '../fact';
+import { type Look, theCluster } from '../site';
 
 const risk = 'a node that is cut off may still write to the shared data';
 
@@ -23,11 +25,11 @@ export const fencingChecks: readonly Check[] = [
     return obstacle ? problem(obstacle.text, obstacle.advice) : ok(`${offBy} is not false`);
   }),
   check('fencing-devices', 'each node has a fencing device', (look) => {
-    const { cib, clusterNodes } = theCluster(look);
-    const fencing = readFencing(cib);
+    const { clusterNodes } = theCluster(look);
+    const fencing = theFencing(look);
     const devices = actingDevices(fencing).map(({ id }) => id);
-    const gaps = clusterNodes.flatMap((node) => fencingGap(fencing, node) ?? []);
-    if (gaps.length > 0 && devices.length === 0) {
+    const gaps = clusterNodes.flatMap((node) => fencingGap(fencing, node, look.corosync ?? '') ?? []);
+    if (!fencing.devices.some(({ kind, isEnabled }) => isEnabled && kind !== 'arbiter')) {
       return problem(
         'the cluster has no fencing device',
         `${risk}: configure one for each node (crm configure primitive … stonith:…)`,
@@ -35,16 +37,44 @@ export const fencingChecks: readonly Check[] = [
     }
     return together(
       ok(devices.join(', ') || 'each node has a watchdog that ends it by itself (SBD without a disk)'),
-      ...gaps.map(({ text, advice }) => problem(text, `nothing can take over from that node: ${advice}`)),
+      ...gaps.map(({ text, advice }) => problem(text, `a takeover from that node is blocked or unsafe: ${advice}`)),
     );
   }),
-  check('fencing-placement', 'no fencing device of one node alone runs on that node', (look) => {
-    const devices = actingDevices(readFencing(theCluster(look).cib));
-    if (devices.length === 0) throw new NotApplicable('there is no fencing device');
-    const own = devices.flatMap((device) => {
-      const [host, ...more] = hostsOf(device) ?? [];
-      return host !== undefined && more.length === 0 && !device.bannedFrom.includes(host) ? [device.id] : [];
+  check('fencing-levels', 'behind fence-xcatha, every device is still used, with its own timeouts', (look) => {
+    const fencing = theFencing(look);
+    const nodes = theCluster(look).clusterNodes.filter((node) => levelsFor(fencing, node).some(isArbitrated));
+    if (nodes.length === 0) throw new NotApplicable(`no fencing level has ${arbiterId}`);
+    const unused = nodes.flatMap((node) =>
+      unusedDevices(fencing, node).map(({ id }) =>
+        warning(
+          `${id} is in no fencing level of ${node}`,
+          `Pacemaker never uses it: run xcatha-setup again, which adds SBD and the watchdog; give any other device a level yourself`,
+        ),
+      ),
+    );
+    const unadapted = arbitratedDevices(fencing).flatMap((device) => {
+      const missing = pairsText(missingParameters(fencing, device));
+      return missing
+        ? [
+            warning(
+              `${device.id} lacks ${missing}`,
+              'it is asked for "off" instead of "reboot": run xcatha-setup again',
+            ),
+          ]
+        : [];
     });
+    return together(ok(listText(nodes.map((node) => orderText(fencing, node)))), ...unused, ...unadapted);
+  }),
+  check('fencing-placement', 'no fencing device of one node alone runs on that node', (look) => {
+    const devices = actingDevices(theFencing(look));
+    if (devices.length === 0) throw new NotApplicable('there is no fencing device');
+    // A node needs a device that provides unfencing to unfence itself.
+    const own = devices
+      .filter(({ traits }) => !traits.needsUnfencing)
+      .flatMap((device) => {
+        const [host, ...more] = hostsOf(device) ?? [];
+        return host !== undefined && more.length === 0 && !device.bannedFrom.includes(host) ? [device.id] : [];
+      });
     if (own.length === 0) return ok('each is kept off the node that it fences');
     return warning(
       `may run on the node that it fences: ${listText(own)}`,
@@ -53,26 +83,17 @@ export const fencingChecks: readonly Check[] = [
   }),
   check('fencing-tie', 'a node that is cut off does not fence the other one', (look) => {
     const cluster = theCluster(look);
-    const fencing = readFencing(cluster.cib);
-    const devices = actingDevices(fencing);
-    if (devices.length === 0 || !fencingState(cluster.cib).enabled) throw new NotApplicable('there is no fencing');
+    const fencing = theFencing(look);
+    if (actingDevices(fencing).length === 0 || !fencingState(cluster.cib).enabled)
+      throw new NotApplicable('there is no fencing');
     if (cluster.clusterNodes.length !== 2) throw new NotApplicable('quorum decides who may fence');
-    const decider = whatDecides(fencing, look.corosync ?? '');
-    if (decider !== undefined) return ok(decider);
-    const hasTopology = fencing.levels.length > 0;
-    const level = (node: string) =>
-      `${node}: ${arbiterId},${devices.find((device) => mayFence(device, node))?.id ?? 'DEVICE'}`;
-    const asked = cluster.clusterNodes.filter((node) => !hasTopology || levelsFor(fencing, node).length > 0);
-    const own = { ip: look.settings?.ip ?? 'ADDRESS', pcmk_host_list: asked.join(',') };
-    const params = Object.entries({ ...own, ...arbiterHandling });
-    // Not started before the levels are there: as a device of its own it would report a node as fenced that has its power.
-    const create = `crm configure primitive ${arbiterId} stonith:fence_xcatha params ${params.map((pair) => pair.join('=')).join(' ')} meta target-role=Stopped`;
-    const place = hasTopology
-      ? `put ${arbiterId} in front of the devices of each fencing level`
-      : `crm configure fencing_topology ${cluster.clusterNodes.map(level).join(' ')}`;
+    if (hasQuorumDevice(look.corosync ?? '')) return ok('a quorum device decides');
+    // A delay decides only who is first: with priority-fencing-delay a management node without a network shoots the healthy one.
+    if (cluster.clusterNodes.every((node) => isGuarded(fencing, node))) return headStartVerdict(fencing);
+    const commands = arbiterCommands(fencing, cluster.clusterNodes, look.settings?.ip ?? 'ADDRESS');
     return warning(
       'when the two nodes lose each other, each may fence the other at once',
-      `a management node whose cable is pulled may take the power from the healthy node: ${create}, then ${place}, then crm resource start ${arbiterId}`,
+      `a management node whose cable is pulled may take the power from the healthy node: ${commands.join(', then ')}`,
     );
   }),
   check('fencing-failures', 'no fencing device and no fencing action has failed', (look) => {
@@ -96,15 +117,67 @@ export const fencingChecks: readonly Check[] = [
   }),
 ];
 
-/** The enabled devices that another node operates. */
-function actingDevices({ devices }: Fencing): Device[] {
-  return devices.filter(({ kind, isEnabled }) => isEnabled && kind === 'power');
+function theFencing(look: Look): Fencing {
+  return readFencing(theCluster(look).cib, seen(look.fenceTraits));
 }
 
-/** What decides which of two nodes fences the other when they lose each other; undefined: chance. */
-function whatDecides(fencing: Fencing, corosync: string): string | undefined {
-  const asked = fencing.levels.find((level) => hasArbiter(fencing, level));
-  if (asked !== undefined) return `${asked.devices[0]} is asked first`;
-  // A delay decides only who is first: with priority-fencing-delay a management node without a network shoots the healthy one.
-  return hasQuorumDevice(corosync) ? 'a quorum device decides' : undefined;
+/** The enabled devices that another node operates. */
+function actingDevices({ devices }: Fencing): Device[] {
+  return devices.filter(({ kind, isEnabled }) => isEnabled && kind !== 'arbiter' && kind !== 'watchdog');
+}
+
+/** Whether an arbiter is asked before anything is done to a node. */
+function isGuarded(fencing: Fencing, node: string): boolean {
+  const levels = levelsFor(fencing, node);
+  return levels.length > 0 && levels.every((level) => hasArbiter(fencing, level) || !canHarm(fencing, level));
+}
+
+function headStartVerdict(fencing: Fencing): Verdict {
+  const arbiter = deviceOf(fencing, arbiterId);
+  const missing = arbiter ? missingHeadStart(fencing, arbiter) : {};
+  const advice = `run xcatha-setup again, which sets ${pairsText(missing)} on ${arbiterId}`;
+  if (missing.tie_delay !== undefined) {
+    const delay = secondsText(longestDelayMs(fencing));
+    const evidence = `fencing is delayed by up to ${delay}, which uses up the management node's head start (tie_delay)`;
+    return warning(evidence, `the passive node may fence the management node: remove the delay, or ${advice}`);
+  }
+  if (missing.pcmk_off_timeout !== undefined) {
+    return warning(
+      `${arbiterId} times out before its tie_delay is over`,
+      `a node that has to wait can never fence: ${advice}`,
+    );
+  }
+  return ok(`${fencing.devices.find(({ kind }) => kind === 'arbiter')?.id} is asked first`);
+}
+
+/** The commands that put the arbiter in front of the site's devices, and keep all that these do. */
+function arbiterCommands(fencing: Fencing, nodes: readonly string[], ip: string): string[] {
+  const wanted = withNewArbiter(fencing, nodes);
+  const isNew = deviceOf(fencing, arbiterId) === undefined;
+  const params = pairsText({ ip, ...deviceOf(wanted, arbiterId)?.params });
+  const create = `crm configure primitive ${arbiterId} stonith:fence_xcatha params ${params} meta target-role=Stopped`;
+  const settings = wanted.devices.flatMap(({ id, params }) => {
+    const present = deviceOf(fencing, id)?.params ?? params;
+    const changed = Object.entries(params).filter(([name, value]) => present[name] !== value);
+    return changed.map(
+      ([name, value]) => `crm_resource --resource ${id} --set-parameter ${name} --parameter-value ${value}`,
+    );
+  });
+  const topology = nodes.map((node) => orderText(wanted, node)).join(' ');
+  const place =
+    fencing.levels.length > 0
+      ? `put ${arbiterId} in front of the devices of each fencing level (${topology})`
+      : `crm configure fencing_topology ${topology}`;
+  return isNew ? [create, ...settings, place, `crm resource start ${arbiterId}`] : [...settings, place];
+}
+
+/** A node's levels as crmsh writes them. */
+function orderText(fencing: Fencing, node: string): string {
+  return [`${node}:`, ...levelsFor(fencing, node).map(({ devices }) => devices.join(','))].join(' ');
+}
+
+function pairsText(values: Readonly<Record<string, string>>): string {
+  return Object.entries(values)
+    .map((pair) => pair.join('='))
+    .join(' ');
 }

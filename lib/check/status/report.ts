@@ -33,11 +33,21 @@ export type StatusFacts = Awaited<ReturnType<typeof statusFacts>>;
 
 /** Asks what the status shows, changing nothing. Never throws. */
 export async function statusFacts() {
-  const { cluster, registered, storage, services, roleServices, atWork, unfinished, removing } = siteQuestions(
-    Deadline.in(statusMs),
-  );
+  const { cluster, registered, storage, services, roleServices, atWork, unfinished, removing, corosync, fenceTraits } =
+    siteQuestions(Deadline.in(statusMs));
   return answersTo({
-    ...{ cluster, settings: registered, storage, services, roleServices, atWork, unfinished, removing },
+    ...{
+      cluster,
+      settings: registered,
+      storage,
+      services,
+      roleServices,
+      atWork,
+      unfinished,
+      removing,
+      corosync,
+      fenceTraits,
+    },
     /** What an agent on this node is retrying. */
     retrying: fact(retryUnderWay),
     /** What this node has logged of the cluster. */
@@ -102,7 +112,7 @@ export function reportOf(found: StatusFacts) {
       ...interruptedRun(found),
       ...(missing.length > 0 ? [`this node lacks ${packagesText(missing)}`] : []),
       ...(retrying === undefined ? [] : [`the agent on this node is retrying: ${retrying}`]),
-      ...(facts ? notesOf(facts).map((note) => inShell(note)) : []),
+      ...(facts ? notesOf(facts, found).map((note) => inShell(note)) : []),
     ],
   };
 }
@@ -138,14 +148,14 @@ function nodeState({ online, standby, maintenance, unclean }: NodeStatus): strin
   return [...words, ...(standby ? ['in standby'] : []), ...(maintenance ? ['in maintenance'] : [])].join(', ');
 }
 
-function notesOf(cluster: Cluster): string[] {
+function notesOf(cluster: Cluster, found: StatusFacts): string[] {
   const { resources, activeNode } = cluster.situation;
   const ids = resources.map(({ id }) => id);
   const hasGivenUp =
     activeNode === undefined && !isGroupInTransition(cluster) && groupFailures(cluster).failed.length > 0;
   const next = activeNode === undefined ? undefined : successors(cluster, activeNode);
   return [
-    ...[...groupObstacles(cluster), ...fencingGaps(cluster)].map(({ text, advice }) => `${text}: ${advice}`),
+    ...[...groupObstacles(cluster), ...fencingGaps(cluster, found)].map(({ text, advice }) => `${text}: ${advice}`),
     ...(hasGivenUp
       ? [`${commandsFor('crm resource cleanup', ids)} lets the cluster try again where it has given up`]
       : []),
@@ -159,9 +169,9 @@ function notesOf(cluster: Cluster): string[] {
 }
 
 /** A node that cannot be fenced blocks the failover when it is lost. */
-function fencingGaps({ cib, clusterNodes }: Cluster): Gap[] {
-  const fencing = readFencing(cib);
-  return fencingState(cib).enabled ? clusterNodes.flatMap((node) => fencingGap(fencing, node) ?? []) : [];
+function fencingGaps({ cib, clusterNodes }: Cluster, { corosync = '', fenceTraits }: StatusFacts): Gap[] {
+  const fencing = readFencing(cib, seen(fenceTraits));
+  return fencingState(cib).enabled ? clusterNodes.flatMap((node) => fencingGap(fencing, node, corosync) ?? []) : [];
 }
 
 /** A constraint belongs to its move until the group is settled. xcatha-failover clears its own, which would also expire. */

@@ -7,6 +7,7 @@ import {
   type Constraint,
   type FenceDevice,
   failureMeta,
+  groupId,
   locationPrefix,
   type NetworkResource,
   networkLocationPrefix,
@@ -21,7 +22,6 @@ import {
 import { services } from '../configuration/resources';
 import { arbiterId, everyNode } from '../fencing/devices';
 import { isArbitrated } from '../fencing/plan';
-import { type Level, levelElements, readFencing } from '../fencing/topology';
 import {
   type Cib,
   childrenOf,
@@ -36,17 +36,12 @@ import {
   valuesOf,
   type XmlElement,
 } from '../state/cib';
+import { type Edits, editDevices, editLevels } from './fencing-changes';
 
 /** What is found out while the model is compared with the cluster. */
-interface Notes {
-  /** What loading adds or changes, one line each; none: all is there already. */
-  readonly changes: string[];
+interface Notes extends Edits {
   /** What the administrator has set differently, and stays. */
   readonly kept: string[];
-  /** What is ours in the cluster and says something else by now, or nothing: taken out before the model is loaded. */
-  readonly outdated: XmlElement[];
-  /** Levels that the cluster has, with the devices that they are to have. */
-  readonly repaired: Level[];
 }
 
 /** The model as it is to be loaded into this very cluster, and how that differs from what is there. */
@@ -62,7 +57,7 @@ export interface CarriedOver extends Notes {
  * @throws Failure `id-taken` when one of our ids belongs to something else, `partly-registered`.
  */
 export function carryOver(model: ClusterModel, cib: Cib): CarriedOver {
-  const notes: Notes = { changes: [], kept: [], outdated: [], repaired: [] };
+  const notes: Notes = { changes: [], kept: [], outdated: [], merges: [] };
   const group = findResource(cib, model.id);
   requireWholeGroup(model, cib, group);
   if (!group) notes.changes.push(`add group ${model.id} of ${model.resources.map(({ id }) => id).join(', ')}`);
@@ -239,52 +234,37 @@ function nodeText(node: string): string {
   return node === everyNode ? 'every node' : node;
 }
 
-/** How earlier versions decided a tie: each fencing of the management node was delayed by it. */
-const formerDelay = { name: 'priority-fencing-delay', value: '15s' };
+/** Release 3e3a6b7 decided a tie by this property and this priority of the group. Without that priority, the property is the site's own. */
+function formerDelay(cib: Cib): XmlElement | undefined {
+  const group = findResource(cib, groupId);
+  const delay = propertyEntry(cib, 'priority-fencing-delay');
+  const isOurs = group !== undefined && valuesOf(group, 'meta_attributes').priority === '10';
+  return isOurs && delay?.attributes.value === '15s' ? delay : undefined;
+}
 
-function keepArbiter({ device, levels }: Arbiter, cib: Cib, notes: Notes): Arbiter {
+function keepArbiter({ device, levels, guarded }: Arbiter, cib: Cib, notes: Notes): Arbiter {
   const { id, type, params } = device;
   const live = liveHelper(device, cib);
   if (!live) {
     notes.changes.push(`add ${id} (${type}), which decides whether a node may fence another one`);
-    const delay = propertyEntry(cib, formerDelay.name);
-    if (delay?.attributes.value === formerDelay.value) {
-      notes.changes.push(`remove the cluster property ${formerDelay.name}=${formerDelay.value}, which ${id} replaces`);
+    const delay = formerDelay(cib);
+    if (delay) {
+      notes.changes.push(`remove the cluster property priority-fencing-delay=15s, which ${id} replaces`);
       notes.outdated.push(delay);
     }
   }
-  const added = keepLevels(levels, cib, notes);
+  const added = editLevels(levels, cib, notes);
+  editDevices(guarded, cib, notes);
   const isUnlimited = levels.some(isArbitrated) && !params.settings.some(({ name }) => name === hostList);
   const listed = live && settingsOf(live, 'instance_attributes').find(({ attributes }) => attributes.name === hostList);
   if (listed && isUnlimited) {
     notes.changes.push(`remove ${id} ${hostList}=${listed.attributes.value}, since a level is for all nodes`);
     notes.outdated.push(listed);
   }
-  return { device: keepResource(device, live, notes), levels: added };
+  return { device: keepResource(device, live, notes), levels: added, guarded };
 }
 
 const hostList = 'pcmk_host_list';
-
-/** Compares the wanted topology with the cluster's, and returns the levels that are new. */
-function keepLevels(wanted: readonly Level[], cib: Cib, notes: Notes): Level[] {
-  const present = readFencing(cib).levels;
-  const targetText = ({ by, target }: Level): string =>
-    by === 'target-pattern' && target === '.' ? 'every node' : target;
-  for (const level of present) {
-    const title = `fencing level ${level.index} for ${targetText(level)}`;
-    const next = wanted.find(({ id }) => id === level.id);
-    if (next === undefined) {
-      notes.changes.push(`remove ${title}, which has no fencing device`);
-      notes.outdated.push(...levelElements(cib).filter(({ attributes }) => attributes.id === level.id));
-    } else if (next.devices.join() !== level.devices.join()) {
-      notes.changes.push(`change ${title} from ${level.devices.join()} to ${next.devices.join()}`);
-      notes.repaired.push(next);
-    }
-  }
-  const added = wanted.filter((level) => !present.some(({ id }) => id === level.id));
-  for (const level of added) notes.changes.push(`add fencing level for ${targetText(level)}: ${level.devices.join()}`);
-  return added;
-}
 
 function keepFilesystem(wanted: Resource, cib: Cib, notes: Notes): Resource {
   const live = liveHelper(wanted, cib);

@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { writeDurably } from '../../host/files/atomicfile';
 import { failureText } from '../../host/programs/run';
 import { Failure } from '../../ocf/failure';
-import type { Level } from '../fencing/topology';
 import { type ClusterAccess, runTool, runToolOk } from '../state/access';
 
 /** Where the CIB is kept as it was before a change. */
@@ -48,10 +47,9 @@ export async function draftPatch(
   }
 }
 
-/** Gives a fencing level of the draft other devices. @throws Failure `cluster-refused`. */
-export async function setLevelDevices(draft: Draft, { id, devices }: Level): Promise<void> {
-  const text = `<fencing-level id="${id}" devices="${devices.join(',')}"/>`;
-  await runToolOk('cibadmin', ['--modify', '--xml-text', text], draft.access);
+/** Merges XML into the element of the draft that has its id. @throws Failure `cluster-refused`. */
+export async function merge(draft: Draft, xml: string): Promise<void> {
+  await runToolOk('cibadmin', ['--modify', '--xml-pipe'], draft.access, { input: xml });
 }
 
 /** What crm_verify says when it has warnings alone, in the words of Pacemaker 2.0, 2.1, 3.0.0 and 3.0.2. */

@@ -1,20 +1,18 @@
-import { corosyncConf, hasQuorumDevice, requireNodeNames } from '../../host/corosync';
+import { corosyncConf, requireNodeNames } from '../../host/corosync';
 import { readLocalFile } from '../../host/files/localfile';
 import { Failure } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/returncodes';
-import type { FenceRequest } from '../configuration/fencing';
 import { buildModel, filesystemId, pingId, type Surroundings } from '../configuration/model';
 import { render } from '../configuration/render';
 import { type GroupOptions, optionProblems } from '../configuration/resources';
-import { inShell } from '../configuration/shell';
-import { arbiterId, fenceId } from '../fencing/devices';
-import { readFencing } from '../fencing/topology';
+import { arbiterId } from '../fencing/devices';
 import { type ClusterAccess, queryCib, runTool, runToolOk } from '../state/access';
-import { allNodes, type Cib, clusterNodes, clusterProperty, fencingState, findResource, isFalse } from '../state/cib';
+import { allNodes, type Cib, clusterProperty, findResource, isFalse } from '../state/cib';
 import { registeredParameters } from '../state/group';
 import { resolveStorage } from '../state/storage';
 import { type CarriedOver, carryOver } from './carryover';
-import { applyPatch, backUp, backupDirectory, type Draft, draftPatch, setLevelDevices, verifyDraft } from './change';
+import { applyPatch, backUp, backupDirectory, type Draft, draftPatch, merge, verifyDraft } from './change';
+import { examineFencing } from './fencing-requirements';
 
 /** What is to be registered. */
 export interface RegistrationRequest extends Omit<Surroundings, 'storage' | 'notOn' | 'existing'> {
@@ -66,14 +64,12 @@ export async function planRegistration(
   const cib = await queryCib(access);
   if (access.cibFile === undefined) requireNodeNames(readLocalFile(corosyncConf) ?? '');
   requireSymmetry(cib);
-  requireFencing(cib, request.noFencing ?? false, request.fences);
-  await requireFenceAgents(request.fences ?? [], cib, access);
+  const { existing, fences } = await examineFencing(cib, request);
   // What a group that is there follows was accepted once.
   const directory = registeredParameters(cib) ? undefined : request.options.directory;
   const storage = request.after === undefined ? undefined : resolveStorage(request.after, cib, directory);
   const notOn = request.nodes && allNodes(cib).filter((node) => !request.nodes?.includes(node));
-  const existing = readFencing(cib);
-  const carried = carryOver(buildModel(request.options, { ...request, storage, notOn, existing }), cib);
+  const carried = carryOver(buildModel(request.options, { ...request, storage, notOn, existing, fences }), cib);
   const { changes, kept } = carried;
   if (changes.length === 0) return { changes, kept, shell: undefined, before: cib.text, patch: '' };
   let shell: Shell = 'cibadmin';
@@ -133,49 +129,6 @@ export function requireSymmetry(cib: Cib): void {
 }
 
 /**
- * The data is on shared storage: without fencing two nodes may write it. `fences` are devices that are about to be registered.
- * @throws Failure `no-fencing`.
- */
-export function requireFencing(
-  cib: Cib,
-  noFencing: boolean,
-  fences: readonly FenceRequest[] = [],
-  corosync = readLocalFile(corosyncConf) ?? '',
-): void {
-  const { enabled, offBy } = fencingState(cib);
-  const kinds = readFencing(cib).devices.flatMap(({ kind, isEnabled }) => (isEnabled ? [kind] : []));
-  // One that is there stays as it is, disabled or not.
-  const added = fences.filter(({ node }) => !findResource(cib, fenceId(node)));
-  // Two nodes that fence themselves by their watchdogs alone need a third vote.
-  const fencesItself = kinds.includes('watchdog') && (clusterNodes(cib).length > 2 || hasQuorumDevice(corosync));
-  if (noFencing || (enabled && (kinds.includes('power') || added.length > 0 || fencesItself))) return;
-  const seen = enabled
-    ? 'the cluster has no fencing device that is enabled'
-    : `fencing is turned off in the cluster (${offBy}=false)`;
-  const way = enabled
-    ? inShell('give one for each node with --fence, or configure them (crm configure primitive … stonith:…)')
-    : 'turn it on';
-  throw new Failure(
-    'no-fencing',
-    `${seen}, and without fencing a node that is cut off may still write to the shared data: ${way}, or accept the risk with --no-fencing, which sets stonith-enabled=false`,
-  );
-}
-
-/** Pacemaker takes a device whose agent it does not have, and finds out when it is needed. @throws Failure `fence-unknown`. */
-export async function requireFenceAgents(
-  fences: readonly FenceRequest[],
-  cib: Cib,
-  access: ClusterAccess,
-): Promise<void> {
-  for (const { node, agent } of fences.filter((fence) => !findResource(cib, fenceId(fence.node)))) {
-    const { code } = await runTool('stonith_admin', ['--metadata', '--agent', agent], access, { timeoutMs: 20_000 });
-    if (code === 0) continue;
-    const advice = 'install it (fence-agents), or correct its name: stonith_admin --list-installed has them all';
-    throw new Failure('fence-unknown', `--fence ${node}=${agent}: this node has no fence agent ${agent}: ${advice}`);
-  }
-}
-
-/**
  * A new group is made by the shell that the site uses, which checks it in its own way. An existing one is always changed by
  * cibadmin, which merges: the shells' own update replaces objects whole, and with them what an administrator has added.
  */
@@ -184,7 +137,7 @@ async function load(carried: CarriedOver, shell: Shell, draft: Draft, templates:
   for (const { name, attributes } of carried.outdated) {
     await runToolOk('cibadmin', ['--delete', '--xml-text', `<${name} id="${attributes.id}"/>`], draft.access);
   }
-  for (const level of carried.repaired) await setLevelDevices(draft, level);
+  for (const xml of carried.merges) await merge(draft, xml);
   const format = shell === 'cibadmin' ? 'cib' : shell;
   const file = draft.writeFile(`group.${format}`, render(carried.model, format, templates));
   const [program, ...args] = {

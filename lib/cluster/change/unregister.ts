@@ -4,12 +4,13 @@ import { colocationId, groupId, locationPrefix, orderId, pingId, takeoverPropert
 import { groupResources, network, resourceDefinitions } from '../configuration/resources';
 import { inShell } from '../configuration/shell';
 import { arbiterId } from '../fencing/devices';
-import { isArbitrated } from '../fencing/plan';
+import { isArbitrated, isGenerated } from '../fencing/plan';
 import { type Level, levelElements, readFencing } from '../fencing/topology';
 import { type ClusterAccess, queryCib, runToolOk } from '../state/access';
 import { type Cib, constraints, descendants, findResource, propertyEntry, type XmlElement } from '../state/cib';
 import { clusterSituation } from '../state/situation';
-import { applyPatch, backUp, backupDirectory, draftPatch, setLevelDevices } from './change';
+import { applyPatch, backUp, backupDirectory, draftPatch, merge } from './change';
+import { addedParameters, levelXml } from './fencing-changes';
 
 export interface UnregistrationRequest {
   /** Stop the group first, waiting until this deadline. Without one a group that runs is refused. */
@@ -25,7 +26,7 @@ export interface UnregistrationResult {
 
 /**
  * Takes the group out of the cluster in one atomic step, with every constraint on it and all that was registered for it. Fencing
- * devices and `fs-xcat` stay. Fencing levels that an administrator has changed lose only the arbiter.
+ * devices and `fs-xcat` stay. Fencing levels that put devices in an order lose only the arbiter.
  * @throws Failure `group-shared`, `group-running`, `cluster-wait` when it does not stop in time, `id-taken`, `cluster-down`, `cluster-refused`.
  */
 export async function unregister(
@@ -40,7 +41,7 @@ export async function unregister(
   const objects = ownedObjects(cib);
   if (objects.length === 0) return { removed: [] };
   const patch = await draftPatch(cib.text, access, async (draft) => {
-    for (const level of levelsWithoutArbiter(cib)) await setLevelDevices(draft, level);
+    for (const level of levelsWithoutArbiter(cib)) await merge(draft, levelXml(level));
     for (const { name, attributes } of objects) {
       await runToolOk('cibadmin', ['--delete', '--xml-text', `<${name} id="${attributes.id}"/>`], draft.access);
     }
@@ -63,7 +64,9 @@ export function ownedObjects(cib: Cib): XmlElement[] {
   const arbiter = findResource(cib, arbiterId);
   const staying = remainingLevels(cib).map(({ id }) => id);
   const levels = levelElements(cib).filter(({ attributes: { id = '' } }) => !staying.includes(id));
-  const resources = [...levels, arbiter, ping, beside, group].filter((element) => element !== undefined);
+  const resources = [...levels, ...addedParameters(cib), arbiter, ping, beside, group].filter(
+    (element) => element !== undefined,
+  );
   if (about.length + resources.length === 0) return [];
   // With another value they belong to an administrator, and also where nothing else is ours.
   const properties = Object.entries(takeoverProperties).flatMap(([name, value]) => {
@@ -91,10 +94,12 @@ function requireNoForeignResources(cib: Cib): void {
   if (problem !== undefined) throw new Failure('group-shared', problem);
 }
 
-/** The topology without the arbiter. None is left where each level is as it was registered: the arbiter and one device. */
+/** The topology without the arbiter. None is left where it was made for the arbiter alone, and puts no devices in any order. */
 function remainingLevels(cib: Cib): Level[] {
   const { levels } = readFencing(cib);
-  if (levels.every(({ devices }) => devices[0] === arbiterId && devices.length <= 2)) return [];
+  const isPlain = (level: Level): boolean =>
+    isGenerated(level) && isArbitrated(level) && level.index === 1 && level.devices.length <= 2;
+  if (levels.every(isPlain)) return [];
   return levels
     .map((level) => ({ ...level, devices: level.devices.filter((id) => id !== arbiterId) }))
     .filter(({ devices }) => devices.length > 0);

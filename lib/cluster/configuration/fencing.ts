@@ -1,8 +1,9 @@
-import { readLocalFile } from '../../host/files/localfile';
 import { readSecretLine } from '../../host/files/secretfile';
+import { readTextFile } from '../../host/files/text-file';
 import { Failure, messageOf } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/returncodes';
-import { everyNode } from '../fencing/devices';
+import { everyNode, type Traits } from '../fencing/devices';
+import { sbdDisks, sbdFiles } from '../fencing/traits';
 import { inShell } from './shell';
 
 /** A fencing device that is to be registered: what makes sure that a node is off. */
@@ -12,6 +13,8 @@ export interface FenceRequest {
   /** The fence agent, such as fence_ipmilan. */
   readonly agent: string;
   readonly params: Readonly<Record<string, string>>;
+  /** Unset: the agent has not been asked. */
+  readonly traits?: Traits | undefined;
 }
 
 /** How one is written. */
@@ -85,30 +88,18 @@ function badFence(text: string): Failure {
   return new Failure('bad-option', text, ReturnCode.arguments);
 }
 
-/** Where the distributions keep the configuration of SBD. */
-const files = ['/etc/sysconfig/sbd', '/etc/default/sbd'] as const;
-
 /**
  * The fencing device of SBD (storage-based death): the disks of this node's own configuration of it, which fence every node.
  * @throws Failure `fence-unknown` where SBD is not configured here, or works without disks.
  */
-export function sbdFence(read: (file: string) => string | undefined = readLocalFile): FenceRequest {
-  const file = files.find((candidate) => read(candidate) !== undefined);
+export function sbdFence(read: (file: string) => string | undefined = readTextFile): FenceRequest {
+  const file = sbdFiles.find((candidate) => read(candidate) !== undefined);
   const way = inShell('configure SBD with a disk on both nodes first (crm cluster init sbd)');
-  if (file === undefined) throw new Failure('fence-unknown', `--sbd: there is no ${files.join(' and no ')}: ${way}`);
-  const devices = sbdDevices(read(file) ?? '');
+  if (file === undefined) throw new Failure('fence-unknown', `--sbd: there is no ${sbdFiles.join(' and no ')}: ${way}`);
+  const devices = sbdDisks(read);
   if (devices.length > 0) return { node: everyNode, agent: 'fence_sbd', params: { devices: devices.join(',') } };
   const diskless = 'two nodes that fence themselves by their watchdogs alone need a third vote, a quorum device';
   throw new Failure('fence-unknown', `--sbd: ${file} names no disk (SBD_DEVICE), and ${diskless}: ${way}`);
-}
-
-/** The disks that a text of SBD's configuration names, which is a file of shell variables. */
-export function sbdDevices(text: string): string[] {
-  const [, , value = ''] = [...text.matchAll(/^\s*SBD_DEVICE=(["']?)(.*)\1\s*$/gm)].at(-1) ?? [];
-  return value
-    .split(';')
-    .map((device) => device.trim())
-    .filter((device) => device !== '');
 }
 
 /** The devices that the options name, with their secrets as the files have them now. @throws Failure `bad-option`, `fence-unknown`. */

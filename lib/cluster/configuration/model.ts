@@ -1,7 +1,7 @@
-import { definition as fenceAgent } from '../../../agents/fence_xcatha';
-import { arbiterId, type Device, everyNode, fenceId, newDevice } from '../fencing/devices';
-import { arbitratedNodes, planLevels } from '../fencing/plan';
-import type { Fencing, Level } from '../fencing/topology';
+import { arbiterId, type Device, everyNode, fenceId } from '../fencing/devices';
+import { arbitratedDevices } from '../fencing/plan';
+import { deviceOf, type Fencing, type Level, unknownCluster } from '../fencing/topology';
+import { plannedFencing } from './arbiter';
 import type { FenceRequest } from './fencing';
 import {
   db,
@@ -136,11 +136,10 @@ export const takeoverProperties = {
   'transition-delay': '50ms',
 } as const satisfies Readonly<Record<string, string>>;
 
-const noDevices: Fencing = { devices: [], levels: [], nodes: [] };
-
 /** Builds the model. */
 export function buildModel(options: GroupOptions, surroundings: Surroundings = {}): ClusterModel {
-  const { filesystem, noFencing, notOn, prefer, fences = [], existing = noDevices, ping } = surroundings;
+  const { filesystem, noFencing, notOn, prefer, fences = [], existing = unknownCluster, ping } = surroundings;
+  const fencing = plannedFencing(existing, fences);
   const storage = filesystem ? { id: filesystemId, promoted: false } : surroundings.storage;
   const keptOff = (prefix: string, rsc: string) =>
     notOn?.map((node) => ({ id: `${prefix}${node}`, rsc, node, score: '-INFINITY', 'resource-discovery': 'never' }));
@@ -166,8 +165,8 @@ export function buildModel(options: GroupOptions, surroundings: Surroundings = {
     },
     locations: keptOff(locationPrefix, groupId)?.concat(keptOff(networkLocationPrefix, network.name) ?? []),
     preference: prefer === undefined ? undefined : { id: 'g-xcat-prefers', rsc: groupId, node: prefer, score: '50' },
-    fences: fences.map(buildFence),
-    arbiter: buildArbiter(options, ping, existing, fences),
+    fences: fences.map((request) => buildFence(request, fencing)),
+    arbiter: buildArbiter(options, ping, fencing),
     connectivity: ping && buildConnectivity(ping),
     // The set that all tools write cluster properties into.
     properties: settingSet('cib-bootstrap-options', {
@@ -246,86 +245,45 @@ export function settingSet(id: string, values: Readonly<Record<string, string>>)
   return { id, settings: Object.entries(values).map(([name, value]) => ({ id: `${id}-${name}`, name, value })) };
 }
 
-/**
- * Where a level has two devices, Pacemaker asks for "off" and then "on" when a node is to be rebooted. A node that SBD has told to
- * power off is not there to hear the "on".
- */
-const insteadOfOff: Readonly<Record<string, Readonly<Record<string, string>>>> = {
-  fence_sbd: { pcmk_off_action: 'reboot' },
-};
-
 export type FenceDevice = ReturnType<typeof buildFence>;
 
 /**
  * A fencing device for one node, or for all nodes. `keptOff` is the id of the constraint that it never runs on its own node, since a node
- * cannot reliably fence itself.
+ * cannot reliably fence itself. A device that provides unfencing has none: its node needs it to unfence itself.
  */
-function buildFence({ node, agent, params }: FenceRequest) {
+function buildFence({ node, agent }: FenceRequest, fencing: Fencing) {
   const id = fenceId(node);
-  const isForAll = node === everyNode;
-  const knowsNode = isForAll || Object.keys(params).some((name) => /^pcmk_host_(list|map|check)$/.test(name));
-  const all = { ...insteadOfOff[agent], ...params, ...(knowsNode ? {} : { pcmk_host_list: node }) };
-  const device = buildResource(id, agent, all, [['monitor', '60s', '60s']]);
-  return { device, node, keptOff: isForAll ? '' : `${id}-not-on-${node}` };
+  const { params = {}, providesUnfencing = false } = deviceOf(fencing, id) ?? {};
+  return {
+    device: buildResource(id, agent, params, [['monitor', '60s', '60s']]),
+    meta: settingSet(`${id}-meta_attributes`, providesUnfencing ? { provides: 'unfencing' } : {}),
+    node,
+    keptOff: node === everyNode || providesUnfencing ? '' : `${id}-not-on-${node}`,
+  };
 }
-
-/**
- * How Pacemaker treats the arbiter. A refusal is not retried at once: by then the node may have joined again, and would be taken for
- * one that failed to stop a resource. And while the arbiter waits for the network, other actions of it can run in parallel.
- */
-export const arbiterHandling = { pcmk_action_limit: '-1', pcmk_off_retries: '1' };
 
 /** A device that fences nobody and is asked before the others: it decides whether a node may fence another one. */
 export interface Arbiter {
   readonly device: Resource;
-  /** The levels to load. In the plain model, this is the whole topology. */
+  /** The whole topology; once the model is carried over, the levels that are new. */
   readonly levels: readonly Level[];
+  /** The devices behind it, with the settings that they need there. */
+  readonly guarded: readonly Device[];
 }
 
 function buildArbiter(
   { ip, nic }: GroupOptions,
   ping: readonly string[] | undefined,
-  existing: Fencing,
-  fences: readonly FenceRequest[],
+  fencing: Fencing,
 ): Arbiter | undefined {
-  const fencing = plannedFencing(existing, fences);
-  if (!fencing.devices.some(({ id }) => id === arbiterId)) return undefined;
-  // Without this limit Pacemaker would also ask it about nodes that have no level.
-  const hosts = arbitratedNodes(fencing)?.join(',');
-  const params = {
-    ip,
-    ...(nic && { nic }),
-    ...(ping && { ping: ping.join(' ') }),
-    ...arbiterHandling,
-    ...(hosts && { pcmk_host_list: hosts }),
-  };
+  const arbiter = deviceOf(fencing, arbiterId);
+  if (!arbiter) return undefined;
+  const params = { ip, ...(nic && { nic }), ...(ping && { ping: ping.join(' ') }), ...arbiter.params };
   return {
-    device: buildResource(arbiterId, fenceAgent.name, params, [['monitor', '60s', '60s']]),
+    device: buildResource(arbiterId, 'fence_xcatha', params, [['monitor', '60s', '60s']]),
     levels: fencing.levels,
+    guarded: arbitratedDevices(fencing),
   };
-}
-
-/** The cluster's fencing once these devices are registered. The arbiter is not added to a topology that an administrator has made. */
-export function plannedFencing(existing: Fencing, fences: readonly FenceRequest[]): Fencing {
-  const isThere = (id: string): boolean => existing.devices.some((device) => device.id === id);
-  const added = fences.filter(({ node }) => !isThere(fenceId(node))).map(deviceFor);
-  const fencing = { ...existing, devices: [...existing.devices, ...added] };
-  const requested = fences.map(({ node }) => node);
-  const isForeign = existing.levels.some(({ devices }) => !devices.includes(arbiterId));
-  if (!isThere(arbiterId) && (fences.length === 0 || isForeign)) return fencing;
-  const arbiter = existing.devices.find(({ id }) => id === arbiterId) ?? newDevice(arbiterId, fenceAgent.name, {});
-  const withHosts = (hosts: readonly string[] | undefined): Fencing => {
-    const { pcmk_host_list: _, ...params } = arbiter.params;
-    const limited = { ...arbiter, params: { ...params, ...(hosts && { pcmk_host_list: hosts.join(',') }) } };
-    return { ...fencing, devices: [...fencing.devices.filter(({ id }) => id !== arbiterId), limited] };
-  };
-  const levels = planLevels(isThere(arbiterId) ? fencing : withHosts(requested), requested);
-  return { ...withHosts(arbitratedNodes({ ...fencing, levels })), levels };
-}
-
-function deviceFor(request: FenceRequest): Device {
-  const { id, type, params } = buildFence(request).device;
-  return newDevice(id, type, Object.fromEntries(params.settings.map(({ name, value }) => [name, value])));
 }
 
 export type Connectivity = ReturnType<typeof buildConnectivity>;

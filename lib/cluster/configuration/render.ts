@@ -4,6 +4,7 @@ import { programFile } from '../../host/programs/self';
 import { errnoOf, Failure, messageOf } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/returncodes';
 import { buildModel, type ClusterModel, type Constraint, provider, type Resource } from './model';
+import { quoting } from './quoting';
 
 /** The shapes of the three formats. */
 const templateFiles = { crm: 'group.crm', pcs: 'group.pcs', cib: 'group.xml' } as const;
@@ -69,17 +70,6 @@ function readTemplate(file: string): string {
   }
 }
 
-/** How a value is written so that it is read as one value. Values are single lines: the parameter tables see to that. */
-const quoting: Record<Format, (value: string) => string> = {
-  crm: (value) => (isPlain(value) ? value : `"${value.replace(/[\\"]/g, '\\$&')}"`),
-  pcs: (value) => (isPlain(value) ? value : `'${value.replace(/'/g, "'\\''")}'`),
-  cib: (value) => value.replace(/[&<>"']/g, (sign) => `&#${sign.charCodeAt(0)};`),
-};
-
-function isPlain(value: string): boolean {
-  return /^[\w./:@%+,-]+$/.test(value);
-}
-
 /** Every part of an object ends in a backslash in the template; the last one of an object has nothing to continue. */
 function endContinuations(text: string): string {
   return text.replace(/ \\\n(?=\n|$)/g, '\n');
@@ -116,8 +106,14 @@ function scopeOf(model: ClusterModel): Scope {
     locations: (model.locations ?? []).map(({ id, rsc, node }) => ({ id, resource: rsc, node })),
     preferences: preference ? [{ ...preference, resource: preference.rsc }] : [],
     fences: [
-      ...(arbiter ? [{ ...resourceScope(arbiter.device), keptOff: '' }] : []),
-      ...model.fences.map(({ device, keptOff, node }) => ({ ...resourceScope(device), keptOff, node })),
+      ...(arbiter ? [{ ...resourceScope(arbiter.device), metaSet: '', meta: [], keptOff: '' }] : []),
+      ...model.fences.map(({ device, meta, keptOff, node }) => ({
+        ...resourceScope(device),
+        metaSet: meta.id,
+        meta: meta.settings,
+        keptOff,
+        node,
+      })),
     ],
     levels: (arbiter?.levels ?? []).map((level) => ({
       ...level,

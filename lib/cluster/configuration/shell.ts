@@ -20,10 +20,6 @@ const translations: readonly (readonly [crm: RegExp, pcs: string])[] = [
   [/\bcrm configure modgroup (\S+) remove\b/g, 'pcs resource group remove $1'],
   [/\bcrm configure primitive … stonith:…/g, 'pcs stonith create …'],
   [/\bcrm configure primitive (\S+) stonith:(\S+) params\b/g, 'pcs stonith create $1 $2'],
-  [
-    /\bcrm configure fencing_topology (\S+): (\S+),(\S+) (\S+): (\S+),(\S+)/g,
-    'pcs stonith level add 1 $1 $2 $3 and pcs stonith level add 1 $4 $5 $6',
-  ],
   [/\bcrm configure delete\b/g, 'pcs constraint delete'],
   [/\bcrm configure edit\b/g, 'pcs resource update'],
   [/\bcrm cluster init sbd\b/g, 'pcs stonith sbd enable'],
@@ -43,5 +39,18 @@ export function shellAmong({ crm, pcs }: Readonly<Record<string, boolean>>): Clu
 
 /** Advice in the words of a shell. Whatever names a command of crm to an administrator goes through here. */
 export function inShell(advice: string, shell: ClusterShell = shellHere()): string {
-  return shell === 'crm' ? advice : translations.reduce((text, [crm, pcs]) => text.replace(crm, pcs), advice);
+  if (shell === 'crm') return advice;
+  const withLevels = advice.replace(/\bcrm configure fencing_topology (.*?)(?=, |$)/g, (_command, text: string) =>
+    pcsLevels(text),
+  );
+  return translations.reduce((text, [crm, pcs]) => text.replace(crm, pcs), withLevels);
+}
+
+/** crm takes a whole topology, `NODE: LEVEL LEVEL NODE: LEVEL`; pcs takes one level at a time. */
+function pcsLevels(topology: string): string {
+  const commands = topology.split(/ (?=\S+:)/).flatMap((part) => {
+    const [node = '', ...levels] = part.split(/:? /);
+    return levels.map((devices, at) => `pcs stonith level add ${at + 1} ${node} ${devices.replaceAll(',', ' ')}`);
+  });
+  return commands.join(' and ');
 }

@@ -28,9 +28,23 @@ export function fenceId(node: string): string {
  *
  * - `power`: the target is off, or has been reset
  * - `watchdog`: the same, because the target has had the time to reset itself
+ * - `kdump`: the target's kernel has crashed; for any other fault the device fails
+ * - `storage`: the target cannot reach the shared storage, but still runs
  * - `arbiter`: nothing; it only decides whether the next device of its level may act
  */
-export type DeviceKind = 'power' | 'watchdog' | 'arbiter';
+export type DeviceKind = 'power' | 'watchdog' | 'kdump' | 'storage' | 'arbiter';
+
+/** What a device's agent, or its disk, says of it. */
+export interface Traits {
+  readonly cutsStorage: boolean;
+  /** A node has to register with the storage before it may use it. */
+  readonly needsUnfencing: boolean;
+  /** How long SBD waits after it has written its message. */
+  readonly msgwaitMs?: number | undefined;
+}
+
+/** The traits of the devices whose agents could be asked, by their ids. */
+export type KnownTraits = Readonly<Record<string, Traits | undefined>>;
 
 /** A fencing device, registered or about to be. */
 export interface Device {
@@ -38,20 +52,26 @@ export interface Device {
   readonly agent: string;
   readonly kind: DeviceKind;
   readonly params: Readonly<Record<string, string>>;
+  readonly traits: Traits;
   readonly isEnabled: boolean;
+  /** It has the meta attribute provides=unfencing. */
+  readonly providesUnfencing: boolean;
   /** The cluster nodes that a constraint keeps from using it. */
   readonly bannedFrom: readonly string[];
 }
 
 /** The cluster's fencing devices, with the implicit one of diskless SBD. */
-export function readDevices(cib: Cib): Device[] {
+export function readDevices(cib: Cib, traits: KnownTraits = {}): Device[] {
   const configured = primitives(cib)
     .filter(({ attributes }) => attributes.class === 'stonith')
     .map((element): Device => {
       const { id = '', type = '' } = element.attributes;
-      const device = newDevice(id, type, valuesOf(element, 'instance_attributes'));
+      const params = valuesOf(element, 'instance_attributes');
+      const providesUnfencing = { ...params, ...valuesOf(element, 'meta_attributes') }.provides === 'unfencing';
+      const device = newDevice(id, type, params, traits[id] ?? assumedTraits(type, providesUnfencing));
       return {
         ...device,
+        providesUnfencing,
         isEnabled: !isDisabled(element) && (device.kind !== 'watchdog' || hasWatchdog(cib)),
         bannedFrom: clusterNodes(cib).filter((node) => isBarred(cib, element, node)),
       };
@@ -61,17 +81,53 @@ export function readDevices(cib: Cib): Device[] {
 }
 
 /** A device as it is right after its registration. */
-export function newDevice(id: string, agent: string, params: Device['params']): Device {
-  return { id, agent, params, kind: kindOf(agent), isEnabled: true, bannedFrom: [] };
+export function newDevice(
+  id: string,
+  agent: string,
+  params: Device['params'],
+  traits: Traits = assumedTraits(agent),
+): Device {
+  return {
+    id,
+    agent,
+    params,
+    traits,
+    kind: kindOf(agent, traits),
+    isEnabled: true,
+    providesUnfencing: false,
+    bannedFrom: [],
+  };
 }
 
-function kindOf(agent: string): DeviceKind {
+/** For an agent whose meta-data has not been read. */
+function assumedTraits(agent: string, providesUnfencing = false): Traits {
+  const needsUnfencing = providesUnfencing || agent === 'fence_scsi' || agent === 'fence_mpath';
+  return { cutsStorage: needsUnfencing, needsUnfencing };
+}
+
+function kindOf(agent: string, { cutsStorage }: Traits): DeviceKind {
   if (agent === 'fence_xcatha' || agent.startsWith('fence_heuristics_')) return 'arbiter';
-  return agent === 'fence_watchdog' ? 'watchdog' : 'power';
+  if (agent === 'fence_kdump' || agent === 'external/kdumpcheck') return 'kdump';
+  if (agent === 'fence_watchdog') return 'watchdog';
+  return cutsStorage ? 'storage' : 'power';
+}
+
+export function isSbd({ agent }: Pick<Device, 'agent'>): boolean {
+  return agent === 'fence_sbd' || agent === 'external/sbd';
+}
+
+/** Without unfencing no node registers with the storage, so there is no access to take away. */
+export function lacksUnfencing({ traits, providesUnfencing }: Device): boolean {
+  return traits.needsUnfencing && !providesUnfencing;
+}
+
+/** A cluster property by the end of its name: Pacemaker 3.0.2 has renamed stonith-* to fencing-*, and reads both. */
+export function fencingProperty(cib: Cib, name: string): string | undefined {
+  return clusterProperty(cib, `fencing-${name}`) ?? clusterProperty(cib, `stonith-${name}`);
 }
 
 function hasWatchdog(cib: Cib): boolean {
-  const time = clusterProperty(cib, 'stonith-watchdog-timeout') ?? clusterProperty(cib, 'fencing-watchdog-timeout');
+  const time = fencingProperty(cib, 'watchdog-timeout');
   return isTrue(clusterProperty(cib, 'have-watchdog')) && isTime(time);
 }
 

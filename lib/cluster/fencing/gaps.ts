@@ -1,4 +1,6 @@
-import { arbiterId, type Device, mayFence } from './devices';
+import { hasQuorumDevice } from '../../host/corosync';
+import { arbiterId, type Device, type DeviceKind, lacksUnfencing, mayFence } from './devices';
+import { secondsText, timeoutMs } from './timing';
 import { deviceOf, type Fencing, isVoid, type Level, levelsFor, noDeviceText } from './topology';
 
 // Whether a node can be fenced. The set-up refuses by this rule, and `check` and `status` report it.
@@ -7,36 +9,75 @@ import { deviceOf, type Fencing, isVoid, type Level, levelsFor, noDeviceText } f
 export interface Gap {
   readonly text: string;
   readonly advice: string;
+  /** The node can be cut off from the storage, but not powered off. */
+  readonly isStorageOnly?: true;
 }
 
 const repair = 'run xcatha-setup again to repair the fencing levels';
 const addDevice = 'add a power fencing device with xcatha-setup --fence, or with crm configure primitive … stonith:…';
 
-/** Why a node cannot be fenced reliably; undefined where it can. */
-export function fencingGap(fencing: Fencing, node: string): Gap | undefined {
-  const gap = (reason: string, advice: string): Gap => ({ text: `${node} cannot be fenced: ${reason}`, advice });
+/** Why a node cannot be fenced reliably; undefined where it can. `corosync` is the text of corosync.conf. */
+export function fencingGap(fencing: Fencing, node: string, corosync: string): Gap | undefined {
   const devices = fencing.devices.filter((device) => whyUnusable(fencing, device, node) === undefined);
-  if (devices.every(({ kind }) => kind === 'arbiter')) return { text: `no device fences ${node}`, advice: addDevice };
   const levels = levelsFor(fencing, node);
-  if (levels.length === 0) {
-    const arbiter = devices.find(({ kind }) => kind === 'arbiter');
-    const text = `${node} has no fencing level, so the cluster takes ${arbiter?.id} for a device that fences it`;
-    return (
-      arbiter && { text, advice: arbiter.id === arbiterId ? repair : `put ${arbiter.id} into a level with a device` }
-    );
+  // Without levels, Pacemaker uses any one device.
+  const ways = levels.length > 0 ? levels : devices.map(({ id }) => ({ index: undefined, devices: [id] }));
+  const failures = ways.map((way) => whyFails(fencing, way, node));
+  const working = ways.filter((_way, at) => failures[at] === undefined).flatMap((way) => way.devices);
+  const used = devices.filter(({ id }) => working.includes(id));
+  const has = (kind: DeviceKind): boolean => used.some((device) => device.kind === kind);
+
+  if (devices.every(({ kind }) => kind === 'arbiter')) return { text: `no device fences ${node}`, advice: addDevice };
+  const unsafe = falseSuccess(fencing, node, used);
+  if (unsafe) return unsafe;
+  const hasThirdVote =
+    fencing.nodes.filter(({ isClusterNode }) => isClusterNode).length > 2 || hasQuorumDevice(corosync);
+  if (has('power') || (has('watchdog') && hasThirdVote)) return undefined;
+  const reasons = failures.filter((reason) => reason !== undefined).join('; ');
+  if (reasons) return { text: `${node} cannot be fenced: ${reasons}`, advice: `correct that device, or ${repair}` };
+  if (has('storage')) {
+    const text = `${node} can only be cut off from the storage, so it would keep the virtual address and go on answering DHCP and DNS`;
+    return { text, advice: addDevice, isStorageOnly: true };
   }
-  const empty = levels.find((level) => isVoid(fencing, level));
-  if (empty) return gap(noDeviceText(empty, node), repair);
-  const failures = levels.map((level) => whyLevelFails(fencing, level, node));
-  if (failures.includes(undefined)) return undefined;
-  return gap(failures.join('; '), `enable or correct that device, or ${repair}`);
+  if (has('watchdog')) {
+    const text = `${node} has no fencing device but its watchdog, and diskless SBD on two nodes needs a quorum device`;
+    return { text, advice: `add a quorum device (corosync-qdevice), or ${addDevice}` };
+  }
+  const text = `${node} has no fencing device but kdump, which succeeds only after a kernel panic`;
+  return { text, advice: levels.length > 0 ? `${addDevice}, and give it a fencing level` : addDevice };
 }
 
-function whyLevelFails(fencing: Fencing, { index, devices }: Level, node: string): string | undefined {
+/** Where a device reports success without having fenced the node. */
+function falseSuccess(fencing: Fencing, node: string, used: readonly Device[]): Gap | undefined {
+  const levels = levelsFor(fencing, node);
+  const empty = levels.find((level) => isVoid(fencing, level));
+  if (empty) return { text: `${node} cannot be fenced: ${noDeviceText(empty, node)}`, advice: repair };
+  const arbiter = levels.length === 0 ? used.find(({ kind }) => kind === 'arbiter') : undefined;
+  if (arbiter) {
+    const text = `${node} has no fencing level, so the cluster takes ${arbiter.id} for a device that fences it`;
+    return { text, advice: arbiter.id === arbiterId ? repair : `put ${arbiter.id} into a level with a device` };
+  }
+  const { id } = used.find(lacksUnfencing) ?? {};
+  if (id === undefined) return undefined;
+  return {
+    text: `${id} lacks the meta attribute provides=unfencing, so it does not keep ${node} off the storage`,
+    advice: `crm_resource --resource ${id} --meta --set-parameter provides --parameter-value unfencing`,
+  };
+}
+
+/** Why a level, or a device on its own, can never succeed. */
+function whyFails(
+  fencing: Fencing,
+  { index, devices }: { readonly index: Level['index'] | undefined; readonly devices: Level['devices'] },
+  node: string,
+): string | undefined {
+  const action = devices.length === 1 && fencing.reboots ? 'reboot' : 'off';
   for (const id of devices) {
     const device = deviceOf(fencing, id);
-    const reason = device ? whyUnusable(fencing, device, node) : 'does not exist';
-    if (reason !== undefined) return `${id} in level ${index} ${reason}`;
+    const reason = device
+      ? (whyUnusable(fencing, device, node) ?? whyTooSlow(fencing, device, action))
+      : 'does not exist';
+    if (reason !== undefined) return index === undefined ? `${id} ${reason}` : `${id} in level ${index} ${reason}`;
   }
   return undefined;
 }
@@ -48,4 +89,19 @@ function whyUnusable({ nodes }: Fencing, device: Device, node: string): string |
   const others = nodes.filter(({ name, isClusterNode }) => isClusterNode && name !== node);
   const isBanned = others.length > 0 && others.every(({ name }) => device.bannedFrom.includes(name));
   return isBanned ? 'is banned from all other nodes' : undefined;
+}
+
+function whyTooSlow(fencing: Fencing, device: Device, action: 'off' | 'reboot'): string | undefined {
+  const [limit, msgwait = 0] = [timeoutMs(fencing, device, action), device.traits.msgwaitMs];
+  if (limit > msgwait) return undefined;
+  return `times out after ${secondsText(limit)} (pcmk_${action}_timeout), within the disk's msgwait of ${secondsText(msgwait)}`;
+}
+
+/** The devices that could fence a node, but that its levels leave out. */
+export function unusedDevices(fencing: Fencing, node: string): Device[] {
+  const named = levelsFor(fencing, node).flatMap(({ devices }) => devices);
+  if (named.length === 0) return [];
+  return fencing.devices.filter(
+    (device) => device.kind !== 'arbiter' && !named.includes(device.id) && !whyUnusable(fencing, device, node),
+  );
 }

@@ -1,4 +1,15 @@
-import { actsOnTarget, arbiterId, type Device, everyNode, fenceId, hostsOf, mayFence } from './devices';
+import {
+  actsOnTarget,
+  arbiterId,
+  type Device,
+  type DeviceKind,
+  everyNode,
+  fenceId,
+  hostsOf,
+  isSbd,
+  mayFence,
+  watchdogId,
+} from './devices';
 import { deviceOf, type Fencing, isVoid, type Level, levelsFor } from './topology';
 
 // The fencing levels that the set-up wants. It repairs and extends levels that have the arbiter, and leaves all others alone.
@@ -6,8 +17,15 @@ import { deviceOf, type Fencing, isVoid, type Level, levelsFor } from './topolog
 /** A dot matches every node name. */
 const anyNode = '.';
 
+/** Pacemaker has no higher index. */
+const lastIndex = 9;
+
+/** The devices of each level, in order. */
+type Order = readonly Level['devices'][];
+
 /**
- * The whole topology as it should be.
+ * The whole topology as it should be. Once a node has a level, Pacemaker uses no other device for it, so every device that could fence
+ * the node before gets a level too.
  *
  * @param fencing the cluster's fencing, including the arbiter and the devices that are about to be registered
  * @param requested the nodes that `--fence` names, and `all`
@@ -15,13 +33,124 @@ const anyNode = '.';
 export function planLevels(fencing: Fencing, requested: readonly string[]): Level[] {
   const repaired = { ...fencing, levels: fencing.levels.flatMap((level) => repair(fencing, level)) };
   const needsPattern = requested.includes(everyNode) && repaired.levels.every(({ by }) => by === 'target');
-  const common = needsPattern ? levelsOf(everyNode, devicesFor(fencing, everyNode, requested)) : [];
+  const common = needsPattern
+    ? place(everyNode, devicesFor(fencing, everyNode, requested).map(levelOf), [], fencing)
+    : [];
   const nodes = new Set([...requested.filter((node) => node !== everyNode), ...fencing.nodes.map(({ name }) => name)]);
-  const own = [...nodes]
-    .filter((node) => levelsFor(repaired, node).length === 0 && needsLevels(fencing, node, requested))
-    .map((node) => levelsOf(node, devicesFor(fencing, node, requested)))
-    .filter((levels) => !isSameOrder(levels, common));
-  return [...repaired.levels, ...own.flat(), ...common];
+  const own = [...nodes].flatMap((node) => {
+    const present = levelsFor(repaired, node);
+    const wanted = orderFor(repaired, node, requested);
+    const inForce = present.length > 0 ? present : common;
+    if (wanted.length === 0 || wanted.join(' ') === inForce.map(({ devices }) => devices).join(' ')) return [];
+    return place(
+      node,
+      wanted,
+      present.filter(({ by }) => by === 'target'),
+      fencing,
+    );
+  });
+  return [...repaired.levels.filter(({ id }) => !own.some((level) => level.id === id)), ...own, ...common];
+}
+
+/** How a node is to be fenced; empty where that is left as it is. */
+function orderFor(fencing: Fencing, node: string, requested: readonly string[]): Order {
+  const levels = levelsFor(fencing, node);
+  const devices = devicesFor(fencing, node, requested);
+  if (levels.length === 0) return needsLevels(fencing, node, requested) ? devices.map(levelOf) : [];
+  if (!levels.some(isArbitrated)) return [];
+  // Any other device may have been left out on purpose, or may cut only one of two power supplies.
+  const missing = devices
+    .filter((device) => isRequested(device, requested) || isSbd(device) || device.kind === 'watchdog')
+    .filter(({ id }) => !levels.some((level) => level.devices.includes(id)));
+  if (missing.length === 0) return [];
+  const first = missing.filter(({ id }) => id === fenceId(node) && levels.every(({ by }) => by !== 'target'));
+  const last = missing.filter((device) => !first.includes(device));
+  const order = [...first.map(levelOf), ...levels.map((level) => level.devices), ...last.map(levelOf)];
+  // Waiting for the watchdog always succeeds, so no level after it would ever be tried.
+  return order.sort((one, other) => Number(one.includes(watchdogId)) - Number(other.includes(watchdogId)));
+}
+
+/** A node that the cluster asks the arbiter about needs a level as much as one that gets a device now. */
+function needsLevels(fencing: Fencing, node: string, requested: readonly string[]): boolean {
+  const arbiter = deviceOf(fencing, arbiterId);
+  return (
+    requested.includes(node) || requested.includes(everyNode) || (arbiter !== undefined && mayFence(arbiter, node))
+  );
+}
+
+/** kdump has to come before anything that cuts the power. The storage is cut off only where the power cannot be. */
+const kindOrder: readonly DeviceKind[] = ['kdump', 'power', 'storage', 'watchdog'];
+
+/** The devices that can fence a node, in the order in which to try them. Of one kind: its own, the one for all nodes, then the site's. */
+function devicesFor({ devices }: Fencing, node: string, requested: readonly string[]): Device[] {
+  const preferred = [fenceId(node), fenceId(everyNode)];
+  const fits = (device: Device): boolean =>
+    node === everyNode ? device.id === fenceId(everyNode) || hostsOf(device) === undefined : mayFence(device, node);
+  const isOthers = (device: Device): boolean => isRequested(device, requested) && !preferred.includes(device.id);
+  const rank = ({ id }: Device): number => (preferred.includes(id) ? preferred.indexOf(id) : preferred.length);
+  return devices
+    .filter((device) => (device.isEnabled || isRequested(device, requested)) && actsOnTarget(device))
+    .filter((device) => fits(device) && !isOthers(device))
+    .sort((one, other) => kindOrder.indexOf(one.kind) - kindOrder.indexOf(other.kind) || rank(one) - rank(other));
+}
+
+function isRequested({ id }: Device, requested: readonly string[]): boolean {
+  return requested.some((node) => fenceId(node) === id);
+}
+
+function levelOf(device: Device): Level['devices'] {
+  return needsArbiter(device) ? [arbiterId, device.id] : [device.id];
+}
+
+/** kdump and the watchdog only wait for the target, so they cannot harm a healthy node. */
+export function needsArbiter({ kind }: Device): boolean {
+  return kind === 'power' || kind === 'storage';
+}
+
+/** Puts an order into a node's present levels, and into new ones after them. */
+function place(node: string, order: Order, present: readonly Level[], { levels }: Fencing): Level[] {
+  const offset = (present.at(-1)?.index ?? 0) - present.length + 1;
+  const newLevel = (index: number): Omit<Level, 'devices'> => {
+    let id = `${fenceId(node)}-level-${index}`;
+    while (levels.some((level) => level.id === id)) id += '-1';
+    return node === everyNode
+      ? { id, index, by: 'target-pattern', target: anyNode }
+      : { id, index, by: 'target', target: node };
+  };
+  return order
+    .map((devices, at) => ({ ...(present[at] ?? newLevel(offset + at)), devices }))
+    .filter(({ index }) => index <= lastIndex);
+}
+
+/** Whether the set-up has made a level, going by its id. */
+export function isGenerated({ id }: Level): boolean {
+  return /^fence-.+-level-\d(-1)*$/.test(id);
+}
+
+/** A level with the arbiter in front, and a device after it. It is dropped when no device is left for it. */
+function repair(fencing: Fencing, level: Level): Level[] {
+  if (!isArbitrated(level)) return [level];
+  // One missing device of several is not dropped: the others may cut only one of two power supplies.
+  if (hasDevice(fencing, level)) {
+    const others = level.devices.filter((id) => id !== arbiterId);
+    return [isVoid(fencing, level) ? { ...level, devices: [arbiterId, ...others] } : level];
+  }
+  const siblings = fencing.levels.filter(({ by, target }) => by === level.by && target === level.target);
+  const firstEmpty = siblings.find((sibling) => isArbitrated(sibling) && !hasDevice(fencing, sibling));
+  const node = level.by === 'target' ? level.target : everyNode;
+  const spare = devicesFor(fencing, node, [])
+    .filter(needsArbiter)
+    .filter(({ id }) => !siblings.some(({ devices }) => devices.includes(id)));
+  const [best] = spare;
+  if (level !== firstEmpty || best === undefined) return [];
+  // For the same reason, several devices of the site all have to succeed.
+  const isEnough = [fenceId(node), fenceId(everyNode)].includes(best.id);
+  const together = isEnough ? [] : spare.filter((device) => device.kind === 'power' && !isSbd(device));
+  return [{ ...level, devices: [arbiterId, ...(together.length > 0 ? together : [best]).map(({ id }) => id)] }];
+}
+
+function hasDevice(fencing: Fencing, { devices }: Level): boolean {
+  return fencing.devices.some((device) => devices.includes(device.id) && actsOnTarget(device));
 }
 
 /** The nodes that the arbiter is to be asked about; undefined where it must not be limited. */
@@ -37,62 +166,8 @@ export function isArbitrated({ devices }: Level): boolean {
   return devices.includes(arbiterId);
 }
 
-/** A node that the cluster asks the arbiter about needs a level as much as one that gets a device now. */
-function needsLevels(fencing: Fencing, node: string, requested: readonly string[]): boolean {
-  const arbiter = deviceOf(fencing, arbiterId);
-  return (
-    requested.includes(node) || requested.includes(everyNode) || (arbiter !== undefined && mayFence(arbiter, node))
-  );
-}
-
-/** A level with the arbiter in front, and a device after it. It is dropped when no device is left for it. */
-function repair(fencing: Fencing, level: Level): Level[] {
-  if (!isArbitrated(level)) return [level];
-  const others = level.devices.filter((id) => id !== arbiterId);
-  const ordered = { ...level, devices: [arbiterId, ...others] };
-  // One missing device of several is not dropped: the others may cut only one of two power supplies.
-  if (!isVoid(fencing, ordered) && others.some((id) => deviceOf(fencing, id))) {
-    return [isVoid(fencing, level) ? ordered : level];
-  }
-  const siblings = fencing.levels.filter(({ by, target }) => by === level.by && target === level.target);
-  const firstEmpty = siblings.find((sibling) => isArbitrated(sibling) && !hasDevice(fencing, sibling));
-  const node = level.by === 'target' ? level.target : everyNode;
-  const spare = devicesFor(fencing, node, []).filter(({ id }) => !siblings.some(({ devices }) => devices.includes(id)));
-  if (level !== firstEmpty || spare.length === 0) return [];
-  // For the same reason, several candidates all have to succeed, unless the set-up has registered one for this very purpose.
-  const own = spare.filter(({ id }) => id === fenceId(node));
-  return [{ ...level, devices: [arbiterId, ...(own.length > 0 ? own : spare).map(({ id }) => id)] }];
-}
-
-function hasDevice(fencing: Fencing, { devices }: Level): boolean {
-  return fencing.devices.some((device) => devices.includes(device.id) && actsOnTarget(device));
-}
-
-/** The devices that can fence a node, in the order in which to try them: its own, the one for all nodes, then the site's. */
-function devicesFor({ devices }: Fencing, node: string, requested: readonly string[]): Device[] {
-  const preferred = [fenceId(node), fenceId(everyNode)];
-  const isRequested = ({ id }: Device): boolean =>
-    preferred.includes(id) && requested.some((one) => fenceId(one) === id);
-  const fits = (device: Device): boolean =>
-    node === everyNode ? hostsOf(device) === undefined : mayFence(device, node);
-  const rank = ({ id }: Device): number => (preferred.includes(id) ? preferred.indexOf(id) : preferred.length);
-  return devices
-    .filter((device) => isRequested(device) || (device.isEnabled && device.kind === 'power' && fits(device)))
-    .filter(actsOnTarget)
-    .sort((one, other) => rank(one) - rank(other));
-}
-
-function levelsOf(node: string, devices: readonly Device[]): Level[] {
-  return devices.map(({ id }, at) => ({
-    id: `${fenceId(node)}-level-${at + 1}`,
-    index: at + 1,
-    by: node === everyNode ? 'target-pattern' : 'target',
-    target: node === everyNode ? anyNode : node,
-    devices: [arbiterId, id],
-  }));
-}
-
-function isSameOrder(one: readonly Level[], other: readonly Level[]): boolean {
-  const order = (levels: readonly Level[]): string => levels.map(({ devices }) => devices.join(',')).join(' ');
-  return order(one) === order(other);
+/** The devices that stand behind the arbiter in some level. */
+export function arbitratedDevices({ devices, levels }: Fencing): Device[] {
+  const ids = levels.filter(isArbitrated).flatMap((level) => level.devices);
+  return devices.filter((device) => needsArbiter(device) && ids.includes(device.id));
 }

@@ -1,5 +1,16 @@
-import { allNodes, type Cib, childrenOf, clusterNodes, listedNodes, valuesOf, type XmlElement } from '../state/cib';
-import { actsOnTarget, type Device, isSameNode, readDevices } from './devices';
+import {
+  allNodes,
+  type Cib,
+  childrenOf,
+  clusterNodes,
+  clusterProperty,
+  descendants,
+  listedNodes,
+  valuesOf,
+  type XmlElement,
+} from '../state/cib';
+import { durationMs } from '../state/moment';
+import { actsOnTarget, type Device, fencingProperty, isSameNode, type KnownTraits, readDevices } from './devices';
 
 /** A fencing level: it succeeds when all its devices have succeeded, one after the other. If it fails, Pacemaker tries the next index. */
 export interface Level {
@@ -18,7 +29,23 @@ export interface Fencing {
   readonly levels: readonly Level[];
   /** All nodes, remote ones too. */
   readonly nodes: readonly FencedNode[];
+  /** Whether a fenced node is to be rebooted, not powered off (stonith-action). */
+  readonly reboots: boolean;
+  /** How long a device may take unless it says otherwise (stonith-timeout). */
+  readonly timeoutMs: number;
+  /** priority-fencing-delay, if any resource has the priority that brings it into effect. */
+  readonly priorityDelayMs: number;
 }
+
+/** A cluster of which nothing is known, with Pacemaker's defaults. */
+export const unknownCluster: Fencing = {
+  devices: [],
+  levels: [],
+  nodes: [],
+  reboots: true,
+  timeoutMs: 60_000,
+  priorityDelayMs: 0,
+};
 
 export interface FencedNode {
   readonly name: string;
@@ -28,7 +55,7 @@ export interface FencedNode {
   readonly attributes: Readonly<Record<string, string>>;
 }
 
-export function readFencing(cib: Cib): Fencing {
+export function readFencing(cib: Cib, traits: KnownTraits = {}): Fencing {
   const nodes = allNodes(cib).map((name): FencedNode => {
     const entry = listedNodes(cib).find(({ attributes }) => attributes.uname === name);
     const attributes = entry ? valuesOf(entry, 'instance_attributes') : {};
@@ -37,7 +64,17 @@ export function readFencing(cib: Cib): Fencing {
   const levels = levelElements(cib)
     .map(readLevel)
     .sort((one, other) => one.index - other.index);
-  return { devices: readDevices(cib), levels, nodes };
+  const hasPriorities = descendants(cib.configuration, 'meta_attributes')
+    .flatMap((set) => childrenOf(set, 'nvpair'))
+    .some(({ attributes: { name, value } }) => name === 'priority' && value !== '0');
+  return {
+    devices: readDevices(cib, traits),
+    levels,
+    nodes,
+    reboots: (fencingProperty(cib, 'action') ?? 'reboot') === 'reboot',
+    timeoutMs: durationMs(fencingProperty(cib, 'timeout') ?? '') || unknownCluster.timeoutMs,
+    priorityDelayMs: hasPriorities ? (durationMs(clusterProperty(cib, 'priority-fencing-delay') ?? '') ?? 0) : 0,
+  };
 }
 
 export function levelElements(cib: Cib): XmlElement[] {

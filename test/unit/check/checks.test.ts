@@ -114,14 +114,16 @@ test('a watchdog on each node is fencing too, without a device', async (t) => {
     bare(text)
       .replace('name="have-watchdog" value="false"', 'name="have-watchdog" value="true"')
       .replace('name="dc-deadtime" value="2s"', 'name="stonith-watchdog-timeout" value="10s"');
-  const verdict = async (cib: (text: string) => string) =>
-    inspect(await goodLook({}, { cib })).find(({ id }) => id === 'fencing-devices')?.state;
+  const verdict = async (cib: (text: string) => string, corosync = 'quorum {\n  device {\n    model: net\n  }\n}\n') =>
+    inspect(await goodLook({ corosync }, { cib })).find(({ id }) => id === 'fencing-devices')?.state;
   t.equal(await verdict(watchdog), 'ok');
+  t.equal(await verdict(watchdog, ''), 'problem', 'on two nodes only with a quorum device');
   t.equal(await verdict((text) => watchdog(text).replace('value="10s"', 'value="0s"')), 'problem');
 });
 
 test('what else decides which of two nodes fences the other, and the advice where nothing does', async (t) => {
-  const bare = (text: string) => text.replace(/<fencing-topology>.*<\/fencing-topology>/, '');
+  const noArbiter = (text: string) => text.replace(/<primitive id="fence-xcatha"[^>]*>/, '');
+  const bare = (text: string) => noArbiter(text).replace(/<fencing-topology>.*<\/fencing-topology>/, '');
   const verdict = async (cib: (text: string) => string, corosync?: string) => {
     const look = await goodLook(corosync === undefined ? {} : { corosync }, { cib });
     return inspect(look).find(({ id }) => id === 'fencing-tie');
@@ -129,7 +131,7 @@ test('what else decides which of two nodes fences the other, and the advice wher
   const none = await verdict(bare);
   t.match(
     none?.advice,
-    'crm configure primitive fence-xcatha stonith:fence_xcatha params ip=10.88.0.100 pcmk_host_list=mn1,mn2 pcmk_action_limit=-1 pcmk_off_retries=1 meta target-role=Stopped,',
+    'crm configure primitive fence-xcatha stonith:fence_xcatha params ip=10.88.0.100 pcmk_action_limit=-1 pcmk_off_retries=1 pcmk_host_list=mn1,mn2 meta target-role=Stopped,',
   );
   t.match(
     none?.advice,
@@ -140,8 +142,19 @@ test('what else decides which of two nodes fences the other, and the advice wher
     inShell(none?.advice ?? '', 'pcs'),
     / --disabled, then .* and pcs stonith level add 1 mn2 fence-xcatha fence-mn2, then pcs stonith enable fence-xcatha$/,
   );
-  const own = await verdict((text) => text.replaceAll('devices="fence-xcatha,', 'devices="'));
-  t.match(own?.advice, /then put fence-xcatha in front of the devices of each fencing level, then crm/);
+  const own = await verdict((text) => noArbiter(text).replaceAll('devices="fence-xcatha,', 'devices="'));
+  t.match(own?.advice, /then put fence-xcatha in front of the devices of each fencing level \(mn1: .*\), then crm/);
+  const kdump = await verdict((text) =>
+    bare(text)
+      .replace('<resources>', '$&<primitive id="kdump" class="stonith" type="fence_kdump"/>')
+      .replace('name="pcmk_reboot_action" value="off"', 'name="pcmk_reboot_timeout" value="3m"'),
+  );
+  t.match(kdump?.advice, 'fencing_topology mn1: kdump fence-xcatha,fence-mn1 mn2: kdump fence-xcatha,fence-mn2,');
+  t.match(kdump?.advice, '--resource fence-mn1 --set-parameter pcmk_off_timeout --parameter-value 3m');
+  t.match(
+    inShell(kdump?.advice ?? '', 'pcs'),
+    'level add 1 mn2 kdump and pcs stonith level add 2 mn2 fence-xcatha fence-mn2,',
+  );
   const delayed = (text: string) =>
     bare(text).replace('name="dc-deadtime" value="2s"', 'name="priority-fencing-delay" value="15s"');
   t.equal((await verdict(delayed))?.state, 'warning', 'a delay lets the node win that is cut off');

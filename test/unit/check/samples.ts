@@ -185,6 +185,7 @@ export async function goodLook(changes: Partial<Look> = {}, edits: Edits = {}): 
     },
     dumps: { known: ['/etc/cron.d/xcat'] },
     exportsWithoutFsid: { known: [] },
+    fenceTraits: { known: {} },
     clusterUnits: { known: [{ unit: 'pacemaker', enabled: true, running: true }] },
   };
   return { ...good, ...changes };

@@ -64,7 +64,7 @@ export function sampleContext(journalPath: string, changes: Partial<SetupContext
     fileSystem: 'ext4',
     ownFileSystem: undefined,
     registered: false,
-    keptFences: [],
+    fencingWarnings: [],
     activeOn: undefined,
     versions: { xcatVersion: '2.17.0', distribution: 'debian 12' },
     accounts: { users: {}, groups: {} },

@@ -1,7 +1,11 @@
 import { test } from 'tap';
-import { requireFencing, requireSymmetry } from '../../../../lib/cluster/change/register';
+import { examineFencing, requireFencing as requireOfNodes } from '../../../../lib/cluster/change/fencing-requirements';
+import { requireSymmetry } from '../../../../lib/cluster/change/register';
 import { foreignResourcesProblem, ownedObjects } from '../../../../lib/cluster/change/unregister';
-import { allNodes, parseCib } from '../../../../lib/cluster/state/cib';
+import { plannedFencing } from '../../../../lib/cluster/configuration/arbiter';
+import type { FenceRequest } from '../../../../lib/cluster/configuration/fencing';
+import { readFencing } from '../../../../lib/cluster/fencing/topology';
+import { allNodes, type Cib, parseCib } from '../../../../lib/cluster/state/cib';
 import { corosyncNodes, requireNodeNames } from '../../../../lib/host/corosync';
 import { cib, cibText, failureOf } from '../sources';
 
@@ -37,32 +41,36 @@ test('names in the nodelist of corosync', async (t) => {
   t.equal(await failureOf(() => requireNodeNames('')), 'nodes-unnamed');
 });
 
+function requireFencing(live: Cib, fences: FenceRequest[] = [], corosync = '') {
+  requireOfNodes(live, plannedFencing(readFencing(live), fences), ['mn1', 'mn2'], corosync);
+}
+
 test('fencing is required unless the risk is accepted in so many words', async (t) => {
   const property = (name: string, value: string) =>
     `<cluster_property_set id="p"><nvpair id="p1" name="${name}" value="${value}"/></cluster_property_set>`;
   const noDevice = await parseCib(cibText().replace(/<primitive id="fence".*?\/>/, ''));
-  requireFencing(await cib(), false);
-  requireFencing(await cib('', '', property('stonith-enabled', 'true')), false);
-  t.throws(() => requireFencing(noDevice, false), { id: 'no-fencing', message: /no fencing device.*--no-fencing/ });
+  requireFencing(await cib());
+  requireFencing(await cib('', '', property('stonith-enabled', 'true')));
+  t.throws(() => requireFencing(noDevice), { id: 'no-fencing', message: /no fencing device.*--no-fencing/ });
   for (const name of ['stonith-enabled', 'fencing-enabled']) {
     for (const value of ['false', '0', 'no', 'off']) {
       const off = await cib('', '', property(name, value));
       t.throws(
-        () => requireFencing(off, false),
+        () => requireFencing(off),
         { id: 'no-fencing', message: /turned off.*--no-fencing/ },
         `${name}=${value}`,
       );
-      requireFencing(off, true);
+      await examineFencing(off, { noFencing: true });
     }
   }
-  requireFencing(noDevice, true);
+  await examineFencing(noDevice, { noFencing: true });
   const watchdog = noDevice.text.replace(
     '<crm_config>',
     `<crm_config>${property('have-watchdog', 'true').replace('</cluster', '<nvpair id="p2" name="stonith-watchdog-timeout" value="10s"/></cluster')}`,
   );
-  requireFencing(await parseCib(watchdog), false, [], 'quorum {\n  device {\n    model: net\n  }\n}\n');
+  requireFencing(await parseCib(watchdog), [], 'quorum {\n  device {\n    model: net\n  }\n}\n');
   const bare = await parseCib(watchdog);
-  t.throws(() => requireFencing(bare, false, [], ''), { id: 'no-fencing', message: /no fencing device/ });
+  t.throws(() => requireFencing(bare, [], ''), { id: 'no-fencing', message: /no fencing device/ });
 });
 
 test('a device that somebody has disabled fences nobody', async (t) => {
@@ -72,11 +80,11 @@ test('a device that somebody has disabled fences nobody', async (t) => {
   const own = cibText().replace(`${device}/>`, `${device}>${stopped('fence')}</primitive>`);
   const ofGroup = cibText().replace(`${device}/>`, `<group id="fences">${stopped('fences')}${device}/></group>`);
   for (const text of [own, ofGroup]) {
-    t.equal(await failureOf(async () => requireFencing(await parseCib(text), false)), 'no-fencing');
+    t.equal(await failureOf(async () => requireFencing(await parseCib(text))), 'no-fencing');
   }
   const disabled = await parseCib(own.replaceAll('"fence', '"fence-mn1'));
   const again = [{ node: 'mn1', agent: 'fence_dummy', params: {} }];
-  t.equal(await failureOf(() => requireFencing(disabled, false, again)), 'no-fencing', 'it stays disabled');
+  t.equal(await failureOf(() => requireFencing(disabled, again)), 'no-fencing', 'it stays disabled');
 });
 
 test('a cluster that runs nothing unasked is refused', async (t) => {

@@ -1,5 +1,6 @@
 import { test } from 'tap';
-import { sbdDevices, sbdFence } from '../../../../lib/cluster/configuration/fencing';
+import { sbdFence } from '../../../../lib/cluster/configuration/fencing';
+import { sbdDisks } from '../../../../lib/cluster/fencing/traits';
 
 const configuration = (device: string) => (file: string) =>
   file === '/etc/sysconfig/sbd'
@@ -13,7 +14,11 @@ test('the disks of SBD fence every node', async (t) => {
     agent: 'fence_sbd',
     params: { devices: '/dev/disk/by-id/a,/dev/disk/by-id/b' },
   });
-  t.same(sbdDevices("SBD_DEVICE='/dev/a'\nSBD_DEVICE=/dev/b"), ['/dev/b'], 'the last one counts, as for a shell');
+  t.same(
+    sbdDisks(() => "SBD_DEVICE='/dev/a'\nSBD_DEVICE=/dev/b"),
+    ['/dev/b'],
+    'the last one counts, as for a shell',
+  );
 });
 
 test('SBD that is not configured, or has no disk, is refused with what to do', async (t) => {

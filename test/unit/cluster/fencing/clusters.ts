@@ -1,6 +1,7 @@
 import { carryOver } from '../../../../lib/cluster/change/carryover';
+import { plannedFencing } from '../../../../lib/cluster/configuration/arbiter';
 import type { FenceRequest } from '../../../../lib/cluster/configuration/fencing';
-import { buildModel, plannedFencing } from '../../../../lib/cluster/configuration/model';
+import { buildModel } from '../../../../lib/cluster/configuration/model';
 import { type Level, readFencing } from '../../../../lib/cluster/fencing/topology';
 import { type Cib, parseCib } from '../../../../lib/cluster/state/cib';
 import { usual } from '../sources';
@@ -70,7 +71,7 @@ export function planned(cib: Cib, fences: FenceRequest[] = []) {
 export function registration(cib: Cib, fences: FenceRequest[] = [], options = usual) {
   const carried = carryOver(buildModel(options, { fences, existing: readFencing(cib) }), cib);
   const changes = carried.changes.filter(
-    (line) => !/^add (group|resource|operation)|load-threshold|transition-delay/.test(line),
+    (line) => !/^add (group|resource|operation|order|colocation)|load-threshold|transition-delay/.test(line),
   );
   return { ...carried, changes };
 }

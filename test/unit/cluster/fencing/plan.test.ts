@@ -23,15 +23,12 @@ const [mn1Level = ''] = ownLevels;
 const [mn1Device = ''] = ownDevices;
 const whole = ['mn1 1: fence-xcatha,fence-mn1', 'mn2 1: fence-xcatha,fence-mn2'];
 
-test('the arbiter is put in front of devices that are there already, and ends the delay of earlier versions', async (t) => {
-  const carried = registration(await cluster(ownDevices, [], { 'priority-fencing-delay': '15s' }), bothNodes);
-  t.same(carried.changes, [
+test('the arbiter is put in front of devices that are there already', async (t) => {
+  t.same(registration(await cluster(ownDevices), bothNodes).changes, [
     'add fence-xcatha (fence_xcatha), which decides whether a node may fence another one',
-    'remove the cluster property priority-fencing-delay=15s, which fence-xcatha replaces',
     'add fencing level for mn1: fence-xcatha,fence-mn1',
     'add fencing level for mn2: fence-xcatha,fence-mn2',
   ]);
-  t.same(registration(await cluster(ownDevices, [], { 'priority-fencing-delay': '20s' }), bothNodes).outdated, []);
 });
 
 test('once registered, it follows the address, also where no device is named again', async (t) => {
@@ -85,7 +82,7 @@ test('an empty level for which there is no device is removed', async (t) => {
 });
 
 test("nothing is added to an administrator's own fencing topology", async (t) => {
-  const own = ownLevels.map((text) => text.replace('fence-xcatha,', ''));
+  const own = ['mn1', 'mn2'].map((node) => level(node, 1, `fence-${node}`, `fl-${node}-1`));
   const carried = registration(await cluster(ownDevices, own), bothNodes);
   t.same([carried.changes, carried.model.arbiter], [[], undefined]);
   t.match(carried.kept.at(-1), /^the fencing topology, without fence-xcatha: /);

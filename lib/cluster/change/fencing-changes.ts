@@ -1,0 +1,79 @@
+import { xmlText } from '../configuration/quoting';
+import type { Device } from '../fencing/devices';
+import { type Level, levelElements, readFencing } from '../fencing/topology';
+import { type Cib, findResource, plainSets, primitives, settingsOf, type XmlElement } from '../state/cib';
+
+// Changes to fencing levels and devices that the cluster has already. They cannot be loaded from a template, which would replace them whole.
+
+/** What has to be done to the CIB, and the same in words. */
+export interface Edits {
+  /** One line each; none: all is there already. */
+  readonly changes: string[];
+  /** Elements to delete. */
+  readonly outdated: XmlElement[];
+  /** XML that `cibadmin --modify` merges into the element with the same id. */
+  readonly merges: string[];
+}
+
+/** Notes how the cluster's topology differs from the wanted one, and returns the levels that are new. */
+export function editLevels(wanted: readonly Level[], cib: Cib, edits: Edits): Level[] {
+  const present = readFencing(cib).levels;
+  const targetText = ({ by, target }: Level): string =>
+    by === 'target-pattern' && target === '.' ? 'every node' : target;
+  for (const level of present) {
+    const title = `fencing level ${level.index} for ${targetText(level)}`;
+    const next = wanted.find(({ id }) => id === level.id);
+    if (next === undefined) {
+      edits.changes.push(`remove ${title}, which has no fencing device`);
+      edits.outdated.push(...levelElements(cib).filter(({ attributes }) => attributes.id === level.id));
+    } else if (next.devices.join() !== level.devices.join()) {
+      edits.changes.push(`change ${title} from ${level.devices.join()} to ${next.devices.join()}`);
+      edits.merges.push(levelXml(next));
+    }
+  }
+  const added = wanted.filter((level) => !present.some(({ id }) => id === level.id));
+  for (const level of added) edits.changes.push(`add fencing level for ${targetText(level)}: ${level.devices.join()}`);
+  return added;
+}
+
+export function levelXml({ id, devices }: Level): string {
+  return `<fencing-level id="${id}" devices="${xmlText(devices.join(','))}"/>`;
+}
+
+/** Notes what the cluster's devices lack to work behind the arbiter. Nothing that they have is changed. */
+export function editDevices(wanted: readonly Device[], cib: Cib, edits: Edits): void {
+  for (const present of readFencing(cib).devices) {
+    const device = wanted.find(({ id }) => id === present.id);
+    const element = findResource(cib, present.id);
+    if (!device || !element) continue;
+    for (const [name, value] of Object.entries(device.params).filter(([name]) => !(name in present.params))) {
+      edits.changes.push(`set ${device.id} ${name}=${value}, since it is asked for "off" behind the arbiter`);
+      edits.merges.push(pairXml(element, 'instance_attributes', addedId(device.id, name), name, value));
+    }
+    if (device.providesUnfencing && !present.providesUnfencing) {
+      edits.changes.push(`set ${device.id} meta provides=unfencing, which restarts the cluster's resources`);
+      edits.merges.push(
+        pairXml(element, 'meta_attributes', `${device.id}-meta_attributes-provides`, 'provides', 'unfencing'),
+      );
+    }
+  }
+}
+
+/** The parameters that editDevices has added, which go when the arbiter goes. */
+export function addedParameters(cib: Cib): XmlElement[] {
+  return primitives(cib).flatMap((device) =>
+    settingsOf(device, 'instance_attributes').filter(
+      ({ attributes: { id, name = '' } }) => id === addedId(device.attributes.id ?? '', name),
+    ),
+  );
+}
+
+function addedId(device: string, name: string): string {
+  return `${device}-xcatha-${name}`;
+}
+
+function pairXml(device: XmlElement, setName: string, id: string, name: string, value: string): string {
+  const setId = plainSets(device, setName)[0]?.attributes.id ?? `${device.attributes.id}-${setName}`;
+  const pair = `<nvpair id="${id}" name="${name}" value="${xmlText(value)}"/>`;
+  return `<primitive id="${device.attributes.id}"><${setName} id="${setId}">${pair}</${setName}></primitive>`;
+}

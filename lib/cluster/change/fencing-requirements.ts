@@ -1,0 +1,78 @@
+import { corosyncConf } from '../../host/corosync';
+import { readLocalFile } from '../../host/files/localfile';
+import { Failure } from '../../ocf/failure';
+import { plannedFencing } from '../configuration/arbiter';
+import type { FenceRequest } from '../configuration/fencing';
+import { inShell } from '../configuration/shell';
+import { fenceId } from '../fencing/devices';
+import { fencingGap } from '../fencing/gaps';
+import { deviceOf, type Fencing, readFencing } from '../fencing/topology';
+import { inspectDevice, inspectDevices } from '../fencing/traits';
+import { type Cib, clusterNodes, fencingState } from '../state/cib';
+import { registeredParameters } from '../state/group';
+
+/** The part of a registration that concerns fencing. */
+export interface FencingRequest {
+  readonly fences?: readonly FenceRequest[] | undefined;
+  readonly noFencing?: boolean | undefined;
+  /** The nodes that can run the group; unset: all. */
+  readonly nodes?: readonly string[] | undefined;
+}
+
+/** The cluster's fencing and the requested devices, each device with its traits. */
+export interface ExaminedFencing {
+  readonly existing: Fencing;
+  readonly fences: readonly FenceRequest[];
+}
+
+/** Asks the fence agents about themselves, and makes sure that each node can be fenced. @throws Failure `fence-unknown`, `no-fencing`. */
+export async function examineFencing(cib: Cib, request: FencingRequest): Promise<ExaminedFencing> {
+  const existing = readFencing(cib, await inspectDevices(cib));
+  const inspected = (request.fences ?? []).map((fence) =>
+    deviceOf(existing, fenceId(fence.node)) ? fence : withTraits(fence),
+  );
+  const fences = await Promise.all(inspected);
+  if (!request.noFencing) {
+    const nodes = request.nodes ?? clusterNodes(cib);
+    requireFencing(cib, plannedFencing(existing, fences), nodes, readLocalFile(corosyncConf) ?? '');
+  }
+  return { existing, fences };
+}
+
+/** Pacemaker accepts a device that cannot work, and finds out when it is needed. @throws Failure `fence-unknown`. */
+async function withTraits(fence: FenceRequest): Promise<FenceRequest> {
+  const { node, agent, params } = fence;
+  const traits = await inspectDevice(fence);
+  if (traits === undefined) {
+    const advice = 'install it (fence-agents), or correct its name: stonith_admin --list-installed has them all';
+    throw new Failure('fence-unknown', `--fence ${node}=${agent}: this node has no fence agent ${agent}: ${advice}`);
+  }
+  if (agent === 'fence_sbd' && traits.msgwaitMs === undefined) {
+    const advice = 'check the disk with sbd -d DISK dump';
+    throw new Failure('fence-unknown', `cannot read the msgwait of the SBD disk ${params.devices ?? ''}: ${advice}`);
+  }
+  return { ...fence, traits };
+}
+
+/** The data is on shared storage: without fencing two nodes may write it. @throws Failure `no-fencing`. */
+export function requireFencing(cib: Cib, planned: Fencing, nodes: readonly string[], corosync: string): void {
+  const { enabled, offBy } = fencingState(cib);
+  if (!enabled) throw withoutFencing(`fencing is turned off in the cluster (${offBy}=false)`, 'turn it on');
+  if (!planned.devices.some(({ isEnabled, kind }) => isEnabled && kind !== 'arbiter')) {
+    const advice = 'give one for each node with --fence, or configure them (crm configure primitive … stonith:…)';
+    throw withoutFencing('the cluster has no fencing device that is enabled', inShell(advice));
+  }
+  // Storage fencing keeps the data safe, so a pair that runs with it can still be maintained.
+  const isRegistered = registeredParameters(cib) !== undefined;
+  const gap = nodes
+    .flatMap((node) => fencingGap(planned, node, corosync) ?? [])
+    .find(({ isStorageOnly }) => !(isStorageOnly && isRegistered));
+  if (gap) throw new Failure('no-fencing', `${gap.text}: ${inShell(gap.advice)}`);
+}
+
+function withoutFencing(seen: string, advice: string): Failure {
+  return new Failure(
+    'no-fencing',
+    `${seen}, and without fencing a node that is cut off may still write to the shared data: ${advice}, or accept the risk with --no-fencing, which sets stonith-enabled=false`,
+  );
+}

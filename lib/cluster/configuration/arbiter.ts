@@ -1,0 +1,97 @@
+import { definition as fenceAgent } from '../../../agents/fence_xcatha';
+import { parseDuration } from '../../ocf/parameters';
+import { arbiterId, type Device, everyNode, fenceId, newDevice } from '../fencing/devices';
+import { arbitratedDevices, arbitratedNodes, isGenerated, needsArbiter, planLevels } from '../fencing/plan';
+import { longestDelayMs, missingParameters, sbdTimeoutMs, secondsText, timeoutMs } from '../fencing/timing';
+import { deviceOf, type Fencing, type Level } from '../fencing/topology';
+import type { FenceRequest } from './fencing';
+
+// What a cluster's fencing becomes when the requested devices and the arbiter are registered.
+
+/**
+ * How Pacemaker treats the arbiter. A refusal is not retried at once: by then the node may have joined again, and would be taken for
+ * one that failed to stop a resource. And while the arbiter waits for the network, other actions of it can run in parallel.
+ */
+const arbiterHandling = { pcmk_action_limit: '-1', pcmk_off_retries: '1' };
+
+/** The cluster's fencing once these devices are registered. The arbiter is not added to a topology that an administrator has made. */
+export function plannedFencing(existing: Fencing, fences: readonly FenceRequest[]): Fencing {
+  const added = fences.filter(({ node }) => !deviceOf(existing, fenceId(node))).map(requestedDevice);
+  const fencing = { ...existing, devices: [...existing.devices, ...added] };
+  const requested = fences.map(({ node }) => node);
+  if (deviceOf(existing, arbiterId)) return arbitrated(fencing, requested);
+  if (fences.length === 0 || !existing.levels.every(isGenerated)) return fencing;
+  return withNewArbiter(fencing, requested);
+}
+
+/** Adds the arbiter: in front of each level that can harm a healthy node, and in new levels for those of these nodes that have none. */
+export function withNewArbiter(fencing: Fencing, nodes: readonly string[]): Fencing {
+  const guarded = (level: Level): Level => {
+    const devices = level.devices.filter((id) => id !== arbiterId);
+    return canHarm(fencing, level) ? { ...level, devices: [arbiterId, ...devices] } : level;
+  };
+  const arbiter =
+    deviceOf(fencing, arbiterId) ?? newDevice(arbiterId, fenceAgent.name, { pcmk_host_list: nodes.join(',') });
+  const devices = [...fencing.devices.filter(({ id }) => id !== arbiterId), arbiter];
+  return arbitrated({ ...fencing, devices, levels: fencing.levels.map(guarded) }, nodes);
+}
+
+/** Whether a level has a device that a node without a network could use against a healthy one. */
+export function canHarm({ devices }: Fencing, level: Level): boolean {
+  return devices.some((device) => needsArbiter(device) && level.devices.includes(device.id));
+}
+
+function arbitrated(before: Fencing, requested: readonly string[]): Fencing {
+  const fencing = { ...before, levels: planLevels(before, requested) };
+  const behind = arbitratedDevices(fencing);
+  const adapted = (device: Device): Device => {
+    if (device.id === arbiterId) return { ...device, params: arbiterParameters(fencing, device) };
+    if (!behind.includes(device)) return device;
+    const params = { ...device.params, ...missingParameters(fencing, device) };
+    return { ...device, params, providesUnfencing: device.providesUnfencing || device.traits.needsUnfencing };
+  };
+  return { ...fencing, devices: fencing.devices.map(adapted) };
+}
+
+/** The parameters of the arbiter that follow from the rest of the fencing. */
+function arbiterParameters(fencing: Fencing, arbiter: Device): Record<string, string> {
+  // Without this limit Pacemaker would also ask it about nodes that have no level.
+  const hosts = arbitratedNodes(fencing)?.join(',');
+  const listed = hosts === '' ? arbiter.params.pcmk_host_list : hosts;
+  return { ...arbiterHandling, ...(listed && { pcmk_host_list: listed }), ...missingHeadStart(fencing, arbiter) };
+}
+
+/** What is left of the head start for the device to cut the power, at least, ms. */
+const leastMarginMs = 5000;
+
+/**
+ * The arbiter's parameters that are too small, with the values that they need. The management node wins a tie only if the other node
+ * waits longer than any fencing delay, and the other node can fence only if Pacemaker lets the arbiter wait that long.
+ */
+export function missingHeadStart(fencing: Fencing, arbiter: Device): Record<string, string> {
+  const usualMs = parseDuration(fenceAgent.parameters.tie_delay.default) ?? 0;
+  const presentMs = parseDuration(arbiter.params.tie_delay ?? '') ?? usualMs;
+  const delayMs = longestDelayMs(fencing);
+  const isShort = delayMs > 0 && presentMs < delayMs + leastMarginMs;
+  const tieMs = isShort ? delayMs + usualMs : presentMs;
+  // A node that is to be fenced itself waits twice as long. The agent allows 30 s more for the network to come back.
+  const isCutOff = timeoutMs(fencing, arbiter, 'off') < 2 * tieMs + leastMarginMs;
+  return {
+    ...(isShort && { tie_delay: secondsText(tieMs) }),
+    ...(isCutOff && { pcmk_off_timeout: secondsText(2 * tieMs + 40_000) }),
+  };
+}
+
+/** A device as the set-up registers it, before it is put behind the arbiter. */
+export function requestedDevice({ node, agent, params, traits }: FenceRequest): Device {
+  const knowsNode = node === everyNode || Object.keys(params).some((name) => /^pcmk_host_(list|map|check)$/.test(name));
+  const device = newDevice(fenceId(node), agent, params, traits);
+  const sbdMs = agent === 'fence_sbd' ? sbdTimeoutMs(device) : undefined;
+  const sbdTime = secondsText(Math.max(sbdMs ?? 0, 60_000));
+  const defaults = {
+    ...(!knowsNode && { pcmk_host_list: node }),
+    // fence_sbd has a limit of its own, in seconds.
+    ...(sbdMs !== undefined && { pcmk_reboot_timeout: sbdTime, power_timeout: sbdTime.replace('s', '') }),
+  };
+  return { ...device, params: { ...defaults, ...params }, providesUnfencing: device.traits.needsUnfencing };
+}

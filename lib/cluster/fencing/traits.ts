@@ -1,0 +1,55 @@
+import { parseShellVariables } from '../../host/files/shell-variables';
+import { readTextFile } from '../../host/files/text-file';
+import { run } from '../../host/programs/run';
+import { type Cib, descendants, isTrue, parseXml } from '../state/cib';
+import { type Device, isSbd, readDevices, type Traits } from './devices';
+
+// What the CIB does not say about a fencing device: its agent's meta-data does, and for SBD the disk.
+
+const timeoutMs = 20_000;
+
+/** The traits of a device, as far as this node can find them out; undefined where it does not have the agent. */
+export async function inspectDevice(device: Pick<Device, 'agent' | 'params'>): Promise<Traits | undefined> {
+  const { code, stdout } = await run('stonith_admin', ['--metadata', '--agent', device.agent], { timeoutMs });
+  if (code !== 0) return undefined;
+  return { ...(await traitsIn(stdout)), msgwaitMs: isSbd(device) ? await msgwaitOf(device.params) : undefined };
+}
+
+/** The traits of the cluster's devices, by their ids. */
+export async function inspectDevices(cib: Cib): Promise<Record<string, Traits | undefined>> {
+  const devices = readDevices(cib).filter(({ kind }) => kind === 'power' || kind === 'storage');
+  return Object.fromEntries(await Promise.all(devices.map(async (device) => [device.id, await inspectDevice(device)])));
+}
+
+/** An agent that cuts off storage marks its "on" as automatic. If the target has to run that action itself, the device provides unfencing. */
+export async function traitsIn(metadata: string): Promise<Traits> {
+  const actions = descendants(await parseXml(metadata, 'stonith_admin --metadata'), 'action');
+  const on = actions.find(({ attributes }) => attributes.name === 'on')?.attributes;
+  const cutsStorage = isTrue(on?.automatic);
+  return { cutsStorage, needsUnfencing: cutsStorage && isTrue(on?.on_target) };
+}
+
+/** Without a parameter, external/sbd takes the disks of SBD's own configuration. */
+async function msgwaitOf({ devices, sbd_device: disk }: Device['params']): Promise<number | undefined> {
+  const disks = (devices ?? disk)?.split(/[,;]/).map((one) => one.trim()) ?? sbdDisks();
+  const args = disks.filter((one) => one !== '').flatMap((one) => ['-d', one]);
+  return args.length === 0 ? undefined : msgwaitIn((await run('sbd', [...args, 'dump'], { timeoutMs })).stdout);
+}
+
+/** The longest msgwait in the output of `sbd dump`, ms. */
+export function msgwaitIn(dump: string): number | undefined {
+  const seconds = [...dump.matchAll(/^Timeout \(msgwait\)\s*:\s*(\d+)/gm)].map(([, value]) => Number(value));
+  return seconds.length > 0 ? Math.max(...seconds) * 1000 : undefined;
+}
+
+/** Where the distributions keep the configuration of SBD. */
+export const sbdFiles = ['/etc/sysconfig/sbd', '/etc/default/sbd'] as const;
+
+/** The disks in this node's configuration of SBD. */
+export function sbdDisks(read: (file: string) => string | undefined = readTextFile): string[] {
+  const [text = ''] = sbdFiles.flatMap((file) => read(file) ?? []);
+  return (parseShellVariables(text).get('SBD_DEVICE') ?? '')
+    .split(';')
+    .map((disk) => disk.trim())
+    .filter((disk) => disk !== '');
+}
