@@ -245,7 +245,7 @@ async function lookAtCluster(options: SetupOptions, deadline: Deadline) {
     node,
     clusterNodes: clusterNodes(cib),
     releaseWarning: release && `${release.text}: ${release.advice}`,
-    fencingWarnings: await reviewFencing(cib, fences, options),
+    fencingWarnings: await reviewFencing(cib, fences, options, deadline),
     registered: registered !== undefined,
     registeredNic: registered?.[firstResource]?.nic,
     registeredAttach: registered?.['xcat-shareddata']?.attach as AttachMode | undefined,

@@ -4,6 +4,7 @@ import { testFormats } from './clusterformats';
 import { testHistory } from './clusterhistory';
 import { clusterLab, type Shells } from './clusternode';
 import { testRegistration } from './clusterregistration';
+import { testFenceValues } from './fence-values';
 
 /** All that is written into the cluster, with the shells of a distribution. */
 export function testConfiguration(profile: ProfileName, shells: Shells): void {
@@ -12,6 +13,7 @@ export function testConfiguration(profile: ProfileName, shells: Shells): void {
     const lab = await clusterLab(`cluster-${profile}`, (line) => t.comment(line), profile);
     t.teardown(() => lab.down());
     await t.test('the configuration in three formats', (t) => testFormats(t, lab, shells));
+    await t.test('values of fencing devices', (t) => testFenceValues(t, lab));
     await t.test('registration', (t) => testRegistration(t, lab, shells));
     if (shells.forgets) await testHistory(t, lab);
   });

@@ -31,6 +31,7 @@ export async function testFormats(t: Test, lab: Lab, { crmTakesOldRoles }: Shell
         fences: [
           { node: 'mn3', agent: 'fence_lab', params: { plug: 'mn3', pcmk_delay_max: '2s' } },
           { node: 'all', agent: 'fence_lab', params: { pcmk_host_map: 'mn1:1;mn2:2' } },
+          { node: 'mn4', agent: 'fence_lab', params: {}, traits: { cutsStorage: true, needsUnfencing: true } },
         ],
       }),
     ],

@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { writeDurably } from '../../host/files/atomicfile';
+import { redact } from '../../host/programs/redact';
 import { failureText } from '../../host/programs/run';
 import { Failure } from '../../ocf/failure';
 import { type ClusterAccess, runTool, runToolOk } from '../state/access';
@@ -65,7 +66,7 @@ export async function verifyDraft(draft: Draft): Promise<void> {
   if (result.code === 0 || onlyWarned.test(said)) return;
   const errors = said.split('\n').filter((line) => /\berror:/.test(line));
   const reason =
-    errors.length > 0 ? errors.map((line) => line.replace(/^.*error:\s*/, '')).join('; ') : failureText(result);
+    errors.length > 0 ? errors.map((line) => redact(line.replace(/^.*error:\s*/, ''))).join('; ') : failureText(result);
   throw new Failure('cib-invalid', `the configuration is invalid: ${reason}`);
 }
 

@@ -3,16 +3,17 @@ import { readLocalFile } from '../../host/files/localfile';
 import { Failure } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/returncodes';
 import { buildModel, filesystemId, pingId, type Surroundings } from '../configuration/model';
-import { render } from '../configuration/render';
+import { render, valueProblem } from '../configuration/render';
 import { type GroupOptions, optionProblems } from '../configuration/resources';
-import { arbiterId } from '../fencing/devices';
+import { arbiterId, fenceId } from '../fencing/devices';
 import { type ClusterAccess, queryCib, runTool, runToolOk } from '../state/access';
-import { allNodes, type Cib, clusterProperty, findResource, isFalse } from '../state/cib';
+import { allNodes, type Cib, clusterProperty, findResource, isFalse, parseCib } from '../state/cib';
 import { registeredParameters } from '../state/group';
 import { resolveStorage } from '../state/storage';
 import { type CarriedOver, carryOver } from './carryover';
 import { applyPatch, backUp, backupDirectory, type Draft, draftPatch, merge, verifyDraft } from './change';
 import { examineFencing } from './fencing-requirements';
+import { requireValues } from './read-back';
 
 /** What is to be registered. */
 export interface RegistrationRequest extends Omit<Surroundings, 'storage' | 'notOn' | 'existing'> {
@@ -53,7 +54,7 @@ export interface RegistrationResult {
 /**
  * Finds out what registering would change, without changing anything: a copy of the configuration is worked on.
  * @throws Failure `bad-option` (2), `cluster-down`, `missing-program` (5), `nodes-unnamed`, `no-fencing`, `id-taken`,
- * `partly-registered`, `after-unknown`, `after-fencing`, `after-not-promotable`, `fence-unknown`, `cluster-refused`, `cib-invalid`, `bad-template` (2).
+ * `partly-registered`, `after-unknown`, `after-fencing`, `after-not-promotable`, `fence-unknown`, `value-altered`, `cluster-refused`, `cib-invalid`, `bad-template` (2).
  */
 export async function planRegistration(
   request: RegistrationRequest,
@@ -76,14 +77,16 @@ export async function planRegistration(
   const patch = await draftPatch(cib.text, access, async (draft) => {
     // Pacemaker 3 warns of the old names of roles, which an old schema asks for, and crmsh 5 refuses what is warned of.
     const trouble = storage?.promoted && storage.oldRoles;
-    const withSecrets = carried.model.fences.length > 0;
+    const added = fences.filter(({ node }) => !findResource(cib, fenceId(node)));
     // What is there beside the group may have an administrator's settings, and pcs does not make it twice.
     const isAllNew = carried.isNew && ![arbiterId, filesystemId, pingId].some((id) => findResource(cib, id));
     if (isAllNew) shell = request.shell ?? (trouble ? 'cibadmin' : await installedShell(draft.access));
     // pcs takes everything as arguments, which every user can see.
-    if (shell === 'pcs' && withSecrets) shell = 'cibadmin';
+    if (shell === 'pcs' && added.length > 0) shell = 'cibadmin';
+    if (shell === 'crm' && valueProblem(carried.model, 'crm')) shell = 'cibadmin';
     await load(carried, shell, draft, request.templates);
     await verifyDraft(draft);
+    requireValues(added, await queryCib(draft.access));
   });
   return { changes, kept, shell, before: cib.text, patch };
 }
@@ -116,6 +119,9 @@ export async function register(
       `the cluster accepted the configuration but does not show it (${left.join('; ')}); as it was: ${backup}`,
     );
   }
+  const before = await parseCib(plan.before);
+  const added = request.fences?.filter(({ node }) => !findResource(before, fenceId(node))) ?? [];
+  requireValues(added, await queryCib(access));
   return { changed: true, plan, backup };
 }
 

@@ -4,6 +4,7 @@ import { Failure, messageOf } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/returncodes';
 import { everyNode, type Traits } from '../fencing/devices';
 import { sbdDisks, sbdFiles } from '../fencing/traits';
+import { whyUnstorable } from './quoting';
 import { inShell } from './shell';
 
 /** A fencing device that is to be registered: what makes sure that a node is off. */
@@ -31,16 +32,27 @@ export function fenceProblem(text: string): string | undefined {
 
 /**
  * Reads the text of a fencing device; `key=@/file` is the first line of that file.
- * @throws Failure `bad-option` (2): a text of another form, a file that cannot be read or that others can read.
+ * @throws Failure `bad-option` (2): a text of another form, a file that cannot be read or that others can read, a value that the CIB cannot hold.
  */
 export function readFence(text: string): FenceRequest {
   const parsed = parseFence(text);
   if (typeof parsed === 'string') throw badFence(`--fence ${text.split(':')[0]}: ${parsed}`);
-  const params = Object.entries(parsed.params).map(([key, value]) => [
-    key,
-    value.startsWith('@/') ? secretFrom(value.slice(1)) : value,
-  ]);
+  const params = Object.entries(parsed.params).map(([key, given]) => {
+    const value = given.startsWith('@/') ? secretFrom(given.slice(1)) : given;
+    const problem = whyUnstorable(value);
+    if (problem) throw badFence(`--fence ${parsed.node}: ${key} ${problem}: choose another value`);
+    return [key, value];
+  });
   return { ...parsed, params: Object.fromEntries(params) };
+}
+
+/** Values that reach the CIB intact, but not the device: the stock fence agents strip them. */
+export function strippedValues({ node, params }: FenceRequest): string[] {
+  return Object.entries(params).flatMap(([key, value]) => {
+    const quoted = /^".*"$/s.test(value.trimEnd()) ? ['is enclosed in double quotes'] : [];
+    const found = [...quoted, ...(value === value.trimEnd() ? [] : ['ends in a blank'])].join(' and ');
+    return found ? [`--fence ${node}: ${key} ${found}, which the stock fence agents strip before they use it`] : [];
+  });
 }
 
 /**
@@ -53,9 +65,10 @@ function parseFence(text: string): FenceRequest | string {
     return `must be ${fenceForm} (or ${everyNode}=… for one that fences every node), for example mn1=fence_ipmilan:lanplus=1,ip=10.0.0.11,username=root,password=@/root/ipmi.password`;
   }
   const params: Record<string, string> = {};
-  for (const pair of rest?.split(/(?<!\\),/).map((part) => part.replaceAll('\\,', ',')) ?? []) {
-    const [, key, value] = /^([A-Za-z_][\w-]*)=([^\n]+)$/.exec(pair) ?? [];
-    if (key === undefined || value === undefined) {
+  for (const pair of rest === undefined ? [] : pairsOf(rest)) {
+    const [, key, written] = /^([A-Za-z_][\w-]*)\s*=([^\n]+)$/.exec(pair) ?? [];
+    const value = written && (/^(["'])(.*)\1$/.exec(written)?.[2] ?? written.replaceAll('\\,', ','));
+    if (key === undefined || !value) {
       return `has "${secretKey.test(pair.split('=')[0] ?? '') ? '***' : pair}" where key=value is expected (a comma within a value is written \\,)`;
     }
     if (Object.hasOwn(params, key)) return `has ${key} twice`;
@@ -65,6 +78,12 @@ function parseFence(text: string): FenceRequest | string {
     params[key] = value;
   }
   return { node, agent, params };
+}
+
+/** Splits at commas, except at one that is escaped or stands in a quoted value. Blanks after a comma are dropped. */
+function pairsOf(text: string): string[] {
+  const pair = /(?:^|,)\s*([^=,]*=(?:"[^"]*"|'[^']*')(?=,|$)|(?:\\,|[^,])*)/g;
+  return [...text.matchAll(pair)].map(([, found = '']) => found);
 }
 
 /** What is wrong with devices taken together: a node that has two. */

@@ -7,6 +7,24 @@ export const quoting = {
   cib: xmlText,
 } as const;
 
+/** Why a value would not arrive in the CIB as it is, whichever way it is loaded; to be read behind its name. It never quotes the value. */
+export function whyUnstorable(value: string): string | undefined {
+  // Pacemaker 2 turns a tab into blanks and other control characters into octal escapes; XML has no room for the rest.
+  if (/[\0-\x1f\x7f\uFFFE\uFFFF]|\p{Surrogate}/u.test(value)) return 'contains a tab or another control character';
+  // That is what a byte that is not UTF-8 has become in an argument.
+  if (value.includes('\uFFFD')) return 'is not valid UTF-8';
+  // Pacemaker 2.1 stops escaping at the first character that is not ASCII, and cuts the value off when it reads it again.
+  if (/[^\0-\x7f].*[<&"]/s.test(value))
+    return 'has <, & or " after a character that is not ASCII, which Pacemaker cannot store';
+  return value.toLowerCase() === '#default' ? 'is "#default", which Pacemaker takes for no value' : undefined;
+}
+
+/** What crmsh cannot load besides: it stores character references in place of other characters than ASCII, and misreads \". */
+export function whyCrmAlters(value: string): string | undefined {
+  if (/[^\0-\x7f]/.test(value)) return 'has a character that is not ASCII';
+  return value.includes('\\"') ? 'has a backslash before a double quote' : undefined;
+}
+
 export function xmlText(value: string): string {
   return value.replace(/[&<>"']/g, (sign) => `&#${sign.charCodeAt(0)};`);
 }

@@ -1,10 +1,11 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { decodeText, readSmallFile, textLines } from '../../host/files/text-file';
 import { programFile } from '../../host/programs/self';
-import { errnoOf, Failure, messageOf } from '../../ocf/failure';
+import { Failure, messageOf } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/returncodes';
 import { buildModel, type ClusterModel, type Constraint, provider, type Resource } from './model';
-import { quoting } from './quoting';
+import { quoting, whyCrmAlters, whyUnstorable } from './quoting';
 
 /** The shapes of the three formats. */
 const templateFiles = { crm: 'group.crm', pcs: 'group.pcs', cib: 'group.xml' } as const;
@@ -16,12 +17,36 @@ export const formats = Object.keys(templateFiles) as readonly Format[];
 
 /**
  * Writes the model down in one format, by the template of that format in the directory `templates`; unset: xcatha's own.
- * @throws Failure `bad-template` (2), `no-templates` (5).
+ * @throws Failure `bad-option` (2) for a value that would not arrive unchanged, `bad-template` (2), `no-templates` (5).
  */
 export function render(model: ClusterModel, format: Format, templates?: string): string {
+  const problem = valueProblem(model, format);
+  if (problem) throw new Failure('bad-option', problem, ReturnCode.arguments);
   const file = join(templates || templateDirectory(), templateFiles[format]);
   const filled = fillTemplate(readTemplate(file), scopeOf(model), quoting[format], file);
   return format === 'crm' ? endContinuations(filled) : filled;
+}
+
+/** The first parameter that would not arrive in the CIB unchanged by way of a format, and why. */
+export function valueProblem(model: ClusterModel, format: Format): string | undefined {
+  const { resources, network, filesystem, fences, arbiter, connectivity } = model;
+  const all = [
+    ...resources,
+    network.resource,
+    filesystem,
+    arbiter?.device,
+    connectivity?.ping,
+    ...fences.map(({ device }) => device),
+  ];
+  for (const { id, params } of all.filter((resource) => resource !== undefined)) {
+    for (const { name, value } of params.settings) {
+      const unstorable = whyUnstorable(value);
+      if (unstorable) return `${name} of ${id} ${unstorable}: choose another value`;
+      const altered = format === 'crm' ? whyCrmAlters(value) : undefined;
+      if (altered) return `${name} of ${id} ${altered}, which crm would alter: use --format cib`;
+    }
+  }
+  return undefined;
 }
 
 /**
@@ -63,10 +88,10 @@ export function templateDirectory(): string {
 
 function readTemplate(file: string): string {
   try {
-    return readFileSync(file, 'utf8');
+    if (!existsSync(file)) throw new Error('there is no such file');
+    return textLines(decodeText(readSmallFile(file).bytes)).join('\n');
   } catch (error) {
-    const problem = errnoOf(error) === 'ENOENT' ? 'there is no such file' : messageOf(error);
-    throw new Failure('bad-template', `cannot read the template ${file}: ${problem}`, ReturnCode.arguments);
+    throw new Failure('bad-template', `cannot read the template ${file}: ${messageOf(error)}`, ReturnCode.arguments);
   }
 }
 

@@ -1,7 +1,12 @@
 import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
-import { fenceProblem, readFence, secondDeviceProblem } from '../../../../lib/cluster/configuration/fencing';
+import {
+  fenceProblem,
+  readFence,
+  secondDeviceProblem,
+  strippedValues,
+} from '../../../../lib/cluster/configuration/fencing';
 import { Failure } from '../../../../lib/ocf/failure';
 
 test('a fencing device is read from its text, and its secret from a file', async (t) => {
@@ -47,4 +52,32 @@ test('a file with a secret is there, for root alone, and not empty', async (t) =
   t.throws(read('absent'), { message: /cannot be read/ });
   writeFileSync(join(directory, 'absent'), 'x', { mode: 0o600 });
   t.equal(read('absent')().params.password, 'x');
+});
+
+test('enclosing quotes and blanks after a comma are not part of a value', async (t) => {
+  t.same(readFence(`mn1=fence_x:username="root", a='x,y',b="it's",c=say "hi",d="`).params, {
+    username: 'root',
+    a: 'x,y',
+    b: "it's",
+    c: 'say "hi"',
+    d: '"',
+  });
+  t.match(fenceProblem('mn1=fence_x:password="open"'), /has a secret in password/);
+  t.match(fenceProblem('mn1=fence_x:ip=""'), /where key=value/);
+});
+
+test('a password is taken as it was saved, refused where the CIB would alter it, and warned of where the agent would', async (t) => {
+  const file = join(t.testdir(), 'password');
+  const read = (content: string | Buffer) => {
+    writeFileSync(file, content, { mode: 0o600 });
+    return readFence(`mn1=fence_x:password=@${file}`);
+  };
+  t.equal(read('Grüße1\n').params.password, 'Grüße1');
+  t.equal(read('\uFEFFSecret1\r\n').params.password, 'Secret1');
+  for (const content of [Buffer.from('Grüße1', 'latin1'), 'Sec\tret', 'Sec\x1bret', 'Secrüt&1', '#Default']) {
+    t.throws(() => read(content), { code: 2, message: /^(?!.*Sec)/ }, JSON.stringify(String(content)));
+  }
+  t.match(strippedValues(read('Secret1 \n')), [/^--fence mn1: password ends in a blank, which/]);
+  t.match(strippedValues(read('"Secret1"\n')), [/^--fence mn1: password is enclosed in double quotes, which/]);
+  t.same(strippedValues(read(' "Secret1\n')), []);
 });

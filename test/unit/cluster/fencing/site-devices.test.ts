@@ -88,9 +88,7 @@ test("a node's first own device does not hide the level for all nodes", async (t
 
 test("a new device that the site's own levels would not use is pointed out", async (t) => {
   const cib = await cluster([sbd], [level('mn1', 1, 'sbd', 'own')]);
-  t.match(fencingWarnings(readFencing(cib), bothNodes), [
-    /^--fence mn1: your fencing levels for mn1 do not name fence-mn1/,
-  ]);
+  t.match(fencingWarnings(cib, bothNodes), [/^--fence mn1: your fencing levels for mn1 do not name fence-mn1/]);
 });
 
 test('kdump alone is no fencing, nor is diskless SBD on two nodes without a quorum device', async (t) => {

@@ -1,0 +1,47 @@
+import { Failure } from '../../ocf/failure';
+import type { FenceRequest } from '../configuration/fencing';
+import { buildModel } from '../configuration/model';
+import { render } from '../configuration/render';
+import type { GroupOptions } from '../configuration/resources';
+import { fenceId, lacksUnfencing, readDevices } from '../fencing/devices';
+import { type ClusterAccess, queryCib, runToolOk } from '../state/access';
+import type { Cib } from '../state/cib';
+import { draftPatch } from './change';
+
+// A password that is altered on its way into the CIB shows only when a node has to be fenced. So what was written is read back.
+
+/** The parameters of a requested device that the CIB has with another value, or not at all. */
+export function differingParameters({ node, params }: FenceRequest, cib: Cib): string[] {
+  const stored = readDevices(cib).find(({ id }) => id === fenceId(node))?.params ?? {};
+  return Object.keys(params).filter((name) => stored[name] !== params[name]);
+}
+
+/** Makes sure that the CIB has these devices as they were requested. No value is quoted. @throws Failure `value-altered`. */
+export function requireValues(fences: readonly FenceRequest[], cib: Cib): void {
+  for (const fence of fences) {
+    const id = fenceId(fence.node);
+    const stored = readDevices(cib, { [id]: fence.traits }).find((device) => device.id === id);
+    const altered = [
+      ...differingParameters(fence, cib),
+      ...(stored && lacksUnfencing(stored) ? ['meta provides'] : []),
+    ];
+    if (altered.length === 0) continue;
+    const advice = 'use only ASCII characters in the value, and check the templates if you have your own';
+    throw new Failure('value-altered', `${altered.join(', ')} of ${id} did not arrive in the CIB unchanged: ${advice}`);
+  }
+}
+
+/** Loads devices into an empty configuration, to see whether this node's Pacemaker can store them. @throws Failure `value-altered`. */
+export async function rehearseDevices(
+  fences: readonly FenceRequest[],
+  options: GroupOptions,
+  access: ClusterAccess,
+): Promise<void> {
+  if (fences.length === 0) return;
+  const { stdout: empty } = await runToolOk('cibadmin', ['--empty'], access);
+  await draftPatch(empty, access, async (draft) => {
+    const input = render(buildModel(options, { fences }), 'cib');
+    await runToolOk('cibadmin', ['--modify', '--allow-create', '--xml-pipe'], draft.access, { input });
+    requireValues(fences, await queryCib(draft.access));
+  });
+}

@@ -1,0 +1,22 @@
+import { test } from 'tap';
+import { requireValues } from '../../../../lib/cluster/change/read-back';
+import { fencingWarnings } from '../../../../lib/setup/fencing';
+import { cluster, device, ipmi, request } from '../fencing/clusters';
+
+const wanted = [request('mn1', 'fence_ipmilan', { ip: '10.0.1.11', password: 'Grüße1' })];
+const stored = (password: string) => cluster([ipmi('fence-mn1', 'mn1', { ip: '10.0.1.11', password })]);
+
+test('a value that has been altered is named, and never quoted', async (t) => {
+  requireValues(wanted, await stored('Gr&#252;&#223;e1'));
+  const altered = await stored('Gr&amp;#252;&amp;#223;e1');
+  t.throws(() => requireValues(wanted, altered), {
+    id: 'value-altered',
+    message: /^password of fence-mn1 did not arrive(?!.*Gr)/,
+  });
+  t.match(fencingWarnings(altered, wanted), [/has fence-mn1 already, which stays as it is, with another password:/]);
+});
+
+test('so is unfencing that a template has left out', async (t) => {
+  const cib = await cluster([device('fence-all', 'fence_scsi')]);
+  t.throws(() => requireValues([request('all', 'fence_scsi')], cib), { message: /^meta provides of fence-all/ });
+});
