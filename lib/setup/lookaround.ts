@@ -12,6 +12,7 @@ import { quorumObstacle, startupObstacle } from '../cluster/state/readiness';
 import { installedRelease, releaseFinding } from '../cluster/state/release';
 import { clusterSituation } from '../cluster/state/situation';
 import { resolveStorage } from '../cluster/state/storage';
+import { unsafeRepairProblem } from '../cluster/state/tagged-device';
 import { missingReader } from '../database/moving';
 import { provisionFor } from '../database/provisions';
 import { localAccounts } from '../host/accounts';
@@ -241,6 +242,9 @@ async function lookAtCluster(options: SetupOptions, deadline: Deadline) {
   const problem = nodeNamesProblem(options, fences, cib, node);
   if (problem !== undefined) throw new Refusal([problem]);
   const { resources } = await clusterSituation(access);
+  const activeOn = resources.find(({ id }) => id === firstResource)?.nodes[0];
+  const unsafe = unsafeRepairProblem(cib, activeOn);
+  if (unsafe) throw new Refusal([unsafe]);
   return {
     node,
     clusterNodes: clusterNodes(cib),
@@ -249,7 +253,7 @@ async function lookAtCluster(options: SetupOptions, deadline: Deadline) {
     registered: registered !== undefined,
     registeredNic: registered?.[firstResource]?.nic,
     registeredAttach: registered?.['xcat-shareddata']?.attach as AttachMode | undefined,
-    activeOn: resources.find(({ id }) => id === firstResource)?.nodes[0],
+    activeOn,
   };
 }
 

@@ -1,7 +1,6 @@
-import { isDeviceTag, linkOfTag } from '../../cluster/configuration/device-tag';
 import { valuesOf, type XmlElement } from '../../cluster/state/cib';
 import { filesystemResources } from '../../cluster/state/storage';
-import { shellWord } from '../../host/programs/shell-word';
+import { taggedDevice } from '../../cluster/state/tagged-device';
 import { type Check, check, ok, problem, together, type Verdict } from '../check';
 import { NotApplicable } from '../fact';
 import { registeredCluster, theSettings } from '../site';
@@ -18,12 +17,10 @@ export const deviceCheck: Check = check(
 );
 
 function deviceVerdict(resource: XmlElement): Verdict {
-  const { id } = resource.attributes;
-  const { device = '' } = valuesOf(resource, 'instance_attributes');
-  if (!isDeviceTag(device)) return ok(`${id} mounts ${device}`);
-  const link = shellWord(linkOfTag(device) ?? '/dev/disk/by-uuid/UUID');
+  const tagged = taggedDevice(resource);
+  if (!tagged) return ok(`${resource.attributes.id} mounts ${valuesOf(resource, 'instance_attributes').device}`);
   return problem(
-    `${id} has device=${device}, which the Filesystem agent cannot mount, so the next failover fails`,
-    `crm resource param ${id} set device ${link} (or, if it was registered with --device, run xcatha-setup again on the management node); that restarts the management node`,
+    `${tagged.text}, so its next start fails`,
+    `${tagged.command}, which restarts the management node; where that runs and was set up with --device, running xcatha-setup again does the same`,
   );
 }

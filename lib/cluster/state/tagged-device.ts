@@ -1,0 +1,27 @@
+import { shellWord } from '../../host/programs/shell-word';
+import { isDeviceTag, linkOfTag } from '../configuration/device-tag';
+import { filesystemId } from '../configuration/model';
+import { inShell } from '../configuration/shell';
+import { type Cib, findResource, valuesOf, type XmlElement } from './cib';
+
+/** What is wrong with a Filesystem resource whose device is a tag, and the crm command that repairs it. Undefined for any other. */
+export function taggedDevice(resource: XmlElement): { readonly text: string; readonly command: string } | undefined {
+  const { id } = resource.attributes;
+  const { device = '' } = valuesOf(resource, 'instance_attributes');
+  if (!isDeviceTag(device)) return undefined;
+  return {
+    text: `${id} has device=${device}, which the Filesystem agent cannot mount`,
+    command: `crm resource param ${id} set device ${shellWord(linkOfTag(device) ?? '/dev/disk/by-uuid/UUID')}`,
+  };
+}
+
+/**
+ * Why the set-up must not replace a tag while the management node runs nowhere. It needs the disk mounted by hand then, which Pacemaker
+ * does not know of: with the new device it would mount the disk on another node too.
+ */
+export function unsafeRepairProblem(cib: Cib, activeOn: string | undefined): string | undefined {
+  const resource = activeOn === undefined ? findResource(cib, filesystemId) : undefined;
+  const tagged = resource && taggedDevice(resource);
+  if (!tagged) return undefined;
+  return `${tagged.text}, and the management node does not run: unmount the disk wherever it was mounted by hand, then run ${inShell(tagged.command)}`;
+}

@@ -1,0 +1,17 @@
+import { test } from 'tap';
+import type { Cib } from '../../../../lib/cluster/state/cib';
+import { unsafeRepairProblem } from '../../../../lib/cluster/state/tagged-device';
+import { cib } from '../sources';
+
+function mounting(device: string): Promise<Cib> {
+  const parameters = `<instance_attributes id="i"><nvpair id="d" name="device" value="${device}"/></instance_attributes>`;
+  return cib(`<primitive id="fs-xcat" class="ocf" provider="heartbeat" type="Filesystem">${parameters}</primitive>`);
+}
+
+test('the set-up replaces a tag only while the cluster knows where the disk is mounted', async (t) => {
+  const tagged = await mounting('LABEL=a/b');
+  t.match(unsafeRepairProblem(tagged, undefined), /unmount the disk .* device[ =]'\/dev\/disk\/by-label\/a\\x2fb'$/);
+  t.equal(unsafeRepairProblem(tagged, 'mn1'), undefined);
+  t.equal(unsafeRepairProblem(await mounting('/dev/sdb'), undefined), undefined);
+  t.equal(unsafeRepairProblem(await cib(), undefined), undefined);
+});
