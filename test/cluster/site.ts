@@ -34,6 +34,8 @@ export interface SiteChoices {
   readonly fencedBy?: 'lab' | 'setup';
   /** Whether corosync has a network of its own. */
   readonly clusterNetwork?: boolean;
+  /** The nodes come without xcatha, and the test installs it. */
+  readonly withoutXcatha?: boolean;
 }
 
 /** What is told of a site, by the titles of the tests. */
@@ -86,7 +88,8 @@ export class Site {
   /** Two fresh nodes, nothing set up yet; the first one's xCAT has a compute node, cn1, on the chosen database. Throws what the lab throws. */
   static async fresh(name: string, log: (line: string) => void, choices: SiteChoices = {}): Promise<Site> {
     const { profile = 'debian12', fencedBy = 'lab', clusterNetwork = false } = choices;
-    const options = { name, log, profile, ...builtTrees() };
+    const { xcathaTree, ...xcat } = builtTrees();
+    const options = { name, log, profile, ...xcat, ...(xcathaTree && !choices.withoutXcatha && { xcathaTree }) };
     // All begin with an xCAT that has just been configured. Corosync's second network is on the disks too.
     const isUsual = profile === 'debian12' && !clusterNetwork;
     const disks = isUsual ? await sharedDisks('xcat', { ...options, cluster: false }) : undefined;
