@@ -34,7 +34,8 @@ export async function deferDegraded(monitor: ClusterAction, reason: string, dead
   } catch {
     return false;
   }
-  return updateAttribute(monitor, `--update=${reason.replace(/\p{Cc}/gu, ' ')}`, deadline);
+  // Pacemaker's tools refuse an argument that is not ASCII in the C locale. The log has the reason unchanged.
+  return updateAttribute(monitor, `--update=${reason.replace(/[^ -~]/gu, '?')}`, deadline);
 }
 
 /**
