@@ -1,17 +1,19 @@
 import { shellWord } from '../../host/programs/shell-word';
 import { isDeviceTag, linkOfTag } from '../configuration/device-tag';
 import { filesystemId } from '../configuration/model';
-import { inShell } from '../configuration/shell';
 import { type Cib, findResource, valuesOf, type XmlElement } from './cib';
 
-/** What is wrong with a Filesystem resource whose device is a tag, and the crm command that repairs it. Undefined for any other. */
+/** What is wrong with a Filesystem resource whose device is a tag, and the command that repairs it. Undefined for any other. */
 export function taggedDevice(resource: XmlElement): { readonly text: string; readonly command: string } | undefined {
   const { id } = resource.attributes;
   const { device = '' } = valuesOf(resource, 'instance_attributes');
   if (!isDeviceTag(device)) return undefined;
+  const link = linkOfTag(device) ?? '/dev/disk/by-uuid/UUID';
+  // crm resource param would drop backslashes. crm_resource takes only ASCII, in any locale, unless CHARSET is set.
+  const charset = /[^\p{ASCII}]/u.test(link) ? 'CHARSET=UTF-8 ' : '';
   return {
     text: `${id} has device=${device}, which the Filesystem agent cannot mount`,
-    command: `crm resource param ${id} set device ${shellWord(linkOfTag(device) ?? '/dev/disk/by-uuid/UUID')}`,
+    command: `${charset}crm_resource -r ${id} -p device -v ${shellWord(link)}`,
   };
 }
 
@@ -23,5 +25,5 @@ export function unsafeRepairProblem(cib: Cib, activeOn: string | undefined): str
   const resource = activeOn === undefined ? findResource(cib, filesystemId) : undefined;
   const tagged = resource && taggedDevice(resource);
   if (!tagged) return undefined;
-  return `${tagged.text}, and the management node does not run: unmount the disk wherever it was mounted by hand, then run ${inShell(tagged.command)}`;
+  return `${tagged.text}, and the management node does not run: unmount the disk wherever it was mounted by hand, then run ${tagged.command}`;
 }

@@ -10,7 +10,11 @@ function mounting(device: string): Promise<Cib> {
 
 test('the set-up replaces a tag only while the cluster knows where the disk is mounted', async (t) => {
   const tagged = await mounting('LABEL=a/b');
-  t.match(unsafeRepairProblem(tagged, undefined), /unmount the disk .* device[ =]'\/dev\/disk\/by-label\/a\\x2fb'$/);
+  t.match(
+    unsafeRepairProblem(tagged, undefined),
+    /unmount the disk .* crm_resource -r fs-xcat -p device -v '\/dev\/disk\/by-label\/a\\x2fb'$/,
+  );
+  t.match(unsafeRepairProblem(await mounting('LABEL=dät'), undefined), /run CHARSET=UTF-8 crm_resource /);
   t.equal(unsafeRepairProblem(tagged, 'mn1'), undefined);
   t.equal(unsafeRepairProblem(await mounting('/dev/sdb'), undefined), undefined);
   t.equal(unsafeRepairProblem(await cib(), undefined), undefined);
