@@ -12,6 +12,7 @@ vipTests('vip-names', {
   'the hosts file or nsswitch.conf is a link': linkedFiles,
   'files that cannot be changed are a warning, and the address comes up all the same': immutableFiles,
   'names that somebody changed are a warning': drift,
+  'files that are saved with CRLF on the active node lose our lines at the stop': savedWithCrlf,
   'a resolv.conf that another program writes is left alone': foreignResolvConf,
   'a resolv.conf of another program that begins with the address is as it should be': foreignButRight,
   'systemd-resolved is told of the address, and asks it': systemdResolved,
@@ -46,6 +47,10 @@ async function oddFiles(t: Test, agents: AgentNode): Promise<void> {
     ['printf "10.88.0.1 mn1\\n10.88.0.100 old alias\\n10.88.0.11 cn1\\n" >/etc/hosts', 'the address has other names'],
     ['printf "10.88.0.1 mn1\\n10.88.0.100 old xcatmn\\n10.88.0.11 cn1\\n" >/etc/hosts', 'the name is among others'],
     ['printf "10.88.0.1 mn1\\n" >/etc/hosts; chown 1:1 /etc/hosts; chmod 600 /etc/hosts', 'another owner and mode'],
+    ['printf "10.88.0.9 XCATMN\\n10.88.0.100 xcatmn\\n" >/etc/hosts', 'another address has it in upper case'],
+    ['printf "\\357\\273\\27710.88.0.100 xcatmn\\n" >/etc/hosts', 'a BOM hides the entry'],
+    ['printf "10.88.0.1 mn1\\r10.88.0.100 xcatmn\\r" >/etc/hosts', 'CR alone ends the lines'],
+    ['sed -i "s/^hosts:.*/  hosts: dns/" /etc/nsswitch.conf', 'an indented hosts line without files'],
     ['rm /etc/resolv.conf', 'no resolv.conf'],
     ['printf "nameserver 10.88.0.100\\n" >/etc/resolv.conf', 'the address is the name server already'],
     ['sed -i "s/^hosts:.*/hosts: dns files/" /etc/nsswitch.conf', 'DNS before files'],
@@ -149,6 +154,21 @@ async function drift(t: Test, agents: AgentNode): Promise<void> {
       if (change.startsWith('hostname')) await node.run(['hostname', 'mn1']);
     });
   }
+}
+
+async function savedWithCrlf(t: Test, agents: AgentNode): Promise<void> {
+  const { node } = agents;
+  const change = 'echo "10.88.0.1 mn1" >/etc/hosts; echo "hosts: dns files" >/etc/nsswitch.conf';
+  await withFiles(agents, change, async () => {
+    const before = await node.run(['cat', ...nameFiles]);
+    succeeds(t, await agents.call('xcat-vip', 'start', vip));
+    await node.run(['sed', '-i', 's/$/\\r/', ...nameFiles]);
+    const monitor = await agents.monitor('xcat-vip', vip);
+    ends(t, monitor, 190, 'names-drift', 'glibc takes no name server from such a line');
+    t.match(monitor.stderr, /resolv\.conf .* CRLF/);
+    succeeds(t, await agents.call('xcat-vip', 'stop', vip));
+    t.equal((await node.run(['cat', ...nameFiles])).replaceAll('\r', ''), before);
+  });
 }
 
 async function foreignResolvConf(t: Test, agents: AgentNode): Promise<void> {
