@@ -1,6 +1,7 @@
 import { configuredExports, currentExports, type NfsExport } from '../../host/exports';
 import { isBelow } from '../../host/files/paths';
 import { listeningPorts } from '../../host/network/ports';
+import { errorLine } from '../../host/programs/error-line';
 import { isActive, stopUnit } from '../../host/programs/units';
 import { onStorage, programOnStorage } from '../../host/storage/storage';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
@@ -73,7 +74,8 @@ export async function stopNfs(
 async function exportfs(args: readonly string[], deadline: Deadline): Promise<void> {
   const directory = attachedSet()?.directory ?? '/install';
   const { code, stderr } = await programOnStorage(directory, ['exportfs', ...args], deadline, limitMs);
-  if (code !== 0) throw new Failure('nfs-exports', `exportfs ${args.join(' ')}: ${stderr.trim() || `code ${code}`}`);
+  if (code !== 0)
+    throw new Failure('nfs-exports', `exportfs ${args.join(' ')}: ${errorLine(stderr) || `code ${code}`}`);
 }
 
 async function unlock(deadline: Deadline): Promise<void> {

@@ -1,4 +1,6 @@
+import { writeFileSync } from 'node:fs';
 import { test } from 'tap';
+import { agent as xcatDb } from '../../../agents/xcat-db';
 import { fact } from '../../../lib/check/fact';
 import { inspect } from '../../../lib/check/inspect';
 import { nameFacts } from '../../../lib/check/look/host';
@@ -6,6 +8,7 @@ import type { Look } from '../../../lib/check/site';
 import { staticHostname } from '../../../lib/host/names/static-hostname';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { engineProblem } from '../../../lib/setup/ownxcat';
+import { parseCfgloc } from '../../../lib/xcat/data/cfgloc';
 import { localSet, readManifest } from '../../../lib/xcat/data/manifest';
 import { machine } from '../agents/machine';
 import { passiveLook } from './samples';
@@ -42,6 +45,21 @@ test('/etc/hostname with a comment, and set.json with a BOM', async (t) => {
 test('the set-up refuses a cfgloc that xCAT cannot read', async (t) => {
   machine(t, { files: { '/etc/xcat/cfgloc': 'Pg:dbname=xcatdb;host=10.88.0.100|xcatadm|secret\r\n' } });
   t.match(engineProblem('postgresql', '10.88.0.100', []), /cfgloc has CRLF line ends/);
+});
+
+test('such a cfgloc degrades a running xcat-db, keeps it from starting, and is a problem for check', async (t) => {
+  const good = await passiveLook();
+  const files = Object.fromEntries(['site', 'policy', 'nodelist'].map((table) => [`/etc/xcat/${table}.sqlite`, '']));
+  const node = machine(t, { files });
+  t.match(await node.run(xcatDb, 'start'), { code: 0 });
+  const text = '\uFEFFSQLite:/etc/xcat\n';
+  writeFileSync('/etc/xcat/cfgloc', text);
+  const reason = /^\[bad-cfgloc\] .*byte order mark/;
+  t.match(await node.run(xcatDb, 'monitor', {}, 10), { code: 190, reason });
+  t.match(await node.run(xcatDb, 'stop'), { code: 0 });
+  t.match(await node.run(xcatDb, 'start'), { code: 1, reason });
+  const look = { ...good, cfgloc: { known: parseCfgloc(text) } };
+  t.match(resultOf('database-cfgloc', look), { state: 'problem', evidence: /byte order mark/ });
 });
 
 test('a manifest with a newer layout asks for an upgrade', async (t) => {
