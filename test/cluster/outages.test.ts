@@ -108,7 +108,8 @@ test('a typo in a reloadable parameter of every agent, and xcatd dies: it is res
   await active.run(['systemctl', 'kill', '-s', 'KILL', 'xcatd']);
   await waitUntil(async () => ![before, ''].includes(await invocation(active, 'xcatd')), limitMs, 'xcatd is restarted');
   t.equal((await settled()).name, active.name);
-  t.match(await active.readFile('/var/log/pacemaker/pacemaker.log'), /\[service-down\] xcatd.*regenerate="alwys"/);
+  await waitUntil(areAllReported, limitMs, 'all resources are still degraded');
+  t.match((await status(active)).failures.join('\n'), /\[service-down\] xcatd/, 'status has the real reason');
 
   await active.run(['crm_resource', '--refresh']);
   t.equal((await settled()).name, active.name, 'probes stop nothing');
@@ -183,10 +184,18 @@ async function stopPacemaker(t: Test, node: LabNode): Promise<void> {
 /** Waits until both nodes are online, the cluster is idle and the management node serves. Returns its node. */
 async function settled(): Promise<LabNode> {
   await site.lab.cluster.waitQuorate({ timeoutMs: limitMs });
-  await site.lab.node('mn1').run(['crm_resource', '--wait', '--timeout=240'], { timeoutMs: limitMs });
+  await waitUntil(isIdle, limitMs, 'the cluster is idle');
   const active = await site.waitActive(undefined, limitMs);
   await site.waitServed(limitMs);
   return active;
+}
+
+/** crm_resource --wait does not end while the first result of a monitor is "degraded": then the DC is asked. */
+async function isIdle(): Promise<boolean> {
+  const node = site.lab.node('mn1');
+  if ((await node.exec(['crm_resource', '--wait', '--timeout=5'])).code === 0) return true;
+  const states = await Promise.all(site.lab.nodes.map(({ name }) => node.exec(['crmadmin', '--status', name])));
+  return states.some(({ stdout }) => stdout.includes('S_IDLE'));
 }
 
 function setParameter(node: LabNode, resource: string, name: string, value: string): Promise<string> {
@@ -197,9 +206,16 @@ async function invocation(node: LabNode, unit: string): Promise<string> {
   return (await node.run(['systemctl', 'show', '-p', 'InvocationID', '--value', unit])).trim();
 }
 
-async function status(node: LabNode): Promise<{ readonly code: number | null; readonly degraded: readonly string[] }> {
+interface Status {
+  readonly code: number | null;
+  readonly degraded: readonly string[];
+  readonly failures: readonly string[];
+}
+
+async function status(node: LabNode): Promise<Status> {
   const { code, stdout } = await node.exec(['xcatha-setup', 'status', '--json'], { timeoutMs: limitMs });
-  return { code, degraded: JSON.parse(stdout).degraded };
+  const { degraded, failures } = JSON.parse(stdout);
+  return { code, degraded, failures };
 }
 
 function failover(node: LabNode, ...args: string[]) {

@@ -5,12 +5,13 @@ import { fencingGap, type Gap } from '../../cluster/fencing/gaps';
 import { readFencing } from '../../cluster/fencing/topology';
 import { fencingState } from '../../cluster/state/cib';
 import { type MoveConstraint, moveConstraints } from '../../cluster/state/group';
-import { groupStarts, latest, type Operated, operations } from '../../cluster/state/history';
+import { failCounts, groupStarts, latest, type Operated, operations } from '../../cluster/state/history';
 import { clusterLog, emptyLog, wholeHistory } from '../../cluster/state/log';
-import { localTimeOf } from '../../cluster/state/moment';
+import { localTime, localTimeOf } from '../../cluster/state/moment';
 import { type Cluster, groupObstacles, nodeObstacle, successors } from '../../cluster/state/readiness';
 import { type FencingEvent, failedText, isInTransition, type NodeStatus } from '../../cluster/state/situation';
 import { Deadline } from '../../ocf/deadline';
+import { ReturnCode } from '../../ocf/returncodes';
 import { packagesText } from '../../xcat/services/expected';
 import { retryUnderWay } from '../../xcat/services/runservice';
 import { type OwnRuns, unfinishedRun } from '../checks/host';
@@ -106,7 +107,10 @@ export function reportOf(found: StatusFacts) {
     /** Resources that run and report that they are degraded. */
     degraded: degraded.map(({ resource, node, reason }) => `${resource} on ${node}: ${reason}`),
     /** Actions that have failed since the last cleanup. */
-    failures: failed.map((one) => `${localTimeOf(one.at)}: ${failedText(one)}`),
+    failures: [
+      ...failed.map((one) => `${localTimeOf(one.at)}: ${failedText(one)}`),
+      ...(facts ? overwrittenFailures(facts, history) : []),
+    ],
     /** What holds the cluster up: an agent that is retrying, or settings of an administrator. */
     notes: [
       ...interruptedRun(found),
@@ -115,6 +119,23 @@ export function reportOf(found: StatusFacts) {
       ...(facts ? notesOf(facts, found).map((note) => inShell(note)) : []),
     ],
   };
+}
+
+/** Pacemaker keeps one failed result per resource and node, and "degraded" overwrites it. The log still has what the fail count stands for. */
+function overwrittenFailures(cluster: Cluster, history: readonly Operated[]): string[] {
+  const { failed } = groupFailures(cluster);
+  const counts = failCounts(cluster.cib).filter(({ resource }) =>
+    cluster.situation.resources.some(({ id }) => id === resource),
+  );
+  const lines = counts.flatMap(({ resource, node }) => {
+    const isSame = (one: { readonly resource: string; readonly node: string }) =>
+      one.resource === resource && one.node === node;
+    const last = latest(history.filter((one) => isSame(one) && one.reason !== '' && one.code !== ReturnCode.degraded));
+    return last && !failed.some(isSame)
+      ? [`${localTime(last.since)}: ${last.task} of ${resource} on ${node}: ${last.reason}`]
+      : [];
+  });
+  return [...new Set(lines)];
 }
 
 /** The start of xcat-network brings DNS back only where named runs. */

@@ -51,6 +51,24 @@ test('the last move has no time for DNS where named does not run, and a missing 
   t.equal(statusCode(lacking), 1);
 });
 
+test('a failure that "degraded" has overwritten in the CIB is shown from the log, while its fail count lasts', async (t) => {
+  const at = now.getTime() / 1000;
+  const result = { node: 'mn1', resource: 'xcat-services', task: 'monitor', interval: 20_000, since: at, ended: at };
+  const operations = [
+    { ...result, code: 190, reason: '[parameter-ignored] a typo', since: at + 9 },
+    { ...result, code: 1, reason: '[service-down] xcatd' },
+  ];
+  const failuresWith = async (edits: Edits) =>
+    reportOf({ ...(await goodLook({}, edits)), log: { ...emptyLog, operations }, retrying: { known: undefined } })
+      .failures;
+  const place = '<nvpair id="status-1-.feature-set"';
+  const count = '<nvpair id="q" name="fail-count-xcat-services#monitor_20000" value="1"/>';
+  t.match(await failuresWith({ cib: (text) => text.replace(place, count + place) }), [
+    /on mn1: \[service-down\] xcatd$/,
+  ]);
+  t.strictSame(await failuresWith({}), []);
+});
+
 const stoppedByHand =
   '<meta_attributes id="by-hand"><nvpair id="role" name="target-role" value="Stopped"/></meta_attributes>';
 
