@@ -19,10 +19,10 @@ export function whyUnstorable(value: string): string | undefined {
   return value.toLowerCase() === '#default' ? 'is "#default", which Pacemaker takes for no value' : undefined;
 }
 
-/** What crmsh cannot load besides: it stores character references in place of other characters than ASCII, and misreads \". */
+/** What crmsh cannot load besides: it turns non-ASCII characters into character references, and does not escape backslashes. */
 export function whyCrmAlters(value: string): string | undefined {
   if (/[^\0-\x7f]/.test(value)) return 'has a character that is not ASCII';
-  return value.includes('\\"') ? 'has a backslash before a double quote' : undefined;
+  return /\\("|$)/.test(value) ? 'has a backslash at its end or before a double quote' : undefined;
 }
 
 export function xmlText(value: string): string {
