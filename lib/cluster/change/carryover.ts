@@ -37,6 +37,7 @@ import {
   type XmlElement,
 } from '../state/cib';
 import { type Edits, editDevices, editLevels } from './fencing-changes';
+import { withSiteAttribute } from './ping-attribute';
 
 /** What is found out while the model is compared with the cluster. */
 interface Notes extends Edits {
@@ -76,7 +77,7 @@ export function carryOver(model: ClusterModel, cib: Cib): CarriedOver {
       `the fencing topology, without ${arbiterId}: nothing keeps a node that is cut off from fencing the other one`,
     );
   }
-  const connectivity = model.connectivity && keepConnectivity(model.connectivity, cib, notes);
+  const connectivity = model.connectivity && keepConnectivity(withSiteAttribute(model.connectivity, cib), cib, notes);
   const properties = keepProperties(model.properties, cib, notes);
   const merged = { ...model, meta, resources, network, filesystem, fences, arbiter, connectivity, properties };
   return { model: merged, isNew: group === undefined, ...notes };

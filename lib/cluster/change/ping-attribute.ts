@@ -1,0 +1,32 @@
+import { type Connectivity, pingId } from '../configuration/model';
+import { type Cib, descendants, findResource, primitives, valuesOf, type XmlElement } from '../state/cib';
+
+/** The ping agent's default, which release 3e3a6b7 used. */
+const formerName = 'pingd';
+
+/** The network check as this cluster needs it: where the site's own rules depend on its former attribute, that stays, with its scale. */
+export function withSiteAttribute(wanted: Connectivity, cib: Cib): Connectivity {
+  const writers = primitives(cib).filter(
+    (resource) =>
+      /^pingd?$/.test(resource.attributes.type ?? '') &&
+      (valuesOf(resource, 'instance_attributes').name ?? formerName) === formerName,
+  );
+  const isOthers = writers.length > 0 && writers.every(({ attributes }) => attributes.id !== pingId);
+  const hasRules = descendants(cib.configuration, 'rule').some(
+    (rule) => rule.parent?.attributes.id !== wanted.rule.id && readsFormer(rule),
+  );
+  if (!findResource(cib, pingId) || isOthers || !hasRules) return wanted;
+  const { ping, rule } = wanted;
+  const settings = ping.params.settings.map((one) => (one.name === 'name' ? { ...one, value: formerName } : one));
+  return {
+    ...wanted,
+    ping: { ...ping, params: { ...ping.params, settings }, initial: [...ping.initial, 'multiplier'] },
+    rule: { ...rule, 'score-attribute': formerName },
+  };
+}
+
+function readsFormer({ attributes, children }: XmlElement): boolean {
+  return (
+    attributes['score-attribute'] === formerName || children.some((child) => child.attributes.attribute === formerName)
+  );
+}
