@@ -1,7 +1,7 @@
 import { examineFencing } from '../cluster/change/fencing-requirements';
 import { differingParameters, rehearseDevices } from '../cluster/change/read-back';
 import { plannedFencing } from '../cluster/configuration/arbiter';
-import { type FenceRequest, strippedValues } from '../cluster/configuration/fencing';
+import { exposedSecrets, type FenceRequest, strippedValues } from '../cluster/configuration/fencing';
 import { fenceId } from '../cluster/fencing/devices';
 import { unusedDevices } from '../cluster/fencing/gaps';
 import { readFencing } from '../cluster/fencing/topology';
@@ -23,7 +23,7 @@ export async function reviewFencing(
   const { fences } = await examineFencing(cib, { fences: requested, noFencing: !fencing, nodes });
   const added = fences.filter(({ node }) => !findResource(cib, fenceId(node)));
   await rehearseDevices(added, { ip, directory }, { deadline });
-  return fencingWarnings(cib, fences);
+  return [...(options.fences ?? []).flatMap(exposedSecrets), ...fencingWarnings(cib, fences)];
 }
 
 /** Where a requested device will not have the effect that the administrator expects. */

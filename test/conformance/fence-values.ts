@@ -34,7 +34,7 @@ export async function testFenceValues(t: Test, lab: Lab): Promise<void> {
           [],
         );
         t.same(
-          values.filter((one) => /^[ -~]+$/.test(one) && !/\\"|^#default$/.test(one) && !accepted.includes(one)),
+          values.filter((one) => /^[ -~]+$/.test(one) && !/\\("|$)|^#default$/.test(one) && !accepted.includes(one)),
           [],
           'printable ASCII is accepted',
         );
@@ -60,7 +60,9 @@ export async function testFenceValues(t: Test, lab: Lab): Promise<void> {
 
 function modelWith(values: readonly string[]) {
   const params = Object.fromEntries(values.map((one, at) => [`p${at}`, one]));
-  return buildModel(usual, { fences: [{ node: 'all', agent: 'fence_many', params }] });
+  // Secrets take another way through pcs.
+  const secrets = Object.keys(params).filter((_name, at) => at % 10 === 0);
+  return buildModel(usual, { fences: [{ node: 'all', agent: 'fence_many', params, secrets }] });
 }
 
 async function storedValues(node: LabNode, format: Format, values: readonly string[]) {

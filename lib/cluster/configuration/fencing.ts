@@ -14,6 +14,8 @@ export interface FenceRequest {
   /** The fence agent, such as fence_ipmilan. */
   readonly agent: string;
   readonly params: Readonly<Record<string, string>>;
+  /** The names of the parameters that must not appear in any program's arguments. */
+  readonly secrets?: readonly string[] | undefined;
   /** Unset: the agent has not been asked. */
   readonly traits?: Traits | undefined;
 }
@@ -21,8 +23,11 @@ export interface FenceRequest {
 /** How one is written. */
 export const fenceForm = 'NODE=AGENT:key=value,key=value';
 
-/** A key under which fence agents take a secret. */
-const secretKey = /^(passwd|password|pass|snmp_auth_passwd|snmp_priv_passwd|token|secret_?key|api_?key|community)$/i;
+/** The keys of passwords, which must be given in a file. */
+const passwordKey = /^(passwd|password|pass|snmp_auth_passwd|snmp_priv_passwd|token|secret_?key)$/i;
+
+/** All keys under which fence agents take a secret. Scripts may write the others directly. */
+const secretKey = /pass(wd|word)?$|token$|secret|api_?key$|^community$/i;
 
 /** What is wrong with a text as a fencing device. */
 export function fenceProblem(text: string): string | undefined {
@@ -43,7 +48,22 @@ export function readFence(text: string): FenceRequest {
     if (problem) throw badFence(`--fence ${parsed.node}: ${key} ${problem}: choose another value`);
     return [key, value];
   });
-  return { ...parsed, params: Object.fromEntries(params) };
+  const secrets = Object.keys(parsed.params).filter(
+    (key) => secretKey.test(key) || parsed.params[key]?.startsWith('@/'),
+  );
+  return { ...parsed, params: Object.fromEntries(params), ...(secrets.length > 0 && { secrets }) };
+}
+
+/** Warnings of secrets that the text of a fencing device has itself. */
+export function exposedSecrets(text: string): string[] {
+  const parsed = parseFence(text);
+  if (typeof parsed === 'string') return [];
+  return Object.entries(parsed.params)
+    .filter(([key, value]) => secretKey.test(key) && !value.startsWith('@/'))
+    .map(
+      ([key]) =>
+        `--fence ${parsed.node}: other users may see ${key}: put it into a file for root alone and write ${key}=@/path/of/the/file`,
+    );
 }
 
 /** Values that reach the CIB intact, but not the device: the stock fence agents strip them. */
@@ -72,7 +92,7 @@ function parseFence(text: string): FenceRequest | string {
       return `has "${secretKey.test(pair.split('=')[0] ?? '') ? '***' : pair}" where key=value is expected (a comma within a value is written \\,)`;
     }
     if (Object.hasOwn(params, key)) return `has ${key} twice`;
-    if (secretKey.test(key) && !value.startsWith('@/')) {
+    if (passwordKey.test(key) && !value.startsWith('@/')) {
       return `has a secret in ${key}, for everybody to see: put it into a file for root alone and write ${key}=@/path/of/the/file`;
     }
     params[key] = value;

@@ -251,11 +251,13 @@ export type FenceDevice = ReturnType<typeof buildFence>;
  * A fencing device for one node, or for all nodes. `keptOff` is the id of the constraint that it never runs on its own node, since a node
  * cannot reliably fence itself. A device that provides unfencing has none: its node needs it to unfence itself.
  */
-function buildFence({ node, agent }: FenceRequest, fencing: Fencing) {
+function buildFence({ node, agent, secrets = [] }: FenceRequest, fencing: Fencing) {
   const id = fenceId(node);
   const { params = {}, providesUnfencing = false } = deviceOf(fencing, id) ?? {};
+  const device = buildResource(id, agent, params, [['monitor', '60s', '60s']]);
   return {
-    device: buildResource(id, agent, params, [['monitor', '60s', '60s']]),
+    device,
+    secrets: device.params.settings.filter(({ name }) => secrets.includes(name)),
     meta: settingSet(`${id}-meta_attributes`, providesUnfencing ? { provides: 'unfencing' } : {}),
     node,
     keptOff: node === everyNode || providesUnfencing ? '' : `${id}-not-on-${node}`,

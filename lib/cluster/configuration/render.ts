@@ -5,7 +5,8 @@ import { programFile } from '../../host/programs/self';
 import { Failure, messageOf } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/returncodes';
 import { buildModel, type ClusterModel, type Constraint, provider, type Resource } from './model';
-import { quoting, whyCrmAlters, whyUnstorable } from './quoting';
+import { quoting, whyCrmAlters, whyUnstorable, xmlText } from './quoting';
+import { upgradeTemplate } from './template-upgrade';
 
 /** The shapes of the three formats. */
 const templateFiles = { crm: 'group.crm', pcs: 'group.pcs', cib: 'group.xml' } as const;
@@ -23,7 +24,21 @@ export function render(model: ClusterModel, format: Format, templates?: string):
   const problem = valueProblem(model, format);
   if (problem) throw new Failure('bad-option', problem, ReturnCode.arguments);
   const file = join(templates || templateDirectory(), templateFiles[format]);
-  const filled = fillTemplate(readTemplate(file), scopeOf(model), quoting[format], file);
+  const current = (): string => readTemplate(join(templateDirectory(), templateFiles[format]));
+  const fill = (text: string): string => fillTemplate(text, scopeOf(model, format), quoting[format], file);
+  const template = readTemplate(file);
+  // First as it is, so that an error has the line number that the file has.
+  fill(template);
+  const filled = fill(upgradeTemplate(template, current, format, file));
+  // pcs adds it by itself.
+  if (format !== 'pcs' && model.fences.some(({ meta }) => meta.settings.length > 0) && !filled.includes('provides')) {
+    const advice = 'copy the part for fences from the template that comes with xcatha';
+    throw new Failure(
+      'bad-template',
+      `${file} does not write meta provides=unfencing: ${advice}`,
+      ReturnCode.arguments,
+    );
+  }
   return format === 'crm' ? endContinuations(filled) : filled;
 }
 
@@ -104,7 +119,7 @@ function endContinuations(text: string): string {
 type Scope = Readonly<Record<string, unknown>>;
 
 /** These names are what a site's own templates use. */
-function scopeOf(model: ClusterModel): Scope {
+function scopeOf(model: ClusterModel, format: Format): Scope {
   const { order, colocation, preference, arbiter, connectivity, network } = model;
   return {
     group: model.id,
@@ -132,14 +147,21 @@ function scopeOf(model: ClusterModel): Scope {
     preferences: preference ? [{ ...preference, resource: preference.rsc }] : [],
     fences: [
       ...(arbiter ? [{ ...resourceScope(arbiter.device), metaSet: '', meta: [], keptOff: '' }] : []),
-      ...model.fences.map(({ device, meta, keptOff, node }) => ({
+      ...model.fences.map(({ device, meta, keptOff, node, secrets }) => ({
         ...resourceScope(device),
+        // pcs takes values as arguments, which every user can see. It gets a placeholder, which `secrets` replaces.
+        params: device.params.settings.map((one) =>
+          format === 'pcs' && secrets.includes(one) ? { ...one, value: 'hidden' } : one,
+        ),
         metaSet: meta.id,
         meta: meta.settings,
         keptOff,
         node,
       })),
     ],
+    secrets: model.fences
+      .flatMap(({ secrets }) => secrets)
+      .map(({ id, name, value }) => ({ xml: `<nvpair id="${id}" name="${name}" value="${xmlText(value)}"/>` })),
     levels: (arbiter?.levels ?? []).map((level) => ({
       ...level,
       index: String(level.index),
@@ -149,6 +171,8 @@ function scopeOf(model: ClusterModel): Scope {
     connectivities: connectivity
       ? [{ id: connectivity.rule.id, resource: connectivity.rule.rsc, attribute: connectivity.rule['score-attribute'] }]
       : [],
+    // Whether there are any: xcat-network always has some.
+    constraints: true,
     propertySet: model.properties.id,
     properties: model.properties.settings,
   };

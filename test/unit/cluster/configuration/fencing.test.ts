@@ -2,6 +2,7 @@ import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
 import {
+  exposedSecrets,
   fenceProblem,
   readFence,
   secondDeviceProblem,
@@ -17,6 +18,7 @@ test('a fencing device is read from its text, and its secret from a file', async
     node: 'mn-2.x',
     agent: 'fence_ipmilan',
     params: { ip: '10.0.0.1', password: 'p,w=d ', lanplus: '1', options: 'a=b,c' },
+    secrets: ['password'],
   });
 });
 
@@ -80,4 +82,12 @@ test('a password is taken as it was saved, refused where the CIB would alter it,
   t.match(strippedValues(read('Secret1 \n')), [/^--fence mn1: password ends in a blank, which/]);
   t.match(strippedValues(read('"Secret1"\n')), [/^--fence mn1: password is enclosed in double quotes, which/]);
   t.same(strippedValues(read(' "Secret1\n')), []);
+});
+
+test('secrets that release 3e3a6b7 accepted on the command line are accepted, with a warning', async (t) => {
+  const text = 'mn1=fence_x:ip=1,community=private,api_key=abc';
+  t.match(readFence(text), { params: { community: 'private', api_key: 'abc' }, secrets: ['community', 'api_key'] });
+  t.match(exposedSecrets(text), [/other users may see community:/, /other users may see api_key:/]);
+  t.notMatch(exposedSecrets(text).join(), /private|abc/);
+  t.same(exposedSecrets('mn1=fence_x:community=@/root/community,password_script=/root/get'), []);
 });
