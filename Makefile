@@ -38,7 +38,7 @@ OR_EXPLAIN := || { $(CHECK_CPU); exit 1; }
 
 .DEFAULT_GOAL := build
 .DELETE_ON_ERROR:
-.PHONY: help build runnable install uninstall deb rpm lint format unit test sweep demo bench campaign clean xcat-double
+.PHONY: help build runnable install uninstall deb rpm lint format unit test test-all sweep demo bench campaign clean xcat-double
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -151,8 +151,11 @@ unit: build/js/.stamp ## run the unit tests (no root, no network)
 	node build/js/test/run.js unit
 
 # Every file of tests brings up what it needs; `make test PHASE=unit` runs one phase.
-test: lint build/js/.stamp trees build/node.stamp ## run all tests (as root; brings up real clusters): lint, unit, conformance, stories
+test: lint build/js/.stamp trees build/node.stamp ## run the tests that CI runs (as root; brings up real clusters): lint, unit, conformance, cluster
 	node build/js/test/run.js $(PHASE)
+
+test-all: ## the same and every other container test: other distributions, upgrades from each release, npm
+	ALL=1 $(MAKE) --no-print-directory test
 
 # The same installed from the build for Node, for the conformance tests.
 build/node.stamp: build/node/xcatha $(DOCUMENTS) $(wildcard crm-templates/* docs/* docs/guide/* packaging/units/*) $(PAGES)

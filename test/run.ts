@@ -1,5 +1,4 @@
 import { spawn } from 'node:child_process';
-import { randomInt } from 'node:crypto';
 import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join, relative } from 'node:path';
@@ -65,33 +64,30 @@ const phases: readonly Phase[] = [
   },
 ];
 
-/**
- * Files that tell the same in other surroundings, or are about what seldom changes: of each list a run takes one set, by lot, unless
- * ALL=1 is given.
- */
-const lots: readonly (readonly (readonly string[])[])[] = [
-  // A distribution beside Debian 12: a new machine takes minutes to make the nodes' image of each.
-  [
-    [
-      'lab/debian13',
-      'conformance/cluster-debian13',
-      'conformance/contract-debian13',
-      'cluster/life-debian13',
-      'cluster/records',
-      'cluster/pcs-move',
-    ],
-    ['lab/rhel9', 'conformance/cluster-debian12', 'cluster/life-rhel9', 'cluster/xcat-double/rhel9'],
-  ],
-  [['conformance/db-mariadb'], ['conformance/db-postgresql']],
-  // Killed at each step: the agents, or the set-up.
-  [['sweep/bounded'], ['sweep/setup']],
-  [['conformance/vip-names'], ['conformance/vip-addresses', 'conformance/vip-conflicts']],
-  // 10,000 nodes.
-  [['cluster/size'], ['cluster/production']],
-  [['cluster/life-sqlite'], ['cluster/life-mariadb'], ['cluster/life-postgresql']],
-  // The stand-in for xCAT beside what was recorded of the real one.
-  ['daemon', 'faults', 'move', 'replay'].map((name) => [`cluster/xcat-double/${name}`]),
-  ['kea', 'mariadb', 'postgresql'].map((name) => [`cluster/xcat-double/${name}`]),
+/** The files that only `make test-all` runs. `make test` runs all others: each agent, each database, fencing and each design rule. */
+const extended: readonly string[] = [
+  // Other distributions than Debian 12. A new machine takes minutes to make the image of each.
+  'lab/debian13',
+  'conformance/cluster-debian13',
+  'conformance/contract-debian13',
+  'cluster/life-debian13',
+  'cluster/records',
+  'cluster/pcs-move',
+  'lab/rhel9',
+  'cluster/life-rhel9',
+  'cluster/xcat-double/rhel9',
+  // Variations of what other files cover.
+  'sweep/setup',
+  'conformance/vip-addresses',
+  'cluster/size',
+  'cluster/life-sqlite',
+  'cluster/life-mariadb',
+  // The stand-in for xCAT itself, except for its comparison with recordings of the real one.
+  ...['daemon', 'faults', 'move', 'kea', 'mariadb', 'postgresql'].map((name) => `cluster/xcat-double/${name}`),
+  // These need the git history and the npm registry.
+  'cluster/upgrade/from-3e3a6b7',
+  'cluster/upgrade/from-4ca9e03',
+  'cluster/npm',
 ];
 
 /** Files at a time. Those that bring up nodes wait more than they work: three labs stand side by side on two cores. */
@@ -113,8 +109,8 @@ async function main(asked: readonly string[]): Promise<number> {
   }
   const chosen = phases.filter(({ name }) => asked.length === 0 || asked.includes(name));
   const haveNodes = chosen.some(({ nodes }) => nodes);
-  const leftOut = haveNodes && !process.env.ALL ? drawLots() : [];
-  if (leftOut.length > 0) process.stdout.write(`== left out by lot: ${leftOut.join(', ')} (ALL=1 runs them too)\n`);
+  const leftOut = haveNodes && !process.env.ALL ? extended : [];
+  if (leftOut.length > 0) process.stdout.write(`== only in make test-all: ${leftOut.join(', ')}\n`);
   const began = performance.now();
   if (haveNodes) await makeImages(leftOut);
   if (chosen.some(({ name }) => name === 'conformance')) forgetFaults();
@@ -145,11 +141,6 @@ async function makeImages(leftOut: readonly string[]): Promise<void> {
   await ensurePrerequisites(log);
   const needed = Object.entries(profiles).filter(([name]) => !leftOut.includes(`lab/${name}`));
   await Promise.all(needed.map(([, profile]) => ensureImage(profile, { log })));
-}
-
-/** The files that this run leaves out. */
-function drawLots(): string[] {
-  return lots.flatMap((sets) => sets.toSpliced(randomInt(sets.length), 1).flat());
 }
 
 /**

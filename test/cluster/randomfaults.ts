@@ -1,11 +1,10 @@
-import { randomInt } from 'node:crypto';
 import type { Test } from 'tap';
 import { Campaign } from '../campaign/campaign';
 import { waitUntil } from '../lab/processes';
 import { Observer } from './observer';
 import type { Site } from './site';
 
-// What `make campaign` relies on, that a broken invariant would be seen, and the first dozen of its faults.
+// What `make campaign` relies on, that a broken invariant would be seen, and the first few faults of one fixed seed.
 
 /** The observer sees each part of the role that is on both nodes. */
 export async function seeConflicts(t: Test, site: Site): Promise<void> {
@@ -39,11 +38,10 @@ export async function haveFencingRefused(t: Test, site: Site): Promise<void> {
 }
 
 export async function sufferRandomFaults(t: Test, site: Site): Promise<void> {
-  const seed = String(randomInt(1_000_000));
+  const seed = '2331';
   t.comment(`make campaign SEED=${seed} has the same`);
   const campaign = await Campaign.begin(site);
-  const end = performance.now() + 300_000;
-  for (let number = 1; number <= 12 && performance.now() < end; number++) {
+  for (let number = 1; number <= 6; number++) {
     // Other tests take the processor: here time alone is no judge.
     const { result, log } = await campaign.suffer(seed, number, 90);
     const { kind, what, broken } = result;

@@ -10,7 +10,7 @@ let file: string | undefined;
 
 /**
  * Checks how an action ended while something was wrong: its code, its exit reason's id, and that it took no longer than
- * `seconds`. Every such check is a row of docs/faults.md, which `ALL=1 make test` makes anew from them.
+ * `seconds`. Every such check is a row of docs/faults.md, which `make test-all` makes anew from them.
  */
 export function fault(t: Test, outcome: Outcome, row: Fault): void {
   const { agent, situation, action, code, id, seconds } = row;

@@ -26,7 +26,7 @@ export function checkFaults(): string | undefined {
   return compare((seen, said) => {
     const known = said.split('\n');
     const missing = seen.split('\n').find((line) => !known.includes(line));
-    return missing && `docs/faults.md does not have what the tests have seen (ALL=1 make test writes it): ${missing}`;
+    return missing && `docs/faults.md does not have what the tests have seen (make test-all writes it): ${missing}`;
   });
 }
 

@@ -27,7 +27,7 @@ How each action of each agent ends when something is wrong: its return code (0 i
 failure), the exit reason where there is one, and the time within which it ends. \`monitor 10\` is the one that asks the service
 itself. A reason links to where it is explained, with what to do.
 
-The tests hold every cell of this (\`test/conformance\`), and \`ALL=1 make test\` writes it: do not edit.
+The tests hold every cell of this (\`test/conformance\`), and \`make test-all\` writes it: do not edit.
 `;
 
 /**
