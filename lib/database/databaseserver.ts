@@ -69,11 +69,10 @@ async function start(kind: ServerKind, context: DatabaseContext): Promise<void> 
     await kind.removeStaleFiles?.(server, context);
     await giveDataToServer(kind, server, context);
     const began = Date.now();
-    await startUnit(server.unit, deadline).catch((error: unknown) => {
-      // It may only be slow: recovering a long log outlasts the patience of some units' own start commands.
-      if (unitProcesses(server.unit).length === 0) context.log.warning(messageOf(error));
-    });
-    await waitForTables(kind, server, connection, began, context);
+    // It may only be slow: recovering a long log outlasts the patience of some units' own start commands.
+    const error = await startUnit(server.unit, deadline).then(() => undefined, messageOf);
+    if (error !== undefined && unitProcesses(server.unit).length === 0) context.log.warning(error);
+    await waitForTables(kind, server, connection, { began, error }, context);
   }
   // pgsqlsetup has it start at boot.
   if (!context.keepsBoot) await disableAtBoot(kind.bootUnits(server.unit), deadline);
@@ -119,6 +118,13 @@ async function giveDataToServer(
   }
 }
 
+interface StartAttempt {
+  /** When the unit was started, ms since the epoch. */
+  readonly began: number;
+  /** Why systemd reported the start as failed, if it did. */
+  readonly error: string | undefined;
+}
+
 /**
  * Waits until xCAT's tables answer over the connection that cfgloc describes: a server that recovers its log after a crash may take all
  * of the deadline, as long as it runs. @throws Failure `db-*` that says why it never will, or what it answered last.
@@ -127,7 +133,7 @@ async function waitForTables(
   kind: ServerKind,
   server: Server,
   connection: Connection,
-  began: number,
+  attempt: StartAttempt,
   context: DatabaseContext,
 ): Promise<void> {
   const { deadline } = context;
@@ -135,7 +141,7 @@ async function waitForTables(
   for (;;) {
     const answer = await ask(kind, connection, context);
     if (answer.ok) return;
-    if (unitProcesses(server.unit).length === 0) throw await whyItEnded(kind, server, began, context);
+    if (unitProcesses(server.unit).length === 0) throw await whyItEnded(kind, server, attempt, context);
     if (answer.id === 'db-access' || answer.id === 'db-tables') throw failureOf(answer);
     const isDeaf = answer.id === 'db-silent' && listeningPorts().has('tcp', connection.port);
     deafSince = isDeaf ? (deafSince ?? performance.now()) : undefined;
@@ -151,17 +157,19 @@ async function waitForTables(
 async function whyItEnded(
   kind: ServerKind,
   server: Server,
-  began: number,
+  attempt: StartAttempt,
   { deadline }: DatabaseContext,
 ): Promise<Failure> {
   const { unit } = server;
   const logFile = (await kind.ownLog(server, deadline)).split('\n');
   // The file has earlier starts too. What ended the server before it wrote there is in the journal.
   const lastStart = logFile.findLastIndex((line) => /starting (PostgreSQL|MariaDB|as process)/i.test(line));
-  const error = await unitError(unit, began, deadline, logFile.slice(lastStart + 1).join('\n'));
+  const error = await unitError(unit, attempt.began, deadline, logFile.slice(lastStart + 1).join('\n'));
   if (/No space left on device|disk (is )?full/i.test(error)) {
     return new Failure('db-disk-full', `${kind.name} has no space left on the shared directory (${error}); make room`);
   }
+  // A unit that is masked or unknown logs nothing.
+  if (error === '' && attempt.error !== undefined) return new Failure('db-down', attempt.error);
   return new Failure('db-down', `${kind.name} (unit ${unit}) ended after its start${error && `: ${error}`}`);
 }
 

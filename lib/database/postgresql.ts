@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { withSecretFile } from '../host/files/secretfile';
+import { errorLine } from '../host/programs/error-line';
 import { identify } from '../host/programs/processes';
 import { type CommandResult, run } from '../host/programs/run';
 import { runningUnits } from '../host/programs/unitprocesses';
@@ -88,7 +89,11 @@ async function findCluster({ port }: Connection, { unit, deadline }: DatabaseCon
   const data = found?.find((word) => word.startsWith('/')) ?? '';
   if (found) return { unit: `${template}@${version}-${name}`, data };
   const wanted = unit === undefined ? `with port ${port}, which /etc/xcat/cfgloc names` : `with the unit ${unit}`;
-  throw new Failure('db-no-server', `there is no cluster of PostgreSQL ${wanted} (pg_lsclusters)`);
+  const error = errorLine(answer.stderr);
+  throw new Failure(
+    'db-no-server',
+    `there is no cluster of PostgreSQL ${wanted} (pg_lsclusters${error && `: ${error}`})`,
+  );
 }
 
 /** The one server; its unit may name another data directory than the usual one. */

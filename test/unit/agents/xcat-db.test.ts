@@ -105,3 +105,9 @@ test('where xCAT is configured for another engine nothing is touched', async (t)
   t.match(await mn1.run(agent, 'start'), { code: 1, reason: /^\[database-mismatch\].*mysql.*sqlite/ });
   t.strictSame(mn1.changes(), []);
 });
+
+test("if systemd refuses the start and the journal is empty, the reason quotes systemctl's error", async (t) => {
+  const mn1 = node(t);
+  mn1.refuse(started);
+  t.match(await mn1.run(agent, 'start', parameters), { code: 1, reason: /^\[db-down\].*: refused$/ });
+});
