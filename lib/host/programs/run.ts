@@ -6,6 +6,7 @@ import { ReturnCode } from '../../ocf/returncodes';
 import { errorLine } from './error-line';
 import { identify, killProcess } from './processes';
 import { redact } from './redact';
+import { shellWord } from './shell-word';
 
 /** How a command ended. Output is complete unless it timed out; the final newline is taken off. */
 export interface CommandResult {
@@ -72,7 +73,7 @@ const drainMs = 500;
 export async function run(program: string, args: readonly string[], options: RunOptions = {}): Promise<CommandResult> {
   const { execa } = await import('execa');
   const limit = options.deadline?.limit(options.timeoutMs ?? defaultTimeoutMs) ?? options.timeoutMs ?? defaultTimeoutMs;
-  const command = [program, ...args].map(shown).join(' ');
+  const command = [program, ...args].map(shellWord).join(' ');
   const child = execa(program, args, {
     reject: false,
     buffer: false,
@@ -162,8 +163,4 @@ function endOf({ code, refusal, timedOut }: CommandResult): string {
   if (timedOut) return 'timed out';
   if (refusal !== undefined) return `could not be started (${refusal})`;
   return code === undefined ? 'was killed' : `ended with ${code}`;
-}
-
-function shown(word: string): string {
-  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replace(/'/g, "'\\''")}'`;
 }
