@@ -54,6 +54,7 @@ import {
   removeRecord,
   treeThere,
 } from '../copy';
+import { stopTestedServer, testStoppedServer } from '../database-preflight';
 import { runningServices, stopServices } from '../managed';
 import { inventoryText } from '../ownxcat';
 import { knownProgress, readCopyProgress, writeCopyProgress } from '../removalprogress';
@@ -72,6 +73,8 @@ export interface DataMemo {
   readonly running: readonly string[];
   /** Paths whose copy has been, or is just being, put into its place. */
   readonly moved: readonly string[];
+  /** A database server that was started only to test access to it. */
+  readonly testedUnit?: string;
 }
 
 /** A copy of xCAT's data on the shared directory, complete or not at all. */
@@ -122,6 +125,10 @@ export const data: Step<DataMemo> = {
     const incoming = incomingPlace(directory, node);
     const memo: DataMemo = work.memo ?? { directory, node, running: runningServices(context.database), moved: [] };
     await note(memo);
+    await testStoppedServer(context, async (testedUnit) => {
+      progress(`starting ${testedUnit} to test access to it`);
+      await note({ ...memo, testedUnit });
+    });
     await endOrphanCopies(directory);
     await hold.take();
     // The bulk of it, while xCAT still serves: what changes meanwhile is copied again.
@@ -165,6 +172,7 @@ export const data: Step<DataMemo> = {
     const busy = attachmentsOf(directory, moved).find((attachment) => attachmentState(attachment) === 'attached');
     if (busy) throw new Error(`${busy.path} still leads there`);
     await endOrphanCopies(directory);
+    if (memo.testedUnit !== undefined) await stopTestedServer(memo.testedUnit);
     for (const unit of running) {
       progress(`starting ${unit}`);
       await startUnit(unit, Deadline.in(120_000)).catch((error: unknown) => warn(messageOf(error)));
