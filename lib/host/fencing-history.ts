@@ -3,9 +3,11 @@ import { run } from './programs/run';
 
 /** What is used here of stonith_admin's XML. */
 interface History {
-  readonly 'pacemaker-result'?: {
-    readonly history?: readonly { readonly fence_event?: readonly { readonly $: Record<string, string> }[] }[];
-  };
+  readonly 'pacemaker-result'?: { readonly list?: readonly { readonly fence_event?: readonly Event[] }[] };
+}
+
+interface Event {
+  readonly $: Readonly<Record<string, string>>;
 }
 
 /**
@@ -18,7 +20,8 @@ export async function lastFenced(node: string, deadline: Deadline): Promise<numb
   if (code !== 0) return undefined;
   const { parseStringPromise } = await import('xml2js');
   const document = (await parseStringPromise(stdout).catch(() => undefined)) as History | null | undefined;
-  const times = (document?.['pacemaker-result']?.history?.[0]?.fence_event ?? [])
+  const { list = [] } = document?.['pacemaker-result'] ?? {};
+  const times = (list[0]?.fence_event ?? [])
     .map((event) => event.$)
     .filter(({ target, status, action }) => target === node && status === 'success' && action !== 'on')
     .map(({ completed = '' }) => Date.parse(completed) / 1000)

@@ -40,7 +40,9 @@ async function takeOver(t: Test, peer: Peer) {
     attrd_updater: ([, name = '']) =>
       name in attributes ? `name="${name}" value="${attributes[name]}"` : { code: 105 },
     stonith_admin: ([verb]) =>
-      verb === '--history' ? `<pacemaker-result><history>${events.join('')}</history></pacemaker-result>` : undefined,
+      verb === '--history'
+        ? `<pacemaker-result><list name="fencing history">${events.join('')}</list></pacemaker-result>`
+        : undefined,
     touch: () => undefined,
     stat: (args) => {
       const path = args.at(-1) ?? '';
