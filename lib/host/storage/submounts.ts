@@ -19,6 +19,13 @@ export function mountsBelow(mounts: readonly Mount[], directory: string): Mount[
   return later.filter(({ mountPoint }) => mountPoint.startsWith(`${directory}/`));
 }
 
+/** Whether a later mount above its mount point hides it. */
+export function isCovered(mounts: readonly Mount[], mount: Mount): boolean {
+  return mounts
+    .slice(mounts.indexOf(mount) + 1)
+    .some(({ mountPoint }) => mount.mountPoint.startsWith(`${mountPoint}/`));
+}
+
 /** The tops of the trees that these mounts form; of several at one mount point, the visible one. */
 export function outermost(mounts: readonly Mount[]): Mount[] {
   return mounts.filter(

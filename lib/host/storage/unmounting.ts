@@ -7,7 +7,7 @@ import { allProcesses, ancestors, killProcess, processesUsing, programName } fro
 import { type CommandResult, failureText, run } from '../programs/run';
 import { isForOneNode, type Mount, parseMounts, readMounts } from './mounts';
 import { rememberStuckChild } from './storage';
-import { mountText, outermost } from './submounts';
+import { isCovered, mountText, outermost } from './submounts';
 
 // Unmounting what others have mounted in the shared data.
 //
@@ -65,7 +65,10 @@ export async function unmountCopies(originals: readonly Mount[], deadline: Deadl
     originals.some(({ mountPoint, device }) => mountPoint === mount.mountPoint && device === mount.device);
   for (const pid of otherNamespaces()) {
     const inside = [`--namespace=${pid}`];
-    const copies = () => parseMounts(attempt(() => readLocalFile(`/proc/${pid}/mountinfo`)) ?? '').filter(isCopy);
+    const copies = () => {
+      const mounts = parseMounts(attempt(() => readLocalFile(`/proc/${pid}/mountinfo`)) ?? '');
+      return mounts.filter((mount) => isCopy(mount) && !isCovered(mounts, mount));
+    };
     const tried = new Set<string>();
     const next = () => outermost(copies()).find(({ id }) => !tried.has(id));
     for (let top = next(); top !== undefined && !deadline.passed(); top = next()) {
