@@ -14,7 +14,12 @@ const littleInodes = 10_000;
 export const storageChecks: readonly Check[] = [
   check('storage-answers', 'the shared directory is there and answers', (look) => {
     const { directory } = theSettings(look);
-    if (!('known' in look.storage)) return problem(look.storage.why, 'look at the storage and its network');
+    if (!('known' in look.storage)) {
+      const { why, id } = look.storage;
+      const upgrade =
+        'upgrade xcatha on this node to the release of the other one; if they are the same, restore the file from a backup';
+      return problem(why, id === 'bad-manifest' ? upgrade : 'look at the storage and its network');
+    }
     const { kind } = theStorage(look);
     if (kind === 'directory') return ok(directory);
     const seen = kind === 'absent' ? 'is not there' : 'is not a directory';
