@@ -21,8 +21,8 @@ import { successorPath } from './attachment';
 
 /** What this program's own child does on shared storage. Every write is whole and on the disk, or not there at all; but see overwrite. */
 export type OwnRequest =
-  /** Replaces a file, which keeps its owner and mode, making its directory when it is missing; `first`: another one before it. */
-  | ({ readonly op: 'write'; readonly first?: NewText } & NewText)
+  /** Replaces a file, which keeps its owner and mode, making its directory when it is missing. */
+  | ({ readonly op: 'write' } & NewText)
   /** Puts the whole directory `by` in the place of another, which stays as NAME.xcatha-before. Without `by`: ends a killed one. */
   | { readonly op: 'replace'; readonly path: string; readonly by?: string }
   /** Writes, syncs, reads back and deletes a marker in a directory. */
@@ -39,10 +39,8 @@ export function serveStorageRequest(text: string): string {
   try {
     const request = JSON.parse(text) as OwnRequest & { readonly expires: number };
     const expired = () => uptimeSeconds() > request.expires;
-    if (request.op === 'write') {
-      if (request.first) write(request.first, expired);
-      write(request, expired);
-    } else if (request.op === 'replace') replace(request.path, request.by, expired);
+    if (request.op === 'write') write(request, expired);
+    else if (request.op === 'replace') replace(request.path, request.by, expired);
     else probe(request.directory);
     return '{}';
   } catch (error) {

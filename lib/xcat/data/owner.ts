@@ -1,6 +1,6 @@
 import { uptimeSeconds } from '../../host/clock';
 import { jsonValue } from '../../host/files/json';
-import { readLocalFile } from '../../host/files/localfile';
+import { staticHostname } from '../../host/names/static-hostname';
 import { clusterVouches } from '../../host/pacemaker';
 import { bootId } from '../../host/runstate';
 import { isNetworkMount, mountOf, readMounts } from '../../host/storage/mounts';
@@ -26,7 +26,7 @@ export function claimant(node: string): Claimant {
  */
 export function claimantFor(node: string | undefined): Claimant {
   if (node !== undefined) return { ...claimant(node), byCluster: true };
-  return claimant(readLocalFile('/etc/hostname')?.trim() ?? 'localhost');
+  return claimant(staticHostname() ?? 'localhost');
 }
 
 /** Whether the data is this node's now. @throws Failure `storage-*`. */
@@ -57,19 +57,24 @@ export async function takeOwnership(
     found && !isFree(found, me) ? await awaitEnd(directory, found, me, ownerTimeoutMs, deadline, log) : found;
   // Loaded here, and not by every monitor.
   const { drawOnReserve } = await import('./reserve.js');
-  if (await drawOnReserve(directory, database, deadline, log)) await inheritSign(directory, me, deadline);
+  await drawOnReserve(directory, database, deadline, log);
+  // The file system's figures may not show that it is full, as under a quota.
+  const write = async (path: string, text: string, lastResort?: () => Promise<void>) => {
+    const attempt = () => onStorage(directory, { op: 'write', path, text }, deadline, storageLimitMs);
+    await attempt().catch(async (error: unknown) => {
+      if (!(error instanceof Failure && error.id === 'storage-full')) throw error;
+      await drawOnReserve(directory, database, deadline, log, true);
+      await lastResort?.();
+      await attempt();
+    });
+  };
+  // The new sign of life comes first.
+  await write(signPath(directory, me.node), nextNumber(), () => inheritSign(directory, me, deadline));
   if (former && former.node !== me.node) {
     await onStorage(directory, { op: 'remove', path: signPath(directory, former.node) }, deadline, storageLimitMs);
   }
   const record: OwnerRecord = { ...me, claim: crypto.randomUUID(), since: uptimeSeconds(), state: 'held' };
-  // The new sign of life comes first.
-  const first = { path: signPath(directory, me.node), text: nextNumber() };
-  const request = { op: 'write', path: recordPath(directory), text: JSON.stringify(record), first } as const;
-  await onStorage(directory, request, deadline, storageLimitMs).catch(async (error: unknown) => {
-    if (!(error instanceof Failure && error.id === 'storage-full')) throw error;
-    await drawOnReserve(directory, database, deadline, log, true);
-    await onStorage(directory, request, deadline, storageLimitMs);
-  });
+  await write(recordPath(directory), JSON.stringify(record));
   const written = await readOwner(directory, deadline);
   if (written?.claim !== record.claim) {
     const who = written?.node ?? 'another node';

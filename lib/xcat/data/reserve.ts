@@ -100,19 +100,16 @@ export function isExhausted({ free, reserveBytes, reserveFiles }: Room, database
   return free.bytes + reserveBytes < serverMinimum.bytes || free.inodes + reserveFiles.length < serverMinimum.inodes;
 }
 
-/**
- * Frees what a takeover lacks. `isFull`: a write has failed whatever the figures say, as under a quota. Returns whether there is less
- * than it needs even so. @throws Failure `storage-hung`.
- */
+/** Frees what a takeover lacks. `isFull`: a write has failed, whatever the figures say. @throws Failure `storage-hung`. */
 export async function drawOnReserve(
   directory: string,
   database: DatabaseEngine,
   deadline: Deadline,
   log: Log,
   isFull = false,
-): Promise<boolean> {
+): Promise<void> {
   const room = await measureRoom(directory, deadline);
-  if (!room) return isFull;
+  if (!room) return;
   const needs = takeoverNeeds(room, database);
   const free = isFull ? { bytes: 0, inodes: 0 } : room.free;
   const bytes = Math.min(room.reserveBytes, Math.max(0, needs.bytes - free.bytes));
@@ -123,7 +120,6 @@ export async function drawOnReserve(
   if (bytes > 0 || files.length > 0) {
     log.warning(`${directory} is full: freed ${Math.ceil(bytes / 1024)} KiB and ${files.length} inodes of its reserve`);
   }
-  return free.bytes + bytes < needs.bytes || free.inodes + files.length < needs.inodes;
 }
 
 /** Brings the reserve towards its size, as far as there is room and time. Only the owner may. @throws Failure `storage-hung`. */
@@ -156,13 +152,13 @@ export async function maintainReserve(
 
 /**
  * On ext4, root can fill the disk beyond the point where other accounts get "no space left", by 5 % of its size: far more than the reserve
- * gives back. So the database's account is allowed root's blocks, until the file system is unmounted. @throws Failure `storage-hung`.
+ * gives back. So the database's group is allowed root's blocks, until the file system is unmounted. @throws Failure `storage-hung`.
  */
 export async function shareRootBlocks(directory: string, account: string, deadline: Deadline, log: Log): Promise<void> {
-  const uid = localAccounts().users[account];
+  const gid = localAccounts().groups[account];
   const mountPoint = mountBehindLinks(readMounts(), directory)?.mountPoint;
-  if (uid === undefined || mountPoint === undefined) return;
-  const words = ['mount', '-o', `remount,resuid=${uid}`, mountPoint];
+  if (gid === undefined || mountPoint === undefined) return;
+  const words = ['mount', '-o', `remount,resgid=${gid}`, mountPoint];
   log.warning(`${directory} is full: ${account} may use the blocks reserved for root (${words.join(' ')})`);
   const { code, stderr } = await programOnStorage(directory, words, deadline, workLimitMs);
   if (code !== 0) log.warning(`the remount failed: ${stderr.trim()}`);
