@@ -53,13 +53,22 @@ export function lookAtSite(): Promise<Look> {
 
 /** Every check's verdict on what was gathered, in the order of the table. Never throws. */
 export function inspect(look: Look): Result[] {
-  const shell = shellAmong(seen(look.tools) ?? {});
-  return Object.entries(groups).flatMap(([group, [, checks]]) =>
-    checks.map((check) => {
-      const verdict = verdictOf(check, look);
-      return { id: check.id, group, title: check.title, ...verdict, advice: inShell(verdict.advice, shell) };
-    }),
-  );
+  return Object.entries(groups).flatMap(([group, [, checks]]) => checks.map((check) => resultOf(check, group, look)));
+}
+
+/** The result of one check, with its advice in the words of this node's cluster shell. Never throws. */
+export function resultOf(check: Check, group: string, look: Look): Result {
+  const verdict = verdictOf(check, look);
+  const advice = inShell(verdict.advice, shellAmong(seen(look.tools) ?? {}));
+  return { id: check.id, group, title: check.title, ...verdict, advice };
+}
+
+export function checkNamed(id: string): Check {
+  const found = Object.values(groups)
+    .flatMap(([, checks]) => checks)
+    .find((check) => check.id === id);
+  if (!found) throw new Error(`there is no check ${id}`);
+  return found;
 }
 
 /** The verdict of one check, whatever it throws. */

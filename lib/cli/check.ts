@@ -1,6 +1,8 @@
 import type { Command } from 'commander';
 import { type State, states } from '../check/check';
 import { groups, inspect, lookAtSite, type Result, severityOf } from '../check/inspect';
+import type { Look } from '../check/site';
+import { checkAliases } from './aliases';
 import { addLookingCommand } from './command';
 import { painted, print, standardTerminal, type Terminal } from './terminal';
 
@@ -12,10 +14,11 @@ Exit codes: 0 all is well (what does not apply to this node is skipped); 1 a war
 export function addCheckCommand(program: Command): void {
   const description = 'check this node, the cluster and the data against every requirement, changing nothing';
   addLookingCommand(program, 'check', description, exitCodes, async ({ json, all, verbose }) => {
-    const results = inspect(await lookAtSite());
+    const look = await lookAtSite();
+    const results = inspect(look);
     const terminal = standardTerminal(process.stdout, process.env);
     const shown = verbose ? 'evidence' : all ? 'all' : 'found';
-    print(json ? resultsAsJson(results) : describeResults(results, terminal, shown));
+    print(json ? resultsAsJson(results, look) : describeResults(results, terminal, shown));
     return severityOf(results.map(({ state }) => state));
   });
 }
@@ -69,8 +72,8 @@ function summary(results: readonly Result[], terminal: Terminal): string {
   return `${results.length} checks: ${counts.join(', ')}`;
 }
 
-/** The results for machines: a JSON array whose members and their order of keys stay as they are. */
-export function resultsAsJson(results: readonly Result[]): string {
+/** The results for machines: a JSON array whose members and their order of keys stay as they are. Aliases come last. */
+export function resultsAsJson(results: readonly Result[], look: Look): string {
   const rows = results.map(({ id, group, state, evidence, advice }) => ({ id, group, state, evidence, advice }));
-  return `${JSON.stringify(rows, null, 2)}\n`;
+  return `${JSON.stringify([...rows, ...checkAliases(look)], null, 2)}\n`;
 }

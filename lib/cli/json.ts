@@ -5,6 +5,7 @@ import { hasWork, type Reporter, type StepResult } from '../setup/runner';
 import type { Prepared } from '../setup/setup';
 import { detailOf } from '../setup/step';
 import { notJoined } from '../setup/steps/register';
+import { withStepAliases } from './aliases';
 import { linesOf, type PlanLine } from './session';
 import { print } from './terminal';
 
@@ -98,7 +99,7 @@ export function planAsJson({ context, checked, warnings }: Prepared): string {
     mode: context.mode,
     changes: hasWork(checked) || context.journal.unfinished,
     warnings,
-    steps: linesOf(checked, context).map(planned),
+    steps: withStepAliases(linesOf(checked, context).map(planned)),
     takes: context.inventory ?? null,
   });
 }
@@ -119,7 +120,7 @@ export function runAsJson({ context, warnings }: Prepared, reporter: JsonReporte
     notTakenBack: leftoversOf(error),
     waitingFor: error === undefined ? notJoined(context) : [],
     warnings,
-    steps: reporter.steps,
+    steps: withStepAliases(reporter.steps),
     remarks: reporter.remarks,
     takenBack: reporter.takenBack,
     takes: context.inventory ?? null,
@@ -149,7 +150,7 @@ export function removalAsJson(node: string | null, reporter: JsonReporter, error
   });
 }
 
-function planned({ id, title, finding }: PlanLine): object {
+function planned({ id, title, finding }: PlanLine) {
   const plan = finding.state === 'todo' ? finding.plan : [];
   return { id, title, state: finding.state, detail: detailOf(finding), plan };
 }

@@ -7,11 +7,11 @@ export interface Finding {
   readonly evidence: string;
 }
 
-/** Everything that `xcatha-setup check` finds on a node. */
+/** Everything that `xcatha-setup check` finds on a node, without the aliases of earlier releases. */
 export async function check(node: LabNode): Promise<Finding[]> {
   const { stdout, stderr } = await node.exec(['xcatha-setup', 'check', '--json'], { timeoutMs: 120_000 });
   if (stderr !== '') throw new Error(stderr);
-  return JSON.parse(stdout) as Finding[];
+  return (JSON.parse(stdout) as Finding[]).filter((finding) => !('replacedBy' in finding));
 }
 
 /** What it calls a problem, or cannot find out. */

@@ -1,7 +1,7 @@
-import { type Check, check, ok, problem, together, warning } from '../check';
+import { type Check, check, ok, problem, together, type Verdict, warning } from '../check';
 import { known, NotApplicable } from '../fact';
 import type { CertificateFacts } from '../look/xcat';
-import { theSettings } from '../site';
+import { type Look, theSettings } from '../site';
 
 const dayMs = 24 * 3600 * 1000;
 /** Service nodes have copies of the certificates, and goconserver reads them when it starts. */
@@ -17,17 +17,11 @@ export const certificateChecks: readonly Check[] = [
     const missing = ['server-cert.pem', 'client-cred.pem'].filter(
       (name) => !all.some(({ file }) => file.endsWith(name)),
     );
-    const strange = all.filter(({ trusted }) => trusted === false).map(({ file }) => file);
     return together(
       missing.length === 0
         ? ok(all.map(({ file }) => file).join(', '))
         : problem(`not there: ${missing.join(' and ')}`, `restore them from a backup, or make them anew: ${anew}`),
-      strange.length === 0
-        ? ok('')
-        : problem(
-            `not signed by /etc/xcat/cert/ca.pem: ${strange.join(', ')}`,
-            '/etc/xcat and /root/.xcat belong together: restore both',
-          ),
+      ...(all.some(({ trusted }) => trusted === false) ? [authorityVerdict(look)] : []),
     );
   }),
   check('certificates-expiry', 'no certificate expires soon', (look) => {
@@ -52,3 +46,16 @@ export const certificateChecks: readonly Check[] = [
     );
   }),
 ];
+
+/** Whether all certificates are signed by xCAT's authority. */
+export function authorityVerdict(look: Look): Verdict {
+  const all = known(look.certificates);
+  const authority = '/etc/xcat/cert/ca.pem';
+  if (all.every(({ trusted }) => trusted === undefined)) throw new NotApplicable(`${authority} is not there`);
+  const strange = all.filter(({ trusted }) => trusted === false).map(({ file }) => file);
+  if (strange.length === 0) return ok(authority);
+  return problem(
+    `not signed by ${authority}: ${strange.join(', ')}`,
+    '/etc/xcat and /root/.xcat belong together: restore both',
+  );
+}

@@ -12,11 +12,12 @@ import { filesystemsOf } from '../../cluster/state/storage';
 import { wordsOf } from '../../ocf/parameters';
 import type { ServiceName } from '../../xcat/services/catalogue';
 import { askedServices } from '../../xcat/services/chosen';
-import { type Check, check, listText, ok, problem, together, warning } from '../check';
+import { type Check, check, listText, ok, problem, together, type Verdict, warning } from '../check';
 import { known, NotApplicable, seen } from '../fact';
 import { missingBonds, operationProblems, orderOf } from '../registration';
-import { isCopiedBack, registeredCluster, theCluster, theSettings, theStorage } from '../site';
+import { isCopiedBack, type Look, registeredCluster, theCluster, theSettings, theStorage } from '../site';
 import { deviceCheck } from './device';
+import { singleNodeWarning } from './nodes';
 
 const resourceNames = resourceDefinitions.map(({ name }) => name);
 
@@ -98,30 +99,16 @@ export const groupChecks: readonly Check[] = [
     const joined = theStorage(look).records.map(({ node }) => node);
     const allowed = clusterNodes.filter((node) => !findConstraint(cib, `${locationPrefix}${node}`));
     const strange = allowed.filter((node) => !joined.includes(node));
-    const banned = bans(cib).filter(({ node }) => joined.includes(node));
-    const own = banned.filter(({ id }) => id.startsWith(locationPrefix)).map(({ node }) => node);
-    const left = clusterNodes.filter((node) => joined.includes(node) && !banned.some((ban) => ban.node === node));
-    const remove = `unless it is wanted, crm configure delete ${banned.map(({ id }) => id).join(' ')}`;
-    const repair = own.length > 0 ? `run xcatha-setup on ${listText(own)} again` : remove;
+    const { banned, left } = bansOf(look);
     return together(
-      left.length < 2 && strange.length + banned.length === 0
-        ? warning(
-            `set up: ${listText(left)}`,
-            'with one node there is nothing to fail over to: run xcatha-setup on another',
-          )
-        : ok(listText(left)),
+      left.length < 2 && strange.length + banned.length === 0 ? singleNodeWarning(left) : ok(listText(left)),
       strange.length === 0
         ? ok('')
         : problem(
             `may run on ${listText(strange)}, where xcatha-setup has not run`,
             'xcatd would come up there on tables of its own: run xcatha-setup there, or keep the group off with --nodes',
           ),
-      banned.length === 0
-        ? ok('')
-        : (left.length > 1 ? warning : problem)(
-            `kept off: ${banned.map(({ id, node }) => `${node} by ${id}`).join(', ')}`,
-            `the management node cannot fail over there: ${repair}`,
-          ),
+      banned.length === 0 ? ok('') : keptOffVerdict(look),
     );
   }),
   check('group-constraints', 'no cli-ban or cli-prefer is left over', (look) => {
@@ -136,6 +123,27 @@ export const groupChecks: readonly Check[] = [
     return warning(ids, advice);
   }),
 ];
+
+/** The constraints that keep the group off a node that is set up, and the set-up nodes that are left. */
+function bansOf(look: Look) {
+  const { cib, clusterNodes } = registeredCluster(look);
+  const joined = theStorage(look).records.map(({ node }) => node);
+  const banned = bans(cib).filter(({ node }) => joined.includes(node));
+  const left = clusterNodes.filter((node) => joined.includes(node) && !banned.some((ban) => ban.node === node));
+  return { banned, left };
+}
+
+export function keptOffVerdict(look: Look): Verdict {
+  const { banned, left } = bansOf(look);
+  if (banned.length === 0) return ok('no such constraint');
+  const own = banned.filter(({ id }) => id.startsWith(locationPrefix)).map(({ node }) => node);
+  const remove = `unless it is wanted, crm configure delete ${banned.map(({ id }) => id).join(' ')}`;
+  const repair = own.length > 0 ? `run xcatha-setup on ${listText(own)} again` : remove;
+  return (left.length > 1 ? warning : problem)(
+    `kept off: ${banned.map(({ id, node }) => `${node} by ${id}`).join(', ')}`,
+    `the management node cannot fail over there: ${repair}`,
+  );
+}
 
 /** The services that both resources of the agent xcat-services are told to run. */
 function servicesOfBoth(cib: Cib): ServiceName[] {

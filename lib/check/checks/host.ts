@@ -1,7 +1,7 @@
 import { bytesText } from '../../setup/copy';
 import { type Check, check, listText, ok, problem, together, type Verdict, warning } from '../check';
 import { known, NotApplicable } from '../fact';
-import type { Look } from '../site';
+import { type Look, theSettings } from '../site';
 import { databaseTool, requiredTools, type Tool, usefulTools } from '../tools';
 
 /** systemd reads no changed units with less free in /run (its RELOAD_DISK_SPACE_MIN), and every start changes some. */
@@ -41,13 +41,12 @@ export const hostChecks: readonly Check[] = [
           'install the same release of xcatha on both nodes',
         ),
   ),
-  check('tools-installed', 'the programs that xcatha calls are there', ({ tools, settings }) => {
-    const installed = known(tools);
-    const engine = settings?.database;
+  check('tools-installed', 'the programs that xcatha calls are there', (look) => {
+    const installed = known(look.tools);
     return together(
       toolVerdict(installed, requiredTools, true),
       toolVerdict(installed, usefulTools, false),
-      ...(engine ? [toolVerdict(installed, [databaseTool(engine)], engine !== 'sqlite')] : []),
+      ...(look.settings ? [databaseToolVerdict(look)] : []),
     );
   }),
   check('time-service', 'a time service runs', ({ time }) => {
@@ -87,8 +86,17 @@ export const hostChecks: readonly Check[] = [
   ),
 ];
 
+export function databaseToolVerdict(look: Look): Verdict {
+  const { database } = theSettings(look);
+  return toolVerdict(known(look.tools), [databaseTool(database)], database !== 'sqlite');
+}
+
 /** Judges some of the tools; where an agent needs them, a missing one is a problem. */
-function toolVerdict(installed: Readonly<Record<string, boolean>>, tools: readonly Tool[], needed: boolean): Verdict {
+export function toolVerdict(
+  installed: Readonly<Record<string, boolean>>,
+  tools: readonly Tool[],
+  needed: boolean,
+): Verdict {
   const missing = tools.filter(({ names }) => !names.some((name) => installed[name]));
   if (missing.length === 0)
     return ok(tools.flatMap(({ names }) => names.find((name) => installed[name]) ?? []).join(', '));

@@ -4,7 +4,7 @@ import { sameNetwork } from '../../host/network/ipaddress';
 import { type Versions, versionProblems } from '../../setup/agreement';
 import type { NodeRecord } from '../../xcat/data/manifest';
 import { accountDifferences, type Difference, interfaceDifferences, namedInterfaces } from '../../xcat/differences';
-import { type Check, check, listText, ok, problem, problems, together, warning } from '../check';
+import { type Check, check, listText, ok, problem, problems, together, type Verdict, warning } from '../check';
 import { known, NotApplicable, seen } from '../fact';
 import { type Look, requireActive, theCluster, theSettings, theStorage } from '../site';
 
@@ -16,16 +16,10 @@ export const nodeChecks: readonly Check[] = [
     (look) => {
       // How the data is attached may be changed later, and each start follows the group.
       const { ip, hostname, directory, database } = theSettings(look);
-      const { manifest } = theStorage(look);
       const wanted = { ip, hostname, directory, database };
       const keys = Object.keys(wanted) as (keyof typeof wanted)[];
       const verdicts = recordsOf(look).flatMap((record) => [
-        record.set === manifest?.set
-          ? ok('')
-          : problem(
-              `${record.node} was set up for ${record.set}`,
-              'its start refuses this data (wrong-set): run xcatha-setup there again',
-            ),
+        setVerdict(look, record),
         ...keys
           .filter((key) => wanted[key] !== undefined && record[key] !== wanted[key])
           .map((key) =>
@@ -38,19 +32,9 @@ export const nodeChecks: readonly Check[] = [
       return together(ok(`${ip} ${hostname ?? ''}`), ...verdicts);
     },
   ),
-  check('nodes-versions', 'the nodes have the same xCAT, distribution and database server', (look) => {
-    const node = seen(look.cluster)?.node;
-    const records = recordsOf(look);
-    // The record of this node may be outdated.
-    const own = records.find((record) => record.node === node);
-    const here: Versions | undefined = own ? { ...own, ...seen(look.versions) } : seen(look.versions);
-    if (!here) throw new NotApplicable('this node has not recorded its versions');
-    const others = records.filter((record) => record.node !== node);
-    const wrong = problems(others.flatMap((other) => versionProblems(here, other, other.node))).map(
-      ({ evidence, advice }) => problem(evidence, `${advice}, then run xcatha-setup again on each`),
-    );
-    return together(ok([here.xcatVersion, here.distribution, here.databaseVersion ?? []].flat().join(', ')), ...wrong);
-  }),
+  check('nodes-versions', 'the nodes have the same xCAT, distribution and database server', (look) =>
+    versionVerdict(look),
+  ),
   check('nodes-subnet', "the nodes' own addresses lie in the network of the virtual address", (look) => {
     const { ip, nic } = theSettings(look);
     const held = known(look.addresses).filter((address) => address.ip !== ip);
@@ -107,6 +91,52 @@ export const nodeChecks: readonly Check[] = [
     return together(...different.map((one) => judge(one)(one.text, one.advice)));
   }),
 ];
+
+/** Whether a node was set up for the data set that is on the shared directory. */
+function setVerdict(look: Look, { node, set }: NodeRecord): Verdict {
+  if (set === theStorage(look).manifest?.set) return ok('');
+  return problem(
+    `${node} was set up for ${set}`,
+    'its start refuses this data (wrong-set): run xcatha-setup there again',
+  );
+}
+
+export function setsVerdict(look: Look): Verdict {
+  const verdicts = recordsOf(look).map((record) => setVerdict(look, record));
+  return together(ok(theStorage(look).manifest?.set ?? ''), ...verdicts);
+}
+
+/** Whether at least two nodes are set up. */
+export function joinedVerdict(look: Look): Verdict {
+  const joined = theCluster(look).clusterNodes.filter((name) => recordsOf(look).some(({ node }) => node === name));
+  return joined.length > 1 ? ok(listText(joined)) : singleNodeWarning(joined);
+}
+
+export function singleNodeWarning(joined: readonly string[]): Verdict {
+  return warning(
+    `set up: ${listText(joined)}`,
+    'with one node there is nothing to fail over to: run xcatha-setup on another',
+  );
+}
+
+/** Compares the versions of this node with those of the others: all of them, or `only` one. */
+export function versionVerdict(look: Look, only?: keyof Versions): Verdict {
+  const node = seen(look.cluster)?.node;
+  const records = recordsOf(look);
+  // The record of this node may be outdated.
+  const own = records.find((record) => record.node === node);
+  const here: Versions | undefined = own ? { ...own, ...seen(look.versions) } : seen(look.versions);
+  if (!here) throw new NotApplicable('this node has not recorded its versions');
+  const others = records.filter((record) => record.node !== node);
+  if (only && [here, ...others].every((one) => one[only] === undefined))
+    throw new NotApplicable('no node has recorded it');
+  const compared = (other: NodeRecord): Versions => (only ? { ...here, [only]: other[only] } : other);
+  const wrong = problems(others.flatMap((other) => versionProblems(here, compared(other), other.node))).map(
+    ({ evidence, advice }) => problem(evidence, `${advice}, then run xcatha-setup again on each`),
+  );
+  const versions = only ? [here[only]] : [here.xcatVersion, here.distribution, here.databaseVersion];
+  return together(ok(versions.filter(Boolean).join(', ')), ...wrong);
+}
 
 /** The records of those nodes that the cluster still has. */
 function recordsOf(look: Look): readonly NodeRecord[] {

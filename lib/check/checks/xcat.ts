@@ -12,7 +12,7 @@ import {
   wrongSiteAttributes,
   wrongTftpServers,
 } from '../../xcat/tables';
-import { type Check, check, listText, ok, problem, warning } from '../check';
+import { type Check, check, listText, ok, problem, type Verdict, warning } from '../check';
 import { known, seen } from '../fact';
 import type { Tables } from '../look/xcat';
 import { type Look, requireActive, theSettings } from '../site';
@@ -39,26 +39,9 @@ export const xcatChecks: readonly Check[] = [
       'look at /etc/xcat/cfgloc: this is not the right data',
     );
   }),
-  check('tables-address', "xCAT's tables name the virtual address, and no address of one node alone", (look) => {
-    const { ip } = theSettings(look);
-    const { site, networks, noderes, hosts } = theTables(look);
-    const own = ownAddresses(look);
-    const clusterNodes = seen(look.cluster)?.clusterNodes ?? [];
-    const stay = [...own, ...namesOfHosts(known(look.names).hosts, clusterNodes, known(look.addresses), ip)];
-    const needed = [...wrongSiteAttributes(site, noderes, ip, stay), ...wrongTftpServers(networks, ip, stay)];
-    const wrong = [
-      ...needed,
-      ...wrongServers(networks, noderes, ip, stay),
-      ...missingMaster(networks, noderes, hosts, ip, stay),
-    ];
-    if (wrong.length === 0) return ok(`${ip}, where xCAT needs it`);
-    const shown = wrong.slice(0, shownRows);
-    const more = wrong.length > shown.length ? ` and ${wrong.length - shown.length} more` : '';
-    return (needed.length > 0 ? problem : warning)(
-      `${shown.map(wrongText).join(', ')}${more}`,
-      `so that nothing stays behind when the management node moves: ${shown.map(correction).join('; ')}`,
-    );
-  }),
+  check('tables-address', "xCAT's tables name the virtual address, and no address of one node alone", (look) =>
+    attributesVerdict(look),
+  ),
   check('site-domain', 'site.domain is set', (look) => {
     const domain = theTables(look).site.find(({ key }) => key === 'domain')?.value;
     if (domain) return ok(domain);
@@ -81,6 +64,32 @@ export const xcatChecks: readonly Check[] = [
     );
   }),
 ];
+
+/** Judges the attributes that have to name the virtual address: all of them and whether an xcatmaster is missing, or `only` some. */
+export function attributesVerdict(look: Look, only?: (wrong: WrongAttribute) => boolean): Verdict {
+  const { ip } = theSettings(look);
+  const { site, networks, noderes, hosts } = theTables(look);
+  const own = ownAddresses(look);
+  const clusterNodes = seen(look.cluster)?.clusterNodes ?? [];
+  const stay = [...own, ...namesOfHosts(known(look.names).hosts, clusterNodes, known(look.addresses), ip)];
+  const needed = [...wrongSiteAttributes(site, noderes, ip, stay), ...wrongTftpServers(networks, ip, stay)];
+  const named = [...needed, ...wrongServers(networks, noderes, ip, stay)];
+  const wrong = only ? named.filter(only) : [...named, ...missingMaster(networks, noderes, hosts, ip, stay)];
+  if (wrong.length === 0) return ok(`${ip}, where xCAT needs it`);
+  const shown = wrong.slice(0, shownRows);
+  const more = wrong.length > shown.length ? ` and ${wrong.length - shown.length} more` : '';
+  return (wrong.some((one) => needed.includes(one)) ? problem : warning)(
+    `${shown.map(wrongText).join(', ')}${more}`,
+    `so that nothing stays behind when the management node moves: ${shown.map(correction).join('; ')}`,
+  );
+}
+
+/** The same for one attribute of the site table; where it is right, the evidence is its value. */
+export function siteVerdict(look: Look, name: string): Verdict {
+  const verdict = attributesVerdict(look, ({ table, attribute }) => table === 'site' && attribute === name);
+  if (verdict.state !== 'ok') return verdict;
+  return ok(theTables(look).site.find(({ key }) => key === name)?.value || 'not set');
+}
 
 /** The tables, on the management node. @throws NotApplicable elsewhere, Error where xcatd does not give them. */
 function theTables(look: Look): Tables {

@@ -46,8 +46,9 @@ test('colours where there are colours', async (t) => {
 });
 
 test('an array for machines', async (t) => {
-  const results = inspect(await goodLook());
-  const rows = JSON.parse(resultsAsJson(results)) as Record<string, string>[];
+  const look = await goodLook();
+  const results = inspect(look);
+  const rows = (JSON.parse(resultsAsJson(results, look)) as Record<string, string>[]).filter((row) => !row.replacedBy);
   t.equal(rows.length, results.length);
   for (const row of rows) t.same(Object.keys(row), ['id', 'group', 'state', 'evidence', 'advice']);
 });

@@ -1,0 +1,116 @@
+import { groupId } from '../cluster/configuration/model';
+import { readFencing } from '../cluster/fencing/topology';
+import { fencingState, findResource, isFalse, isTrue, valuesOf } from '../cluster/state/cib';
+import { groupObstacles, nodeObstacle } from '../cluster/state/readiness';
+import type { NodeStatus, Situation } from '../cluster/state/situation';
+import { addressesOfName } from '../host/names/nameservice';
+import { sameIp } from '../host/network/ipaddress';
+import { type Check, ok, problem, together, type Verdict, warning } from './check';
+import { known, NotApplicable } from './fact';
+import { isActive, type Look, registeredCluster, theCluster, theSettings, theStorage } from './site';
+
+/*
+ * Checks of earlier releases that are now part of a wider one. Each is judged on its own subject, by today's rules: mostly by showing its
+ * successor only the facts that belong to that subject. lib/cli/aliases.ts gives them their ids.
+ */
+
+export type FormerCheck = (look: Look, successor: Check['judge']) => Verdict;
+
+/** The half of a check that applies to the passive node. */
+export const onPassiveNode: FormerCheck = (look, successor) => {
+  if (isActive(look)) throw new NotApplicable('this node is the management node');
+  return successor(look);
+};
+
+export const quorum: FormerCheck = (look) => {
+  const cluster = theCluster(look);
+  const obstacle = groupObstacles(cluster).find(({ id }) => id === 'no-quorum');
+  if (obstacle) return problem(obstacle.text, obstacle.advice);
+  if (cluster.cib.configuration.parent?.attributes['have-quorum'] !== '0') return ok('quorate');
+  return problem('no quorum, which no-quorum-policy ignores', 'bring the other nodes back: corosync-quorumtool');
+};
+
+export const standby: FormerCheck = (look) => together(ok('no node is in standby'), ...nodesIn('standby', look));
+
+export const maintenance: FormerCheck = (look) => {
+  const mode = theCluster(look).situation.maintenanceMode
+    ? groupObstacles(theCluster(look)).filter(({ id }) => id === 'group-unmanaged')
+    : [];
+  return together(
+    ok('neither the cluster nor a node is in maintenance'),
+    ...mode.map(({ text, advice }) => warning(text, advice)),
+    ...nodesIn('maintenance', look),
+  );
+};
+
+function nodesIn(mode: 'standby' | 'maintenance', look: Look): Verdict[] {
+  return theCluster(look).situation.nodes.flatMap((node) => {
+    const inModeOnly: NodeStatus = { ...node, online: true, unclean: false, standby: mode === 'standby' };
+    const obstacle = node[mode] && nodeObstacle(inModeOnly);
+    return obstacle ? [warning(`${node.name} ${obstacle.text}`, obstacle.advice)] : [];
+  });
+}
+
+export const groupManaged: FormerCheck = (look) => {
+  const { cib, situation } = registeredCluster(look);
+  const isSetUnmanaged = (id: string) => {
+    const resource = findResource(cib, id);
+    const meta = resource ? valuesOf(resource, 'meta_attributes') : {};
+    return isFalse(meta['is-managed']) || isTrue(meta.maintenance);
+  };
+  // In maintenance mode every resource is unmanaged: only its own meta attributes tell whether it will stay so.
+  const resources = situation.resources.map((one) =>
+    situation.maintenanceMode ? { ...one, managed: ![groupId, one.id].some(isSetUnmanaged) } : one,
+  );
+  const verdicts = groupObstacles({ cib, situation: { ...situation, maintenanceMode: false, resources } })
+    .filter(({ id }) => id !== 'no-quorum')
+    .map(({ id, text, advice }) => (id === 'group-stopped' ? problem : warning)(text, advice));
+  return together(ok('nothing is stopped or unmanaged'), ...verdicts);
+};
+
+export const fencingDevices: FormerCheck = (look, successor) => {
+  const { cib } = theCluster(look);
+  if (!fencingState(cib).enabled || readFencing(cib).devices.length === 0)
+    throw new NotApplicable('there is no fencing');
+  return successor(withSituation(look, { fencing: [] }));
+};
+
+export const fencingHistory: FormerCheck = (look, successor) => successor(withSituation(look, { failures: [] }));
+
+function withSituation(look: Look, changes: Partial<Situation>): Look {
+  const cluster = theCluster(look);
+  return { ...look, cluster: { known: { ...cluster, situation: { ...cluster.situation, ...changes } } } };
+}
+
+export const storageWritable: FormerCheck = (look, successor) => {
+  const storage = theStorage(look);
+  const verdict = successor({ ...look, storage: { known: { ...storage, mode: 0o755 } } });
+  return storage.writable ? ok('writable for root') : verdict;
+};
+
+export const dataPaths: FormerCheck = (look, successor) => {
+  const { manifest } = theStorage(look);
+  if (!manifest) throw new NotApplicable('there is no data set');
+  return successor({ ...look, localSet: manifest.set });
+};
+
+export const hostsEntry: FormerCheck = (look, successor) => {
+  const { ip, hostname } = theSettings(look);
+  const names = known(look.names);
+  const verdict = successor({ ...look, names: { known: { ...names, lost: [] } } });
+  const isMissing = hostname !== undefined && !addressesOfName(names.hosts, hostname).some((one) => sameIp(one, ip));
+  if (verdict.state === 'ok' && isMissing) throw new NotApplicable('on the management node, see names-resolution');
+  return verdict;
+};
+
+export const cfglocEngine: FormerCheck = (look, successor) => {
+  theSettings(look);
+  return successor({ ...look, cfgloc: { known: { ...known(look.cfgloc), host: undefined } } });
+};
+
+export const cfglocHost: FormerCheck = (look, successor) => {
+  const { database } = theSettings(look);
+  const { host } = known(look.cfgloc);
+  if (host === undefined) throw new NotApplicable('cfgloc names no server');
+  return successor({ ...look, cfgloc: { known: { engine: database, word: '', host } } });
+};
