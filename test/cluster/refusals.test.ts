@@ -38,7 +38,7 @@ test('xCAT is missing', async (t) => {
   await node.run(['systemctl', 'stop', 'xcatd']);
   await node.run(['mv', '/opt/xcat', '/opt/xcat.away']);
   await isRefused(t, site.setupCommand, /xCAT.*install/i);
-  await isRefused(t, [...site.setupCommand, '--xcat-install', 'auto', '-v', '10.99.0.1'], /outside every network/);
+  await isRefused(t, [...withWords(['-v', '10.99.0.1']), '--xcat-install', 'auto'], /outside every network/);
   const planned = await node.run([...site.setupCommand, '--xcat-install', 'auto', '--dry-run']);
   t.match(planned, /^ 1\/1 xCAT is installed \[to do\]\n +apt-get --yes install xcat\nthe rest depends on that/);
   const failed = await node.exec([...site.setupCommand, '--xcat-install', 'ls /nowhere']);
