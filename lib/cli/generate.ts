@@ -1,5 +1,4 @@
 import type { Command } from 'commander';
-import { readFence } from '../cluster/configuration/fencing';
 import { buildModel } from '../cluster/configuration/model';
 import { type Format, render } from '../cluster/configuration/render';
 import { type GroupOptions, optionProblems } from '../cluster/configuration/resources';
@@ -11,6 +10,7 @@ import { printable } from '../ocf/parameters';
 import { ReturnCode } from '../ocf/returncodes';
 import { fenceProblems, flagsOf, type OptionTexts, optionTable, valuesOf } from '../setup/options';
 import { addOptions } from './command';
+import { fencingToGenerate } from './generate-fencing';
 import { print } from './terminal';
 
 /** Adds `generate`, which prints the cluster's configuration and touches nothing. */
@@ -60,17 +60,15 @@ export async function generate(texts: OptionTexts): Promise<string> {
     const bad = text !== undefined && optionTable[name].problem(text);
     if (bad) throw badOption(`${flagsOf(name)} ${printable(text)}: ${bad}`);
   }
-  const fences = options.fences?.map(readFence);
   const [fencesWrong] = fenceProblems(options);
   if (fencesWrong) throw badOption(fencesWrong);
-  if (options.format === 'pcs' && options.fences?.some((text) => text.includes('=@/'))) {
-    throw badOption('--fence with a secret: pcs would show it to every user, in its arguments; use --format cib');
-  }
+  const { fences, existing, warnings } = await fencingToGenerate(options.fences ?? []);
+  for (const warning of warnings) process.stderr.write(`xcatha-setup: warning: ${warning}\n`);
   // As xcatha-setup registers it.
   const { ip = '', directory = '', attach = 'bind' } = options;
   const group: GroupOptions = { ...options, ip, directory, attach };
   const filesystem = fileSystemOf(options);
-  const surroundings = { ...options, storage, filesystem, noFencing: options.fencing === false, fences };
+  const surroundings = { ...options, storage, filesystem, noFencing: options.fencing === false, fences, existing };
   return render(buildModel(group, surroundings), options.format as Format, options.templates);
 }
 

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { openSync } from 'node:fs';
+import { openSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
 import { generate } from '../../../lib/cli/generate';
@@ -117,4 +117,29 @@ test('what cannot be written is no answer', async (t) => {
   });
   t.equal(status, 1);
   t.match(stderr, /^xcatha-setup: cannot write the result: ENOSPC[^\n]*\n$/);
+});
+
+test('a secret is in no argument of the pcs script, and one that was typed gets a warning', async (t) => {
+  const file = join(t.testdir(), 'password');
+  writeFileSync(file, 'Grüße1\n', { mode: 0o600 });
+  const fence = ['--fence', `mn1=fence_x:community=private,password=@${file}`];
+  const { status, stdout, stderr } = run(...site, '--format', 'pcs', ...fence);
+  t.equal(status, 0);
+  t.match(stderr, /^xcatha-setup: warning: --fence mn1: other users may see community/);
+  t.match(
+    stdout.split('\n').filter((line) => /private|Grüße1/.test(line)),
+    [/^printf .*"private"/, /^printf .*"Grüße1"/],
+  );
+  t.match(run(...site, ...fence), {
+    status: 2,
+    stdout: /^$/,
+    stderr: /password of fence-mn1 .* crm would alter: use --format cib/,
+  });
+});
+
+test('storage fencing provides unfencing, and alone it gets a warning', async (t) => {
+  t.match(run(...site, '--fence', 'all=fence_scsi:devices=/dev/sdb'), {
+    stdout: /meta provides=unfencing/,
+    stderr: /a fenced node keeps the virtual address/,
+  });
 });

@@ -1,0 +1,40 @@
+import { plannedFencing } from '../cluster/configuration/arbiter';
+import { exposedSecrets, type FenceRequest, readFence, strippedValues } from '../cluster/configuration/fencing';
+import { arbiterId, fenceId } from '../cluster/fencing/devices';
+import { type Fencing, readFencing, unknownCluster } from '../cluster/fencing/topology';
+import { inspectDevice } from '../cluster/fencing/traits';
+import { queryCib } from '../cluster/state/access';
+
+export interface GeneratedFencing {
+  readonly fences: readonly FenceRequest[];
+  readonly existing: Fencing;
+  readonly warnings: readonly string[];
+}
+
+/**
+ * The fencing that `generate` prints. It needs neither the fence agents nor a cluster, but uses them where they are there: levels
+ * that left out the cluster's own devices would turn those off.
+ */
+export async function fencingToGenerate(texts: readonly string[]): Promise<GeneratedFencing> {
+  const requested = texts.map(readFence);
+  if (requested.length === 0) return { fences: [], existing: unknownCluster, warnings: [] };
+  const fences = await Promise.all(requested.map(async (fence) => ({ ...fence, traits: await inspectDevice(fence) })));
+  const live = await queryCib().then(readFencing, () => unknownCluster);
+  const printed = [arbiterId, ...fences.map(({ node }) => fenceId(node))];
+  const existing = { ...live, levels: [], devices: live.devices.filter(({ id }) => !printed.includes(id)) };
+  const warnings = [...texts.flatMap(exposedSecrets), ...fences.flatMap(strippedValues)];
+  if (live.levels.length > 0) {
+    warnings.push(
+      'the cluster has fencing levels, which loading this replaces or duplicates: xcatha-setup --fence keeps them',
+    );
+  } else if (existing.devices.length > 0) {
+    warnings.push("the levels name the cluster's own fencing devices too: after loading, run xcatha-setup check");
+  }
+  const kinds = plannedFencing(existing, fences).devices.map(({ kind }) => kind);
+  if (!kinds.includes('power')) {
+    warnings.push(
+      'none of these devices powers a node off, so a fenced node keeps the virtual address: add one that does',
+    );
+  }
+  return { fences, existing, warnings };
+}
