@@ -4,7 +4,7 @@ import { Interrupted, SetupFailure } from '../setup/refusal';
 import { hasWork, type Reporter, type StepResult } from '../setup/runner';
 import type { Prepared } from '../setup/setup';
 import { detailOf } from '../setup/step';
-import { notJoined } from '../setup/steps/register';
+import { notJoined, outdatedNodes } from '../setup/steps/register';
 import { withStepAliases } from './aliases';
 import { linesOf, type PlanLine } from './session';
 import { print } from './terminal';
@@ -118,7 +118,7 @@ export function runAsJson({ context, warnings }: Prepared, reporter: JsonReporte
     changed: reporter.changed,
     error: error === undefined ? null : messageOf(error),
     notTakenBack: leftoversOf(error),
-    waitingFor: error === undefined ? notJoined(context) : [],
+    waitingFor: error === undefined ? [...notJoined(context), ...outdatedNodes(context)] : [],
     warnings,
     steps: withStepAliases(reporter.steps),
     remarks: reporter.remarks,

@@ -7,7 +7,7 @@ import { hasWork, performPlan, type Reporter } from '../setup/runner';
 import { installMissingXcat, installTitle, installWords, type Prepared, prepare, takesEmptyXcat } from '../setup/setup';
 import { handOver } from '../setup/shareddirectory';
 import { Finding } from '../setup/step';
-import { notJoined } from '../setup/steps/register';
+import { notJoined, outdatedText } from '../setup/steps/register';
 import { addCheckCommand } from './check';
 import { addOptions, complaint, newProgram, runProgram } from './command';
 import { addConfigFile } from './configfile';
@@ -156,6 +156,8 @@ function nextSteps({ context }: Prepared): string {
     const told = `xCAT, DNS and DHCP are off until ${names} has been set up too: ${command} (${elsewhere})\n`;
     return first === undefined ? told : `${told}${first}\n`;
   }
+  const outdated = outdatedText(context);
+  if (outdated !== undefined) return `\n${outdated}\n`;
   const { registered, activeOn, node, isNew } = context;
   const isLate = registered && activeOn !== undefined && isNew;
   if (isLate && activeOn !== node) {

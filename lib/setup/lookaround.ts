@@ -3,10 +3,11 @@ import { requireSymmetry } from '../cluster/change/register';
 import { type FenceRequest, fencesOf } from '../cluster/configuration/fencing';
 import { groupId } from '../cluster/configuration/model';
 import { checkTemplates } from '../cluster/configuration/render';
+import { network } from '../cluster/configuration/resources';
 import { inShell } from '../cluster/configuration/shell';
-import { everyNode } from '../cluster/fencing/devices';
+import { arbiterId, everyNode } from '../cluster/fencing/devices';
 import { queryCib, thisNode } from '../cluster/state/access';
-import { type Cib, clusterNodes, clusterProperty, isBarred, primitives } from '../cluster/state/cib';
+import { type Cib, clusterNodes, clusterProperty, findResource, isBarred, primitives } from '../cluster/state/cib';
 import { registeredParameters } from '../cluster/state/group';
 import { quorumObstacle, startupObstacle } from '../cluster/state/readiness';
 import { installedRelease, releaseFinding } from '../cluster/state/release';
@@ -249,6 +250,7 @@ async function lookAtCluster(options: SetupOptions, deadline: Deadline) {
     node,
     clusterNodes: clusterNodes(cib),
     releaseWarning: release && `${release.text}: ${release.advice}`,
+    addsLaterResources: [network.name, ...(fences.length > 0 ? [arbiterId] : [])].some((id) => !findResource(cib, id)),
     fencingWarnings: await reviewFencing(cib, fences, options, deadline),
     registered: registered !== undefined,
     registeredNic: registered?.[firstResource]?.nic,

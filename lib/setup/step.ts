@@ -65,6 +65,8 @@ export interface SetupContext extends NodeContext, Settled {
   readonly activeOn: string | undefined;
   /** What does not work with the cluster's release of Pacemaker. */
   readonly releaseWarning?: string | undefined;
+  /** The registration would add xcat-network or the arbiter. */
+  readonly addsLaterResources: boolean;
   /** Where a device of --fence will not have the effect that the administrator expects. */
   readonly fencingWarnings: readonly string[];
   /** The virtual address in its place on this node, and what may be wrong with it though it can be put there. */

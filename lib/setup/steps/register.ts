@@ -37,6 +37,8 @@ export const register: Step<RegisterMemo> = {
     if (missing.length > 0) {
       return Finding.unneeded(`registration waits for: ${missing.join(', ')}; run xcatha-setup there`);
     }
+    const outdated = outdatedText(context);
+    if (outdated !== undefined) return Finding.unneeded(outdated);
     try {
       const { changes } = await planRegistration(requestOf(context), { deadline: Deadline.in(limitMs) });
       return changes.length === 0 ? Finding.done('the configuration needs no change') : Finding.todo(...changes);
@@ -63,6 +65,22 @@ export const register: Step<RegisterMemo> = {
 export function notJoined({ nodes, clusterNodes, records, node }: SetupContext): string[] {
   const joined = [node, ...records.map((record) => record.node)];
   return (nodes ?? clusterNodes).filter((name) => !joined.includes(name));
+}
+
+/**
+ * The other nodes that could not run what the registration would add. Release 3e3a6b7 knows neither xcat-network nor the arbiter, and
+ * recorded no accounts. A node shows that it has been upgraded by running the set-up again.
+ */
+export function outdatedNodes({ records, node, addsLaterResources }: SetupContext): string[] {
+  const others = addsLaterResources ? records.filter((record) => record.node !== node) : [];
+  return others.filter(({ accounts }) => accounts === undefined).map((record) => record.node);
+}
+
+/** The same in words; undefined where there is no such node. */
+export function outdatedText(context: SetupContext): string | undefined {
+  const names = outdatedNodes(context).join(', ');
+  const advice = 'upgrade xcatha there, then run xcatha-setup there';
+  return names ? `registration waits for: ${names}, last set up with an older xcatha; ${advice}` : undefined;
 }
 
 function requestOf(context: SetupContext): RegistrationRequest {

@@ -64,6 +64,7 @@ export function sampleContext(journalPath: string, changes: Partial<SetupContext
     fileSystem: 'ext4',
     ownFileSystem: undefined,
     registered: false,
+    addsLaterResources: true,
     fencingWarnings: [],
     activeOn: undefined,
     versions: { xcatVersion: '2.17.0', distribution: 'debian 12' },
