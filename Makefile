@@ -38,7 +38,7 @@ OR_EXPLAIN := || { $(CHECK_CPU); exit 1; }
 
 .DEFAULT_GOAL := build
 .DELETE_ON_ERROR:
-.PHONY: help build runnable install uninstall deb rpm lint format unit test test-all sweep demo bench campaign clean xcat-double
+.PHONY: help build runnable install uninstall deb rpm npm-tree lint format unit test test-all sweep demo bench campaign clean xcat-double
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -104,6 +104,15 @@ deb rpm:
 	rm -rf build/$@
 	$(MAKE) --no-print-directory install DESTDIR=build/$@/root PREFIX=/usr
 	node build/js/packaging/packages/main.js $@ $(RUNTIME) build/$@/root build/packages
+
+# What `npm pack` packs (packaging/npm/prepare.sh): the installed tree for Node, with all libraries bundled, and npm's commands.
+npm-tree:
+	rm -rf build/npm
+	$(MAKE) --no-print-directory install RUNTIME=node DESTDIR=build/npm PREFIX=/usr
+	node build/js/packaging/npm/list-contents.js build/npm/usr
+	$(BIN)/bun build --target=node --format=cjs --banner='#!/usr/bin/env node' build/js/packaging/npm/launcher.js \
+	    --outfile build/npm/usr/lib/xcatha/launcher
+	chmod 755 build/npm/usr/lib/xcatha/launcher
 
 $(DOCUMENTS): build/js/.stamp docs/exit-reasons.md $(wildcard crm-templates/*)
 	rm -rf $(@D)
