@@ -1,6 +1,7 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { withLock } from '../lab/lock';
 
 const projectRoot = join(__dirname, '..', '..', '..', '..');
 const runFile = promisify(execFile);
@@ -13,8 +14,13 @@ export async function run(program: string, args: readonly string[], cwd = projec
   return stdout;
 }
 
+/** Runs a program that writes to build/: test files run side by side, and must take turns there. */
+export function build(program: string, args: readonly string[]): Promise<string> {
+  return withLock(join(projectRoot, 'build'), () => run(program, args));
+}
+
 /** Makes a package as the README says; returns its path. */
 export async function makePackage(kind: 'deb' | 'rpm', runtime: 'bun' | 'node'): Promise<string> {
-  const words = (await run('make', ['--no-print-directory', kind, `RUNTIME=${runtime}`])).trim().split('\n');
+  const words = (await build('make', ['--no-print-directory', kind, `RUNTIME=${runtime}`])).trim().split('\n');
   return join(projectRoot, words.at(-1) ?? '');
 }
