@@ -17,7 +17,7 @@ import { dropRoleLines, hasNewLines, noteNodes } from '../lib/xcat/rolestate/nod
 import { restoreNames, saveNames } from '../lib/xcat/rolestate/rolenames';
 import { openRoleState, type RoleState, restore } from '../lib/xcat/rolestate/rolestate';
 import { restoreOwnRootKeys, restoreRootKeys, saveComingRootKeys, saveRootKeys } from '../lib/xcat/rolestate/rootkeys';
-import { catalogue, roleUnits, type ServiceName, serviceNames } from '../lib/xcat/services/catalogue';
+import { catalogue, roleUnits, type ServiceName, serviceNames, unitsOf } from '../lib/xcat/services/catalogue';
 import {
   askedOf,
   type Chosen,
@@ -205,15 +205,17 @@ async function begin({ values, context, roleState }: Startup): Promise<Running &
   ]);
   const saved: Site = { ...unknownSite, ...(savedSite as Partial<Site> | undefined) };
   const asked = askedOf(values, context, record?.asked);
-  const missing = record ? missingAtStart(record, asked, saved) : [];
+  const runsXcatd = asked.names.includes('xcatd');
+  const site = runsXcatd ? saved : ((await siteNow(saved, context)) ?? saved);
+  const missing = record ? missingAtStart(record, asked, site) : [];
   if (missing.length > 0) log.warning(missingReason(missing, instance));
-  const names = asked.names.filter((name) => !missing.some((one) => one.name === name));
+  // A site that writes the configurations itself may have one for the other DHCP server.
+  const isTried = (name: ServiceName) => values.regenerate === 'never' && unitsOf(name).length > 0;
+  const names = asked.names.filter((name) => !missing.some((one) => one.name === name) || isTried(name));
   const chosen = await chooseServices({ ...asked, names }, roleState, deadline);
   // The resource that runs xcatd leaves out what another resource runs, whatever the parameters say: two would fight over it.
-  const runsXcatd = chosen.some(({ name }) => name === 'xcatd');
   const others = runsXcatd ? running.all(instance).flatMap((other) => namesOf(other.services)) : [];
   const own = chosen.filter(({ name }) => !others.includes(name));
-  const site = runsXcatd ? saved : ((await siteNow(saved, context)) ?? saved);
   const services = site.master === '' ? own : withChosenDhcp(own, site, log);
   const now = {
     node: context.node,
@@ -257,13 +259,14 @@ async function startAll(services: readonly PlainService[], startup: Startup): Pr
   const { instance, log } = context;
   const startOne = async (service: PlainService) => {
     const canBeMade = catalogue[service.name].making !== undefined && values.regenerate !== 'never';
-    const { site = unknownSite } = recallRunning(instance) ?? {};
+    const { site = unknownSite, missing = [] } = recallRunning(instance) ?? {};
     try {
       const started = await startService(service, site, 'asItIs', canBeMade ? { ...around, retries: 1 } : around);
       noteStarted(instance, service.name, started);
     } catch (error) {
       if (canBeMade && (await leaveToXcat(service, messageOf(error), startup))) return;
-      if (values.critical.includes(service.name)) failures.push(messageOf(error));
+      if (missing.some(({ name }) => name === service.name)) noteStarted(instance, service.name, undefined);
+      else if (values.critical.includes(service.name)) failures.push(messageOf(error));
       else log.warning(`${service.name} is not critical: going on without it`);
     }
   };

@@ -84,7 +84,11 @@ test('a reboot while xcatd starts: the start gives up, and the node is not barre
   const active = await settled();
   await holdBack(active, 'start xcatd', () => active.run(['systemctl', 'kill', '-s', 'KILL', 'xcatd']));
   await active.reboot(limitMs);
-  t.equal((await active.exec(['grep', '-qF', '[node-stopping]', '/var/log/pacemaker/pacemaker.log'])).code, 0, 'the log says why');
+  t.equal(
+    (await active.exec(['grep', '-qF', '[node-stopping]', '/var/log/pacemaker/pacemaker.log'])).code,
+    0,
+    'the log says why',
+  );
   t.equal((await settled()).name, site.other(active).name);
   t.notMatch(await active.run(['cibadmin', '-Q', '-o', 'status']), 'value="INFINITY"');
 });

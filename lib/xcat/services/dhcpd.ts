@@ -70,19 +70,21 @@ async function silence(_site: Site, deadline: Deadline, limitMs = answerMs): Pro
   return new Failure('dhcp-silent', 'dhcpd accepts connections of makedhcp and does not answer: it hangs');
 }
 
-/**
- * The DHCP server that site.dhcpbackend (`asked`: auto, isc, kea or nothing) means on this node. Where that one is not
- * installed and the other is, the other; `note` says why.
- */
+/** The DHCP server that site.dhcpbackend (`asked`: auto, isc, kea or nothing) means on this node. */
+export function wantedDhcp(asked: string | undefined, usual: DhcpBackend = thisDistribution().dhcp): DhcpBackend {
+  const word = asked?.trim().toLowerCase();
+  return word === 'isc' || word === 'kea' ? word : usual;
+}
+
+/** The same, but where that one is not installed and the other is, the other; `note` says why. */
 export function chooseDhcp(
   asked: string | undefined,
   { name, dhcp }: Pick<Distribution, 'name' | 'dhcp'> = thisDistribution(),
   isInstalled = (backend: DhcpBackend) => dhcpUnits(backend).length > 0,
 ): { readonly backend: DhcpBackend; readonly note?: string } {
-  const word = asked?.trim().toLowerCase();
-  const wanted = word === 'isc' || word === 'kea' ? word : dhcp;
+  const wanted = wantedDhcp(asked, dhcp);
   const other = wanted === 'isc' ? 'kea' : 'isc';
   if (isInstalled(wanted) || !isInstalled(other)) return { backend: wanted };
-  const why = word === wanted ? 'site.dhcpbackend says so' : `usual on ${name}`;
+  const why = asked?.trim().toLowerCase() === wanted ? 'site.dhcpbackend says so' : `usual on ${name}`;
   return { backend: other, note: `DHCP by ${other}: ${wanted} (${why}) is not installed on this node` };
 }

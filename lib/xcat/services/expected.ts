@@ -6,7 +6,8 @@ import type { RoleState } from '../rolestate/rolestate';
 import { catalogue, type ServiceName, serviceNames, unitsOf } from './catalogue';
 import type { AskedServices } from './chosen';
 import { isConsoleServer, savedConsoleServer } from './consoles';
-import { packageOf } from './packages';
+import { dhcpUnits, wantedDhcp } from './dhcpd';
+import { packageOf, programOf } from './packages';
 import { configuredUnit } from './servicedata';
 
 // A resource runs the services that its node has installed. So that none is dropped unnoticed on a node that lacks a package, the role
@@ -47,27 +48,34 @@ export function writeServiceRecord(resource: string, record: ServiceRecord, role
   return roleState.write(recordName(resource), record);
 }
 
-/** The services that this node has the software for. */
-export function installedServices(): ServiceName[] {
-  return serviceNames.filter((name) => unitsOf(name).length > 0);
+/** The services that this node has the software for, once for each unit. */
+export function installedServices(): Expected[] {
+  return serviceNames.flatMap((name) => unitsOf(name).map((unit) => ({ name, unit })));
 }
 
-/** The expected services that are still asked for and are not installed. One console server can replace the other. */
+/** The expected services that are still asked for and are not installed. */
 export function missingServices(
   expected: readonly Expected[],
   asked: readonly ServiceName[],
-  installed: readonly ServiceName[],
+  installed: readonly Expected[],
 ): Expected[] {
-  const usable = installed.filter((name) => asked.includes(name));
-  const isCovered = (name: ServiceName) =>
-    usable.includes(name) || (isConsoleServer(name) && usable.some(isConsoleServer));
-  return expected.filter(({ name }) => asked.includes(name) && !isCovered(name));
+  const isAsked = ({ name }: Expected) => asked.includes(name);
+  return expected.filter(isAsked).filter((one) => !installed.some((other) => isAsked(other) && canRun(other, one)));
 }
 
-/** Those that a start goes on without: not xcatd, and none that the site table leaves to other hosts by now. */
+/** One console server can replace the other. One DHCP server cannot: xCAT configures only the one that its site table means. */
+function canRun(installed: Expected, { name, unit }: Expected): boolean {
+  if (isConsoleServer(name)) return isConsoleServer(installed.name);
+  return installed.name === name && (name !== 'dhcpd' || programOf(installed.unit) === programOf(unit));
+}
+
+/** Those that a start goes on without: not xcatd, and none that the site table has replaced, or leaves to other hosts, by now. */
 export function missingAtStart({ expected }: ServiceRecord, asked: AskedServices, site: Site): Expected[] {
+  const hasWantedDhcp = dhcpUnits(wantedDhcp(site.dhcpBackend)).length > 0;
+  const isReplaced = (name: ServiceName) =>
+    (name === 'dhcpd' && hasWantedDhcp) || catalogue[name].elsewhere?.(site) !== undefined;
   const missing = missingServices(expected, asked.names, installedServices());
-  return missing.filter(({ name }) => name !== 'xcatd' && catalogue[name].elsewhere?.(site) === undefined);
+  return missing.filter(({ name }) => name !== 'xcatd' && !isReplaced(name));
 }
 
 /** Such as `package bind9 (service named)`. */
@@ -80,7 +88,7 @@ export function packagesText(missing: readonly Expected[]): string {
 /** Why services that were missing at the start of `resource` do not run, and what to do. */
 export function missingReason(missing: readonly Expected[], resource: string): string {
   const restart = `restart ${resource}`;
-  if (missing.every(({ name }) => unitsOf(name).length > 0)) {
+  if (missingServices(missing, serviceNames, installedServices()).length === 0) {
     return `${packagesText(missing)}: installed after the start; ${restart}`;
   }
   return `not installed on this node: ${packagesText(missing)}; install and ${restart}, or add to its parameter except`;

@@ -7,7 +7,7 @@ import type { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { wordsOf } from '../../ocf/parameters';
 import { openRoleState } from '../rolestate/rolestate';
-import { catalogue, type ServiceName, serviceNames, unitsOf } from './catalogue';
+import { catalogue, serviceNames, unitsOf } from './catalogue';
 import type { AskedServices } from './chosen';
 import { type Expected, installedServices, writeServiceRecord } from './expected';
 import type { Running } from './running';
@@ -33,7 +33,7 @@ export async function recordServices(known: Running, asked: AskedServices, conte
   const text = JSON.stringify([asked, expected, running]);
   if (lastRecorded.recall(instance)?.text === text) return;
   try {
-    const isReported = publish(runningAttribute(instance), running.map(wordOf), deadline);
+    const isReported = publish(runningAttribute(instance), running, deadline);
     const roleState = await openRoleState(node, deadline);
     if (roleState) await writeServiceRecord(instance, { asked, expected }, roleState);
     if (await isReported) lastRecorded.remember(instance, { text });
@@ -50,26 +50,18 @@ export async function reportServices(
 ): Promise<void> {
   await Promise.all([
     publish(installedAttribute, installedServices(), deadline),
-    known && publish(runningAttribute(instance), servicesOf(known, asked).running.map(wordOf), deadline),
+    known && publish(runningAttribute(instance), servicesOf(known, asked).running, deadline),
   ]);
 }
 
 /** The services that `node` had installed when it was last probed; undefined where it has not reported them. */
-export async function installedOn(node: string, deadline: Deadline): Promise<ServiceName[] | undefined> {
-  const words = await query(installedAttribute, node, deadline);
-  return words && serviceNames.filter((name) => words.includes(name));
+export function installedOn(node: string, deadline: Deadline): Promise<Expected[] | undefined> {
+  return query(installedAttribute, node, deadline);
 }
 
 /** The services that a resource runs on `node`; undefined where it has not reported them. */
-export async function runningOn(node: string, resource: string, deadline: Deadline): Promise<Expected[] | undefined> {
-  const pairs = (await query(runningAttribute(resource), node, deadline))?.map((word) => word.split(':'));
-  return pairs?.flatMap(([word, unit = '']) =>
-    serviceNames.filter((name) => name === word).map((name) => ({ name, unit })),
-  );
-}
-
-function wordOf({ name, unit }: Expected): string {
-  return `${name}:${unit}`;
+export function runningOn(node: string, resource: string, deadline: Deadline): Promise<Expected[] | undefined> {
+  return query(runningAttribute(resource), node, deadline);
 }
 
 function servicesOf(known: Running, asked: AskedServices): Record<'expected' | 'running', Expected[]> {
@@ -90,15 +82,21 @@ function servicesOf(known: Running, asked: AskedServices): Record<'expected' | '
 }
 
 /** Returns whether that is done. Without Pacemaker there is nobody to tell. */
-async function publish(attribute: string, words: readonly string[], deadline: Deadline): Promise<boolean> {
+async function publish(attribute: string, services: readonly Expected[], deadline: Deadline): Promise<boolean> {
   if (!pacemakerRuns()) return true;
+  const words = services.map(({ name, unit }) => `${name}:${unit}`);
   const args = ['--name', attribute, '--private', `--update=${words.join(',') || none}`];
   return (await run('attrd_updater', args, { deadline, timeoutMs: limitMs })).code === 0;
 }
 
-async function query(attribute: string, node: string, deadline: Deadline): Promise<string[] | undefined> {
+async function query(attribute: string, node: string, deadline: Deadline): Promise<Expected[] | undefined> {
   const args = ['--name', attribute, '--query', '--all'];
   const { stdout } = await run('attrd_updater', args, { deadline, timeoutMs: limitMs });
   const value = [...stdout.matchAll(/ host="([^"]*)" value="([^"]+)"/g)].find(([, host]) => host === node)?.[2];
-  return value === undefined ? undefined : wordsOf(value).filter((word) => word !== none);
+  if (value === undefined) return undefined;
+  return wordsOf(value).flatMap((word) => {
+    const [service, unit = ''] = word.split(':');
+    const name = serviceNames.find((one) => one === service);
+    return name === undefined ? [] : [{ name, unit }];
+  });
 }

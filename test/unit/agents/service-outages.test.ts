@@ -121,6 +121,22 @@ test('what an earlier release has configured is missed too, unless other hosts p
   t.match(await mn1.run(agent, 'monitor'), { code: 190, reason: /: packages kea-dhcp4-server, goconserver \(/ });
 });
 
+test('the other DHCP server replaces a missing one only where the site table asks for it', async (t) => {
+  const luggage = '/shared/.xcatha/luggage';
+  const mn1 = await node(t, {
+    [unitFile('isc-kea-dhcp4-server')]: '',
+    [`${luggage}/service-dhcpd.json`]: '{"madeFor":"isc-dhcp-server /etc/dhcp"}',
+  });
+  for (const regenerate of ['auto', 'never']) {
+    t.strictSame(await mn1.run(agent, 'start', { regenerate }), well, regenerate);
+    t.match(await mn1.run(agent, 'monitor'), { code: 190, reason: /not installed .*package isc-dhcp-server/ });
+    t.strictSame(await mn1.run(agent, 'stop'), well);
+  }
+  writeFileSync(`${luggage}/site.json`, '{"dhcpBackend":"kea"}');
+  await mn1.run(agent, 'start', { regenerate: 'never' });
+  t.notMatch((await mn1.run(agent, 'monitor')).reason, 'service-missing');
+});
+
 test('after a typo in regenerate, a dead xcatd is reported as such and restarted', async (t) => {
   const mn1 = await node(t);
   const typo = { regenerate: 'alwys' };
