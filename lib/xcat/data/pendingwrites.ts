@@ -7,7 +7,7 @@ import { startInBackground } from '../../host/programs/self';
 import { bootId, recall, remember } from '../../host/runstate';
 import { mountOf, readMounts } from '../../host/storage/mounts';
 import { onStorage, programOnStorage } from '../../host/storage/storage';
-import { Deadline } from '../../ocf/deadline';
+import { Deadline, waitUntil } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import { recordsDirectory } from './layout';
@@ -40,6 +40,8 @@ interface UnreleasedStop {
 const hangingAttribute = 'xcatha-pending-writes';
 const syncLimitMs = 10_000;
 const dayMs = 24 * 3600 * 1000;
+/** How long the report is offered to storage that is still recovering, ms. */
+const storingMs = 30_000;
 const pauseMs = 1000;
 
 /** The name of an attribute or of a value in the run state, for one shared directory. */
@@ -100,34 +102,30 @@ export async function awaitOwnWrites(directory: string, node: string): Promise<v
   while (isLatest() && !(await flush(directory, stop))) await Deadline.in(pauseMs).sleep(pauseMs);
   if (!isLatest()) return;
   remember(nameFor('flushed', directory), stop.at);
-  const request = { op: 'write', path: reportPath(directory, node), text: ownReport(directory) } as const;
-  const deadline = Deadline.in(2 * storageLimitMs);
-  const writeReport = async () => {
-    // Not into the mount point of storage that is not mounted.
-    const { kinds } = await onStorage(
-      directory,
-      { op: 'kinds', paths: [recordsDirectory(directory)] },
-      deadline,
-      storageLimitMs,
-    );
-    if (kinds[0] === 'directory') await onStorage(directory, request, deadline, storageLimitMs);
-  };
-  await Promise.allSettled([writeReport(), announceWrites(directory), deleteAttribute(hangingAttribute)]);
+  await Promise.all([announceWrites(directory), deleteAttribute(hangingAttribute)]);
+  await waitUntil(() => storeReport(directory, node).catch(() => false), Deadline.in(storingMs), pauseMs);
 }
 
 /** Whether all is written now. */
 async function flush(directory: string, { device }: UnreleasedStop): Promise<boolean> {
-  if (mountOf(readMounts(), directory)?.device === device) {
-    const words = ['/bin/sync', '--file-system', directory];
-    const result = await programOnStorage(directory, words, Deadline.in(syncLimitMs), syncLimitMs).catch(
-      () => undefined,
-    );
-    // Without a code it still hangs, or somebody has killed the child.
-    if (typeof result?.code !== 'number') return false;
-    if (result.code === 0) return true;
-  }
+  const words = ['/bin/sync', '--file-system', directory];
+  const result = await programOnStorage(directory, words, Deadline.in(syncLimitMs), syncLimitMs).catch(() => undefined);
+  // Without a code it still hangs, or somebody has killed the child.
+  if (typeof result?.code !== 'number') return false;
+  if (result.code === 0 && mountOf(readMounts(), directory)?.device === device) return true;
   // A file system that fails, or was unmounted lazily, cannot be reached by its path, but may still have writes.
   return (await run('sync', [], { timeoutMs: dayMs })).code === 0;
+}
+
+/** Returns false where the storage is not mounted. @throws Failure `storage-*`. */
+async function storeReport(directory: string, node: string): Promise<boolean> {
+  const deadline = Deadline.in(2 * storageLimitMs);
+  const paths = [recordsDirectory(directory)];
+  const { kinds } = await onStorage(directory, { op: 'kinds', paths }, deadline, storageLimitMs);
+  if (kinds[0] !== 'directory') return false;
+  const request = { op: 'write', path: reportPath(directory, node), text: ownReport(directory) } as const;
+  await onStorage(directory, request, deadline, storageLimitMs);
+  return true;
 }
 
 /** Tells the cluster how this node stands. The probe calls it too: Pacemaker has erased the attributes if it was restarted here. */
