@@ -9,7 +9,8 @@ const secretPatterns: readonly RegExp[] = [
   // crm quotes the statement that it cannot parse, with the quotes around its values removed.
   /(\bparsing '.*? params ).*/g,
   new RegExp(`(\\bname="${secretName}" value=)${value}`, 'gi'),
-  new RegExp(`(\\b${secretName}(?:=|": *))${value}`, 'gi'),
+  new RegExp(`('${secretName}=)[^']*`, 'gi'),
+  new RegExp(`(\\b${secretName}(?:=|": *))(?!\\*{3})${value}`, 'gi'),
   // Keys in named.conf and dhcpd.conf.
   /(\bsecret )(?:"[^"]*"?|\S+(?=;))/g,
   // xCAT's cfgloc, and credentials in a URL.

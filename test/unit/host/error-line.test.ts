@@ -113,6 +113,7 @@ test('data that a killed command has printed is not quoted', async (t) => {
 test('secrets are masked, and the words around them stay', async (t) => {
   const cases: readonly (readonly [string, string])[] = [
     ['pcs stonith create f passwd=TopSecret ip=bmc', 'pcs stonith create f passwd=*** ip=bmc'],
+    ["pcs 'passwd=Top Secret' ip=bmc", "pcs 'passwd=***' ip=bmc"],
     ['bad snmp_priv_passwd="Top Secret" here', 'bad snmp_priv_passwd=*** here'],
     ['element nvpair name="password" value="TopSecret" is wrong', 'element nvpair name="password" value=*** is wrong'],
     ['near { "password": "TopSecret" }', 'near { "password": *** }'],
