@@ -108,8 +108,21 @@ function journalHere(): Journal | undefined {
   } catch (error) {
     throw new Refusal([messageOf(error)]);
   }
-  if (!journal || journal.entries.every((entry) => plan.some(({ id }) => id === entry.step))) return journal;
+  if (!journal || !hasFormerSteps(journal)) return journal;
   throw new Refusal(['an earlier version of xcatha was interrupted in its set-up: take that back with that version']);
+}
+
+/**
+ * Whether the unfinished run has steps that today's cannot continue or undo. The first release changed the first node's own xCAT before
+ * it copied the data, partly in steps of the same names: what they noted tells them apart.
+ */
+function hasFormerSteps({ entries, mode }: Journal): boolean {
+  return entries.some(({ step, memo }) => {
+    if (!plan.some(({ id }) => id === step)) return true;
+    if (typeof memo !== 'object' || memo === null) return false;
+    if (step === 'vip' || step === 'links') return !('setting' in memo);
+    return (step === 'attributes' && 'changed' in memo) || (step === 'database' && mode === 'create' && 'from' in memo);
+  });
 }
 
 function warningsOf(context: SetupContext): string[] {
