@@ -119,7 +119,7 @@ function endContinuations(text: string): string {
 type Scope = Readonly<Record<string, unknown>>;
 
 /** These names are what a site's own templates use. */
-function scopeOf(model: ClusterModel, format: Format): Scope {
+export function scopeOf(model: ClusterModel, format: Format): Scope {
   const { order, colocation, preference, arbiter, connectivity, network } = model;
   return {
     group: model.id,

@@ -1,0 +1,96 @@
+import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'tap';
+import { agent as services } from '../../../agents/xcat-services';
+import { agent as sharedData } from '../../../agents/xcat-shareddata';
+import { agent as vip } from '../../../agents/xcat-vip';
+import { generate } from '../../../lib/cli/generate';
+import { parseCib } from '../../../lib/cluster/state/cib';
+import { registeredParameters } from '../../../lib/cluster/state/group';
+import { Deadline } from '../../../lib/ocf/deadline';
+import { Journal } from '../../../lib/setup/journal';
+import { readOptions } from '../../../lib/setup/options';
+import { plan } from '../../../lib/setup/plan';
+import { Interrupted } from '../../../lib/setup/refusal';
+import { performPlan } from '../../../lib/setup/runner';
+import type { SetupContext } from '../../../lib/setup/step';
+import { manifestOf } from '../../../lib/setup/steps/data';
+import { attachmentsOf, standardPaths } from '../../../lib/xcat/data/layout';
+import { writeManifest } from '../../../lib/xcat/data/manifest';
+import { machine } from '../agents/machine';
+import { cibText, sectionOf, templates } from '../cluster/sources';
+import { recordingReporter, sampleContext } from '../setup/samples';
+import { sourceTree } from '../support';
+import { adminsLine, ownFiles, rootKey, sharedFiles, software } from './sample-node';
+import { publicSurface } from './surface';
+
+// Records the code that is checked out as a release: node build/js/test/unit/releases/record.js NAME
+
+const [release] = process.argv.slice(2);
+if (!release) throw new Error('give the name of the release');
+const target = join(sourceTree, 'test', 'unit', 'releases', release);
+mkdirSync(target, { recursive: true });
+
+const asked = { directory: '/shared', ip: '10.0.0.100', nic: 'eth0', hostname: 'xcatmn', attach: 'symlink' } as const;
+const everything = {
+  database: 'postgresql',
+  netmask: '255.255.255.0',
+  device: '/dev/sdb',
+  fstype: 'xfs',
+  mountOptions: 'noatime',
+  prefer: 'mn1',
+  ping: '10.0.0.254',
+  fences: ['mn1=fence_ipmilan:ip=10.0.1.1', 'mn2=fence_ipmilan:ip=10.0.1.2'],
+};
+/** The steps that a simulated node can run. */
+const steps = ['services', 'join'];
+const finding = { state: 'todo', plan: [] } as const;
+let registered = '';
+
+function firstNode(): SetupContext {
+  const options = readOptions(asked);
+  return sampleContext('', {
+    options,
+    address: { nic: 'eth0', ip: asked.ip, prefix: 24, label: 'eth0:0' },
+    ownAddresses: [{ nic: 'eth0', ip: '10.0.0.1', prefix: 24 }],
+    attachments: attachmentsOf('/shared', standardPaths('sqlite')),
+    journal: Journal.begin({ options, mode: 'create', node: 'mn1', set: 'set-1' }),
+  });
+}
+
+test('the public surface and the registered resources', async () => {
+  const generated = (more: object) => generate({ ...asked, ...more, format: 'cib', fencing: true, templates });
+  registered = await generated({});
+  writeFileSync(join(target, 'surface.txt'), `${(await publicSurface()).join('\n')}\n`);
+  writeFileSync(join(target, 'resources.xml'), registered);
+  writeFileSync(join(target, 'resources-full.xml'), await generated(everything));
+});
+
+test('the files of a node that was set up, and is the management node', async (t) => {
+  const parameters = registeredParameters(await parseCib(cibText(sectionOf(registered, 'resources')))) ?? {};
+  const before: Record<string, string> = { ...ownFiles, ...rootKey, ...sharedFiles };
+  const node = machine(t, { files: before, ...software });
+
+  const context = firstNode();
+  await writeManifest('/shared', manifestOf(context), Deadline.in(60_000));
+  const checked = plan.filter(({ id }) => steps.includes(id)).map((step) => ({ step, finding }));
+  await performPlan(checked, context, recordingReporter(), new AbortController().signal);
+
+  appendFileSync('/etc/hosts', `${adminsLine}\n`);
+  const well = { code: 0, reason: '' };
+  t.same(await node.run(vip, 'start', parameters['xcat-vip']), well);
+  t.same(await node.run(sharedData, 'start', parameters['xcat-shareddata']), well);
+  t.same(await node.run(services, 'start', parameters['xcat-services']), well);
+
+  const written = Object.entries(node.files()).filter(([path, text]) => before[path] !== text);
+  writeFileSync(join(target, 'files.json'), `${JSON.stringify(Object.fromEntries(written.sort()), null, 2)}\n`);
+});
+
+test('the journal of a set-up that was interrupted after its first change', async (t) => {
+  const node = machine(t, { files: { ...ownFiles, ...sharedFiles }, ...software });
+  const interrupt = new AbortController();
+  const reporter = { ...recordingReporter(), end: () => interrupt.abort() };
+  const checked = plan.filter(({ id }) => id !== 'vip-free').map((step) => ({ step, finding }));
+  await t.rejects(performPlan(checked, firstNode(), reporter, interrupt.signal), Interrupted);
+  writeFileSync(join(target, 'journal-interrupted.json'), node.files()['/var/lib/xcatha/journal.json'] ?? '');
+});

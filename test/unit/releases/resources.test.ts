@@ -1,0 +1,47 @@
+import { test } from 'tap';
+import { settingsKnown } from '../../../lib/check/look/settings';
+import { carryOver } from '../../../lib/cluster/change/carryover';
+import { buildModel } from '../../../lib/cluster/configuration/model';
+import { render } from '../../../lib/cluster/configuration/render';
+import { resourceDefinitions } from '../../../lib/cluster/configuration/resources';
+import { type Cib, parseCib, primitives, valuesOf } from '../../../lib/cluster/state/cib';
+import { registeredParameters } from '../../../lib/cluster/state/group';
+import { parameterProblems } from '../../../lib/ocf/parameters';
+import { cibText, sectionOf, templates } from '../cluster/sources';
+import { recordOf, releases } from './recorded';
+
+const asked = { directory: '/shared', ip: '10.0.0.100', nic: 'eth0', hostname: 'xcatmn', attach: 'symlink' } as const;
+const samples = {
+  'resources.xml': () => buildModel(asked),
+  'resources-full.xml': () =>
+    buildModel(
+      { ...asked, database: 'postgresql', netmask: '255.255.255.0' },
+      { filesystem: { device: '/dev/sdb', type: 'xfs', options: 'noatime' }, prefer: 'mn1', ping: ['10.0.0.254'] },
+    ),
+};
+
+function cibOf(xml: string): Promise<Cib> {
+  return parseCib(cibText(sectionOf(xml, 'resources'), sectionOf(xml, 'constraints'), sectionOf(xml, 'crm_config')));
+}
+
+for (const release of releases) {
+  for (const [file, model] of Object.entries(samples)) {
+    test(`${release}, ${file}: the agents accept its parameters, and a new set-up keeps them`, async (t) => {
+      const cib = await cibOf(recordOf(release, file));
+      t.match(settingsKnown(cib), { ...asked, database: file === 'resources.xml' ? 'sqlite' : 'postgresql' });
+      const registered = registeredParameters(cib) ?? {};
+      const ours = primitives(cib).filter(({ attributes }) => attributes.provider === 'xcat');
+      t.ok(ours.length >= 4);
+      for (const resource of ours) {
+        const { id = '' } = resource.attributes;
+        const table = resourceDefinitions.find(({ name }) => name === id)?.parameters ?? {};
+        const given = valuesOf(resource, 'instance_attributes');
+        t.strictSame(parameterProblems(table, given), [], id);
+        t.hasProps(table, Object.keys(given), `${id} knows them all`);
+      }
+      const carried = carryOver(model(), cib);
+      t.equal(carried.isNew, false);
+      t.has(registeredParameters(await cibOf(render(carried.model, 'cib', templates))), registered);
+    });
+  }
+}

@@ -1,0 +1,133 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import type { Command } from 'commander';
+import { inspect } from '../../../lib/check/inspect';
+import { reportOf } from '../../../lib/check/status/report';
+import { resultsAsJson } from '../../../lib/cli/check';
+import { settableOptions } from '../../../lib/cli/configfile';
+import { failoverCommand } from '../../../lib/cli/failover';
+import { JsonReporter, planAsJson, removalAsJson, removalPlanAsJson, runAsJson } from '../../../lib/cli/json';
+import { setupCommand } from '../../../lib/cli/setup';
+import { statusAsJson } from '../../../lib/cli/status';
+import { buildModel } from '../../../lib/cluster/configuration/model';
+import { scopeOf } from '../../../lib/cluster/configuration/render';
+import { emptyLog } from '../../../lib/cluster/state/log';
+import { parseSituation } from '../../../lib/cluster/state/situation';
+import type { AgentDefinition } from '../../../lib/ocf/agent';
+import { plan, removalPlan } from '../../../lib/setup/plan';
+import { clusterOf, goodLook, recorded } from '../check/samples';
+import { sampleContext } from '../setup/samples';
+import { sourceTree } from '../support';
+
+/** Every name that a site's scripts, configuration or templates can depend on, one per line, sorted. */
+export async function publicSurface(): Promise<string[]> {
+  const lines = [
+    ...[setupCommand(), failoverCommand()].flatMap((program) => flags(program, program.name())),
+    ...settableOptions(setupCommand()).map((option) => `config-key ${option.name()}`),
+    ...agentNames(),
+    ...exitReasons(),
+    ...(await checkNames()),
+    ...(await statusKeys()),
+    ...setupNames(),
+    ...templateVariables(),
+  ];
+  return [...new Set(lines)].sort();
+}
+
+function flags(command: Command, name: string): string[] {
+  const own = command.options.flatMap(({ long, short, required, argChoices = [] }) => [
+    `flag ${name} ${long}${required ? ' VALUE' : ''}`,
+    ...(short ? [`flag ${name} ${short} is ${long}`] : []),
+    ...argChoices.map((choice) => `flag ${name} ${long} ${choice}`),
+  ]);
+  return [...own, ...command.commands.flatMap((subcommand) => flags(subcommand, `${name} ${subcommand.name()}`))];
+}
+
+function agentNames(): string[] {
+  return readdirSync(join(sourceTree, 'agents')).flatMap((file) => {
+    const agent = basename(file, '.ts');
+    const { parameters, actions = [] }: Partial<AgentDefinition> = require(`../../../agents/${agent}`).definition;
+    return [
+      ...actions.map(({ name }) => `action ${agent} ${name}`),
+      ...Object.entries(parameters ?? {}).flatMap(([name, { oneOf = [] }]) => [
+        `parameter ${agent} ${name}`,
+        ...oneOf.map((value) => `parameter ${agent} ${name}=${value}`),
+      ]),
+    ];
+  });
+}
+
+/** exitreasons.test.ts keeps this table equal to the ids in the code. */
+function exitReasons(): string[] {
+  const table = readFileSync(join(sourceTree, 'docs', 'exit-reasons.md'), 'utf8');
+  return [...table.matchAll(/^\| `([^`]+)`/gm)].map(([, id]) => `exit-reason ${id}`);
+}
+
+async function checkNames(): Promise<string[]> {
+  const look = await goodLook();
+  const json = resultsAsJson(inspect(look), look);
+  const rows: { readonly id: string; readonly group: string }[] = JSON.parse(json);
+  return [...rows.map(({ id, group }) => `check ${id} in ${group}`), ...jsonKeys('check', json)];
+}
+
+/** After a fencing every part of the status has content. */
+async function statusKeys(): Promise<string[]> {
+  const situation = await parseSituation(recorded('crm_mon-fenced.xml'));
+  const look = await goodLook({ cluster: { known: { ...(await clusterOf()), node: 'mn1', situation } } });
+  return jsonKeys('status', statusAsJson(reportOf({ ...look, log: emptyLog, retrying: { known: undefined } })));
+}
+
+function setupNames(): string[] {
+  const finding = { state: 'todo', plan: ['a change'] } as const;
+  const inventory = { nodes: 1, rows: {}, places: [], changed: '2026-01-01T00:00:00Z' };
+  const context = sampleContext('/nonexistent/journal.json', { inventory });
+  const prepared = { context, checked: plan.map((step) => ({ step, finding })), warnings: [] };
+  const reporter = new JsonReporter(['data'], () => {});
+  reporter.begin(1, 1, 'a step');
+  reporter.end('passed', '');
+  const documents = {
+    setup: runAsJson(prepared, reporter),
+    'setup --dry-run': planAsJson(prepared),
+    remove: removalAsJson('mn1', reporter),
+    'remove --dry-run': removalPlanAsJson(
+      'mn1',
+      removalPlan.map(({ id }) => ({ id, title: '', finding })),
+    ),
+  };
+  const steps = (json: string): string[] => JSON.parse(json).steps.map(({ id }: { readonly id: string }) => id);
+  return [
+    ...steps(documents['setup --dry-run']).map((id) => `step setup ${id}`),
+    ...steps(documents['remove --dry-run']).map((id) => `step remove ${id}`),
+    ...Object.entries(documents).flatMap(([command, json]) => jsonKeys(command, json)),
+  ];
+}
+
+function templateVariables(): string[] {
+  const everything = {
+    storage: { id: 'storage', promoted: true },
+    noFencing: true,
+    notOn: ['mn3'],
+    prefer: 'mn1',
+    fences: [{ node: 'mn1', agent: 'fence_ipmilan', params: { ip: '10.0.1.1' } }],
+    ping: ['10.0.0.254'],
+  };
+  const filesystem = { device: '/dev/sdb', type: 'xfs', options: 'noatime' };
+  return [everything, { ...everything, filesystem }].flatMap((surroundings) => {
+    const scope = scopeOf(buildModel({ ip: '10.0.0.100', directory: '/shared' }, surroundings), 'crm');
+    return members(scope).map((member) => `template ${member}`);
+  });
+}
+
+function jsonKeys(command: string, json: string): string[] {
+  return members(JSON.parse(json)).map((member) => `json ${command} ${member}`);
+}
+
+/** The path and type of each member, at any depth, such as `.steps[].id string`. Of a null only the path is known. */
+function members(value: unknown, path = ''): string[] {
+  if (Array.isArray(value)) return value.flatMap((item) => members(item, `${path}[]`));
+  if (typeof value !== 'object' || value === null) return [];
+  return Object.entries(value).flatMap(([key, member]) => {
+    const type = Array.isArray(member) ? ' list' : member === null || member === undefined ? '' : ` ${typeof member}`;
+    return [`${path}.${key}${type}`, ...members(member, `${path}.${key}`)];
+  });
+}
