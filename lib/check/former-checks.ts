@@ -59,9 +59,10 @@ export const groupManaged: FormerCheck = (look) => {
     return isFalse(meta['is-managed']) || isTrue(meta.maintenance);
   };
   // In maintenance mode every resource is unmanaged: only its own meta attributes tell whether it will stay so.
-  const resources = situation.resources.map((one) =>
-    situation.maintenanceMode ? { ...one, managed: ![groupId, one.id].some(isSetUnmanaged) } : one,
-  );
+  const resources = situation.resources.map((one) => ({
+    ...one,
+    managed: (one.managed || situation.maintenanceMode) && ![groupId, one.id].some(isSetUnmanaged),
+  }));
   const verdicts = groupObstacles({ cib, situation: { ...situation, maintenanceMode: false, resources } })
     .filter(({ id }) => id !== 'no-quorum')
     .map(({ id, text, advice }) => (id === 'group-stopped' ? problem : warning)(text, advice));
@@ -70,8 +71,8 @@ export const groupManaged: FormerCheck = (look) => {
 
 export const fencingDevices: FormerCheck = (look, successor) => {
   const { cib } = theCluster(look);
-  if (!fencingState(cib).enabled || readFencing(cib).devices.length === 0)
-    throw new NotApplicable('there is no fencing');
+  const hasDevice = readFencing(cib).devices.some(({ kind }) => kind !== 'arbiter');
+  if (!fencingState(cib).enabled || !hasDevice) throw new NotApplicable('there is no fencing device');
   return successor(withSituation(look, { fencing: [] }));
 };
 

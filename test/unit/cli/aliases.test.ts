@@ -192,6 +192,11 @@ test('an alias does not report the other faults of its successor', async (t) => 
   }
 });
 
+test('fencing-running is skipped where fence-xcatha is the only device', async (t) => {
+  const rows = await rowsWith({ edits: inCib(/<primitive id="fence-mn\d".*?<\/primitive>/gs, '') });
+  t.match(aliasesIn(rows, 'skipped'), { 'fencing-running': 'skipped' });
+});
+
 test('an alias is unknown where its facts are', async (t) => {
   const rows = await rowsWith({ look: () => ({ tables: { why: 'tabdump timed out' } }) });
   t.match(
