@@ -63,7 +63,13 @@ test('such a cfgloc degrades a running xcat-db, keeps it from starting, and is a
 });
 
 test('a manifest with a newer layout asks for an upgrade', async (t) => {
+  const good = await passiveLook();
   machine(t, { files: { '/shared/.xcatha/manifest.json': '{"layout":2}' } });
   const storage = await fact(() => readManifest('/shared', Deadline.in(60_000)))();
-  t.match(storage, { id: 'bad-manifest', why: /^upgrade xcatha on this node: .* has layout 2/ });
+  if ('known' in storage) throw new Error('the manifest was accepted');
+  t.match(resultOf('storage-answers', { ...good, storage }), {
+    state: 'problem',
+    evidence: /^upgrade xcatha on this node: .* has layout 2/,
+    advice: /^upgrade xcatha/,
+  });
 });
