@@ -49,6 +49,9 @@ test('a monitor that says "degraded" from the first stays on record as pending: 
   const reaches = async () => /value="[1-9]/.test(await there.run(['attrd_updater', '--query', '--name', 'xcat-ping']));
   await waitUntil(reaches, 60_000, `${there.name} reaches the network`);
   await there.writeFile('/etc/apache2/apache2.conf', 'mistyped\n');
+  // A monitor that cannot publish its reason returns 190 at once, as those of earlier releases always do.
+  const refusing = '#!/bin/sh\ncase "$*" in *xcatha-degraded-*) exit 1 ;; esac\nexec /usr/sbin/attrd_updater "$@"\n';
+  await there.writeFile('/usr/local/sbin/attrd_updater', refusing, 0o755);
   const { code, stderr } = await there.exec(['timeout', '--signal=KILL', '100', 'xcatha-failover', '--activate'], {
     timeoutMs: 110_000,
   });
