@@ -91,7 +91,9 @@ export function isOver(
 ): boolean {
   const own = history.filter(({ resource, node }) => resource === said.resource && node === said.node);
   const isSame = ({ task, interval }: Operated) => task === 'monitor' && interval === said.interval;
-  const last = Math.max(0, ...own.filter((one) => isSame(one) && one.code !== 0).map(({ since }) => since));
+  // Two degraded monitors take turns in one entry, so the CIB may have been read while it held the other one's result.
+  const failed = own.filter(({ task, interval, code }) => task === 'monitor' && interval > 0 && code !== 0);
+  const last = Math.max(0, ...(failed.some(isSame) ? failed.filter(isSame) : failed).map(({ since }) => since));
   return own.some((one) => one.code === 0 && one.since > last && (one.task === 'start' || isSame(one)));
 }
 

@@ -18,5 +18,7 @@ test('a word of a monitor is over when the same one has said since that all is w
   t.notOk(isOver(said, [monitored(0, 20, { node: 'mn2' }), monitored(190, 10)]), 'on another node');
   const start = monitored(0, 20, { task: 'start', interval: 0 });
   t.ok(isOver(said, [start, monitored(190, 10)]));
+  const other = monitored(190, 30, { interval: 60_000 });
+  t.notOk(isOver(said, [start, other]), 'the CIB was read while it had the result of the other monitor');
   t.end();
 });
