@@ -15,7 +15,8 @@ setFileTimeout(1_800_000);
 const limit = { timeoutMs: 300_000 };
 const scratch = mkdtempSync(join(tmpdir(), 'xcatha-npm-'));
 const program = '/usr/lib/xcatha/xcatha';
-const installTarball = ['npm', 'install', '--global', '--offline', '/shared/xcatha.tgz'];
+const npmGlobal = ['npm', '--global', '--prefix=/usr/local', '--offline'];
+const installTarball = [...npmGlobal, 'install', '/shared/xcatha.tgz'];
 
 let site: Site;
 let mn1: LabNode;
@@ -26,14 +27,14 @@ teardown(async () => {
   await site?.lab.down();
 });
 
-test('npm installs commands that work, from a tarball and from a git URL', { bail: true }, async (t) => {
+test('npm installs commands that work, from a tarball and from a git URL', async (t) => {
   const [{ filename }] = JSON.parse(await build('npm', ['pack', '--json', `--pack-destination=${scratch}`]));
   // On this machine: the build needs the registry, and the nodes cannot reach it.
   await run('npm', ['install', '--global', `--prefix=${scratch}/git`, `git+file://${projectRoot()}`], scratch);
 
   site = await Site.fresh('npm', (line) => t.comment(line), { withoutXcatha: true });
   [mn1, mn2] = [site.lab.node('mn1'), site.lab.node('mn2')];
-  for (const node of [mn1, mn2]) await installNode(node);
+  for (const node of [mn1, mn2]) await installNpm(node);
   copyFileSync(join(scratch, filename), join(site.lab.sharedDirectory, 'xcatha.tgz'));
   await mn1.run(installTarball, limit);
   cpSync(join(scratch, 'git'), join(mn2.root, 'usr/local'), { recursive: true, verbatimSymlinks: true });
@@ -48,8 +49,8 @@ test('npm installs commands that work, from a tarball and from a git URL', { bai
   }
 });
 
-test('xcatha-install puts the agents and units in place, and the pair is set up', { bail: true }, async (t) => {
-  for (const node of [mn1, mn2]) t.match(await node.run(['xcatha-install']), 'run with /usr/local/bin/node');
+test('xcatha-install puts the agents and units in place, and the pair is set up', async (t) => {
+  for (const node of [mn1, mn2]) t.match(await node.run(['xcatha-install']), 'run with /usr/bin/node');
   for (const node of [mn1, mn2]) await site.setUp(node.name);
   await site.waitActive(undefined, limit.timeoutMs);
   await site.waitServed(limit.timeoutMs);
@@ -63,7 +64,7 @@ test('the management node moves to mn2, and fails over to mn1 after a power cut'
   await mn2.run(['xcatha-failover', '--activate'], limit);
   await site.xcat(mn2, 'chtab', 'key=written', 'site.value=on-mn2');
   // The agents do not depend on npm's files.
-  await mn1.run(['npm', 'uninstall', '--global', 'xcatha'], limit);
+  await mn1.run([...npmGlobal, 'uninstall', 'xcatha'], limit);
   await mn2.powerCut();
   await site.waitActive('mn1', limit.timeoutMs);
   await site.waitServed(limit.timeoutMs);
@@ -87,7 +88,7 @@ test('it is removed only after the set-up, and leaves nothing', async (t) => {
   for (const node of [mn1, mn2]) await node.run(['xcatha-setup', 'remove'], limit);
   for (const node of [mn1, mn2]) {
     await node.run(['xcatha-install', '--remove']);
-    await node.run(['npm', 'uninstall', '--global', 'xcatha'], limit);
+    await node.run([...npmGlobal, 'uninstall', 'xcatha'], limit);
     const ours = [
       '-iname',
       '*xcatha*',
@@ -105,10 +106,9 @@ test('it is removed only after the set-up, and leaves nothing', async (t) => {
   }
 });
 
-/** Gives a node this machine's Node and npm, in /usr/local. */
-async function installNode(node: LabNode): Promise<void> {
+/** Gives a node this machine's npm; the lab has given it Node. */
+async function installNpm(node: LabNode): Promise<void> {
   const npm = join(realpathSync((await run('which', ['npm'])).trim()), '../..');
-  copyFileSync(process.execPath, join(node.root, 'usr/local/bin/node'));
   cpSync(npm, join(node.root, 'usr/local/lib/node_modules/npm'), { recursive: true, dereference: true });
   await node.run(['ln', '-s', '../lib/node_modules/npm/bin/npm-cli.js', '/usr/local/bin/npm']);
 }
