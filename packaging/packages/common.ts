@@ -2,10 +2,13 @@ import { spawnSync } from 'node:child_process';
 import { lstatSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
+import { packageRelease } from './package-release';
 
 /** What packages say of themselves. */
 export interface Facts {
   readonly version: string;
+  /** What follows the version after a hyphen. */
+  readonly release: string;
   readonly summary: string;
   readonly description: string;
   readonly license: string;
@@ -15,9 +18,6 @@ export interface Facts {
   /** The shell script that refuses a processor on which the self-contained executable cannot run. */
   readonly cpuCheck: string;
 }
-
-/** Number of the package of one version: raised by whoever packages the same version again. */
-export const packageRelease = '1';
 
 const description = `Two hosts share one xCAT management node: its address and name, its data, its database, xcatd, DNS, DHCP and consoles. xcatha has the
 resource agents with which Pacemaker moves it from one host to the other, xcatha-setup, which prepares the hosts and registers it,
@@ -33,7 +33,9 @@ export function readFacts(top: string): Facts {
   if (latest !== version) throw new Error(`package.json has version ${version}, CHANGELOG.md begins with ${latest}`);
   const flowing = description.replace(/\s+/g, ' ');
   const cpuCheck = read('packaging/packages/check-cpu.sh');
-  return { version, summary, description: flowing, license, licenseText: read('LICENSE'), changelog, cpuCheck };
+  const release = packageRelease(top, (text) => process.stderr.write(`packages: warning: ${text}\n`));
+  const licenseText = read('LICENSE');
+  return { version, release, summary, description: flowing, license, licenseText, changelog, cpuCheck };
 }
 
 /** A way to run the program: the self-contained executable, or the script for Node. */

@@ -2,17 +2,7 @@ import { createHash } from 'node:crypto';
 import { chmodSync, lstatSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { wrapped } from '../documents/roff';
-import {
-  dependencies,
-  type Facts,
-  filesBelow,
-  packageRelease,
-  packed,
-  type Runtime,
-  recommended,
-  refusalToGo,
-  tool,
-} from './common';
+import { dependencies, type Facts, filesBelow, packed, type Runtime, recommended, refusalToGo, tool } from './common';
 
 /** Who answers for a package that was made from these sources. */
 const maintainer = 'The xcatha authors <xcatha@localhost>';
@@ -75,8 +65,8 @@ fi
 `;
 
 /** The version with the package's own number. */
-function debianVersion({ version }: Facts): string {
-  return `${version}-${packageRelease}`;
+function debianVersion({ version, release }: Facts): string {
+  return `${version}-${release}`;
 }
 
 /** Debian's own file about the licence. */

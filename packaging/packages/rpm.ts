@@ -1,16 +1,7 @@
 import { lstatSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { wrapped } from '../documents/roff';
-import {
-  allBelow,
-  dependencies,
-  type Facts,
-  packageRelease,
-  type Runtime,
-  recommended,
-  refusalToGo,
-  tool,
-} from './common';
+import { allBelow, dependencies, type Facts, type Runtime, recommended, refusalToGo, tool } from './common';
 
 /** Makes the package of the tree at `stage`; returns its path. */
 export function makeRpm(facts: Facts, runtime: Runtime, stage: string, target: string): string {
@@ -70,7 +61,7 @@ function specFile(facts: Facts, runtime: Runtime, stage: string, files: readonly
     '%global _buildhost localhost',
     'Name: xcatha',
     `Version: ${facts.version}`,
-    `Release: ${packageRelease}`,
+    `Release: ${facts.release}`,
     `Summary: ${facts.summary}`,
     `License: ${facts.license}`,
     'URL: https://xcat.org',

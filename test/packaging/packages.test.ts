@@ -40,7 +40,7 @@ test('the tools that packages are made with', async (t) => {
 test('the packages for Node are for all architectures, and the same each time they are made', async (t) => {
   const sum = (file: string) => createHash('sha256').update(readFileSync(file)).digest('hex');
   const all = await makePackage('deb', 'node');
-  t.match(basename(all), /^xcatha_[\d.]+-1_all\.deb$/);
+  t.match(basename(all), /^xcatha_[\d.]+-\d{14}\.\d+_all\.deb$/);
   t.match(await run('dpkg-deb', ['--field', all, 'Depends']), /pacemaker, .*rsync, .*nodejs \(>= 20\)/);
   const files = (await run('dpkg-deb', ['--contents', all])).split('\n');
   for (const path of wanted)
@@ -54,7 +54,7 @@ test('the packages for Node are for all architectures, and the same each time th
   t.equal(sum(await makePackage('deb', 'node')), first);
 
   const noarch = await makePackage('rpm', 'node');
-  t.match(basename(noarch), /^xcatha-[\d.]+-1\.noarch\.rpm$/);
+  t.match(basename(noarch), /^xcatha-[\d.]+-\d{14}\.\d+\.noarch\.rpm$/);
   const listed = (await run('rpm', ['-qpl', noarch])).split('\n');
   for (const path of wanted) t.ok(listed.includes(path), `the rpm has ${path}`);
   const needs = (await run('rpm', ['-qpR', noarch])).split('\n');
@@ -67,6 +67,16 @@ test('the packages for Node are for all architectures, and the same each time th
   const scripts = await run('rpm', ['-qp', '--scripts', noarch]);
   t.notMatch(scripts, /(preinstall|postinstall|postuninstall) /, 'nothing is started or stopped by it');
   t.match(scripts, /preuninstall [\s\S]*set\.json/, 'only that it does not go from a node that is set up');
+});
+
+test('rpm -U replaces 0.1.0-1, the version of both earlier releases', async (t) => {
+  const spec =
+    'Name: xcatha\nVersion: 0.1.0\nRelease: 1\nSummary: old\nLicense: EPL-2.0\nBuildArch: noarch\n%description\n%files\n';
+  const top = t.testdir({ 'old.spec': spec, root: {} });
+  await run('rpmbuild', ['-bb', '--define', `_topdir ${top}`, join(top, 'old.spec')]);
+  const upgrade = (file: string) => run('rpm', ['--root', join(top, 'root'), '-U', '--justdb', '--nodeps', file]);
+  await upgrade(join(top, 'RPMS/noarch/xcatha-0.1.0-1.noarch.rpm'));
+  await t.resolves(upgrade(await makePackage('rpm', 'node')));
 });
 
 test('the package installs on a clean node, and its agents and manual pages work', async (t) => {
