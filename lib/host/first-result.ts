@@ -1,5 +1,5 @@
 import type { Deadline } from '../ocf/deadline';
-import { type ClusterAction, clusterForgets } from './degradedentries';
+import type { ClusterAction } from './degradedentries';
 import { run } from './programs/run';
 import { forget, recall, remember } from './runstate';
 
@@ -7,6 +7,7 @@ import { forget, recall, remember } from './runstate';
  * Pacemaker records a recurring monitor as pending when it schedules it, and only a result of 0 replaces that entry. After a first result
  * of 190 it stays pending, even when the resource has left the node. Since 2.1.7 `crm_resource --wait` waits for every pending entry, so
  * `pcs resource move` hangs for an hour with its constraint in place. (3.0.2 excuses one monitor of each resource; ours have two.)
+ * Earlier releases hang too when both monitors begin with 190: the scheduler keeps scheduling one of them.
  *
  * So a degraded monitor exits with 0 while its entry is pending, and with 190 from its next run on. The reason goes into a transient
  * node attribute at once, where `status` and `check` find it on every node.
@@ -26,8 +27,7 @@ export function monitorOfAttribute(name: string): Omit<ClusterAction, 'node'> | 
  * anything fails, 190 has to tell. Never throws.
  */
 export async function deferDegraded(monitor: ClusterAction, reason: string, deadline: Deadline): Promise<boolean> {
-  // Both behaviours came with 2.1.7.
-  if (clusterForgets() || !(await isPending(monitor, deadline))) return false;
+  if (!(await isPending(monitor, deadline))) return false;
   const { resource, interval } = monitor;
   try {
     remember(memoryOf(resource), [...new Set([...publishedIntervals(resource), interval])]);

@@ -7,9 +7,8 @@ const name = 'xcatha-degraded-xcat-network-20000';
 const deadline = Deadline.in(600_000);
 
 /** The module on a simulated cluster: whether the monitor is pending, whether attrd answers, its attributes, and what was run. */
-function simulated(t: Test, featureSet = '3.20.0') {
+function simulated(t: Test) {
   process.env.HA_RSCTMP = t.testdir({});
-  process.env.OCF_RESKEY_crm_feature_set = featureSet;
   const cluster = { isPending: true, answers: true, attributes: new Map<string, string>(), ran: [] as string[] };
   const run = async (program: string, [, attribute = '', , , change = '']: readonly string[]) => {
     cluster.ran.push(program);
@@ -39,9 +38,8 @@ test('a reason that cannot be published is not deferred', async (t) => {
   t.equal(await deferDegraded(monitor, 'reason', deadline), false);
 });
 
-test('no program is started before Pacemaker 2.1.7, or for a healthy monitor', async (t) => {
-  const { cluster, deferDegraded, withdrawDegraded } = simulated(t, '3.17.4');
-  t.equal(await deferDegraded(monitor, 'reason', deadline), false);
+test('no program is started for a healthy monitor', async (t) => {
+  const { cluster, withdrawDegraded } = simulated(t);
   await withdrawDegraded(monitor, deadline);
   t.same(cluster.ran, []);
 });
