@@ -1,0 +1,132 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as setFileTimeout, type Test, teardown, test } from 'tap';
+import type { LabNode } from '../../lab';
+import { waitUntil } from '../../lab/processes';
+import { makePackage } from '../../packaging/made';
+import { type Release, releasePackage } from '../../packaging/releases';
+import { problemsOf } from '../findings';
+import { Site, type SiteChoices } from '../site';
+
+const limitMs = 300_000;
+
+/** A pair that a release has set up is upgraded one node at a time, and used at each stage. */
+export function upgradeFrom(release: Release, choices: SiteChoices): void {
+  setFileTimeout(1_800_000);
+  let site: Site;
+  let mn1: LabNode;
+  let mn2: LabNode;
+  /** Keys of the site table, one written at each stage. */
+  const written: string[] = [];
+
+  teardown(() => site?.lab.down());
+
+  test(`a pair is set up with ${release}`, async (t) => {
+    const packages = {
+      old: readFileSync(await releasePackage(release)),
+      new: readFileSync(await makePackage('deb', 'bun')),
+    };
+    site = await Site.fresh(`upgrade-${release}`, (line) => t.comment(line), { ...choices, withoutXcatha: true });
+    [mn1, mn2] = [site.lab.node('mn1'), site.lab.node('mn2')];
+    for (const [age, bytes] of Object.entries(packages))
+      writeFileSync(join(site.lab.sharedDirectory, `${age}.deb`), bytes);
+    for (const node of [mn1, mn2]) await install(node, 'old');
+    for (const node of [mn1, mn2]) await site.setUp(node.name);
+    await moveTo(t, mn1);
+  });
+
+  test('the passive node is upgraded, and the management node moves there and back', async (t) => {
+    await install(mn2, 'new');
+    await moveTo(t, mn2);
+    await moveTo(t, mn1);
+  });
+
+  test('the new set-up registers nothing that the other node cannot run', async (t) => {
+    const before = await resourceIds();
+    const { code, stdout, stderr } = await mn2.exec(site.setupCommand, { timeoutMs: limitMs });
+    t.comment(`exit code ${code}\n${stdout}${stderr}`);
+    t.strictSame(await resourceIds(), before);
+    if (release === '3e3a6b7') t.match(stdout + stderr, /mn1.*(older|earlier|upgrade)/i, 'it names the node');
+    await moveTo(t, mn2);
+    await moveTo(t, mn1);
+  });
+
+  test('the management node is upgraded and set up while it serves, and nothing restarts', async (t) => {
+    const before = await invocations(mn1);
+    await install(mn1, 'new');
+    for (const node of [mn1, mn2]) await site.setUp(node.name);
+    await serves(t, mn1);
+    t.equal(await site.lab.cluster.activeNode('xcat-network'), 'mn1');
+    t.equal(await invocations(mn1), before);
+    for (const node of [mn1, mn2]) t.strictSame(await problemsOf(node), [], `check on ${node.name}`);
+    t.strictSame(site.lab.fencings(), []);
+  });
+
+  test('its power is cut: the other node takes over', async (t) => {
+    await mn1.powerCut();
+    await serves(t, mn2);
+    await mn1.boot();
+    await site.lab.cluster.waitQuorate({ timeoutMs: limitMs });
+    await serves(t, mn2);
+  });
+
+  test('the set-up and the package are removed, and xCAT goes on with its data', async (t) => {
+    for (const node of [mn2, mn1]) await node.run(['xcatha-setup', 'remove'], { timeoutMs: limitMs });
+    t.notMatch(await mn2.run(['cibadmin', '--query', '--scope', 'resources']), /provider="xcat"|fence_xcatha/);
+    t.strictSame(site.holders(), []);
+    for (const node of [mn1, mn2]) {
+      await node.run(['dpkg', '--purge', 'xcatha']);
+      const dropIns = await node.run(['find', '/etc/systemd', '/run/systemd/system', '-name', '*xcatha*']);
+      t.equal(dropIns, '', `no drop-in is left on ${node.name}`);
+    }
+    await hasAllWrites(t, mn2);
+    t.equal((await mn2.exec(['systemctl', 'is-enabled', 'xcatd'])).code, 0);
+  });
+
+  async function install(node: LabNode, age: 'old' | 'new'): Promise<void> {
+    // dpkg skips a package whose version is not higher than the installed one.
+    const command = ['dpkg', '--install', '--skip-same-version', '--refuse-downgrade', `/shared/${age}.deb`];
+    const output = await node.run(command, { timeoutMs: limitMs });
+    if (!output.includes('Setting up xcatha')) throw new Error(`dpkg has skipped the ${age} package`);
+  }
+
+  /** With the command of the release that the target node has. */
+  async function moveTo(t: Test, node: LabNode): Promise<void> {
+    await idle(node);
+    await node.run(['xcatha-failover', '--activate'], { timeoutMs: limitMs });
+    await serves(t, node);
+  }
+
+  /** The node runs the management node alone, with all that was written so far, and takes one more write. */
+  async function serves(t: Test, node: LabNode): Promise<void> {
+    // Not site.waitActive: 3e3a6b7 has no xcat-network.
+    await site.lab.cluster.waitActive('xcat-services', { node: node.name, timeoutMs: limitMs });
+    await idle(node);
+    await site.waitServed(limitMs);
+    t.strictSame(site.holders(), [node.name]);
+    t.notMatch(await node.run(['crm_mon', '--one-shot', '--output-as=xml']), /<failure /, 'no action has failed');
+    await hasAllWrites(t, node);
+    const key = `upgrade${written.length}`;
+    await site.xcat(node, 'chtab', `key=${key}`, 'site.value=1');
+    written.push(key);
+  }
+
+  async function hasAllWrites(t: Test, node: LabNode): Promise<void> {
+    const table = await site.xcat(node, 'tabdump', 'site');
+    t.strictSame(table.match(/upgrade\d+/g)?.sort() ?? [], written.toSorted(), `${node.name} has all writes`);
+  }
+
+  async function resourceIds(): Promise<string[]> {
+    return (await mn1.run(['crm_resource', '--list-raw'])).trim().split('\n').sort();
+  }
+
+  function invocations(node: LabNode): Promise<string> {
+    const { named, dhcpd } = site.names;
+    return node.run(['systemctl', 'show', '--property=Id,InvocationID', 'xcatd', named, dhcpd]);
+  }
+}
+
+async function idle(node: LabNode): Promise<void> {
+  const isIdle = async () => (await node.exec(['crm_resource', '--wait', '--timeout=60s'])).code === 0;
+  await waitUntil(isIdle, limitMs, 'the cluster is idle');
+}

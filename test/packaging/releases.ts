@@ -1,0 +1,28 @@
+import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { withLock } from '../lab/lock';
+import { projectRoot } from '../lab/paths';
+import { run } from './made';
+
+/** The commits that sites may run, and must be able to upgrade from. */
+export type Release = '3e3a6b7' | '4ca9e03';
+
+/** Builds the Debian package of a release from git, with that release's own Makefile and tools. Kept in build/releases. */
+export async function releasePackage(release: Release): Promise<string> {
+  const packages = join(projectRoot(), 'build/releases', release);
+  await withLock(packages, async () => {
+    if (existsSync(packages)) return;
+    await run('git', ['cat-file', '-e', `${release}^{commit}`]).catch(() => {
+      throw new Error(`this clone lacks the release ${release}: run git fetch --unshallow`);
+    });
+    const sources = `${packages}.sources`;
+    rmSync(sources, { recursive: true, force: true });
+    mkdirSync(sources, { recursive: true });
+    await run('git', ['archive', `--output=${sources}/sources.tar`, release]);
+    await run('tar', ['--extract', '--file=sources.tar'], sources);
+    await run('make', ['deb'], sources);
+    renameSync(join(sources, 'build/packages'), packages);
+    rmSync(sources, { recursive: true });
+  });
+  return join(packages, readdirSync(packages)[0] ?? '');
+}
