@@ -102,7 +102,9 @@ function dataLines({ directory, owner, storageProblem, activeNode }: StatusRepor
   const text = owner ? `${owner.state} by ${owner.node}` : 'no owner record in sight';
   const isRight =
     activeNode === undefined || owner === undefined || (owner.state === 'held' && owner.node === activeNode);
-  return [`${directory}: ${isRight ? text : painted(terminal, 'red', `${text}, not by ${activeNode}`)}`];
+  return [
+    `${directory}: ${isRight ? text : painted(terminal, 'red', `${text}, although the cluster has the group on ${activeNode}`)}`,
+  ];
 }
 
 function agoText(seconds: number, now: Date): string {

@@ -87,6 +87,9 @@ export const runningChecks: readonly Check[] = [
         'the next start takes it over, with fencing at once, without it after owner_timeout (30 s)',
       );
     }
+    if (situation.nodes.some(({ name, unclean }) => unclean && name === node)) {
+      throw new NotApplicable(`${node} has failed and is not yet fenced, see cluster-nodes`);
+    }
     if (owner?.state === 'held' && owner.node === node) return ok(`held by ${node}`);
     const seen = owner ? `${owner.state} by ${owner.node}` : 'missing';
     return problem(

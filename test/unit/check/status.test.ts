@@ -162,7 +162,10 @@ test('storage that hangs, and an owner record that names another node', async (t
   const storage = {
     known: { ...('known' in good.storage ? good.storage.known : {}), owner: { node: 'mn1', state: 'held' } },
   } as Look['storage'];
-  t.match(describeStatus(await report({ storage }), plain, now), /held by mn1, not by mn2/);
+  t.match(
+    describeStatus(await report({ storage }), plain, now),
+    /held by mn1, although the cluster has the group on mn2/,
+  );
 });
 
 test('for machines: times in ISO 8601, nothing left out', async (t) => {
