@@ -194,12 +194,8 @@ async function settled(): Promise<LabNode> {
   return active;
 }
 
-/** crm_resource --wait does not end while the first result of a monitor is "degraded": then the DC is asked. */
 async function isIdle(): Promise<boolean> {
-  const node = site.lab.node('mn1');
-  if ((await node.exec(['crm_resource', '--wait', '--timeout=5'])).code === 0) return true;
-  const states = await Promise.all(site.lab.nodes.map(({ name }) => node.exec(['crmadmin', '--status', name])));
-  return states.some(({ stdout }) => stdout.includes('S_IDLE'));
+  return (await site.lab.node('mn1').exec(['crm_resource', '--wait', '--timeout=5'])).code === 0;
 }
 
 function setParameter(node: LabNode, resource: string, name: string, value: string): Promise<string> {
