@@ -1,6 +1,6 @@
 import { plannedFencing } from '../cluster/configuration/arbiter';
 import { exposedSecrets, type FenceRequest, readFence, strippedValues } from '../cluster/configuration/fencing';
-import { arbiterId, fenceId } from '../cluster/fencing/devices';
+import { fenceId, isArbiterId } from '../cluster/fencing/devices';
 import { type Fencing, readFencing, unknownCluster } from '../cluster/fencing/topology';
 import { inspectDevice } from '../cluster/fencing/traits';
 import { queryCib } from '../cluster/state/access';
@@ -20,8 +20,12 @@ export async function fencingToGenerate(texts: readonly string[]): Promise<Gener
   if (requested.length === 0) return { fences: [], existing: unknownCluster, warnings: [] };
   const fences = await Promise.all(requested.map(async (fence) => ({ ...fence, traits: await inspectDevice(fence) })));
   const live = await queryCib().then(readFencing, () => unknownCluster);
-  const printed = [arbiterId, ...fences.map(({ node }) => fenceId(node))];
-  const existing = { ...live, levels: [], devices: live.devices.filter(({ id }) => !printed.includes(id)) };
+  const printed = fences.map(({ node }) => fenceId(node));
+  const existing = {
+    ...live,
+    levels: [],
+    devices: live.devices.filter(({ id }) => !printed.includes(id) && !isArbiterId(id)),
+  };
   const warnings = [...texts.flatMap(exposedSecrets), ...fences.flatMap(strippedValues)];
   if (live.levels.length > 0) {
     warnings.push(

@@ -4,7 +4,8 @@ import { plannedFencing } from '../cluster/configuration/arbiter';
 import { exposedSecrets, type FenceRequest, strippedValues } from '../cluster/configuration/fencing';
 import { fenceId } from '../cluster/fencing/devices';
 import { unusedDevices } from '../cluster/fencing/gaps';
-import { readFencing } from '../cluster/fencing/topology';
+import { isArbitrated } from '../cluster/fencing/plan';
+import { levelsFor, readFencing } from '../cluster/fencing/topology';
 import { type Cib, findResource } from '../cluster/state/cib';
 import type { Deadline } from '../ocf/deadline';
 import type { SetupOptions } from './options';
@@ -26,28 +27,24 @@ export async function reviewFencing(
   return [...(options.fences ?? []).flatMap(exposedSecrets), ...fencingWarnings(cib, fences)];
 }
 
-/** Where a requested device will not have the effect that the administrator expects. */
+/** Where a device will not have the effect that the administrator expects. */
 export function fencingWarnings(cib: Cib, fences: readonly FenceRequest[]): string[] {
-  const planned = plannedFencing(readFencing(cib), fences);
-  return fences.flatMap((fence) => {
-    const id = fenceId(fence.node);
-    const warnings: string[] = [];
-    if (findResource(cib, id)) {
+  const kept = fences
+    .filter(({ node }) => findResource(cib, fenceId(node)))
+    .map((fence) => {
       const differing = differingParameters(fence, cib).join(', ');
       const detail = differing && `, with another ${differing}`;
-      warnings.push(
-        `the cluster has ${id} already, which stays as it is${detail}: change it there, or delete it first`,
-      );
-    }
-    const ignoring = planned.nodes.filter(({ name }) =>
-      unusedDevices(planned, name).some((device) => device.id === id),
-    );
-    if (ignoring.length > 0) {
-      const names = ignoring.map(({ name }) => name).join(', ');
-      warnings.push(
-        `your fencing levels for ${names} do not name ${id}, so Pacemaker will not use it: add a level for it`,
-      );
-    }
-    return [...warnings.map((text) => `--fence ${fence.node}: ${text}`), ...strippedValues(fence)];
-  });
+      return `--fence ${fence.node}: the cluster has ${fenceId(fence.node)} already, which stays as it is${detail}: change it there, or delete it first`;
+    });
+  const planned = plannedFencing(readFencing(cib), fences);
+  const unused = planned.nodes.flatMap(({ name }) =>
+    unusedDevices(planned, name)
+      .filter(
+        ({ id }) => levelsFor(planned, name).some(isArbitrated) || fences.some(({ node }) => fenceId(node) === id),
+      )
+      .map(
+        ({ id }) => `the fencing levels of ${name} do not name ${id}, so Pacemaker will not use it: add a level for it`,
+      ),
+  );
+  return [...kept, ...fences.flatMap(strippedValues), ...unused];
 }

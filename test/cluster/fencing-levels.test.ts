@@ -52,6 +52,17 @@ test('the set-up repairs the level: the node is powered off, and the other one t
   t.notOk(active.hasPower());
 });
 
+test("a node's own device fails: the device for all nodes powers it off", async (t) => {
+  await active.boot();
+  await site.lab.cluster.waitQuorate();
+  await standby.run([...site.setupCommand, '--fence', 'all=fence_lab:pcmk_reboot_action=off'], { timeoutMs: 300_000 });
+  const broken = ['--set-parameter', 'pcmk_off_action', '--parameter-value', 'no-such-action'];
+  await standby.run(['crm_resource', '--resource', `fence-${active.name}`, ...broken]);
+  await standby.run(['crm_resource', '--wait'], { timeoutMs: 180_000 });
+  t.equal((await standby.exec(['stonith_admin', '--reboot', active.name], { timeoutMs: 240_000 })).code, 0);
+  t.notOk(active.hasPower());
+});
+
 test('fence_xcatha refuses when it cannot read the CIB', async (t) => {
   await standby.run(['mount', '--bind', '/bin/false', '/usr/sbin/cibadmin']);
   t.equal(await askArbiter(standby, active), 1);

@@ -77,10 +77,11 @@ export async function testRegistration(t: Test, lab: Lab, { crmTakesOldRoles }: 
         'add location: g-xcat prefers mn2 (score 50)',
         'add fencing device fence-all (fence_lab) for every node',
         'add fence-xcatha (fence_xcatha), which decides whether a node may fence another one',
+        'add fence-xcatha-2 (fence_xcatha), the same for a further level',
         'add fencing level for mn1: fence-xcatha,fence-mn1',
-        'add fencing level for mn1: fence-xcatha,fence-all',
+        'add fencing level for mn1: fence-xcatha-2,fence-all',
         'add fencing level for mn2: fence-xcatha,fence-mn2',
-        'add fencing level for mn2: fence-xcatha,fence-all',
+        'add fencing level for mn2: fence-xcatha-2,fence-all',
         'add fencing level for every node: fence-xcatha,fence-all',
         'add clone xcat-ping-clone of xcat-ping',
         'add location: g-xcat prefers nodes with a higher xcat-ping',
@@ -98,6 +99,7 @@ export async function testRegistration(t: Test, lab: Lab, { crmTakesOldRoles }: 
       t.same(next?.changes, [
         'change: location: g-xcat prefers mn2 (score 50) becomes location: g-xcat prefers mn1 (score 50)',
         'change fence-xcatha ping from 10.88.0.250 to 10.88.0.251',
+        'change fence-xcatha-2 ping from 10.88.0.250 to 10.88.0.251',
         'change xcat-ping host_list from 10.88.0.250 to 10.88.0.251',
       ]);
       const unknown = {
@@ -125,6 +127,7 @@ export async function testRegistration(t: Test, lab: Lab, { crmTakesOldRoles }: 
           ...besides,
           'xcat-ping-clone',
           'fence-xcatha',
+          'fence-xcatha-2',
         ].sort(),
       );
       t.match(

@@ -1,10 +1,11 @@
 import { canHarm, missingHeadStart, withNewArbiter } from '../../cluster/configuration/arbiter';
-import { arbiterId, type Device, hostsOf } from '../../cluster/fencing/devices';
-import { fencingGap, unusedDevices } from '../../cluster/fencing/gaps';
+import { pingId } from '../../cluster/configuration/model';
+import { arbiterId, type Device, hostsOf, isArbiterId, isSbd, watchdogId } from '../../cluster/fencing/devices';
+import { fencingGap, spentArbiters, unusedDevices } from '../../cluster/fencing/gaps';
 import { arbitratedDevices, isArbitrated } from '../../cluster/fencing/plan';
 import { longestDelayMs, missingParameters, secondsText } from '../../cluster/fencing/timing';
 import { deviceOf, type Fencing, hasArbiter, levelsFor, readFencing } from '../../cluster/fencing/topology';
-import { fencingState } from '../../cluster/state/cib';
+import { type Cib, fencingState, findResource, valuesOf } from '../../cluster/state/cib';
 import { localTimeOf } from '../../cluster/state/moment';
 import { startupObstacle } from '../../cluster/state/readiness';
 import { failedText } from '../../cluster/state/situation';
@@ -45,10 +46,18 @@ export const fencingChecks: readonly Check[] = [
     const nodes = theCluster(look).clusterNodes.filter((node) => levelsFor(fencing, node).some(isArbitrated));
     if (nodes.length === 0) throw new NotApplicable(`no fencing level has ${arbiterId}`);
     const unused = nodes.flatMap((node) =>
-      unusedDevices(fencing, node).map(({ id }) =>
+      unusedDevices(fencing, node).map((device) =>
         warning(
-          `${id} is in no fencing level of ${node}`,
-          `Pacemaker never uses it: run xcatha-setup again, which adds SBD and the watchdog; give any other device a level yourself`,
+          `${device.id} is in no fencing level of ${node}`,
+          `Pacemaker never uses it: ${levelAdvice(fencing, node, device)}`,
+        ),
+      ),
+    );
+    const skipped = nodes.flatMap((node) =>
+      spentArbiters(fencing, node).map(({ level, arbiter }) =>
+        warning(
+          `level ${level.index} of ${node} is never tried, since ${arbiter} has run in an earlier level`,
+          'Pacemaker runs a device once in each fencing: run xcatha-setup again, which gives each level its own arbiter',
         ),
       ),
     );
@@ -63,7 +72,7 @@ export const fencingChecks: readonly Check[] = [
           ]
         : [];
     });
-    return together(ok(listText(nodes.map((node) => orderText(fencing, node)))), ...unused, ...unadapted);
+    return together(ok(listText(nodes.map((node) => orderText(fencing, node)))), ...skipped, ...unused, ...unadapted);
   }),
   check('fencing-placement', 'no fencing device of one node alone runs on that node', (look) => {
     const devices = actingDevices(theFencing(look));
@@ -73,12 +82,14 @@ export const fencingChecks: readonly Check[] = [
       .filter(({ traits }) => !traits.needsUnfencing)
       .flatMap((device) => {
         const [host, ...more] = hostsOf(device) ?? [];
-        return host !== undefined && more.length === 0 && !device.bannedFrom.includes(host) ? [device.id] : [];
+        return host !== undefined && more.length === 0 && !device.bannedFrom.includes(host)
+          ? [{ id: device.id, host }]
+          : [];
       });
     if (own.length === 0) return ok('each is kept off the node that it fences');
     return warning(
-      `may run on the node that it fences: ${listText(own)}`,
-      `keep it off, so that it is watched from the other node: crm configure location l-${own[0]} ${own[0]} -inf: NODE`,
+      `may run on the node that it fences: ${listText(own.map(({ id }) => id))}`,
+      `keep it off, so that it is watched from the other node: ${own.map(({ id, host }) => `crm configure location l-${id} ${id} -inf: ${host}`).join(' and ')}`,
     );
   }),
   check('fencing-tie', 'a node that is cut off does not fence the other one', (look) => {
@@ -90,7 +101,10 @@ export const fencingChecks: readonly Check[] = [
     if (hasQuorumDevice(look.corosync ?? '')) return ok('a quorum device decides');
     // A delay decides only who is first: with priority-fencing-delay a management node without a network shoots the healthy one.
     if (cluster.clusterNodes.every((node) => isGuarded(fencing, node))) return headStartVerdict(fencing);
-    const commands = arbiterCommands(fencing, cluster.clusterNodes, look.settings?.ip ?? 'ADDRESS');
+    const commands = arbiterCommands(fencing, cluster.clusterNodes, {
+      ip: look.settings?.ip ?? 'ADDRESS',
+      ...pingParameter(cluster.cib),
+    });
     return warning(
       'when the two nodes lose each other, each may fence the other at once',
       `a management node whose cable is pulled may take the power from the healthy node: ${commands.join(', then ')}`,
@@ -133,8 +147,8 @@ function isGuarded(fencing: Fencing, node: string): boolean {
 }
 
 function headStartVerdict(fencing: Fencing): Verdict {
-  const arbiter = deviceOf(fencing, arbiterId);
-  const missing = arbiter ? missingHeadStart(fencing, arbiter) : {};
+  const arbiters = fencing.devices.filter(({ id }) => isArbiterId(id));
+  const missing = Object.fromEntries(arbiters.flatMap((arbiter) => Object.entries(missingHeadStart(fencing, arbiter))));
   const advice = `run xcatha-setup again, which sets ${pairsText(missing)} on ${arbiterId}`;
   if (missing.tie_delay !== undefined) {
     const delay = secondsText(longestDelayMs(fencing));
@@ -151,11 +165,13 @@ function headStartVerdict(fencing: Fencing): Verdict {
 }
 
 /** The commands that put the arbiter in front of the site's devices, and keep all that these do. */
-function arbiterCommands(fencing: Fencing, nodes: readonly string[], ip: string): string[] {
+function arbiterCommands(fencing: Fencing, nodes: readonly string[], own: Device['params']): string[] {
   const wanted = withNewArbiter(fencing, nodes);
-  const isNew = deviceOf(fencing, arbiterId) === undefined;
-  const params = pairsText({ ip, ...deviceOf(wanted, arbiterId)?.params });
-  const create = `crm configure primitive ${arbiterId} stonith:fence_xcatha params ${params} meta target-role=Stopped`;
+  const added = wanted.devices.filter(({ id }) => !deviceOf(fencing, id));
+  const creations = added.map(
+    ({ id, params }) =>
+      `crm configure primitive ${id} stonith:fence_xcatha params ${pairsText({ ...own, ...params })} meta target-role=Stopped`,
+  );
   const settings = wanted.devices.flatMap(({ id, params }) => {
     const present = deviceOf(fencing, id)?.params ?? params;
     const changed = Object.entries(params).filter(([name, value]) => present[name] !== value);
@@ -168,7 +184,27 @@ function arbiterCommands(fencing: Fencing, nodes: readonly string[], ip: string)
     fencing.levels.length > 0
       ? `put ${arbiterId} in front of the devices of each fencing level (${topology})`
       : `crm configure fencing_topology ${topology}`;
-  return isNew ? [create, ...settings, place, `crm resource start ${arbiterId}`] : [...settings, place];
+  return [...creations, ...settings, place, ...added.map(({ id }) => `crm resource start ${id}`)];
+}
+
+/** The set-up adds SBD and the watchdog. Whether another device is enough on its own, only the administrator knows. */
+function levelAdvice(fencing: Fencing, node: string, device: Device): string {
+  const repair = 'run xcatha-setup again';
+  if (isSbd(device) || device.kind === 'watchdog') return repair;
+  const levels = levelsFor(fencing, node);
+  const last = levels.at(-1);
+  if (device.kind === 'kdump' || last?.by !== 'target' || last.devices.includes(watchdogId)) {
+    return `give it a level, after kdump and before the watchdog, then ${repair}`;
+  }
+  const level = `<fencing-level id="${device.id}-for-${node}" target="${node}" index="${last.index + 1}" devices="${arbiterId},${device.id}"/>`;
+  return `if it can fence ${node} on its own: cibadmin --create --scope fencing-topology --xml-text '${level}', then ${repair}`;
+}
+
+/** The addresses of --ping, as the arbiter takes them. */
+function pingParameter(cib: Cib): Device['params'] {
+  const resource = findResource(cib, pingId);
+  const addresses = resource && valuesOf(resource, 'instance_attributes').host_list;
+  return addresses ? { ping: addresses.trim().split(/\s+/).join(',') } : {};
 }
 
 /** A node's levels as crmsh writes them. */

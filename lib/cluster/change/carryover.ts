@@ -21,7 +21,6 @@ import {
 } from '../configuration/model';
 import { services } from '../configuration/resources';
 import { arbiterId, everyNode } from '../fencing/devices';
-import { isArbitrated } from '../fencing/plan';
 import {
   type Cib,
   childrenOf,
@@ -36,7 +35,7 @@ import {
   valuesOf,
   type XmlElement,
 } from '../state/cib';
-import { type Edits, editDevices, editLevels } from './fencing-changes';
+import { arbiterResources, type Edits, editDevices, editLevels } from './fencing-changes';
 import { withSiteAttribute } from './ping-attribute';
 
 /** What is found out while the model is compared with the cluster. */
@@ -243,26 +242,36 @@ function formerDelay(cib: Cib): XmlElement | undefined {
   return isOurs && delay?.attributes.value === '15s' ? delay : undefined;
 }
 
-function keepArbiter({ device, levels, guarded }: Arbiter, cib: Cib, notes: Notes): Arbiter {
-  const { id, type, params } = device;
-  const live = liveHelper(device, cib);
-  if (!live) {
-    notes.changes.push(`add ${id} (${type}), which decides whether a node may fence another one`);
-    const delay = formerDelay(cib);
-    if (delay) {
-      notes.changes.push(`remove the cluster property priority-fencing-delay=15s, which ${id} replaces`);
-      notes.outdated.push(delay);
-    }
+function keepArbiter({ devices, levels, guarded }: Arbiter, cib: Cib, notes: Notes): Arbiter {
+  for (const { id, type } of devices.filter((device) => !liveHelper(device, cib))) {
+    const purpose =
+      id === arbiterId ? 'which decides whether a node may fence another one' : 'the same for a further level';
+    notes.changes.push(`add ${id} (${type}), ${purpose}`);
+  }
+  const delay = findResource(cib, arbiterId) ? undefined : formerDelay(cib);
+  if (delay) {
+    notes.changes.push(`remove the cluster property priority-fencing-delay=15s, which ${arbiterId} replaces`);
+    notes.outdated.push(delay);
   }
   const added = editLevels(levels, cib, notes);
   editDevices(guarded, cib, notes);
-  const isUnlimited = levels.some(isArbitrated) && !params.settings.some(({ name }) => name === hostList);
-  const listed = live && settingsOf(live, 'instance_attributes').find(({ attributes }) => attributes.name === hostList);
-  if (listed && isUnlimited) {
-    notes.changes.push(`remove ${id} ${hostList}=${listed.attributes.value}, since a level is for all nodes`);
-    notes.outdated.push(listed);
+  for (const live of arbiterResources(cib)) {
+    const { id } = live.attributes;
+    const wanted = devices.find((device) => device.id === id);
+    const listed = settingsOf(live, 'instance_attributes').find(({ attributes }) => attributes.name === hostList);
+    if (!wanted) {
+      notes.changes.push(`remove ${id}, which no fencing level needs`);
+      notes.outdated.push(live);
+    } else if (listed && !wanted.params.settings.some(({ name }) => name === hostList)) {
+      notes.changes.push(`remove ${id} ${hostList}=${listed.attributes.value}, since a level is for all nodes`);
+      notes.outdated.push(listed);
+    }
   }
-  return { device: keepResource(device, live, notes), levels: added, guarded };
+  return {
+    devices: devices.map((device) => keepResource(device, findResource(cib, device.id), notes)),
+    levels: added,
+    guarded,
+  };
 }
 
 const hostList = 'pcmk_host_list';

@@ -1,5 +1,5 @@
 import { xmlText } from '../configuration/quoting';
-import type { Device } from '../fencing/devices';
+import { type Device, isArbiterId } from '../fencing/devices';
 import { type Level, levelElements, readFencing } from '../fencing/topology';
 import { type Cib, findResource, plainSets, primitives, settingsOf, type XmlElement } from '../state/cib';
 
@@ -57,6 +57,11 @@ export function editDevices(wanted: readonly Device[], cib: Cib, edits: Edits): 
       );
     }
   }
+}
+
+/** The arbiter and its copies. */
+export function arbiterResources(cib: Cib): XmlElement[] {
+  return primitives(cib).filter(({ attributes: { id = '', type } }) => isArbiterId(id) && type === 'fence_xcatha');
 }
 
 /** The parameters that editDevices has added, which go when the arbiter goes. */

@@ -3,14 +3,14 @@ import { Failure } from '../../ocf/failure';
 import { colocationId, groupId, locationPrefix, orderId, pingId, takeoverProperties } from '../configuration/model';
 import { groupResources, network, resourceDefinitions } from '../configuration/resources';
 import { inShell } from '../configuration/shell';
-import { arbiterId } from '../fencing/devices';
+import { isArbiterId } from '../fencing/devices';
 import { isArbitrated, isGenerated } from '../fencing/plan';
 import { type Level, levelElements, readFencing } from '../fencing/topology';
 import { type ClusterAccess, queryCib, runToolOk } from '../state/access';
 import { type Cib, constraints, descendants, findResource, propertyEntry, type XmlElement } from '../state/cib';
 import { clusterSituation } from '../state/situation';
 import { applyPatch, backUp, backupDirectory, draftPatch, merge } from './change';
-import { addedParameters, levelXml } from './fencing-changes';
+import { addedParameters, arbiterResources, levelXml } from './fencing-changes';
 
 export interface UnregistrationRequest {
   /** Stop the group first, waiting until this deadline. Without one a group that runs is refused. */
@@ -61,10 +61,9 @@ export function ownedObjects(cib: Cib): XmlElement[] {
   const about = constraints(cib).filter(
     (constraint) => isOurs(constraint.attributes.id ?? '') || (group !== undefined && namesAny(constraint, ids)),
   );
-  const arbiter = findResource(cib, arbiterId);
   const staying = remainingLevels(cib).map(({ id }) => id);
   const levels = levelElements(cib).filter(({ attributes: { id = '' } }) => !staying.includes(id));
-  const resources = [...levels, ...addedParameters(cib), arbiter, ping, beside, group].filter(
+  const resources = [...levels, ...addedParameters(cib), ...arbiterResources(cib), ping, beside, group].filter(
     (element) => element !== undefined,
   );
   if (about.length + resources.length === 0) return [];
@@ -101,7 +100,7 @@ function remainingLevels(cib: Cib): Level[] {
     isGenerated(level) && isArbitrated(level) && level.index === 1 && level.devices.length <= 2;
   if (levels.every(isPlain)) return [];
   return levels
-    .map((level) => ({ ...level, devices: level.devices.filter((id) => id !== arbiterId) }))
+    .map((level) => ({ ...level, devices: level.devices.filter((id) => !isArbiterId(id)) }))
     .filter(({ devices }) => devices.length > 0);
 }
 

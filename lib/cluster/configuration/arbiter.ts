@@ -1,6 +1,6 @@
 import { definition as fenceAgent } from '../../../agents/fence_xcatha';
 import { parseDuration } from '../../ocf/parameters';
-import { arbiterId, type Device, everyNode, fenceId, newDevice } from '../fencing/devices';
+import { arbiterId, type Device, everyNode, fenceId, isArbiterId, newDevice } from '../fencing/devices';
 import { arbitratedDevices, arbitratedNodes, isGenerated, needsArbiter, planLevels } from '../fencing/plan';
 import { longestDelayMs, missingParameters, sbdTimeoutMs, secondsText, timeoutMs } from '../fencing/timing';
 import { deviceOf, type Fencing, type Level } from '../fencing/topology';
@@ -27,7 +27,7 @@ export function plannedFencing(existing: Fencing, fences: readonly FenceRequest[
 /** Adds the arbiter: in front of each level that can harm a healthy node, and in new levels for those of these nodes that have none. */
 export function withNewArbiter(fencing: Fencing, nodes: readonly string[]): Fencing {
   const guarded = (level: Level): Level => {
-    const devices = level.devices.filter((id) => id !== arbiterId);
+    const devices = level.devices.filter((id) => !isArbiterId(id));
     return canHarm(fencing, level) ? { ...level, devices: [arbiterId, ...devices] } : level;
   };
   const arbiter =
@@ -45,12 +45,16 @@ function arbitrated(before: Fencing, requested: readonly string[]): Fencing {
   const fencing = { ...before, levels: planLevels(before, requested) };
   const behind = arbitratedDevices(fencing);
   const adapted = (device: Device): Device => {
-    if (device.id === arbiterId) return { ...device, params: arbiterParameters(fencing, device) };
-    if (!behind.includes(device)) return device;
     const params = { ...device.params, ...missingParameters(fencing, device) };
     return { ...device, params, providesUnfencing: device.providesUnfencing || device.traits.needsUnfencing };
   };
-  return { ...fencing, devices: fencing.devices.map(adapted) };
+  const others = fencing.devices
+    .filter(({ id }) => !isArbiterId(id))
+    .map((device) => (behind.includes(device) ? adapted(device) : device));
+  const arbiterOf = (id: string): Device => deviceOf(fencing, id) ?? newDevice(id, fenceAgent.name, {});
+  const params = arbiterParameters(fencing, arbiterOf(arbiterId));
+  const ids = new Set([arbiterId, ...fencing.levels.flatMap(({ devices }) => devices.filter(isArbiterId))]);
+  return { ...fencing, devices: [...others, ...[...ids].sort().map((id) => ({ ...arbiterOf(id), params }))] };
 }
 
 /** The parameters of the arbiter that follow from the rest of the fencing. */

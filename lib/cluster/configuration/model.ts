@@ -1,4 +1,4 @@
-import { arbiterId, type Device, everyNode, fenceId } from '../fencing/devices';
+import { arbiterId, type Device, everyNode, fenceId, isArbiterId } from '../fencing/devices';
 import { arbitratedDevices } from '../fencing/plan';
 import { deviceOf, type Fencing, type Level, unknownCluster } from '../fencing/topology';
 import { plannedFencing } from './arbiter';
@@ -166,7 +166,7 @@ export function buildModel(options: GroupOptions, surroundings: Surroundings = {
     locations: keptOff(locationPrefix, groupId)?.concat(keptOff(networkLocationPrefix, network.name) ?? []),
     preference: prefer === undefined ? undefined : { id: 'g-xcat-prefers', rsc: groupId, node: prefer, score: '50' },
     fences: fences.map((request) => buildFence(request, fencing)),
-    arbiter: buildArbiter(options, ping, fencing),
+    arbiter: buildArbiter(options, ping, existing, fencing),
     connectivity: ping && buildConnectivity(ping),
     // The set that all tools write cluster properties into.
     properties: settingSet('cib-bootstrap-options', {
@@ -266,7 +266,8 @@ function buildFence({ node, agent, secrets = [] }: FenceRequest, fencing: Fencin
 
 /** A device that fences nobody and is asked before the others: it decides whether a node may fence another one. */
 export interface Arbiter {
-  readonly device: Resource;
+  /** The arbiter, then its copies for further levels. */
+  readonly devices: readonly Resource[];
   /** The whole topology; once the model is carried over, the levels that are new. */
   readonly levels: readonly Level[];
   /** The devices behind it, with the settings that they need there. */
@@ -276,13 +277,18 @@ export interface Arbiter {
 function buildArbiter(
   { ip, nic }: GroupOptions,
   ping: readonly string[] | undefined,
+  existing: Fencing,
   fencing: Fencing,
 ): Arbiter | undefined {
   const arbiter = deviceOf(fencing, arbiterId);
   if (!arbiter) return undefined;
   const params = { ip, ...(nic && { nic }), ...(ping && { ping: ping.join(' ') }), ...arbiter.params };
+  // The copies also get what an administrator has set on the arbiter.
+  const { pcmk_host_list: _, ...own } = deviceOf(existing, arbiterId)?.params ?? {};
+  const build = ({ id, agent }: Device): Resource =>
+    buildResource(id, agent, id === arbiterId ? params : { ...own, ...params }, [['monitor', '60s', '60s']]);
   return {
-    device: buildResource(arbiterId, 'fence_xcatha', params, [['monitor', '60s', '60s']]),
+    devices: fencing.devices.filter(({ id }) => isArbiterId(id)).map(build),
     levels: fencing.levels,
     guarded: arbitratedDevices(fencing),
   };

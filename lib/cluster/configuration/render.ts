@@ -49,7 +49,7 @@ export function valueProblem(model: ClusterModel, format: Format): string | unde
     ...resources,
     network.resource,
     filesystem,
-    arbiter?.device,
+    ...(arbiter?.devices ?? []),
     connectivity?.ping,
     ...fences.map(({ device }) => device),
   ];
@@ -146,7 +146,7 @@ export function scopeOf(model: ClusterModel, format: Format): Scope {
     locations: (model.locations ?? []).map(({ id, rsc, node }) => ({ id, resource: rsc, node })),
     preferences: preference ? [{ ...preference, resource: preference.rsc }] : [],
     fences: [
-      ...(arbiter ? [{ ...resourceScope(arbiter.device), metaSet: '', meta: [], keptOff: '' }] : []),
+      ...(arbiter?.devices ?? []).map((device) => ({ ...resourceScope(device), metaSet: '', meta: [], keptOff: '' })),
       ...model.fences.map(({ device, meta, keptOff, node, secrets }) => ({
         ...resourceScope(device),
         // pcs takes values as arguments, which every user can see. It gets a placeholder, which `secrets` replaces.

@@ -15,6 +15,16 @@ export const everyNode = 'all';
 
 export const arbiterId = 'fence-xcatha';
 
+/** Pacemaker runs a device only once in each fencing, so every further level of a node needs its own copy of the arbiter. */
+export function nthArbiterId(nth: number): string {
+  return nth === 1 ? arbiterId : `${arbiterId}-${nth}`;
+}
+
+/** Whether an id is that of the arbiter, or of one of its copies. */
+export function isArbiterId(id: string): boolean {
+  return id.replace(/-[2-9]$/, '') === arbiterId;
+}
+
 /** Pacemaker's name for self-fencing by diskless SBD. A level can name it even if no such resource exists. */
 export const watchdogId = 'watchdog';
 

@@ -1,5 +1,5 @@
 import { hasQuorumDevice } from '../../host/corosync';
-import { arbiterId, type Device, type DeviceKind, lacksUnfencing, mayFence } from './devices';
+import { type Device, type DeviceKind, isArbiterId, lacksUnfencing, mayFence } from './devices';
 import { secondsText, timeoutMs } from './timing';
 import { deviceOf, type Fencing, isVoid, type Level, levelsFor, noDeviceText } from './topology';
 
@@ -55,7 +55,7 @@ function falseSuccess(fencing: Fencing, node: string, used: readonly Device[]): 
   const arbiter = levels.length === 0 ? used.find(({ kind }) => kind === 'arbiter') : undefined;
   if (arbiter) {
     const text = `${node} has no fencing level, so the cluster takes ${arbiter.id} for a device that fences it`;
-    return { text, advice: arbiter.id === arbiterId ? repair : `put ${arbiter.id} into a level with a device` };
+    return { text, advice: isArbiterId(arbiter.id) ? repair : `put ${arbiter.id} into a level with a device` };
   }
   const { id } = used.find(lacksUnfencing) ?? {};
   if (id === undefined) return undefined;
@@ -71,6 +71,8 @@ function whyFails(
   { index, devices }: { readonly index: Level['index'] | undefined; readonly devices: Level['devices'] },
   node: string,
 ): string | undefined {
+  const spent = spentArbiters(fencing, node).find(({ level }) => level.index === index);
+  if (spent) return `level ${index} is never tried, since ${spent.arbiter} has run in an earlier level`;
   const action = devices.length === 1 && fencing.reboots ? 'reboot' : 'off';
   for (const id of devices) {
     const device = deviceOf(fencing, id);
@@ -95,6 +97,16 @@ function whyTooSlow(fencing: Fencing, device: Device, action: 'off' | 'reboot'):
   const [limit, msgwait = 0] = [timeoutMs(fencing, device, action), device.traits.msgwaitMs];
   if (limit > msgwait) return undefined;
   return `times out after ${secondsText(limit)} (pcmk_${action}_timeout), within the disk's msgwait of ${secondsText(msgwait)}`;
+}
+
+/** The levels that Pacemaker skips, because it has run their arbiter in an earlier level and runs no device twice. */
+export function spentArbiters(fencing: Fencing, node: string): { readonly level: Level; readonly arbiter: string }[] {
+  const levels = levelsFor(fencing, node);
+  return levels.flatMap((level) => {
+    const earlier = levels.filter(({ index }) => index < level.index).flatMap(({ devices }) => devices);
+    const arbiter = level.devices.find((id) => deviceOf(fencing, id)?.kind === 'arbiter' && earlier.includes(id));
+    return arbiter === undefined ? [] : [{ level, arbiter }];
+  });
 }
 
 /** The devices that could fence a node, but that its levels leave out. */

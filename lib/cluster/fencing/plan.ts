@@ -6,8 +6,10 @@ import {
   everyNode,
   fenceId,
   hostsOf,
+  isArbiterId,
   isSbd,
   mayFence,
+  nthArbiterId,
   watchdogId,
 } from './devices';
 import { deviceOf, type Fencing, isVoid, type Level, levelsFor } from './topology';
@@ -31,6 +33,25 @@ type Order = readonly Level['devices'][];
  * @param requested the nodes that `--fence` names, and `all`
  */
 export function planLevels(fencing: Fencing, requested: readonly string[]): Level[] {
+  const unnumbered = fencing.levels.map((level) => withArbiter(level, arbiterId));
+  const levels = arrange({ ...fencing, levels: unnumbered }, requested);
+  return levels.map((level) => {
+    const upToHere = siblingsOf(levels, level).filter((other) => isArbitrated(other) && other.index <= level.index);
+    return withArbiter(level, nthArbiterId(upToHere.length));
+  });
+}
+
+function withArbiter(level: Level, arbiter: string): Level {
+  return { ...level, devices: level.devices.map((id) => (isArbiterId(id) ? arbiter : id)) };
+}
+
+/** The levels for the same target, with this one. */
+function siblingsOf(levels: readonly Level[], { by, target }: Level): Level[] {
+  return levels.filter((level) => level.by === by && level.target === target);
+}
+
+/** Here and below, the arbiter and its copies all have the same id. */
+function arrange(fencing: Fencing, requested: readonly string[]): Level[] {
   const repaired = { ...fencing, levels: fencing.levels.flatMap((level) => repair(fencing, level)) };
   const needsPattern = requested.includes(everyNode) && repaired.levels.every(({ by }) => by === 'target');
   const common = needsPattern
@@ -135,7 +156,7 @@ function repair(fencing: Fencing, level: Level): Level[] {
     const others = level.devices.filter((id) => id !== arbiterId);
     return [isVoid(fencing, level) ? { ...level, devices: [arbiterId, ...others] } : level];
   }
-  const siblings = fencing.levels.filter(({ by, target }) => by === level.by && target === level.target);
+  const siblings = siblingsOf(fencing.levels, level);
   const firstEmpty = siblings.find((sibling) => isArbitrated(sibling) && !hasDevice(fencing, sibling));
   const node = level.by === 'target' ? level.target : everyNode;
   const spare = devicesFor(fencing, node, [])
@@ -163,7 +184,7 @@ export function arbitratedNodes(fencing: Fencing): string[] | undefined {
 }
 
 export function isArbitrated({ devices }: Level): boolean {
-  return devices.includes(arbiterId);
+  return devices.some(isArbiterId);
 }
 
 /** The devices that stand behind the arbiter in some level. */

@@ -58,6 +58,15 @@ export const fencingDefects: readonly Defect[] = [
   {
     id: 'fencing-levels',
     state: 'warning',
+    evidence: /^level 2 of mn1 is never tried/,
+    edits: inCib(
+      '</fencing-topology>',
+      '<fencing-level id="again" target="mn1" index="2" devices="fence-xcatha,fence-mn1"/>$&',
+    ),
+  },
+  {
+    id: 'fencing-levels',
+    state: 'warning',
     evidence: /^sbd is in no fencing level of mn1/,
     edits: inCib('</resources>', '<primitive id="sbd" class="stonith" type="fence_sbd"/></resources>'),
   },

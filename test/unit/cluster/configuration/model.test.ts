@@ -91,7 +91,7 @@ test('each device has who decides before it, and a node with one of its own that
   t.same(levels('mn1', 'mn2'), ['target=mn1 1: fence-xcatha,fence-mn1', 'target=mn2 1: fence-xcatha,fence-mn2']);
   t.same(levels('mn1', 'all'), [
     'target=mn1 1: fence-xcatha,fence-mn1',
-    'target=mn1 2: fence-xcatha,fence-all',
+    'target=mn1 2: fence-xcatha-2,fence-all',
     'target-pattern=. 1: fence-xcatha,fence-all',
   ]);
   const [sbd] = buildModel(usual, { fences: [fence('all', 'fence_sbd')] }).fences;

@@ -42,7 +42,7 @@ test('once registered, it follows the address, also where no device is named aga
 
 test('the arbiter is asked only about nodes that have a level', async (t) => {
   const hosts = ({ model }: ReturnType<typeof registration>) =>
-    model.arbiter?.device.params.settings.find(({ name }) => name === 'pcmk_host_list')?.value;
+    model.arbiter?.devices[0]?.params.settings.find(({ name }) => name === 'pcmk_host_list')?.value;
   t.equal(hosts(registration(await cluster(ownDevices), [request('mn1')])), 'mn1');
   const { pcmk_host_list: _, ...unlimited } = arbiterParams;
   const older = await cluster([device('fence-xcatha', 'fence_xcatha', unlimited), ...ownDevices], ownLevels);

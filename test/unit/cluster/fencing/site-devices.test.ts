@@ -59,13 +59,13 @@ test('new levels name every device that could fence the node before', async (t) 
   t.same(ofMn1(planned(await cluster([sbd, kdump, ipmi('bmc2', 'mn2')], [], diskless), bothNodes)), [
     '1: kdump',
     '2: fence-xcatha,fence-mn1',
-    '3: fence-xcatha,sbd',
+    '3: fence-xcatha-2,sbd',
     '4: watchdog',
   ]);
   t.same(planned(await cluster([ipmi('bmc1', 'mn1')]), [request('all', 'fence_sbd')]), [
     '. 1: fence-xcatha,fence-all',
     'mn1 1: fence-xcatha,fence-all',
-    'mn1 2: fence-xcatha,bmc1',
+    'mn1 2: fence-xcatha-2,bmc1',
   ]);
   const disabled = device('sbd', 'fence_sbd', {}, { 'target-role': 'Stopped' });
   const onlyMn2 = device('watchdog', 'fence_watchdog', { pcmk_host_list: 'mn2' });
@@ -74,21 +74,21 @@ test('new levels name every device that could fence the node before', async (t) 
 
 test('levels of an earlier release get SBD and the watchdog back, and the watchdog stays last', async (t) => {
   const earlier = await cluster([arbiter, ...ownDevices, sbd, ipmi('pdu', 'mn1')], ownLevels, diskless);
-  t.same(ofMn1(planned(earlier)), ['1: fence-xcatha,fence-mn1', '2: fence-xcatha,sbd', '3: watchdog']);
+  t.same(ofMn1(planned(earlier)), ['1: fence-xcatha,fence-mn1', '2: fence-xcatha-2,sbd', '3: watchdog']);
   const last = await cluster([arbiter, ...ownDevices, sbd], [...ownLevels, level('mn1', 5, 'watchdog')], diskless);
-  t.same(ofMn1(planned(last)), ['1: fence-xcatha,fence-mn1', '5: fence-xcatha,sbd', '6: watchdog']);
+  t.same(ofMn1(planned(last)), ['1: fence-xcatha,fence-mn1', '5: fence-xcatha-2,sbd', '6: watchdog']);
 });
 
 test("a node's first own device does not hide the level for all nodes", async (t) => {
   const forAll =
     '<fencing-level id="fence-all-level-1" target-pattern="." index="1" devices="fence-xcatha,fence-all"/>';
   const cib = await cluster([arbiter, device('fence-all', 'fence_pve')], [forAll]);
-  t.same(ofMn1(planned(cib, [request('mn1')])), ['1: fence-xcatha,fence-mn1', '2: fence-xcatha,fence-all']);
+  t.same(ofMn1(planned(cib, [request('mn1')])), ['1: fence-xcatha,fence-mn1', '2: fence-xcatha-2,fence-all']);
 });
 
 test("a new device that the site's own levels would not use is pointed out", async (t) => {
   const cib = await cluster([sbd], [level('mn1', 1, 'sbd', 'own')]);
-  t.match(fencingWarnings(cib, bothNodes), [/^--fence mn1: your fencing levels for mn1 do not name fence-mn1/]);
+  t.match(fencingWarnings(cib, bothNodes), [/^the fencing levels of mn1 do not name fence-mn1/]);
 });
 
 test('kdump alone is no fencing, nor is diskless SBD on two nodes without a quorum device', async (t) => {
@@ -220,7 +220,7 @@ test('a storage device provides unfencing, may run on its own node, and comes af
     t.match(render(model, format, templates), /meta provides=unfencing|name="provides" value="unfencing"/, format);
     t.notMatch(render(model, format, templates), 'fence-mn1-not-on-mn1');
   }
-  t.same(ofMn1(lines(model.arbiter?.levels ?? [])), ['1: fence-xcatha,fence-all', '2: fence-xcatha,fence-mn1']);
+  t.same(ofMn1(lines(model.arbiter?.levels ?? [])), ['1: fence-xcatha,fence-all', '2: fence-xcatha-2,fence-mn1']);
 });
 
 test('storage fencing alone is refused; on a pair that has it already, it is repaired and reported', async (t) => {
@@ -236,4 +236,34 @@ test('storage fencing alone is refused; on a pair that has it already, it is rep
   t.match(fencingGap(readFencing(earlier), 'mn1', '')?.text, /^fence-all lacks the meta attribute provides=unfencing/);
   t.equal(refusal(earlier), undefined);
   t.same(settings(earlier), ['set fence-all meta provides=unfencing']);
+});
+
+test('each level has its own arbiter, since Pacemaker runs a device only once in a fencing', async (t) => {
+  const tuned = arbiter.replace('</instance_attributes>', '<nvpair id="tie" name="tie_delay" value="15s"/>$&');
+  const disabled = ipmi('fence-mn2', 'mn2', {}, { 'target-role': 'Stopped' });
+  const earlier = await cluster(
+    [tuned, ipmi('fence-mn1', 'mn1'), disabled, ipmi('pdu', 'mn2')],
+    [...ownLevels, level('mn2', 2, 'fence-xcatha,pdu')],
+  );
+  t.match(fencingGap(readFencing(earlier), 'mn2', '')?.text, 'level 2 is never tried, since fence-xcatha has run');
+  const { changes, model } = registration(earlier);
+  t.same(changes, [
+    'add fence-xcatha-2 (fence_xcatha), the same for a further level',
+    'change fencing level 2 for mn2 from fence-xcatha,pdu to fence-xcatha-2,pdu',
+  ]);
+  const copy = Object.fromEntries(
+    model.arbiter?.devices[1]?.params.settings.map(({ name, value }) => [name, value]) ?? [],
+  );
+  t.match(copy, { ip: usual.ip, tie_delay: '15s', pcmk_host_list: 'mn1,mn2' });
+  const surplus = await cluster(
+    [arbiter, arbiter.replaceAll('fence-xcatha', 'fence-xcatha-2'), ...ownDevices],
+    ownLevels,
+  );
+  t.same(registration(surplus).changes, ['remove fence-xcatha-2, which no fencing level needs']);
+  t.same(
+    ownedObjects(surplus)
+      .map(({ attributes }) => attributes.id)
+      .slice(-2),
+    ['fence-xcatha', 'fence-xcatha-2'],
+  );
 });

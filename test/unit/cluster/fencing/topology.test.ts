@@ -4,6 +4,7 @@ import { levelsFor, readFencing, whyConsentIsUnsafe } from '../../../../lib/clus
 import { arbiter, cluster, device, ipmi, level, ownDevices, ownLevels } from './clusters';
 
 const more = [
+  device('fence-xcatha-2', 'fence_xcatha', { pcmk_host_list: 'mn2' }),
   device('ping', 'fence_heuristics_ping'),
   ipmi('off', 'mn2', {}, { 'target-role': 'Stopped' }),
   ipmi('idle', 'mn2', { pcmk_off_action: 'monitor' }),
@@ -18,8 +19,8 @@ test('the arbiter may consent where a real device has to succeed after it', asyn
     ownLevels,
     [level('mn2', 1, 'fence-xcatha,ping,fence-mn2')],
     [level('mn1', 1, 'fence-xcatha'), level('mn2', 1, 'fence-xcatha,fence-mn2')],
-    [level('mn2', 1, 'fence-xcatha,off'), level('mn2', 2, 'fence-xcatha,fence-mn2')],
-    [level('mn2', 1, 'fence-xcatha,deleted'), level('mn2', 2, 'fence-xcatha,fence-mn2')],
+    [level('mn2', 1, 'fence-xcatha,off'), level('mn2', 2, 'fence-xcatha-2,fence-mn2')],
+    [level('mn2', 1, 'fence-xcatha,deleted'), level('mn2', 2, 'fence-xcatha-2,fence-mn2')],
     ['<fencing-level id="a" target-pattern="." index="1" devices="fence-xcatha"/>', ...ownLevels],
   ];
   for (const levels of safe) {
