@@ -1,7 +1,7 @@
 import { heldAddresses, isHeldAndUp } from '../lib/host/network/addresses';
 import { interfaceProblem, kernelNic, linkState, splitAlias } from '../lib/host/network/interfaces';
 import { canonicalIp, ipProblem, sameNetwork } from '../lib/host/network/ipaddress';
-import { isInPartition, isToBeFenced } from '../lib/host/pacemaker';
+import { isChildOfFencer, isInPartition, isToBeFenced } from '../lib/host/pacemaker';
 import { Deadline, waitUntil } from '../lib/ocf/deadline';
 import type { FenceAgent, FenceAgentDefinition } from '../lib/ocf/fenceagent';
 import type { Log } from '../lib/ocf/log';
@@ -73,11 +73,11 @@ export interface View {
 }
 
 /** Pacemaker takes this agent's success for a fencing wherever no other device has to succeed after it. */
-async function hazard(target: string): Promise<string | undefined> {
+async function hazard(target: string, action: 'off' | 'reboot'): Promise<string | undefined> {
   const { queryCib, thisNode } = await import('../lib/cluster/state/access.js');
-  const { readFencing, whyConsentIsUnsafe } = await import('../lib/cluster/fencing/topology.js');
+  const { whyRefuse } = await import('../lib/cluster/fencing/consent.js');
   const [cib, self] = await Promise.all([queryCib(), thisNode()]);
-  return whyConsentIsUnsafe(readFencing(cib), target, self);
+  return whyRefuse(cib, { target, self, action, startedAt: isChildOfFencer() ? performance.timeOrigin : undefined });
 }
 
 async function objection(target: string, values: Values, log: Log): Promise<string | undefined> {

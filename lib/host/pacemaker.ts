@@ -1,4 +1,5 @@
 import type { Deadline } from '../ocf/deadline';
+import { readLocalFile } from './files/localfile';
 import { findProcesses } from './programs/processes';
 import { run } from './programs/run';
 
@@ -11,6 +12,11 @@ interface View {
 /** Whether Pacemaker runs on this node; also while it is just starting or stopping, when the cluster may not answer. */
 export function pacemakerRuns(): boolean {
   return findProcesses((words) => /^(\S*\/)?pacemakerd( |$)/.test(words)).length > 0;
+}
+
+/** Whether Pacemaker's fencer has started this process. The kernel keeps 15 characters of a program's name. */
+export function isChildOfFencer(): boolean {
+  return readLocalFile(`/proc/${process.ppid}/comm`)?.trim() === 'pacemaker-fence';
 }
 
 /** Whether a node is in this node's partition; false also when the cluster cannot be asked. */

@@ -14,7 +14,7 @@ export interface FenceAgentDefinition<T extends ParameterTable = ParameterTable>
 export interface FenceAgent<T extends ParameterTable = ParameterTable> {
   readonly definition: FenceAgentDefinition<T>;
   /** Why consent could count as the fencing itself; undefined: it cannot. An error here is a refusal. */
-  readonly hazard: (target: string) => Promise<string | undefined>;
+  readonly hazard: (target: string, action: 'off' | 'reboot') => Promise<string | undefined>;
   /** Why a node must not be fenced from here now; undefined: it may be. An error here is no refusal, since a real device follows. */
   readonly objection: (target: string, values: ParameterValues<T>, log: Log) => Promise<string | undefined>;
 }
@@ -61,7 +61,7 @@ export async function runFenceAgent<T extends ParameterTable>(
         return 0;
       case 'off':
       case 'reboot': {
-        const objection = await objectionTo(agent, options, log);
+        const objection = await objectionTo(agent, action, options, log);
         return objection === undefined ? 0 : fail(objection);
       }
       default:
@@ -76,13 +76,14 @@ export async function runFenceAgent<T extends ParameterTable>(
 
 async function objectionTo<T extends ParameterTable>(
   { definition, hazard, objection }: FenceAgent<T>,
+  action: 'off' | 'reboot',
   options: Readonly<Record<string, string>>,
   log: Log,
 ): Promise<string | undefined> {
   // Pacemaker gives the node's name beside what the devices may call it.
   const target = options.nodename ?? options.plug ?? options.port;
   if (target === undefined) return 'no node to fence is named: give it with --plug';
-  const danger = await hazard(target).catch(
+  const danger = await hazard(target, action).catch(
     (error: unknown) => `the fencing levels cannot be checked: ${messageOf(error)}`,
   );
   if (danger !== undefined) return `${target} is not fenced from here: ${danger}`;

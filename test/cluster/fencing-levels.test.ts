@@ -35,6 +35,22 @@ test('pcs replaces a device, which leaves fence-xcatha alone in the level', asyn
 });
 
 test('its cable is pulled: the node does not count as fenced, and nothing takes over', async (t) => {
+  // With this delay, the next attempt is still under way when the level is repaired.
+  for (const [name = '', value = ''] of [
+    ['tie_delay', '22s'],
+    ['pcmk_delay_base', '12s'],
+  ]) {
+    await standby.run([
+      'crm_resource',
+      '--resource',
+      'fence-xcatha',
+      '--set-parameter',
+      name,
+      '--parameter-value',
+      value,
+    ]);
+  }
+  await standby.run(['crm_resource', '--wait'], { timeoutMs: 180_000 });
   await active.cutNetwork();
   const outcome = async () => {
     const status = await standby.run(['crm_mon', '--output-as=xml', '--fence-history=3']);
@@ -42,7 +58,7 @@ test('its cable is pulled: the node does not count as fenced, and nothing takes 
   };
   await waitUntil(async () => (await outcome()) !== undefined, 180_000, 'a fencing attempt has ended');
   t.equal(await outcome(), 'failed');
-  t.same(site.holders(), [active.name]);
+  t.notOk(site.holders().includes(standby.name));
 });
 
 test('the set-up repairs the level: the node is powered off, and the other one takes over', async (t) => {
@@ -54,6 +70,7 @@ test('the set-up repairs the level: the node is powered off, and the other one t
 
 test("a node's own device fails: the device for all nodes powers it off", async (t) => {
   await active.boot();
+  await active.restoreNetwork();
   await site.lab.cluster.waitQuorate();
   await standby.run([...site.setupCommand, '--fence', 'all=fence_lab:pcmk_reboot_action=off'], { timeoutMs: 300_000 });
   const broken = ['--set-parameter', 'pcmk_off_action', '--parameter-value', 'no-such-action'];
