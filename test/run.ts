@@ -44,6 +44,8 @@ const phases: readonly Phase[] = [
     directories: ['cluster'],
     first: [
       'comeback',
+      'shared-storage',
+      'outages',
       'week',
       'life-mariadb',
       'life-rhel9',
