@@ -59,7 +59,7 @@ export function groupObstacles({ cib, situation }: Pick<Cluster, 'cib' | 'situat
   // Not by crm_mon: it says nothing of it while the cluster elects who decides.
   if (cib.configuration.parent?.attributes['have-quorum'] === '0' && !ignoresQuorum(cib)) {
     const advice =
-      'bring the other nodes back (corosync-quorumtool and corosync-cfgtool -s show them), or go on without them: docs/guide/when-something-fails.md, "A node or the network"';
+      'bring the other nodes back (corosync-quorumtool and corosync-cfgtool -s show them), or go on without them: docs/guide/troubleshooting.md, "A node or the network"';
     found.push({ id: 'no-quorum', text: 'this part of the cluster has no quorum, so it starts nothing', advice });
   }
   const isKept = ({ nodes }: ResourceStatus) =>

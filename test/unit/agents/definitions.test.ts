@@ -42,7 +42,7 @@ for (const { name, parameters, actions, longdesc, shortdesc } of definitions) {
 }
 
 test('the guide says which parameters change without a restart', async (t) => {
-  const guide = readFileSync(join(sourceTree, 'docs', 'guide', 'day-by-day.md'), 'utf8');
+  const guide = readFileSync(join(sourceTree, 'docs', 'guide', 'administration.md'), 'utf8');
   const paragraph =
     guide.split('\n\n').find((text) => text.startsWith('These parameters change without a restart:')) ?? '';
   const named = [...paragraph.matchAll(/`(\w+)`/g)].map((match) => match[1]).sort();
