@@ -74,8 +74,8 @@ export interface View {
 
 /** Pacemaker takes this agent's success for a fencing wherever no other device has to succeed after it. */
 async function hazard(target: string, action: 'off' | 'reboot'): Promise<string | undefined> {
-  const { queryCib, thisNode } = await import('../lib/cluster/state/access.js');
-  const { whyRefuse } = await import('../lib/cluster/fencing/consent.js');
+  const { queryCib, thisNode } = await import('../lib/host/cluster/access.js');
+  const { whyRefuse } = await import('../lib/host/fencing/consent.js');
   const [cib, self] = await Promise.all([queryCib(), thisNode()]);
   return whyRefuse(cib, { target, self, action, startedAt: isChildOfFencer() ? performance.timeOrigin : undefined });
 }

@@ -1,8 +1,8 @@
 import { groupId } from '../cluster/configuration/model';
-import { readFencing } from '../cluster/fencing/topology';
-import { fencingState, findResource, isFalse, isTrue, valuesOf } from '../cluster/state/cib';
 import { groupObstacles, nodeObstacle } from '../cluster/state/readiness';
 import type { NodeStatus, Situation } from '../cluster/state/situation';
+import { fencingState, findResource, isFalse, isTrue, valuesOf } from '../host/cluster/cib';
+import { readFencing } from '../host/fencing/topology';
 import { addressesOfName } from '../host/names/nameservice';
 import { sameIp } from '../host/network/ipaddress';
 import { type Check, ok, problem, together, type Verdict, warning } from './check';

@@ -8,8 +8,8 @@ import {
   isFalse,
   settingsOf,
   type XmlElement,
-} from '../cluster/state/cib';
-import { durationMs } from '../cluster/state/moment';
+} from '../host/cluster/cib';
+import { durationMs } from '../host/cluster/time';
 import type { AdvertisedAction } from '../ocf/agent';
 
 // How the resources are registered: the time they have, and what they are tied to.

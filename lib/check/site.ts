@@ -1,12 +1,12 @@
 import { groupId, locationPrefix } from '../cluster/configuration/model';
 import { inspectDevices } from '../cluster/fencing/traits';
-import { findConstraint } from '../cluster/state/cib';
 import { stoppedOnPurpose } from '../cluster/state/group';
 import { operations } from '../cluster/state/history';
 import { type Cluster, queryCluster } from '../cluster/state/readiness';
 import { installedRelease } from '../cluster/state/release';
 import { isInTransition } from '../cluster/state/situation';
 import { localAccounts } from '../host/accounts';
+import { findConstraint } from '../host/cluster/cib';
 import { corosyncConf } from '../host/corosync';
 import { readLocalFile } from '../host/files/localfile';
 import { heldAddresses } from '../host/network/addresses';

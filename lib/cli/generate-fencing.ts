@@ -1,9 +1,9 @@
 import { plannedFencing } from '../cluster/configuration/arbiter';
 import { exposedSecrets, type FenceRequest, readFence, strippedValues } from '../cluster/configuration/fencing';
-import { fenceId, isArbiterId } from '../cluster/fencing/devices';
-import { type Fencing, readFencing, unknownCluster } from '../cluster/fencing/topology';
 import { inspectDevice } from '../cluster/fencing/traits';
-import { queryCib } from '../cluster/state/access';
+import { queryCib } from '../host/cluster/access';
+import { fenceId, isArbiterId } from '../host/fencing/devices';
+import { type Fencing, readFencing, unknownCluster } from '../host/fencing/topology';
 
 export interface GeneratedFencing {
   readonly fences: readonly FenceRequest[];

@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 import { type LastMove, type Moment, secondsInto } from '../check/status/lastmove';
 import { type GroupState, reportOf, type StatusReport, statusCode, statusFacts } from '../check/status/report';
-import { localTime, localTimeOf } from '../cluster/state/moment';
 import { isInTransition } from '../cluster/state/situation';
+import { localTime, localTimeOf } from '../host/cluster/time';
 import { addLookingCommand } from './command';
 import { painted, print, standardTerminal, type Terminal } from './terminal';
 

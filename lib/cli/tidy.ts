@@ -1,5 +1,5 @@
 import { settingsKnown } from '../check/look/settings';
-import { savedCib } from '../cluster/state/access';
+import { savedCib } from '../host/cluster/access';
 import { noLog } from '../ocf/log';
 import { tidyAfterCrash } from '../setup/aftercrash';
 import { Journal } from '../setup/journal';

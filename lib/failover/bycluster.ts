@@ -1,8 +1,8 @@
 import { groupId } from '../cluster/configuration/model';
 import { resourceDefinitions } from '../cluster/configuration/resources';
-import { clusterAtRest, queryCib } from '../cluster/state/access';
 import { isSameMove, moveConstraints } from '../cluster/state/group';
 import { clusterSituation, failedText, isInTransition, type Situation } from '../cluster/state/situation';
+import { clusterAtRest, queryCib } from '../host/cluster/access';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import {

@@ -1,7 +1,7 @@
 import { type AgentSetting, agentCommand, runAgent } from '../cluster/change/agentrun';
 import { parametersFor, type ResourceDefinition, resourceDefinitions } from '../cluster/configuration/resources';
-import { savedCib } from '../cluster/state/access';
 import { registeredParameters } from '../cluster/state/group';
+import { savedCib } from '../host/cluster/access';
 import type { Deadline } from '../ocf/deadline';
 import { Failure, messageOf } from '../ocf/failure';
 import { ReturnCode } from '../ocf/returncodes';

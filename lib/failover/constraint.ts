@@ -1,9 +1,9 @@
 import { commandsFor, groupId } from '../cluster/configuration/model';
 import { inShell } from '../cluster/configuration/shell';
-import { type ClusterAccess, queryCib, runTool, runToolOk, toolFailure } from '../cluster/state/access';
-import type { Cib } from '../cluster/state/cib';
 import { isSameMove, type MoveConstraint, moveConstraints, otherMoveText } from '../cluster/state/group';
 import { isStarted, type ResourceStatus } from '../cluster/state/situation';
+import { type ClusterAccess, queryCib, runTool, runToolOk, toolFailure } from '../host/cluster/access';
+import type { Cib } from '../host/cluster/cib';
 import { forget, recall, remember } from '../host/runstate';
 import { Deadline } from '../ocf/deadline';
 import { Failure, messageOf } from '../ocf/failure';

@@ -1,6 +1,6 @@
-import { queryCib, runToolOk } from '../cluster/state/access';
-import type { Cib } from '../cluster/state/cib';
 import { failCounts, operations } from '../cluster/state/history';
+import { queryCib, runToolOk } from '../host/cluster/access';
+import type { Cib } from '../host/cluster/cib';
 import { type Deadline, waitUntil } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { type Expected, installedServices, missingServices, packagesText } from '../xcat/services/expected';

@@ -1,8 +1,8 @@
 import { groupId } from '../cluster/configuration/model';
 import { inShell } from '../cluster/configuration/shell';
-import { queryCib } from '../cluster/state/access';
 import { type MoveConstraint, registeredParameters } from '../cluster/state/group';
 import { type Cluster, groupObstacles, queryCluster, successors, unfitness } from '../cluster/state/readiness';
+import { queryCib } from '../host/cluster/access';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { isAlreadyThere, type Moves, requireNoOtherMove, sortedConstraints } from './constraint';

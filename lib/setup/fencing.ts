@@ -2,11 +2,11 @@ import { examineFencing } from '../cluster/change/fencing-requirements';
 import { differingParameters, rehearseDevices } from '../cluster/change/read-back';
 import { plannedFencing } from '../cluster/configuration/arbiter';
 import { exposedSecrets, type FenceRequest, strippedValues } from '../cluster/configuration/fencing';
-import { fenceId } from '../cluster/fencing/devices';
 import { unusedDevices } from '../cluster/fencing/gaps';
 import { isArbitrated } from '../cluster/fencing/plan';
-import { levelsFor, readFencing } from '../cluster/fencing/topology';
-import { type Cib, findResource } from '../cluster/state/cib';
+import { type Cib, findResource } from '../host/cluster/cib';
+import { fenceId } from '../host/fencing/devices';
+import { levelsFor, readFencing } from '../host/fencing/topology';
 import type { Deadline } from '../ocf/deadline';
 import type { SetupOptions } from './options';
 

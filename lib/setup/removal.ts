@@ -1,9 +1,9 @@
 import { groupId } from '../cluster/configuration/model';
 import { inShell } from '../cluster/configuration/shell';
-import { queryCib, thisNode } from '../cluster/state/access';
-import { clusterNodes } from '../cluster/state/cib';
 import { registeredParameters } from '../cluster/state/group';
 import { clusterSituation } from '../cluster/state/situation';
+import { queryCib, thisNode } from '../host/cluster/access';
+import { clusterNodes } from '../host/cluster/cib';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import type { Log } from '../ocf/log';

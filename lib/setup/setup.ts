@@ -1,5 +1,5 @@
-import { savedCib } from '../cluster/state/access';
 import { registeredParameters } from '../cluster/state/group';
+import { savedCib } from '../host/cluster/access';
 import { lockHolder, takeLock } from '../host/lock';
 import { readHosts } from '../host/names/hosts-file';
 import { addressesOfName, isInPlace, lossText, nameSettings, namesOfAddress } from '../host/names/nameservice';

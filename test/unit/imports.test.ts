@@ -16,7 +16,6 @@ interface Room {
  */
 const rooms: Readonly<Record<string, Room>> = {
   'xcatha.ts': { ours: ['agents', 'lib/cli', 'lib/host', 'lib/ocf', 'lib/release.ts'] },
-  'agents/fence_xcatha.ts': { ours: ['lib/ocf', 'lib/host', 'lib/cluster/fencing', 'lib/cluster/state/access.ts'] },
   agents: { ours: ['lib/ocf', 'lib/host', 'lib/xcat', 'lib/database'] },
   'lib/ocf': { ours: [] },
   'lib/host': {
@@ -25,9 +24,9 @@ const rooms: Readonly<Record<string, Room>> = {
   },
   'lib/xcat': { ours: ['lib/host', 'lib/ocf'] },
   'lib/database': { ours: ['lib/host', 'lib/ocf', 'lib/xcat'] },
-  'lib/cluster/fencing': { ours: ['lib/cluster/state/cib.ts', 'lib/cluster/state/moment.ts', 'lib/host'] },
+  'lib/cluster/fencing': { ours: ['lib/host'] },
   'lib/cluster/configuration': { ours: ['agents', 'lib/cluster/fencing', 'lib/host', 'lib/ocf'] },
-  'lib/cluster/state': { ours: ['lib/cluster/configuration', 'lib/host', 'lib/ocf'], packages: ['xml2js'] },
+  'lib/cluster/state': { ours: ['lib/cluster/configuration', 'lib/host', 'lib/ocf'] },
   'lib/cluster/change': {
     ours: ['lib/cluster/configuration', 'lib/cluster/fencing', 'lib/cluster/state', 'lib/host', 'lib/ocf'],
   },

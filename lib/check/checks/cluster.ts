@@ -1,6 +1,6 @@
-import { startAdvice } from '../../cluster/state/access';
 import { groupObstacles, nodeObstacle, quorumObstacle } from '../../cluster/state/readiness';
 import { releaseFinding } from '../../cluster/state/release';
+import { startAdvice } from '../../host/cluster/access';
 import { requireNodeNames } from '../../host/corosync';
 import { messageOf } from '../../ocf/failure';
 import { type Check, check, listText, ok, problem, problems, together, warning } from '../check';

@@ -1,6 +1,6 @@
-import { valuesOf, type XmlElement } from '../../cluster/state/cib';
 import { filesystemResources } from '../../cluster/state/storage';
 import { taggedDevice } from '../../cluster/state/tagged-device';
+import { valuesOf, type XmlElement } from '../../host/cluster/cib';
 import { type Check, check, ok, problem, together, type Verdict } from '../check';
 import { NotApplicable } from '../fact';
 import { registeredCluster, theSettings } from '../site';

@@ -6,9 +6,9 @@ import {
   services,
   shareddata,
 } from '../../cluster/configuration/resources';
-import { type Cib, childrenOf, findConstraint, findResource } from '../../cluster/state/cib';
 import { bans, moveConstraints, registeredParameters } from '../../cluster/state/group';
 import { filesystemsOf } from '../../cluster/state/storage';
+import { type Cib, childrenOf, findConstraint, findResource } from '../../host/cluster/cib';
 import { wordsOf } from '../../ocf/parameters';
 import type { ServiceName } from '../../xcat/services/catalogue';
 import { askedServices } from '../../xcat/services/chosen';

@@ -1,4 +1,4 @@
-import { primitives, valuesOf } from '../../cluster/state/cib';
+import { primitives, valuesOf } from '../../host/cluster/cib';
 import { corosyncNodes } from '../../host/corosync';
 import { namesOfHosts } from '../../host/names/nameservice';
 import { isIPv4, sameIp, sameNetwork } from '../../host/network/ipaddress';

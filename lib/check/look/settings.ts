@@ -1,6 +1,6 @@
 import { parametersFor, type ResourceDefinition, shareddata, vip } from '../../cluster/configuration/resources';
-import type { Cib } from '../../cluster/state/cib';
 import { registeredParameters } from '../../cluster/state/group';
+import type { Cib } from '../../host/cluster/cib';
 import { trimSlash } from '../../host/files/paths';
 import { splitAlias } from '../../host/network/interfaces';
 import { prefixLength } from '../../host/network/ipaddress';

@@ -1,7 +1,7 @@
 import { groupStarts, latest, type Operated } from '../../cluster/state/history';
 import type { Notice } from '../../cluster/state/log';
-import { localTime, localTimeOf, secondsOf } from '../../cluster/state/moment';
 import type { FencingEvent } from '../../cluster/state/situation';
+import { localTime, localTimeOf, secondsOf } from '../../host/cluster/time';
 
 /** A moment of a move. */
 export interface Moment {

@@ -1,3 +1,18 @@
+import {
+  type Cib,
+  childrenOf,
+  clusterProperty,
+  constraints,
+  findConstraint,
+  findResource,
+  isFalse,
+  plainSets,
+  propertyEntry,
+  settingsOf,
+  valuesOf,
+  type XmlElement,
+} from '../../host/cluster/cib';
+import { arbiterId, everyNode } from '../../host/fencing/devices';
 import { trimSlash } from '../../host/files/paths';
 import { Failure } from '../../ocf/failure';
 import {
@@ -20,21 +35,6 @@ import {
   sorted,
 } from '../configuration/model';
 import { services } from '../configuration/resources';
-import { arbiterId, everyNode } from '../fencing/devices';
-import {
-  type Cib,
-  childrenOf,
-  clusterProperty,
-  constraints,
-  findConstraint,
-  findResource,
-  isFalse,
-  plainSets,
-  propertyEntry,
-  settingsOf,
-  valuesOf,
-  type XmlElement,
-} from '../state/cib';
 import { arbiterResources, type Edits, editDevices, editLevels } from './fencing-changes';
 import { withSiteAttribute } from './ping-attribute';
 

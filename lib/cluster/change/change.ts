@@ -1,11 +1,11 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { type ClusterAccess, runTool, runToolOk } from '../../host/cluster/access';
 import { writeDurably } from '../../host/files/atomicfile';
 import { redact } from '../../host/programs/redact';
 import { failureText } from '../../host/programs/run';
 import { Failure } from '../../ocf/failure';
-import { type ClusterAccess, runTool, runToolOk } from '../state/access';
 
 /** Where the CIB is kept as it was before a change. */
 export const backupDirectory = '/var/lib/xcatha';

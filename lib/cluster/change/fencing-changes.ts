@@ -1,7 +1,7 @@
+import { type Cib, findResource, plainSets, primitives, settingsOf, type XmlElement } from '../../host/cluster/cib';
+import { type Device, isArbiterId } from '../../host/fencing/devices';
+import { type Level, levelElements, readFencing } from '../../host/fencing/topology';
 import { xmlText } from '../configuration/quoting';
-import { type Device, isArbiterId } from '../fencing/devices';
-import { type Level, levelElements, readFencing } from '../fencing/topology';
-import { type Cib, findResource, plainSets, primitives, settingsOf, type XmlElement } from '../state/cib';
 
 // Changes to fencing levels and devices that the cluster has already. They cannot be loaded from a template, which would replace them whole.
 

@@ -1,14 +1,14 @@
+import { type Cib, clusterNodes, fencingState } from '../../host/cluster/cib';
 import { corosyncConf } from '../../host/corosync';
+import { fenceId } from '../../host/fencing/devices';
+import { deviceOf, type Fencing, readFencing } from '../../host/fencing/topology';
 import { readLocalFile } from '../../host/files/localfile';
 import { Failure } from '../../ocf/failure';
 import { plannedFencing } from '../configuration/arbiter';
 import type { FenceRequest } from '../configuration/fencing';
 import { inShell } from '../configuration/shell';
-import { fenceId } from '../fencing/devices';
 import { fencingGap } from '../fencing/gaps';
-import { deviceOf, type Fencing, readFencing } from '../fencing/topology';
 import { inspectDevice, inspectDevices } from '../fencing/traits';
-import { type Cib, clusterNodes, fencingState } from '../state/cib';
 import { registeredParameters } from '../state/group';
 
 /** The part of a registration that concerns fencing. */

@@ -1,5 +1,5 @@
+import { type Cib, descendants, findResource, primitives, valuesOf, type XmlElement } from '../../host/cluster/cib';
 import { type Connectivity, pingId } from '../configuration/model';
-import { type Cib, descendants, findResource, primitives, valuesOf, type XmlElement } from '../state/cib';
 
 /** The ping agent's default, which release 3e3a6b7 used. */
 const formerName = 'pingd';

@@ -1,11 +1,11 @@
+import { type ClusterAccess, queryCib, runToolOk } from '../../host/cluster/access';
+import type { Cib } from '../../host/cluster/cib';
+import { fenceId, lacksUnfencing, readDevices } from '../../host/fencing/devices';
 import { Failure } from '../../ocf/failure';
 import type { FenceRequest } from '../configuration/fencing';
 import { buildModel } from '../configuration/model';
 import { render } from '../configuration/render';
 import type { GroupOptions } from '../configuration/resources';
-import { fenceId, lacksUnfencing, readDevices } from '../fencing/devices';
-import { type ClusterAccess, queryCib, runToolOk } from '../state/access';
-import type { Cib } from '../state/cib';
 import { draftPatch } from './change';
 
 // A password that is altered on its way into the CIB shows only when a node has to be fenced. So what was written is read back.

@@ -1,13 +1,13 @@
+import { type ClusterAccess, queryCib, runTool, runToolOk } from '../../host/cluster/access';
+import { allNodes, type Cib, clusterProperty, findResource, isFalse, parseCib } from '../../host/cluster/cib';
 import { corosyncConf, requireNodeNames } from '../../host/corosync';
+import { arbiterId, fenceId } from '../../host/fencing/devices';
 import { readLocalFile } from '../../host/files/localfile';
 import { Failure } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/returncodes';
 import { buildModel, filesystemId, pingId, type Surroundings } from '../configuration/model';
 import { render, valueProblem } from '../configuration/render';
 import { type GroupOptions, optionProblems } from '../configuration/resources';
-import { arbiterId, fenceId } from '../fencing/devices';
-import { type ClusterAccess, queryCib, runTool, runToolOk } from '../state/access';
-import { allNodes, type Cib, clusterProperty, findResource, isFalse, parseCib } from '../state/cib';
 import { registeredParameters } from '../state/group';
 import { resolveStorage } from '../state/storage';
 import { type CarriedOver, carryOver } from './carryover';

@@ -1,9 +1,4 @@
-import { withFields } from '../../host/files/json';
-import { recall, remember } from '../../host/runstate';
-import { ReturnCode } from '../../ocf/returncodes';
-import { orderId } from '../configuration/model';
-import { groupResources, network, resourceDefinitions, shareddata } from '../configuration/resources';
-import { clusterAtRest, queryCib, runToolOk, thisNode } from '../state/access';
+import { clusterAtRest, queryCib, runToolOk, thisNode } from '../../host/cluster/access';
 import {
   type Cib,
   childrenOf,
@@ -12,8 +7,13 @@ import {
   findResource,
   parseXml,
   type XmlElement,
-} from '../state/cib';
-import { secondsOf } from '../state/moment';
+} from '../../host/cluster/cib';
+import { secondsOf } from '../../host/cluster/time';
+import { withFields } from '../../host/files/json';
+import { recall, remember } from '../../host/runstate';
+import { ReturnCode } from '../../ocf/returncodes';
+import { orderId } from '../configuration/model';
+import { groupResources, network, resourceDefinitions, shareddata } from '../configuration/resources';
 import { nodeObstacle } from '../state/readiness';
 import { type FailedAction, parseSituation } from '../state/situation';
 

@@ -1,7 +1,7 @@
 import { uptimeSeconds } from '../../host/clock';
+import { isIdleDc, runToolOk, thisNode } from '../../host/cluster/access';
 import { withFields } from '../../host/files/json';
 import { recall, remember } from '../../host/runstate';
-import { isIdleDc, runToolOk, thisNode } from '../state/access';
 import { parseSituation } from '../state/situation';
 
 // Pacemaker tries ten times in a row to fence a node that it has lost: some 12 s with a device that refuses at once. Then it gives up, and

@@ -1,13 +1,20 @@
+import { type ClusterAccess, queryCib, runToolOk } from '../../host/cluster/access';
+import {
+  type Cib,
+  constraints,
+  descendants,
+  findResource,
+  propertyEntry,
+  type XmlElement,
+} from '../../host/cluster/cib';
+import { isArbiterId } from '../../host/fencing/devices';
+import { type Level, levelElements, readFencing } from '../../host/fencing/topology';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { colocationId, groupId, locationPrefix, orderId, pingId, takeoverProperties } from '../configuration/model';
 import { groupResources, network, resourceDefinitions } from '../configuration/resources';
 import { inShell } from '../configuration/shell';
-import { isArbiterId } from '../fencing/devices';
 import { isArbitrated, isGenerated } from '../fencing/plan';
-import { type Level, levelElements, readFencing } from '../fencing/topology';
-import { type ClusterAccess, queryCib, runToolOk } from '../state/access';
-import { type Cib, constraints, descendants, findResource, propertyEntry, type XmlElement } from '../state/cib';
 import { clusterSituation } from '../state/situation';
 import { applyPatch, backUp, backupDirectory, draftPatch, merge } from './change';
 import { addedParameters, arbiterResources, levelXml } from './fencing-changes';

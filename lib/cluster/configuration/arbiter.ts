@@ -1,9 +1,9 @@
 import { definition as fenceAgent } from '../../../agents/fence_xcatha';
+import { arbiterId, type Device, everyNode, fenceId, isArbiterId, newDevice } from '../../host/fencing/devices';
+import { longestDelayMs, missingParameters, sbdTimeoutMs, secondsText, timeoutMs } from '../../host/fencing/timing';
+import { deviceOf, type Fencing, type Level } from '../../host/fencing/topology';
 import { parseDuration } from '../../ocf/parameters';
-import { arbiterId, type Device, everyNode, fenceId, isArbiterId, newDevice } from '../fencing/devices';
 import { arbitratedDevices, arbitratedNodes, isGenerated, needsArbiter, planLevels } from '../fencing/plan';
-import { longestDelayMs, missingParameters, sbdTimeoutMs, secondsText, timeoutMs } from '../fencing/timing';
-import { deviceOf, type Fencing, type Level } from '../fencing/topology';
 import type { FenceRequest } from './fencing';
 
 // What a cluster's fencing becomes when the requested devices and the arbiter are registered.

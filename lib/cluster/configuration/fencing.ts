@@ -1,8 +1,8 @@
+import { everyNode, type Traits } from '../../host/fencing/devices';
 import { readSecretLine } from '../../host/files/secretfile';
 import { readTextFile } from '../../host/files/text-file';
 import { Failure, messageOf } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/returncodes';
-import { everyNode, type Traits } from '../fencing/devices';
 import { sbdDisks, sbdFiles } from '../fencing/traits';
 import { whyUnstorable } from './quoting';
 import { inShell } from './shell';

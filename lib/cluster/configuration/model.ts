@@ -1,6 +1,6 @@
-import { arbiterId, type Device, everyNode, fenceId, isArbiterId } from '../fencing/devices';
+import { arbiterId, type Device, everyNode, fenceId, isArbiterId } from '../../host/fencing/devices';
+import { deviceOf, type Fencing, type Level, unknownCluster } from '../../host/fencing/topology';
 import { arbitratedDevices } from '../fencing/plan';
-import { deviceOf, type Fencing, type Level, unknownCluster } from '../fencing/topology';
 import { plannedFencing } from './arbiter';
 import type { FenceRequest } from './fencing';
 import {

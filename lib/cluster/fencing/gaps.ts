@@ -1,7 +1,7 @@
 import { hasQuorumDevice } from '../../host/corosync';
-import { type Device, type DeviceKind, isArbiterId, lacksUnfencing, mayFence } from './devices';
-import { secondsText, timeoutMs } from './timing';
-import { deviceOf, type Fencing, isVoid, type Level, levelsFor, noDeviceText } from './topology';
+import { type Device, type DeviceKind, isArbiterId, lacksUnfencing, mayFence } from '../../host/fencing/devices';
+import { secondsText, timeoutMs } from '../../host/fencing/timing';
+import { deviceOf, type Fencing, isVoid, type Level, levelsFor, noDeviceText } from '../../host/fencing/topology';
 
 // Whether a node can be fenced. The set-up refuses by this rule, and `check` and `status` report it.
 

@@ -1,5 +1,5 @@
+import { type Cib, descendants } from '../../host/cluster/cib';
 import { monitorOfAttribute } from '../../host/first-result';
-import { type Cib, descendants } from './cib';
 
 /** A monitor that reports a resource as degraded on a node. */
 export interface DegradedResult {

@@ -1,8 +1,16 @@
+import {
+  type Cib,
+  constraints,
+  descendants,
+  findResource,
+  isStoppedByRole,
+  valuesOf,
+  type XmlElement,
+} from '../../host/cluster/cib';
+import { secondsOf } from '../../host/cluster/time';
 import { groupId } from '../configuration/model';
 import { resourceDefinitions } from '../configuration/resources';
 import { inShell } from '../configuration/shell';
-import { type Cib, constraints, descendants, findResource, isStoppedByRole, valuesOf, type XmlElement } from './cib';
-import { secondsOf } from './moment';
 
 /** The parameters of the registered resources, by resource and name; undefined when the group is not registered. */
 export function registeredParameters(cib: Cib): Record<string, Record<string, string>> | undefined {

@@ -1,5 +1,5 @@
+import { type Cib, childrenOf, descendants, type XmlElement } from '../../host/cluster/cib';
 import { groupResources } from '../configuration/resources';
-import { type Cib, childrenOf, descendants, type XmlElement } from './cib';
 
 /** The last operation of its kind that the cluster remembers of a resource on a node. */
 export interface Operated {

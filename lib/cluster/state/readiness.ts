@@ -1,8 +1,8 @@
+import { type ClusterAccess, queryCib, thisNode } from '../../host/cluster/access';
+import { type Cib, clusterNodes, clusterProperty, findResource, isFalse, valuesOf } from '../../host/cluster/cib';
 import { corosyncConf, keepsQuorumAlone } from '../../host/corosync';
 import { commandsFor, groupId } from '../configuration/model';
 import { groupResources } from '../configuration/resources';
-import { type ClusterAccess, queryCib, thisNode } from './access';
-import { type Cib, clusterNodes, clusterProperty, findResource, isFalse, valuesOf } from './cib';
 import { bans, stoppedOnPurpose } from './group';
 import { failCounts } from './history';
 import { clusterSituation, type NodeStatus, type ResourceStatus, type Situation } from './situation';

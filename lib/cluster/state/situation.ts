@@ -1,9 +1,9 @@
+import { type ClusterAccess, queryCib, runTool } from '../../host/cluster/access';
+import { childrenOf, descendants, elementById, isTrue, parseXml, type XmlElement } from '../../host/cluster/cib';
 import { failureText } from '../../host/programs/run';
 import { Failure } from '../../ocf/failure';
 import { groupId } from '../configuration/model';
 import { network, shareddata } from '../configuration/resources';
-import { type ClusterAccess, queryCib, runTool } from './access';
-import { childrenOf, descendants, elementById, isTrue, parseXml, type XmlElement } from './cib';
 import { startsUnderWay } from './history';
 
 /** A node as the cluster sees it now. */

@@ -1,6 +1,14 @@
+import {
+  type Cib,
+  descendants,
+  findResource,
+  isTrue,
+  settingsOf,
+  valuesOf,
+  type XmlElement,
+} from '../../host/cluster/cib';
 import { Failure } from '../../ocf/failure';
 import { readStorage, type Storage } from '../configuration/storage';
-import { type Cib, descendants, findResource, isTrue, settingsOf, valuesOf, type XmlElement } from './cib';
 
 /**
  * Reads the text of `--after` and looks in the cluster what it names: a promotable clone means its promoted instance, with

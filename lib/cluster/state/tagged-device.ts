@@ -1,7 +1,7 @@
+import { type Cib, findResource, valuesOf, type XmlElement } from '../../host/cluster/cib';
 import { shellWord } from '../../host/programs/shell-word';
 import { isDeviceTag, linkOfTag } from '../configuration/device-tag';
 import { filesystemId } from '../configuration/model';
-import { type Cib, findResource, valuesOf, type XmlElement } from './cib';
 
 /** What is wrong with a Filesystem resource whose device is a tag, and the command that repairs it. Undefined for any other. */
 export function taggedDevice(resource: XmlElement): { readonly text: string; readonly command: string } | undefined {

@@ -2,8 +2,8 @@ import { planRegistration, type RegistrationRequest, register as registerGroup }
 import { foreignResourcesProblem, ownedObjects, unregister } from '../../cluster/change/unregister';
 import { fencesOf } from '../../cluster/configuration/fencing';
 import { network, services as xcatServices } from '../../cluster/configuration/resources';
-import { queryCib } from '../../cluster/state/access';
 import { registeredParameters } from '../../cluster/state/group';
+import { queryCib } from '../../host/cluster/access';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { type ServiceName, serviceNames } from '../../xcat/services/catalogue';

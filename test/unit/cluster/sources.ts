@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { buildModel, type ClusterModel } from '../../../lib/cluster/configuration/model';
 import type { GroupOptions } from '../../../lib/cluster/configuration/resources';
 import type { Storage } from '../../../lib/cluster/configuration/storage';
-import { type Cib, parseCib } from '../../../lib/cluster/state/cib';
+import { type Cib, parseCib } from '../../../lib/host/cluster/cib';
 import { Failure } from '../../../lib/ocf/failure';
 
 /** The top of the source tree, seen from the compiled tests in build/js. */

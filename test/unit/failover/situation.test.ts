@@ -1,11 +1,11 @@
 import { test } from 'tap';
 import { buildModel } from '../../../lib/cluster/configuration/model';
 import { render } from '../../../lib/cluster/configuration/render';
-import { clusterNodes } from '../../../lib/cluster/state/cib';
 import { registeredParameters } from '../../../lib/cluster/state/group';
 import { parseSituation } from '../../../lib/cluster/state/situation';
 import { noteConstraint, sortedConstraints } from '../../../lib/failover/constraint';
 import { destinations, type Found, isAsWanted, opposingMoves } from '../../../lib/failover/situation';
+import { clusterNodes } from '../../../lib/host/cluster/cib';
 import { cib, expected, failureOf, sectionOf, templates, usual } from '../cluster/sources';
 import { failureFrom } from '../support';
 

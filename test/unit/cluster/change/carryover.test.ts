@@ -3,7 +3,7 @@ import { type CarriedOver, carryOver } from '../../../../lib/cluster/change/carr
 import { buildModel } from '../../../../lib/cluster/configuration/model';
 import { render } from '../../../../lib/cluster/configuration/render';
 import type { GroupOptions } from '../../../../lib/cluster/configuration/resources';
-import { parseCib } from '../../../../lib/cluster/state/cib';
+import { parseCib } from '../../../../lib/host/cluster/cib';
 import { cib, cibText, failureOf, sectionOf, templates, usual } from '../sources';
 
 const model = (more: Partial<GroupOptions> = {}) => buildModel({ ...usual, ...more });

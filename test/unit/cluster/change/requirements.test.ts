@@ -4,9 +4,9 @@ import { requireSymmetry } from '../../../../lib/cluster/change/register';
 import { foreignResourcesProblem, ownedObjects } from '../../../../lib/cluster/change/unregister';
 import { plannedFencing } from '../../../../lib/cluster/configuration/arbiter';
 import type { FenceRequest } from '../../../../lib/cluster/configuration/fencing';
-import { readFencing } from '../../../../lib/cluster/fencing/topology';
-import { allNodes, type Cib, parseCib } from '../../../../lib/cluster/state/cib';
+import { allNodes, type Cib, parseCib } from '../../../../lib/host/cluster/cib';
 import { corosyncNodes, requireNodeNames } from '../../../../lib/host/corosync';
+import { readFencing } from '../../../../lib/host/fencing/topology';
 import { cib, cibText, failureOf } from '../sources';
 
 const corosync = (name: string) => `totem {

@@ -2,7 +2,7 @@ import { test } from 'tap';
 import { isOneBarred, isOneLost, isOneStopped, isPingMissing } from '../../../../lib/cli/retry';
 import { dueTries, type Tried } from '../../../../lib/cluster/change/retry';
 import { triesBefore, unfencedNodes } from '../../../../lib/cluster/change/retryfencing';
-import { secondsOf } from '../../../../lib/cluster/state/moment';
+import { secondsOf } from '../../../../lib/host/cluster/time';
 import { recorded } from '../../check/samples';
 
 /** Both nodes had no link: the start of xcat-vip failed on each. */

@@ -2,8 +2,8 @@ import { carryOver } from '../../../../lib/cluster/change/carryover';
 import { plannedFencing } from '../../../../lib/cluster/configuration/arbiter';
 import type { FenceRequest } from '../../../../lib/cluster/configuration/fencing';
 import { buildModel } from '../../../../lib/cluster/configuration/model';
-import { type Level, readFencing } from '../../../../lib/cluster/fencing/topology';
-import { type Cib, parseCib } from '../../../../lib/cluster/state/cib';
+import { type Cib, parseCib } from '../../../../lib/host/cluster/cib';
+import { type Level, readFencing } from '../../../../lib/host/fencing/topology';
 import { usual } from '../sources';
 
 type Values = Record<string, string>;

@@ -1,6 +1,6 @@
 import { test } from 'tap';
-import { whyRefuse } from '../../../../lib/cluster/fencing/consent';
-import { parseCib } from '../../../../lib/cluster/state/cib';
+import { parseCib } from '../../../../lib/host/cluster/cib';
+import { whyRefuse } from '../../../../lib/host/fencing/consent';
 import { arbiter, cluster, level, ownDevices, ownLevels } from './clusters';
 
 const written = 'Fri Dec 25 03:00:00 2026';

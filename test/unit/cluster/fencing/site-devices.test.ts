@@ -7,9 +7,9 @@ import type { FenceRequest } from '../../../../lib/cluster/configuration/fencing
 import { buildModel } from '../../../../lib/cluster/configuration/model';
 import { formats, render } from '../../../../lib/cluster/configuration/render';
 import { fencingGap } from '../../../../lib/cluster/fencing/gaps';
-import { deviceOf, readFencing } from '../../../../lib/cluster/fencing/topology';
 import { msgwaitIn, traitsIn } from '../../../../lib/cluster/fencing/traits';
-import type { Cib } from '../../../../lib/cluster/state/cib';
+import type { Cib } from '../../../../lib/host/cluster/cib';
+import { deviceOf, readFencing } from '../../../../lib/host/fencing/topology';
 import { fencingWarnings } from '../../../../lib/setup/fencing';
 import { sectionOf, templates, usual } from '../sources';
 import {

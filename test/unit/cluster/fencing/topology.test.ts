@@ -1,6 +1,6 @@
 import { test } from 'tap';
 import { fencingGap } from '../../../../lib/cluster/fencing/gaps';
-import { levelsFor, readFencing, whyConsentIsUnsafe } from '../../../../lib/cluster/fencing/topology';
+import { levelsFor, readFencing, whyConsentIsUnsafe } from '../../../../lib/host/fencing/topology';
 import { arbiter, cluster, device, ipmi, level, ownDevices, ownLevels } from './clusters';
 
 const more = [

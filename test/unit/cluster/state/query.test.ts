@@ -1,9 +1,9 @@
 import { test } from 'tap';
 import { buildModel } from '../../../../lib/cluster/configuration/model';
 import { render } from '../../../../lib/cluster/configuration/render';
-import { clusterNodes, fencingState } from '../../../../lib/cluster/state/cib';
 import { registeredParameters, stoppedOnPurpose } from '../../../../lib/cluster/state/group';
 import { parseSituation } from '../../../../lib/cluster/state/situation';
+import { clusterNodes, fencingState } from '../../../../lib/host/cluster/cib';
 import { cib, expected, failureOf, sectionOf, templates, usual } from '../sources';
 
 test('nodes, fencing and parameters as configured', async (t) => {

@@ -1,8 +1,8 @@
 import { test } from 'tap';
-import { parseCib } from '../../../../lib/cluster/state/cib';
 import { failCounts, operations } from '../../../../lib/cluster/state/history';
-import { durationMs } from '../../../../lib/cluster/state/moment';
 import { parseSituation } from '../../../../lib/cluster/state/situation';
+import { parseCib } from '../../../../lib/host/cluster/cib';
+import { durationMs } from '../../../../lib/host/cluster/time';
 import { recorded } from '../../check/samples';
 import { cib, failureOf } from '../sources';
 

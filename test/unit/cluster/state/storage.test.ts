@@ -2,8 +2,8 @@ import { test } from 'tap';
 import { buildModel } from '../../../../lib/cluster/configuration/model';
 import { render } from '../../../../lib/cluster/configuration/render';
 import { readStorage } from '../../../../lib/cluster/configuration/storage';
-import { parseCib } from '../../../../lib/cluster/state/cib';
 import { resolveStorage } from '../../../../lib/cluster/state/storage';
+import { parseCib } from '../../../../lib/host/cluster/cib';
 import { cib, cibText, failureOf, templates, usual } from '../sources';
 
 test('without a cluster the text says it all', async (t) => {

@@ -1,4 +1,4 @@
-import { durationMs } from '../state/moment';
+import { durationMs } from '../cluster/time';
 import { type Device, isSbd } from './devices';
 import { deviceOf, type Fencing, levelsFor } from './topology';
 

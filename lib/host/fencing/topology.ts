@@ -8,8 +8,8 @@ import {
   listedNodes,
   valuesOf,
   type XmlElement,
-} from '../state/cib';
-import { durationMs } from '../state/moment';
+} from '../cluster/cib';
+import { durationMs } from '../cluster/time';
 import { actsOnTarget, type Device, fencingProperty, isSameNode, type KnownTraits, readDevices } from './devices';
 
 /** A fencing level: it succeeds when all its devices have succeeded, one after the other. If it fails, Pacemaker tries the next index. */

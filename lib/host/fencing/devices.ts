@@ -8,7 +8,7 @@ import {
   isTrue,
   primitives,
   valuesOf,
-} from '../state/cib';
+} from '../cluster/cib';
 
 /** In place of a node's name: the device fences every node, and knows by itself which is which (pcmk_host_map helps it). */
 export const everyNode = 'all';

@@ -1,8 +1,8 @@
-import { readLocalFile } from '../../host/files/localfile';
-import { type CommandResult, failureText, type RunOptions, run } from '../../host/programs/run';
 import { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/returncodes';
+import { readLocalFile } from '../files/localfile';
+import { type CommandResult, failureText, type RunOptions, run } from '../programs/run';
 import { type Cib, parseCib } from './cib';
 
 /** Which configuration is meant: that of the running cluster, or a file in its place (Pacemaker's CIB_file). */

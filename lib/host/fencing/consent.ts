@@ -1,6 +1,6 @@
-import { forget, recall, remember } from '../../host/runstate';
-import type { Cib } from '../state/cib';
-import { secondsOf } from '../state/moment';
+import type { Cib } from '../cluster/cib';
+import { secondsOf } from '../cluster/time';
+import { forget, recall, remember } from '../runstate';
 import { longestDelayMs } from './timing';
 import { readFencing, whyConsentIsUnsafe } from './topology';
 
