@@ -1,6 +1,5 @@
 import { readFileSync, realpathSync } from 'node:fs';
 import { basename } from 'node:path';
-import { noteAnswer } from './lib/host/degradedentries';
 import { writeOut } from './lib/host/files/output';
 import { deferDegraded, withdrawDegraded } from './lib/host/first-result';
 import { setSelfCommand } from './lib/host/programs/self';
@@ -69,9 +68,8 @@ async function runAgent<T extends ParameterTable>(agent: Agent<T>, [action = '']
   const isAnswer = (action === 'monitor' && interval > 0) || (action === 'stop' && code === ReturnCode.success);
   if (!isAnswer || resource === undefined || node === undefined) return code;
   const answered = { resource, node, interval };
-  const isDegraded = code === ReturnCode.degraded;
-  await noteAnswer(answered, isDegraded);
-  if (isDegraded) return (await deferDegraded(answered, reason, deadline)) ? ReturnCode.success : code;
+  if (code === ReturnCode.degraded)
+    return (await deferDegraded(answered, reason, deadline)) ? ReturnCode.success : code;
   await withdrawDegraded(answered, deadline);
   return code;
 }

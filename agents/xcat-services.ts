@@ -1,4 +1,3 @@
-import { forgetElsewhere } from '../lib/host/degradedentries';
 import { releaseUnits, takeOverUnits, updateOwnedUnits } from '../lib/host/programs/ownedunits';
 import { identify } from '../lib/host/programs/processes';
 import { unitProcesses } from '../lib/host/programs/unitprocesses';
@@ -456,7 +455,6 @@ async function monitor(values: Values, context: ActionContext): Promise<Outcome>
       context.log.warning(`the drop-ins of the cluster's units were not updated: ${messageOf(error)}`),
     );
   }
-  if (isDeep && context.node !== undefined) await forgetElsewhere(context.node);
   const elsewhere = async () => (isDeep ? xcatdElsewhere(context.node, known.site.xcatdPort) : undefined);
   const missing = (known.missing ?? []).filter(({ name }) => asked.names.includes(name));
   return withMissing(trouble ?? (await elsewhere()) ?? outdatedOutcome(watched), missing, context.instance);

@@ -1,5 +1,4 @@
 import type { Deadline } from '../ocf/deadline';
-import type { ClusterAction } from './degradedentries';
 import { run } from './programs/run';
 import { forget, recall, remember } from './runstate';
 
@@ -12,6 +11,13 @@ import { forget, recall, remember } from './runstate';
  * So a degraded monitor exits with 0 while its entry is pending, and with 190 from its next run on. The reason goes into a transient
  * node attribute at once, where `status` and `check` find it on every node.
  */
+
+/** An operation of a resource on a node. `interval` is in ms, and 0 for one that does not recur. */
+export interface ClusterAction {
+  readonly resource: string;
+  readonly node: string;
+  readonly interval: number;
+}
 
 const attributePrefix = 'xcatha-degraded-';
 const toolMs = 3000;

@@ -81,14 +81,16 @@ async function registerFormerly(site: Site): Promise<LabNode> {
   return active;
 }
 
-/** "Degraded" shows in the cluster's status for as long as it is so. */
+/** `xcatha-setup status` shows "degraded" only while it lasts. Pacemaker's history keeps the entry, and no agent edits that. */
 export async function tellDegradation(t: Test, site: Site, active: LabNode): Promise<void> {
   const status = async () => (await active.run(['crm_mon', '-1'])).split('Failed Resource Actions:')[1] ?? '';
   const { http } = site.names;
   await active.run(['systemctl', 'stop', http]);
   await waitUntil(async () => /service-degraded.*http/.test(await status()), 60_000, 'the status tells of it');
   await active.run(['systemctl', 'start', http]);
-  await waitUntil(async () => (await status()) === '', 60_000, 'the status is clean again');
+  const isOver = async () => !(await active.exec(['xcatha-setup', 'status'])).stdout.includes('\ndegraded ');
+  await waitUntil(isOver, 120_000, 'xcatha-setup status no longer reports it');
+  t.match(await status(), /service-degraded.*http/, "Pacemaker's history is unchanged");
   const counts = await active.run(['cibadmin', '-Q', '-o', 'status']);
   t.notMatch(counts, /name="fail-count-/, 'and no failure is counted');
 }

@@ -103,10 +103,6 @@ export function tellWeek(choices: SiteChoices): void {
   test('Sunday: nothing is lost, no failure is counted, and all is well', async (t) => {
     await isWhole(t);
     t.equal(site.lab.fencings().length, 1, 'nobody was fenced but by the power cut');
-    const clean = async () => !/Failed Resource Actions/.test(await active.run(['crm_mon', '-1']));
-    await waitUntil(clean, 90_000, "nothing is left in the cluster's status").catch(async () =>
-      t.equal(await active.run(['crm_mon', '-1']), '', "nothing is left in the cluster's status"),
-    );
     t.notMatch(await active.run(['cibadmin', '-Q', '-o', 'status']), /name="fail-count-/, 'no failure is counted');
     for (const node of site.lab.nodes) {
       t.same(await problemsOf(node), [], `nothing is wrong with ${node.name}`);

@@ -1,3 +1,3 @@
 import { testConfiguration } from './clusterconfiguration';
 
-testConfiguration('debian12', { crmTakesOldRoles: true, forgets: true });
+testConfiguration('debian12', { crmTakesOldRoles: true });

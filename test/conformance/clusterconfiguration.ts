@@ -1,7 +1,6 @@
 import { setTimeout as setFileTimeout, test } from 'tap';
 import type { ProfileName } from '../lab';
 import { testFormats } from './clusterformats';
-import { testHistory } from './clusterhistory';
 import { clusterLab, type Shells } from './clusternode';
 import { testRegistration } from './clusterregistration';
 import { testFenceValues } from './fence-values';
@@ -15,6 +14,5 @@ export function testConfiguration(profile: ProfileName, shells: Shells): void {
     await t.test('the configuration in three formats', (t) => testFormats(t, lab, shells));
     await t.test('values of fencing devices', (t) => testFenceValues(t, lab));
     await t.test('registration', (t) => testRegistration(t, lab, shells));
-    if (shells.forgets) await testHistory(t, lab);
   });
 }

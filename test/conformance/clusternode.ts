@@ -14,8 +14,6 @@ import type { RegistrarJob } from './registrar';
 export interface Shells {
   /** crmsh loads a constraint with the roles' old names, Master and Slave, which schemas before pacemaker-3.7 ask for. */
   readonly crmTakesOldRoles: boolean;
-  /** The cluster lets go of an entry in its history: before Pacemaker 2.1.7. */
-  readonly forgets: boolean;
 }
 
 /** Where the compiled registrar and the templates are in the nodes. */

@@ -1,20 +1,15 @@
 import { planRegistration, type RegistrationRequest, register } from '../../lib/cluster/change/register';
 import { unregister } from '../../lib/cluster/change/unregister';
 import { clusterSituation } from '../../lib/cluster/state/situation';
-import { type ClusterAction, forgetElsewhere, noteAnswer } from '../../lib/host/degradedentries';
 import { Failure } from '../../lib/ocf/failure';
 
-/** What a test asks inside a node of lib/cluster, and of what keeps the cluster's status true. */
+/** What a test asks inside a node of lib/cluster. */
 export interface RegistrarJob {
-  readonly action: 'plan' | 'register' | 'unregister' | 'status' | 'answer' | 'forget-elsewhere';
+  readonly action: 'plan' | 'register' | 'unregister' | 'status';
   readonly request?: RegistrationRequest;
   /** A file instead of the living cluster. */
   readonly cibFile?: string;
   readonly backups?: string;
-  /** What a monitor has found. */
-  readonly answer?: ClusterAction & { readonly isDegraded: boolean };
-  /** The management node. */
-  readonly node?: string;
 }
 
 /** Does one job, given as JSON in the first argument, and prints the answer as JSON. Tests compile it and run it in nodes. */
@@ -28,9 +23,7 @@ async function main(): Promise<void> {
   }
 }
 
-async function perform({ action, request, cibFile, backups, answer, node }: RegistrarJob): Promise<unknown> {
-  if (answer) return { done: await noteAnswer(answer, answer.isDegraded) };
-  if (node !== undefined) return { done: await forgetElsewhere(node) };
+async function perform({ action, request, cibFile, backups }: RegistrarJob): Promise<unknown> {
   const access = cibFile === undefined ? {} : { cibFile };
   if (action === 'status') return clusterSituation(access);
   if (action === 'unregister') return unregister(backups === undefined ? {} : { backups }, access);

@@ -6,7 +6,6 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'tap';
 import { uptimeSeconds } from '../../../lib/host/clock';
-import { clusterForgets } from '../../../lib/host/degradedentries';
 import { readLocalFile } from '../../../lib/host/files/localfile';
 import { contentOf, scratchFile } from '../../../lib/host/files/scratchfile';
 import { listenersAmong, listeningPorts, whoListens } from '../../../lib/host/network/ports';
@@ -175,12 +174,4 @@ test('that a node has nothing of what starts here it vouches for with fencing al
   t.equal(await vouches(crmMon('true', 'true', 'true'), 'mn2', 'clear'), false, 'still to be fenced');
   t.equal(await vouches(crmMon('false', 'true', 'false'), 'mn2', 'clear'), false, 'no fencing');
   t.equal(await vouches(crmMon('true', 'true', 'false'), 'mn3', 'clear'), false, 'not of this cluster');
-});
-
-test('an entry of the history is only taken out where the cluster does not put it back', (t) => {
-  const sets = { '3.16.1': true, '3.17.4': true, '3.19.0': false, '3.20.1': false, '4.0.0': false };
-  for (const [featureSet, forgets] of Object.entries(sets)) {
-    t.equal(clusterForgets({ OCF_RESKEY_crm_feature_set: featureSet }), forgets, featureSet);
-  }
-  t.end();
 });
