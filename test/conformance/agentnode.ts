@@ -43,7 +43,7 @@ const program = '/usr/lib/xcatha/xcatha';
 export interface CallOptions {
   readonly interval?: number;
   readonly depth?: number;
-  /** The cluster's own limit for the action; 20000 unless told. The call is killed 5 s after it. */
+  /** The cluster's own limit for the action; 20000 unless told. The call is killed a minute after it. */
   readonly timeoutMs?: number;
   readonly env?: Readonly<Record<string, string>>;
   /** Who calls; root unless told. */
@@ -59,7 +59,6 @@ export interface Outcome {
   readonly reason: string | undefined;
   readonly stdout: string;
   readonly stderr: string;
-  readonly ms: number;
 }
 
 /** A node on which no cluster runs; its agents are called just as pacemaker-execd calls them. */
@@ -77,9 +76,8 @@ export class AgentNode {
     options: CallOptions = {},
   ): Promise<Outcome> {
     const limit = options.timeoutMs ?? 20_000;
-    const before = performance.now();
-    const result = await this.node.exec(callWords(agent, action, parameters, options), { timeoutMs: limit + 5000 });
-    return outcomeOf(result, performance.now() - before);
+    const result = await this.node.exec(callWords(agent, action, parameters, options), { timeoutMs: limit + 60_000 });
+    return outcomeOf(result);
   }
 
   /** A recurring monitor, at depth 0 unless told. */
@@ -145,10 +143,10 @@ function callWords(agent: AgentName, action: Action, parameters: Parameters, opt
   return [...words, ...as, ...(options.through ?? []), `${agentDirectory}/${agent}`, action];
 }
 
-function outcomeOf({ code, stdout, stderr, timedOut }: ExecResult, ms: number): Outcome {
+function outcomeOf({ code, stdout, stderr, timedOut }: ExecResult): Outcome {
   if (timedOut) throw new Error('the agent did not answer before the cluster would have killed it');
   const reasons = stderr.split('\n').filter((line) => line.startsWith('ocf-exit-reason:'));
-  return { code, stdout, stderr, ms, reason: reasons.at(-1)?.replace('ocf-exit-reason:', '') };
+  return { code, stdout, stderr, reason: reasons.at(-1)?.replace('ocf-exit-reason:', '') };
 }
 
 /** Checks a call's code and, unless it is 0 or 7, that it says why on exactly one line, which ends in this id. */

@@ -40,7 +40,7 @@ async function recycledPid(t: Test, agents: AgentNode): Promise<void> {
     stranger = (await node.exec(['pgrep', '-u', 'postgres', '-x', 'sleep'])).stdout.trim();
     return stranger !== '';
   };
-  await waitUntil(isThere, 10_000, 'another process of the user runs');
+  await waitUntil(isThere, 120_000, 'another process of the user runs');
   const file = `${postgresql.data}/postmaster.pid`;
   const lines = [stranger, postgresql.data, '1700000000', '5432', '/var/run/postgresql', 'localhost', '  1 2', 'ready'];
   await node.run(['sh', '-c', 'cat >"$1"; chown postgres: "$1"', 'sh', file], { input: `${lines.join('\n')}\n` });

@@ -35,7 +35,7 @@ export class DeadStorage {
     await node.writeFile(program, server);
     await node.run(['sh', '-c', 'setsid python3 "$0" "$1" </dev/null >/run/dead-storage.log 2>&1 &', program, path]);
     const dead = new DeadStorage(node, path);
-    await waitUntil(() => dead.isMounted(), 10_000, `${path} is dead (see /run/dead-storage.log)`);
+    await waitUntil(() => dead.isMounted(), 120_000, `${path} is dead (see /run/dead-storage.log)`);
     return dead;
   }
 
@@ -44,7 +44,7 @@ export class DeadStorage {
     await this.node.exec(['pkill', '--full', '--', program]);
     await waitUntil(
       async () => (await stuckProcesses(this.node)).length === 0,
-      10_000,
+      120_000,
       'nobody waits for the dead storage',
     );
     if (await this.isMounted()) await this.node.run(['umount', '--lazy', this.path]);

@@ -29,7 +29,7 @@ export class SickStorage {
     await node.run(['mkdir', '-p', path]);
     const words = ['python3', program, source, path, modeFile];
     await node.run(['sh', '-c', `setsid "$@" </dev/null >${log} 2>&1 &`, 'sh', ...words]);
-    await waitUntil(() => storage.isMounted(), 10_000, `${path} is mounted (see ${log})`);
+    await waitUntil(() => storage.isMounted(), 120_000, `${path} is mounted (see ${log})`);
     return storage;
   }
 
@@ -42,7 +42,11 @@ export class SickStorage {
   /** Lets it recover, and takes it away as soon as nobody waits for it any more. */
   async end(): Promise<void> {
     await this.becomes('well');
-    await waitUntil(async () => (await stuckProcesses(this.node)).length === 0, 20_000, 'nobody waits for the storage');
+    await waitUntil(
+      async () => (await stuckProcesses(this.node)).length === 0,
+      120_000,
+      'nobody waits for the storage',
+    );
     if (await this.isMounted()) await this.node.run(['umount', '--lazy', this.path]);
     await this.node.exec(['pkill', '--full', '--', program]);
   }

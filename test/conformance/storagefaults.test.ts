@@ -1,6 +1,6 @@
 import { setTimeout as setFileTimeout, type Test, test } from 'tap';
 import { namesPicture, treePicture } from '../cluster/picture';
-import type { FaultAction, Seconds } from '../faults/table';
+import type { FaultAction } from '../faults/table';
 import { waitUntil } from '../lab/processes';
 import { type AgentName, type AgentNode, agentNode, type Outcome, type Parameters } from './agentnode';
 import { fault } from './faults';
@@ -54,11 +54,11 @@ test('a process of xcatd waits for storage that does not answer', async (t) => {
   await node.run(['sh', '-c', `HOME=${home} setsid /opt/xcat/sbin/tabdump site </dev/null >/dev/null 2>&1 &`]);
   // Until somebody kills it, it sleeps as if it could be interrupted.
   const waits = async () => /^request_wait_answer +xcatd: /m.test(await node.run(['ps', '-eo', 'wchan:24=,args=']));
-  await waitUntil(waits, 10_000, 'xcatd waits for its tables');
+  await waitUntil(waits, 120_000, 'xcatd waits for its tables');
   // Nothing ends that process: whatever it writes may reach the storage after another node has begun to write there.
   const outcome = await act(agents, 'xcat-services', 'stop');
   const situation = 'a process of xcatd waits for a shared directory that does not answer';
-  fault(t, outcome, { agent: 'xcat-services', situation, action: 'stop', code: 1, id: 'services-stay', seconds: 20 });
+  fault(t, outcome, { agent: 'xcat-services', situation, action: 'stop', code: 1, id: 'services-stay' });
   await recovers(agents, storage);
   for (const agent of [...members].reverse()) await succeed(t, agents, agent, 'stop');
   await storage.remove(node);
@@ -150,7 +150,7 @@ async function bound(t: Test, agents: AgentNode, storage: Storage): Promise<void
   t.equal((await call('start')).code, 0, 'start');
   await storage.fallIll(agents.node);
   const outcome = await call('stop');
-  fault(t, outcome, { ...row(storage, 'xcat-shareddata', 'stop'), agent: 'xcat-shareddata (bind)', seconds: 10 });
+  fault(t, outcome, { ...row(storage, 'xcat-shareddata', 'stop'), agent: 'xcat-shareddata (bind)' });
   await atMostOneStuck(t, agents, 'bind');
   const mounts = await agents.node.readFile('/proc/self/mountinfo');
   t.notMatch(mounts, / \/etc\/xcat /, 'nothing is mounted any more');
@@ -169,16 +169,10 @@ async function meets(
 }
 
 function row({ situation, answers }: Storage, agent: AgentName, action: FaultAction) {
-  const [code, id, seconds] = answers[agent]?.[action] ?? [action === 'probe' ? 7 : 0, undefined, usual(agent, action)];
+  const [code, id] = answers[agent]?.[action] ?? [action === 'probe' ? 7 : 0, undefined];
   // The three engines have little in common here; these are the faults of the first.
   const name = agent === 'xcat-db' ? 'xcat-db on SQLite' : agent;
-  return { agent: name, situation, action, code, ...(id === undefined ? {} : { id }), seconds };
-}
-
-/** Within which time an action ends that nothing hinders; a stop may have to find out first that something does. */
-function usual(agent: AgentName, action: FaultAction): Seconds {
-  if (agent === 'xcat-services' && (action === 'start' || action === 'stop')) return action === 'start' ? 60 : 20;
-  return action === 'stop' || action === 'monitor 10' ? 10 : 2;
+  return { agent: name, situation, action, code, ...(id === undefined ? {} : { id }) };
 }
 
 async function succeed(t: Test, agents: AgentNode, agent: AgentName, action: FaultAction): Promise<void> {
@@ -205,5 +199,5 @@ async function atMostOneStuck(t: Test, { node }: AgentNode, what: string): Promi
 
 async function recovers({ node }: AgentNode, storage: Storage): Promise<void> {
   await storage.recover(node);
-  await waitUntil(async () => (await stuckProcesses(node)).length === 0, 20_000, 'nobody waits for the storage');
+  await waitUntil(async () => (await stuckProcesses(node)).length === 0, 120_000, 'nobody waits for the storage');
 }

@@ -1,11 +1,11 @@
-import type { FaultAction, Seconds } from '../faults/table';
+import type { FaultAction } from '../faults/table';
 import type { LabNode } from '../lab';
 import { type AgentName, sharedDirectory } from './agentnode';
 import { mountData, mounted } from './shareddata/stage';
 import { type Health, SickStorage } from './sickstorage';
 
-/** How an action ends: code, reason, and within which time. */
-export type Answer = readonly [code: number, id: string, seconds: Seconds];
+/** How an action ends: return code and exit reason. */
+export type Answer = readonly [code: number, id: string];
 
 /** Storage under the management node, with one thing that happens to it. */
 export interface Storage {
@@ -20,8 +20,8 @@ export interface Storage {
   readonly answers: Readonly<Partial<Record<AgentName, Readonly<Partial<Record<FaultAction, Answer>>>>>>;
 }
 
-const hung: Answer = [1, 'storage-hung', 10];
-const broken: Answer = [1, 'storage-error', 2];
+const hung: Answer = [1, 'storage-hung'];
+const broken: Answer = [1, 'storage-error'];
 
 /** All that can happen to it. */
 export const storages: readonly Storage[] = [
@@ -38,7 +38,7 @@ export const storages: readonly Storage[] = [
   served('the shared directory has become read-only', 'readonly', {
     'xcat-shareddata': { monitor: broken, 'monitor 10': broken, start: broken },
     // DHCP has nowhere to write its leases.
-    'xcat-services': { start: [1, 'services-failed', 60] },
+    'xcat-services': { start: [1, 'services-failed'] },
   }),
   {
     situation: 'the shared directory is full',
@@ -50,7 +50,7 @@ export const storages: readonly Storage[] = [
     fallIll: async (node) => void (await node.exec(['dd', 'if=/dev/zero', `of=${mounted}/filler`, 'bs=4k'])),
     recover: async (node) => void (await node.run(['rm', '-f', `${mounted}/filler`])),
     remove: (node) => unmount(node),
-    answers: { 'xcat-shareddata': { 'monitor 10': [190, 'storage-full', 2] } },
+    answers: { 'xcat-shareddata': { 'monitor 10': [190, 'storage-full'] } },
   },
   {
     situation: 'the shared directory is no longer mounted',
@@ -60,16 +60,16 @@ export const storages: readonly Storage[] = [
     remove: (node) => unmount(node),
     answers: {
       'xcat-shareddata': {
-        monitor: [1, 'owner-lost', 2],
-        'monitor 10': [1, 'owner-lost', 2],
-        start: [1, 'no-manifest', 2],
+        monitor: [1, 'owner-lost'],
+        'monitor 10': [1, 'owner-lost'],
+        start: [1, 'no-manifest'],
       },
       'xcat-db': {
-        monitor: [1, 'sqlite-tables', 2],
-        'monitor 10': [1, 'sqlite-tables', 2],
-        start: [1, 'sqlite-tables', 2],
+        monitor: [1, 'sqlite-tables'],
+        'monitor 10': [1, 'sqlite-tables'],
+        start: [1, 'sqlite-tables'],
       },
-      'xcat-services': { 'monitor 10': [1, 'xcatd-certificates', 10], start: [1, 'unit-start', 60] },
+      'xcat-services': { 'monitor 10': [1, 'xcatd-certificates'], start: [1, 'unit-start'] },
     },
   },
 ];

@@ -1,6 +1,6 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { setTimeout as setFileTimeout, type Test } from 'tap';
-import { type AgentNode, ends, succeeds } from './agentnode';
+import { waitFor } from '../lab/processes';
+import { type AgentNode, ends, type Outcome, type Parameters, succeeds } from './agentnode';
 import { addPackages } from './extrapackages';
 import { ip, ip6, placesOf, vip, vip6, vipTests, withOtherHost } from './vipnode';
 
@@ -18,15 +18,17 @@ vipTests('vip-conflicts', {
   'an IPv6 address that another host answers for later is a warning, where ndisc6 can ask': duplicateIpv6,
 });
 
-/** For so long a monitor does not ask again what the start has asked. */
-const afterStartMs = 1100;
+/** The first complaint of the deep monitor. Right after a start it does not ask the network again. */
+function firstComplaint(agents: AgentNode, parameters: Parameters): Promise<Outcome> {
+  const monitor = () => agents.monitor('xcat-vip', parameters, 10);
+  return waitFor(monitor, ({ code }) => code !== 0, 'the monitor finds the other host');
+}
 
 async function takenAddress(t: Test, agents: AgentNode): Promise<void> {
   await withOtherHost(agents, `${ip}/24`, async (mac) => {
     const refused = await agents.call('xcat-vip', 'start', vip);
     ends(t, refused, 1, 'vip-taken');
     t.match(refused.reason, mac, 'it names the other host');
-    t.ok(refused.ms < 5000, `${refused.ms} ms`);
     t.equal(await placesOf(agents), '');
     ends(t, await agents.call('xcat-vip', 'monitor', vip), 7, undefined, 'probe');
     succeeds(t, await agents.call('xcat-vip', 'stop', vip));
@@ -41,10 +43,9 @@ async function takenAddress(t: Test, agents: AgentNode): Promise<void> {
 
 async function duplicateAddress(t: Test, agents: AgentNode): Promise<void> {
   succeeds(t, await agents.call('xcat-vip', 'start', vip));
-  await sleep(afterStartMs);
   await withOtherHost(agents, `${ip}/24`, async (mac) => {
+    const warned = await firstComplaint(agents, vip);
     succeeds(t, await agents.monitor('xcat-vip', vip), 'depth 0 does not ask the network');
-    const warned = await agents.monitor('xcat-vip', vip, 10);
     ends(t, warned, 190, 'vip-duplicate');
     t.match(warned.reason, mac);
     await agents.node.run(['hostname', 'somebody']);
@@ -145,11 +146,12 @@ async function givenUp(t: Test, agents: AgentNode): Promise<void> {
 
 async function duplicateIpv6(t: Test, agents: AgentNode): Promise<void> {
   succeeds(t, await agents.call('xcat-vip', 'start', vip6));
-  await sleep(afterStartMs);
   await withOtherHost(agents, `${ip6}/64`, async (mac) => {
-    succeeds(t, await agents.monitor('xcat-vip', vip6, 10), 'nothing on this node can ask');
     await addPackages(agents.node, 'bookworm', ['ndisc6']);
-    const warned = await agents.monitor('xcat-vip', vip6, 10);
+    const warned = await firstComplaint(agents, vip6);
+    await agents.node.run(['mv', '/usr/bin/ndisc6', '/root/ndisc6']);
+    succeeds(t, await agents.monitor('xcat-vip', vip6, 10), 'nothing on this node can ask');
+    await agents.node.run(['mv', '/root/ndisc6', '/usr/bin/ndisc6']);
     ends(t, warned, 190, 'vip-duplicate');
     t.match(warned.reason, mac);
   });

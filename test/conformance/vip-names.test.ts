@@ -258,7 +258,7 @@ async function systemdResolved(t: Test, agents: AgentNode): Promise<void> {
       t.equal(await servers(), [ip, ...own].join(' '));
       await serveNames(agents);
       const resolves = async () => (await node.exec(['getent', 'hosts', 'cn1.xl.test'])).stdout.includes('10.88.0.11');
-      await waitUntil(resolves, 30_000, 'a node resolves by way of the address');
+      await waitUntil(resolves, 120_000, 'a node resolves by way of the address');
       await node.run(['systemctl', 'stop', 'names']);
       await node.run(['resolvectl', 'revert', 'eth0']);
       const lost = await agents.monitor('xcat-vip', vip);

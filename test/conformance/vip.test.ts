@@ -211,7 +211,7 @@ wire = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(3))
 wire.bind(('eth0', 0))
 counts = {'request': 0, 'reply': 0, 'advertisement': 0}
 print('listens', flush=True)
-wire.settimeout(15)
+wire.settimeout(60)
 try:
   while True:
     frame = wire.recv(2000)
@@ -222,14 +222,14 @@ try:
       kind = 'advertisement'
     if kind:
       counts[kind] += 1
-      wire.settimeout(1.5)
+      wire.settimeout(5)
 except TimeoutError: print(*counts.values())`;
 
 async function announced(t: Test, agents: AgentNode): Promise<void> {
   const { node, lab } = agents;
   const silent = async () => (await node.exec(['pgrep', '-f', 'internal announce'])).code !== 0;
   const told = async (parameters: Parameters): Promise<string> => {
-    await waitUntil(silent, 30_000, 'nobody announces any more');
+    await waitUntil(silent, 120_000, 'nobody announces any more');
     let begin = () => {};
     const listens = new Promise<void>((resolve) => {
       begin = resolve;
@@ -250,7 +250,7 @@ async function announced(t: Test, agents: AgentNode): Promise<void> {
   await node.run(['mv', '/root/send_ua', sender]);
   succeeds(t, await agents.call('xcat-vip', 'start', { ...vip, announce_count: '1000', announce_interval: '50ms' }));
   succeeds(t, await agents.call('xcat-vip', 'stop', vip));
-  await waitUntil(silent, 20_000, 'nobody announces an address that has gone');
+  await waitUntil(silent, 120_000, 'nobody announces an address that has gone');
 }
 
 /** A server in the node that lets its clients wait, and a client outside, which says how its connection ended. */
@@ -266,7 +266,7 @@ while True: held.append(server.accept())`;
 const client = `
 import socket, sys
 connection = socket.create_connection((sys.argv[1], 7777))
-connection.settimeout(6)
+connection.settimeout(int(sys.argv[2]))
 try: print('closed' if connection.recv(1) == b'' else 'answered')
 except ConnectionResetError: print('cut')
 except TimeoutError: print('hangs')`;
@@ -284,11 +284,11 @@ async function connections(t: Test, agents: AgentNode): Promise<void> {
     const connected = async () => (await node.run(['ss', '-Htn', 'sport = :7777'])) !== '';
     await waitUntil(
       async () => (await node.run(['ss', '-Hltn', 'sport = :7777'])) !== '',
-      20_000,
+      120_000,
       'the server listens',
     );
-    const seen = lab.outside.run(['python3', '-c', client, parameters.ip]);
-    await waitUntil(connected, 20_000, 'the client is connected');
+    const seen = lab.outside.run(['python3', '-c', client, parameters.ip, end === 'cut' ? '100' : '6']);
+    await waitUntil(connected, 120_000, 'the client is connected');
     const stopped = await agents.call('xcat-vip', 'stop', parameters);
     succeeds(t, stopped, JSON.stringify(parameters));
     t.equal((await seen).trim(), end, JSON.stringify(parameters));

@@ -64,7 +64,7 @@ export async function withOtherHost(
   try {
     // On a busy machine a question to a host that has just come may stay without an answer.
     const reaches = async () => (await lab.outside.exec(['ping', '-c', '1', '-W', '1', node.address])).code === 0;
-    await waitUntil(reaches, 10_000, 'the other host reaches the node');
+    await waitUntil(reaches, 120_000, 'the other host reaches the node');
     await work(mac);
   } finally {
     await lab.outside.run(['ip', 'address', 'delete', address, 'dev', 'eth0']);

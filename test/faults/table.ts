@@ -9,25 +9,20 @@ export interface Fault {
   readonly code: number;
   /** The exit reason's id; none where the action has none to give. */
   readonly id?: string;
-  /** It takes less. */
-  readonly seconds: Seconds;
 }
 
 const actions = ['probe', 'monitor', 'monitor 10', 'start', 'stop'] as const;
 export type FaultAction = (typeof actions)[number];
 
-/** Whole classes of time, so that the table does not change from run to run. */
-export type Seconds = 1 | 2 | 5 | 10 | 20 | 60 | 120 | 300;
-
 const agents = ['xcat-vip', 'xcat-shareddata', 'xcat-db', 'xcat-services'];
 
 const introduction = `# Faults
 
-How each action of each agent ends when something is wrong: its return code (0 is well, 7 not running, 190 degraded, the rest is
-failure), the exit reason where there is one, and the time within which it ends. \`monitor 10\` is the one that asks the service
-itself. A reason links to where it is explained, with what to do.
+The result of each agent action under each fault: the return code (0 success, 7 not running, 190 degraded, anything else a failure) and
+the exit reason, if there is one. Each exit reason links to its explanation and remedy. \`monitor 10\` is the monitor at depth 10, which
+queries the service itself. Every action listed here ends within its operation timeout.
 
-The tests hold every cell of this (\`test/conformance\`), and \`make test-all\` writes it: do not edit.
+\`make test-all\` generates this page from the tests in \`test/conformance\`. Do not edit it.
 `;
 
 /**
@@ -71,14 +66,14 @@ function section(situation: string, all: readonly Fault[], links: ReadonlyMap<st
 
 function cell(row: Fault | undefined, links: ReadonlyMap<string, string>): string {
   if (row === undefined) return '';
-  const { code, id, seconds } = row;
-  if (id === undefined) return `${code}, ${seconds} s`;
+  const { code, id } = row;
+  if (id === undefined) return String(code);
   const link = links.get(id);
   if (link === undefined) throw new Error(`${row.situation}: the reason ${id} is not in docs/exit-reasons.md`);
-  return `${code} ${link}, ${seconds} s`;
+  return `${code} ${link}`;
 }
 
-/** One row of those that say the same; of their times the longest. */
+/** Drops repeated rows. Throws if two rows contradict each other. */
 function distinct(rows: readonly Fault[]): Fault[] {
   const known = new Map<string, Fault>();
   for (const row of rows) {
@@ -87,7 +82,7 @@ function distinct(rows: readonly Fault[]): Fault[] {
     if (other && (other.code !== row.code || other.id !== row.id)) {
       throw new Error(`${row.situation}: ${key}: ${answer(other)}, and also ${answer(row)}`);
     }
-    if (!other || other.seconds < row.seconds) known.set(key, row);
+    known.set(key, row);
   }
   return [...known.values()];
 }

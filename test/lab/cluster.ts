@@ -97,7 +97,7 @@ export function clusterOf(nodes: readonly LabNode[]): Cluster {
   return {
     status,
     activeNode,
-    async waitQuorate({ nodes: names = nodes.map((node) => node.name), timeoutMs = 90_000, signal } = {}) {
+    async waitQuorate({ nodes: names = nodes.map((node) => node.name), timeoutMs = 240_000, signal } = {}) {
       const reached = async () => {
         const now = await status();
         const online = now?.nodes
@@ -107,7 +107,7 @@ export function clusterOf(nodes: readonly LabNode[]): Cluster {
       };
       await waitUntil(reached, timeoutMs, `a partition with quorum has ${names.join(' and ')} online`, signal);
     },
-    async waitActive(resource, { node, timeoutMs = 60_000 } = {}) {
+    async waitActive(resource, { node, timeoutMs = 240_000 } = {}) {
       let on = '';
       const reached = async () => {
         on = (await activeNode(resource)) ?? '';

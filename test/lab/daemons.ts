@@ -25,7 +25,7 @@ export async function checkDaemon(t: Test, node: LabNode, { unit, files = {}, as
   t.equal(await answers(), false, `${unit} does not answer before`);
   for (const [path, text] of Object.entries(files)) await node.writeFile(path, text);
   await node.run(['systemctl', 'start', unit]);
-  await waitUntil(answers, 15_000, `${unit} answers ${ask.join(' ')} with ${answer}`);
+  await waitUntil(answers, 120_000, `${unit} answers ${ask.join(' ')} with ${answer}`);
   t.equal(await state(), 'active', `${unit} runs and answers`);
   await node.run(['systemctl', 'stop', unit]);
   t.equal(await state(), 'inactive', `${unit} stops`);

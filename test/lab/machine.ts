@@ -45,7 +45,7 @@ export async function powerOn(machine: Machine): Promise<void> {
     if (hasPower(machine)) return;
     const child = startSupervisors(machine);
     const decided = () => findInit(machine) !== undefined || child.exitCode !== null;
-    await waitUntil(decided, 20_000, `${machine.id} has power (see ${machine.consoleLog})`);
+    await waitUntil(decided, 120_000, `${machine.id} has power (see ${machine.consoleLog})`);
     if (!hasPower(machine)) throw new Error(`${machine.id} did not start: see ${machine.consoleLog}`);
     if (machine.clusterPort) await connectClusterPort(machine.switchNamespace, machine.clusterPort);
   });
@@ -77,7 +77,7 @@ export async function powerOff(machine: Machine): Promise<void> {
 export async function waitOff(machine: Machine, timeoutMs: number): Promise<void> {
   await waitUntil(() => findSupervisors(machine).length === 0, timeoutMs, `${machine.id} is off`);
   // A process is counted in its control group for some moments after its end.
-  await waitUntil(() => removeGroup(machineGroup(machine)), 10_000, `${machine.id}'s control group is empty`);
+  await waitUntil(() => removeGroup(machineGroup(machine)), 120_000, `${machine.id}'s control group is empty`);
 }
 
 function machineGroup(machine: Machine): string {

@@ -99,7 +99,7 @@ export function nodeOn(machine: Machine, { name, address }: { name: string; addr
 
   async function waitBooted(options: { timeoutMs?: number; signal?: AbortSignal } = {}): Promise<void> {
     const what = `${name} has booted (see ${machine.consoleLog})`;
-    await waitUntil(isUp, options.timeoutMs ?? 90_000, what, options.signal);
+    await waitUntil(isUp, options.timeoutMs ?? 240_000, what, options.signal);
   }
 
   async function setCable(cable: Cable, state: 'up' | 'down'): Promise<void> {

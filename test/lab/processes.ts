@@ -68,16 +68,33 @@ export async function waitUntil(
   signal?: AbortSignal,
 ): Promise<void> {
   // Not by the clock, which somebody may set meanwhile.
-  const deadline = performance.now() + timeoutMs;
+  const began = performance.now();
   for (;;) {
     const asked = performance.now();
     if (await condition()) return;
     const answered = performance.now();
-    if (answered > deadline) throw new Error(`not within ${timeoutMs / 1000} s: ${what}`);
-    // A question costs what is waited for some of its processor time, so a slow one is asked less often.
-    const pause = Math.min(Math.max(50, 4 * (answered - asked)), 1000);
+    if (asked - began > timeoutMs) throw new Error(`not within ${timeoutMs / 1000} s: ${what}`);
+    // Polling takes CPU time from the nodes, so back off when the check is slow or the wait is long.
+    const pause = Math.min(Math.max(50, 4 * (answered - asked), (answered - began) / 20), 1000);
     await sleep(pause, undefined, signal === undefined ? {} : { signal });
   }
+}
+
+/** Repeats `ask` until its answer is accepted, and returns that answer. After two minutes it throws, quoting the last one. */
+export async function waitFor<Answer>(
+  ask: () => Promise<Answer>,
+  accepts: (answer: Answer) => boolean,
+  what: string,
+): Promise<Answer> {
+  let answer!: Answer;
+  const isAccepted = async () => {
+    answer = await ask();
+    return accepts(answer);
+  };
+  await waitUntil(isAccepted, 120_000, what).catch((error: Error) => {
+    throw new Error(`${error.message}; last answer: ${JSON.stringify(answer)}`, { cause: error });
+  });
+  return answer;
 }
 
 function readProc(pid: number, file: string): string {

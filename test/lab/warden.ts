@@ -19,7 +19,7 @@ export async function startWarden(instance: string): Promise<void> {
   const program = [process.execPath, join(__dirname, 'warden-main.js'), instance, instanceDirectory(instance)];
   spawn('env', ['-i', ...variables, ...program], { detached: true, stdio: ['ignore', log, log], cwd: '/' }).unref();
   const socket = join(socketDirectory(instance), 'socket');
-  await waitUntil(() => existsSync(socket), 10_000, `the power switch answers (see ${logFile})`);
+  await waitUntil(() => existsSync(socket), 120_000, `the power switch answers (see ${logFile})`);
 }
 
 /** Ends an instance's warden, if one runs that is not this process. */
@@ -29,7 +29,7 @@ export async function stopWarden(instance: string): Promise<void> {
       (argv) => argv.includes(instanceDirectory(instance)) && argv[1] !== undefined && isWarden(argv[1]),
     ).filter(({ pid }) => pid !== process.pid);
   running().forEach(kill);
-  await waitUntil(() => running().length === 0, 5_000, `the warden of ${instance} has ended`);
+  await waitUntil(() => running().length === 0, 120_000, `the warden of ${instance} has ended`);
 }
 
 function isWarden(program: string): boolean {

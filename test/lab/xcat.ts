@@ -35,7 +35,7 @@ export async function installXcat(node: LabNode, signal?: AbortSignal): Promise<
 
 /** xcatconfig ends with 0 and xcatd is active also where no client can talk to it: without certificates, say. */
 async function mustAnswer(node: LabNode): Promise<void> {
-  const { code, stdout, stderr } = await node.exec(['tabdump', 'site'], { env: xcatEnvironment, timeoutMs: 30_000 });
+  const { code, stdout, stderr } = await node.exec(['tabdump', 'site'], { env: xcatEnvironment, timeoutMs: 120_000 });
   if (code === 0 && stdout.includes('"master"')) return;
   const said = (stderr || stdout).trim() || 'nothing';
   throw new Error(

@@ -104,9 +104,8 @@ export class SetupSweep {
   }
 
   async #setUp(through: readonly string[]): Promise<Outcome> {
-    const began = performance.now();
     const { code, stdout, stderr } = await this.ground.node.exec([...through, ...this.#words], limit);
-    return { code, stdout, stderr, reason: stderr.trim() || undefined, ms: performance.now() - began };
+    return { code, stdout, stderr, reason: stderr.trim() || undefined };
   }
 
   /** Lines that only one of the two has, the first of them. */

@@ -3,7 +3,7 @@ import { type Fault, faultsTable } from '../faults/table';
 
 const reasons =
   '# Exit reasons\n\n## All agents\n\n| `timeout` | 1 | Too late. | Wait. |\n\n## xcat-db\n\n| `db-down` | 1 | Down. | Up. |\n';
-const fault: Fault = { agent: 'xcat-db', situation: 'it rains', action: 'monitor', code: 1, id: 'db-down', seconds: 5 };
+const fault: Fault = { agent: 'xcat-db', situation: 'it rains', action: 'monitor', code: 1, id: 'db-down' };
 
 function tableOf(...rows: Partial<Fault>[]): string[] {
   const text = faultsTable(
@@ -19,21 +19,21 @@ test('a section for each situation, a line for each agent, a column for each act
     '## It rains',
     '| | probe | monitor | stop |',
     '| --- | --- | --- | --- |',
-    '| xcat-vip |  | 0, 2 s |  |',
-    '| xcat-db | 7, 2 s | 1 [`db-down`](exit-reasons.md#xcat-db), 5 s | 1 [`timeout`](exit-reasons.md#all-agents), 60 s |',
-    '| xcat-db on MariaDB |  | 190 [`db-down`](exit-reasons.md#xcat-db), 5 s |  |',
+    '| xcat-vip |  | 0 |  |',
+    '| xcat-db | 7 | 1 [`db-down`](exit-reasons.md#xcat-db) | 1 [`timeout`](exit-reasons.md#all-agents) |',
+    '| xcat-db on MariaDB |  | 190 [`db-down`](exit-reasons.md#xcat-db) |  |',
     '## The sun shines',
     '| | monitor |',
     '| --- | --- |',
-    '| xcat-db | 1 [`db-down`](exit-reasons.md#xcat-db), 5 s |',
+    '| xcat-db | 1 [`db-down`](exit-reasons.md#xcat-db) |',
   ];
   const rows: Fault[] = [
     { ...fault, situation: 'the sun shines' },
     { ...fault, agent: 'xcat-db on MariaDB', code: 190 },
-    { ...fault, action: 'stop', id: 'timeout', seconds: 60 },
+    { ...fault, action: 'stop', id: 'timeout' },
     fault,
-    { ...well, agent: 'xcat-vip', code: 0, seconds: 2 },
-    { ...well, action: 'probe', code: 7, seconds: 2 },
+    { ...well, agent: 'xcat-vip', code: 0 },
+    { ...well, action: 'probe', code: 7 },
   ];
   for (const order of [rows, [...rows].reverse()]) {
     const text = faultsTable(order, reasons);
@@ -42,8 +42,8 @@ test('a section for each situation, a line for each agent, a column for each act
   t.end();
 });
 
-test('the same seen twice is one cell with the longer time; a contradiction is an error', (t) => {
-  t.strictSame(tableOf({ seconds: 5 }, { seconds: 20 }), tableOf({ seconds: 20 }));
+test('the same seen twice is one cell; a contradiction is an error', (t) => {
+  t.strictSame(tableOf({}, {}), tableOf({}));
   t.throws(() => tableOf({}, { code: 7 }), /it rains: xcat-db: monitor: 1 \[db-down\], and also 7 \[db-down\]/);
   t.throws(() => tableOf({}, { id: 'timeout' }), /and also 1 \[timeout\]/);
   t.end();

@@ -26,15 +26,15 @@ async function noConnections(t: Test, agents: AgentNode, server: ServerUnderTest
   // Each is in before anybody else asks: a monitor could take the last place for a moment, and the client would be turned away.
   const hold = ['sh', '-c', 'setsid --fork "$@" </dev/null 2>/dev/null | grep -q held', 'sh', ...server.holdConnection];
   for (let held = 0; held < server.connections; held++)
-    await waitUntil(async () => (await node.exec(hold)).code === 0, 15_000, 'a client holds a connection');
+    await waitUntil(async () => (await node.exec(hold)).code === 0, 120_000, 'a client holds a connection');
   const full = faulty(server, 'the database server has no connection left');
-  const said = { code: 190, id: 'db-connections', seconds: 2 } as const;
+  const said = { code: 190, id: 'db-connections' } as const;
   fault(t, await monitor(agents, server, 10), { ...full, ...said, action: 'monitor 10' });
   // Depth 0 asks nobody.
-  fault(t, await monitor(agents, server), { ...full, action: 'monitor', code: 0, seconds: 2 });
+  fault(t, await monitor(agents, server), { ...full, action: 'monitor', code: 0 });
   await node.run(['pkill', '-x', server.holdConnection[0] ?? '']);
   const asSuperuser = async () => (await node.exec(server.sql('SELECT 1'))).code === 0;
-  await waitUntil(asSuperuser, 10_000, 'the others are gone');
+  await waitUntil(asSuperuser, 120_000, 'the others are gone');
   for (const text of server.manyConnections) await node.run(server.sql(text));
   await restart();
   succeeds(t, await monitor(agents, server, 10), 'there is one again');
@@ -47,16 +47,16 @@ async function wrongPassword(t: Test, agents: AgentNode, server: ServerUnderTest
   await agents.node.writeFile('/etc/xcat/cfgloc', wrong, 0o600);
   const refused = await call(agents, server, 'start');
   const situation = faulty(server, 'the database server refuses the password in cfgloc');
-  fault(t, refused, { ...situation, action: 'start', code: 1, id: 'db-access', seconds: 60 });
+  fault(t, refused, { ...situation, action: 'start', code: 1, id: 'db-access' });
   t.notMatch(refused.stderr, secret, 'the password is not told');
   await agents.node.writeFile('/etc/xcat/cfgloc', cfgloc, 0o600);
   succeeds(t, await call(agents, server, 'start'), 'with the right one');
   // Changed while it runs: neither a restart nor the other node would be let in.
   await agents.node.writeFile('/etc/xcat/cfgloc', wrong, 0o600);
   const degraded = await monitor(agents, server, 10);
-  fault(t, degraded, { ...situation, action: 'monitor 10', code: 190, id: 'db-access', seconds: 2 });
+  fault(t, degraded, { ...situation, action: 'monitor 10', code: 190, id: 'db-access' });
   t.notMatch(degraded.reason, /\.secret\.|connection to server/, 'nothing of our own doing is told');
-  fault(t, await monitor(agents, server), { ...situation, action: 'monitor', code: 0, seconds: 2 });
+  fault(t, await monitor(agents, server), { ...situation, action: 'monitor', code: 0 });
   await agents.node.writeFile('/etc/xcat/cfgloc', cfgloc, 0o600);
   succeeds(t, await monitor(agents, server, 10), 'the right one again');
 }
@@ -66,9 +66,9 @@ async function noTables(t: Test, agents: AgentNode, server: ServerUnderTest): Pr
   succeeds(t, await call(agents, server, 'start'));
   await node.run(server.sql('ALTER TABLE site RENAME TO site_away', 'xcatdb'));
   const empty = { ...faulty(server, 'the database has no tables of xCAT'), code: 1, id: 'db-tables' } as const;
-  fault(t, await monitor(agents, server, 10), { ...empty, action: 'monitor 10', seconds: 2 });
+  fault(t, await monitor(agents, server, 10), { ...empty, action: 'monitor 10' });
   succeeds(t, await call(agents, server, 'stop'));
-  fault(t, await call(agents, server, 'start'), { ...empty, action: 'start', seconds: 20 });
+  fault(t, await call(agents, server, 'start'), { ...empty, action: 'start' });
   await node.run(server.sql('ALTER TABLE site_away RENAME TO site', 'xcatdb'));
 }
 
@@ -76,7 +76,7 @@ async function noAddress(t: Test, agents: AgentNode, server: ServerUnderTest): P
   succeeds(t, await agents.call('xcat-vip', 'stop', vip(agents)), 'the address is away');
   const refused = await call(agents, server, 'start', 40_000);
   const situation = faulty(server, 'the virtual address is not on the node');
-  fault(t, refused, { ...situation, action: 'start', code: 1, id: 'db-not-on-vip', seconds: 60 });
+  fault(t, refused, { ...situation, action: 'start', code: 1, id: 'db-not-on-vip' });
   t.match(refused.reason, agents.lab.vip, 'and where');
   succeeds(t, await call(agents, server, 'stop'), 'stop');
   succeeds(t, await agents.call('xcat-vip', 'start', vip(agents)), 'the address is up');

@@ -27,7 +27,6 @@ async function otherVersion(t: Test, agents: AgentNode, server: ServerUnderTest)
     action: 'start',
     code: 5,
     id: 'db-version',
-    seconds: 10,
   });
   if (was.code === 0) await node.run(['sh', '-c', 'cat >"$1"', 'sh', file], { input: was.stdout });
   else await node.run(['rm', file]);
@@ -43,7 +42,6 @@ async function noData(t: Test, agents: AgentNode, server: ServerUnderTest): Prom
     action: 'start',
     code: 1,
     id: 'db-no-data',
-    seconds: 10,
   });
   await agents.node.run(['rmdir', place]);
   await agents.node.run(['mv', `${place}.away`, place]);
@@ -71,7 +69,7 @@ async function damaged(t: Test, agents: AgentNode, server: ServerUnderTest): Pro
   await node.run(['shred', '--iterations=0', '--zero', '--exact', file]);
   const situation = faulty(server, 'the data of the database server is damaged');
   const refused = await call(agents, server, 'start');
-  fault(t, refused, { ...situation, action: 'start', code: 1, id: 'db-down', seconds: 60 });
+  fault(t, refused, { ...situation, action: 'start', code: 1, id: 'db-down' });
   t.match(refused.reason?.slice(0, 128), server.vital.words, 'what the cluster keeps of it says why');
   succeeds(t, await call(agents, server, 'stop'), 'stop');
   await node.run(['mv', `${file}.well`, file]);
@@ -88,8 +86,8 @@ async function diskFull(t: Test, agents: AgentNode, server: ServerUnderTest): Pr
   await node.exec(['dd', 'if=/dev/zero', `of=${mounted}/filler2`, 'bs=1']);
   const full = faulty(server, 'no room is left on the disk of the database');
   const refused = await call(agents, server, 'start', 40_000);
-  fault(t, refused, { ...full, action: 'start', code: 1, id: 'db-disk-full', seconds: 60 });
-  fault(t, await call(agents, server, 'stop'), { ...full, action: 'stop', code: 0, seconds: 10 });
+  fault(t, refused, { ...full, action: 'start', code: 1, id: 'db-disk-full' });
+  fault(t, await call(agents, server, 'stop'), { ...full, action: 'stop', code: 0 });
   await isGone(t, agents, server);
   await node.run(['rm', `${mounted}/filler`, `${mounted}/filler2`]);
   succeeds(t, await call(agents, server, 'start'), 'with room');
@@ -107,8 +105,8 @@ async function deadStorage(t: Test, agents: AgentNode, server: ServerUnderTest):
   succeeds(t, await call(agents, server, 'start'));
   await storage.becomes('hangs');
   const dead = faulty(server, 'the shared directory does not answer (a dead NFS server)');
-  fault(t, await monitor(agents, server), { ...dead, action: 'monitor', code: 0, seconds: 2 });
-  const hung = { ...dead, action: 'monitor 10', code: 1, id: 'storage-hung', seconds: 10 } as const;
+  fault(t, await monitor(agents, server), { ...dead, action: 'monitor', code: 0 });
+  const hung = { ...dead, action: 'monitor 10', code: 1, id: 'storage-hung' } as const;
   for (const _time of ['first', 'second']) fault(t, await monitor(agents, server, 10), hung);
   const children = (await stuckProcesses(node)).filter((line) => !line.includes(server.program));
   t.ok(children.length <= 1, `at most one child is left behind: ${children.join('; ')}`);
@@ -117,9 +115,9 @@ async function deadStorage(t: Test, agents: AgentNode, server: ServerUnderTest):
   const caught = server.worksUnasked && stopped.code !== 0;
   if (caught) ends(t, stopped, 1, 'unit-stop', 'stop');
   else if (server.worksUnasked) succeeds(t, stopped, 'stop');
-  else fault(t, stopped, { ...dead, action: 'stop', code: 0, seconds: 20 });
+  else fault(t, stopped, { ...dead, action: 'stop', code: 0 });
   await storage.becomes('well');
-  await waitUntil(async () => (await stuckProcesses(node)).length === 0, 20_000, 'nobody waits for the storage');
+  await waitUntil(async () => (await stuckProcesses(node)).length === 0, 120_000, 'nobody waits for the storage');
   if (caught) succeeds(t, await call(agents, server, 'stop'), 'stop, when it answers again');
   succeeds(t, await call(agents, server, 'start'), 'it answers again: start');
   succeeds(t, await monitor(agents, server, 10), 'monitor at depth 10');

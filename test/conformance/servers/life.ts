@@ -35,41 +35,42 @@ async function killedServer(t: Test, agents: AgentNode, server: ServerUnderTest)
   succeeds(t, await call(agents, server, 'start'));
   await agents.node.run(['kill', '-9', await mainPid(agents, server)]);
   const seen = async () => (await monitor(agents, server)).code === 1;
-  await waitUntil(seen, 5000, 'a monitor sees it');
+  await waitUntil(seen, 120_000, 'a monitor sees it');
   const killed = faulty(server, 'the database server was killed (-9)');
-  const down = { ...killed, code: 1, id: 'db-down', seconds: 2 } as const;
+  const down = { ...killed, code: 1, id: 'db-down' } as const;
   fault(t, await monitor(agents, server), { ...down, action: 'monitor' });
   fault(t, await monitor(agents, server, 10), { ...down, action: 'monitor 10' });
-  fault(t, await call(agents, server, 'stop'), { ...killed, action: 'stop', code: 0, seconds: 10 });
-  fault(t, await call(agents, server, 'start'), { ...killed, action: 'start', code: 0, seconds: 20 });
+  fault(t, await call(agents, server, 'stop'), { ...killed, action: 'stop', code: 0 });
+  fault(t, await call(agents, server, 'start'), { ...killed, action: 'start', code: 0 });
   succeeds(t, await monitor(agents, server, 10), 'monitor at depth 10');
 }
 
 async function servicesAbove(t: Test, agents: AgentNode, server: ServerUnderTest): Promise<void> {
   const xcatd = { database: server.engine, services: 'xcatd', regenerate: 'never' };
   succeeds(t, await call(agents, server, 'start'));
-  succeeds(t, await agents.call('xcat-services', 'start', xcatd));
+  succeeds(t, await agents.call('xcat-services', 'start', xcatd, { timeoutMs: 600_000 }));
   await agents.node.run(['kill', '-9', await mainPid(agents, server)]);
-  await waitUntil(async () => (await monitor(agents, server)).code === 1, 5000, 'a monitor sees it');
+  await waitUntil(async () => (await monitor(agents, server)).code === 1, 120_000, 'a monitor sees it');
   const denied = await agents.monitor('xcat-services', xcatd, 10);
   ends(t, denied, 190, 'xcatd-waits');
   t.match(denied.reason, /xcat-db/);
-  const stopped = await agents.call('xcat-services', 'stop', xcatd);
-  succeeds(t, stopped);
-  t.ok(stopped.ms < 8000, `xcatd, which waits for its database, was ended within ${stopped.ms} ms`);
+  succeeds(t, await agents.call('xcat-services', 'stop', xcatd, { timeoutMs: 300_000 }));
+  const journal = await agents.node.run(['journalctl', '--boot', '--output=cat', '_PID=1', 'UNIT=xcatd.service']);
+  t.match(journal, /^Stopp/m);
+  t.notMatch(journal, /timed out/, 'xcatd, which waits for its database, was ended without waiting for its timeout');
 }
 
 async function suspendedServer(t: Test, agents: AgentNode, server: ServerUnderTest): Promise<void> {
   succeeds(t, await call(agents, server, 'start'));
   await agents.node.run(['pkill', '-STOP', '-x', server.program]);
   const suspended = faulty(server, 'the database server hangs (SIGSTOP)');
-  const hung = { ...suspended, code: 1, id: 'db-hung', seconds: 2 } as const;
+  const hung = { ...suspended, code: 1, id: 'db-hung' } as const;
   fault(t, await monitor(agents, server), { ...hung, action: 'monitor' });
   fault(t, await monitor(agents, server, 10), { ...hung, action: 'monitor 10' });
   // A start ends the one that hangs and starts another.
-  fault(t, await call(agents, server, 'start', 40_000), { ...suspended, action: 'start', code: 0, seconds: 20 });
+  fault(t, await call(agents, server, 'start', 40_000), { ...suspended, action: 'start', code: 0 });
   await agents.node.run(['pkill', '-STOP', '-x', server.program]);
-  fault(t, await call(agents, server, 'stop', 30_000), { ...suspended, action: 'stop', code: 0, seconds: 20 });
+  fault(t, await call(agents, server, 'stop', 30_000), { ...suspended, action: 'stop', code: 0 });
 }
 
 async function powerCut(t: Test, agents: AgentNode, server: ServerUnderTest): Promise<void> {

@@ -89,7 +89,7 @@ async function laterConsole(t: Test, agents: AgentNode): Promise<void> {
   await xcat(node, 'mkdef', '-t', 'node', 'cn9', 'groups=all', 'cons=ipmi');
   await xcat(node, 'makeconservercf');
   const isServed = async () => (await node.exec(['test', '-e', '/var/log/consoles/cn9'])).code === 0;
-  await waitUntil(isServed, 30_000, 'the console server has read its configuration again');
+  await waitUntil(isServed, 120_000, 'the console server has read its configuration again');
   t.equal(await server(), before, 'it was not restarted: open consoles stay');
   await xcat(node, 'rmdef', '-t', 'node', 'cn9');
   await xcat(node, 'makeconservercf');
@@ -109,7 +109,7 @@ async function rootKey(t: Test, agents: AgentNode): Promise<void> {
   await node.run(['sh', '-c', `mkdir /root/first && mv /root/.ssh/id_rsa* /root/first && ${makeKey}`]);
   const ofRole = await key();
   const isSaved = async () => (await node.exec(['grep', '-q', ' new', `${luggage}/root-keys-coming.json`])).code === 0;
-  await waitUntil(isSaved, 30_000, 'the new key is saved');
+  await waitUntil(isSaved, 120_000, 'the new key is saved');
   await node.run(['cp', '/root/.ssh/id_rsa.pub', '/install/postscripts/_ssh/authorized_keys']);
   await agents.losePower();
   await startBelow(t, agents);
@@ -137,9 +137,9 @@ async function rootKey(t: Test, agents: AgentNode): Promise<void> {
   await node.run(['mount', '-t', 'tmpfs', '-o', 'size=8k', 'full', '/var/lib/xcatha']);
   await node.exec(['dd', 'if=/dev/zero', 'of=/var/lib/xcatha/filler', 'bs=1k']);
   const full = { agent: 'xcat-services', situation: 'no room in /var/lib/xcatha on the node that takes over' };
-  fault(t, await act(agents, 'start'), { ...full, action: 'start', code: 0, seconds: 60 });
+  fault(t, await act(agents, 'start'), { ...full, action: 'start', code: 0 });
   const lacking = await agents.monitor('xcat-services', {}, 0);
-  fault(t, lacking, { ...full, action: 'monitor', code: 190, id: 'luggage-lost', seconds: 2 });
+  fault(t, lacking, { ...full, action: 'monitor', code: 190, id: 'luggage-lost' });
   t.match(lacking.reason, /root's ssh key: ENOSPC.*; names in \/etc\/hosts: ENOSPC/);
   t.equal(await keysPicture(node), others, 'the own key stays');
   await node.run(['umount', '/var/lib/xcatha']);

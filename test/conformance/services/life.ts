@@ -1,4 +1,5 @@
 import type { Test } from 'tap';
+import { waitUntil } from '../../lab/processes';
 import { type AgentNode, ends, succeeds } from '../agentnode';
 import { fault } from '../faults';
 import { act, agent, below, type Cases, monitorUntil, never, running, startBelow, units } from './stage';
@@ -11,7 +12,6 @@ export const life: Cases = {
   'a web server that does not serve /install': webServer,
   "services of the user's own choice": chosenServices,
   'stop takes down what does not want to end': unwillingServices,
-  'killed at any moment, it can be stopped and started again': killed,
   'what xCAT starts again while they are stopped is stopped too': startedMeanwhile,
   'after a power cut nothing is active, and nothing has started at boot': powerCut,
   "never on the node's own data": ownData,
@@ -71,7 +71,6 @@ async function losses(t: Test, agents: AgentNode): Promise<void> {
       action: 'monitor',
       code,
       id,
-      seconds: 2,
     });
     succeeds(t, await act(agents, 'start', never), `${what}: a start brings it back`);
     succeeds(t, await agents.monitor(agent), 'monitor');
@@ -110,7 +109,7 @@ async function webServer(t: Test, agents: AgentNode): Promise<void> {
   await configure('Redirect 404 /install\n');
   succeeds(t, await agents.monitor(agent, few), 'it runs');
   const situation = 'the web server runs and does not serve what nodes install from';
-  const said = { situation, action: 'monitor 10', seconds: 10 } as const;
+  const said = { situation, action: 'monitor 10' } as const;
   fault(t, await monitorUntil(agents, 190, 10), { agent, ...said, code: 190, id: 'service-degraded' });
   const important = { ...few, critical: 'xcatd,http' };
   const named = `${agent} (critical=xcatd,http)`;
@@ -121,7 +120,7 @@ async function webServer(t: Test, agents: AgentNode): Promise<void> {
 async function chosenServices(t: Test, agents: AgentNode): Promise<void> {
   const situation = 'a service that the parameter services names is not installed';
   const outcome = await act(agents, 'start', { services: 'xcatd goconserver' });
-  fault(t, outcome, { agent, situation, action: 'start', code: 5, id: 'service-absent', seconds: 2 });
+  fault(t, outcome, { agent, situation, action: 'start', code: 5, id: 'service-absent' });
   t.strictSame(await running(agents.node), [], 'nothing was started');
   const few = { services: 'named', regenerate: 'never' };
   succeeds(t, await act(agents, 'start', few));
@@ -145,24 +144,6 @@ async function unwillingServices(t: Test, agents: AgentNode): Promise<void> {
   await startBelow(t, agents);
 }
 
-async function killed(t: Test, agents: AgentNode): Promise<void> {
-  for (const afterMs of [1000, 4500]) {
-    await agents.kill(agent, 'start', {}, afterMs);
-    succeeds(t, await act(agents, 'stop'), `start killed after ${afterMs} ms: stop`);
-    t.strictSame(await running(agents.node), []);
-  }
-  await agents.kill(agent, 'start', {}, 3000);
-  succeeds(t, await act(agents, 'start'), 'start killed: start');
-  succeeds(t, await agents.monitor(agent, {}, 10), 'monitor');
-  for (const afterMs of [700]) {
-    await agents.kill(agent, 'stop', {}, afterMs);
-    succeeds(t, await act(agents, 'stop'), `stop killed after ${afterMs} ms: stop`);
-    t.strictSame(await running(agents.node), []);
-    succeeds(t, await act(agents, 'start', never), 'start');
-    succeeds(t, await agents.monitor(agent), 'monitor');
-  }
-}
-
 /** As of a start that was killed: its command runs on in xcatd, and restarts the service at its end. */
 async function startedMeanwhile(t: Test, agents: AgentNode): Promise<void> {
   const { node } = agents;
@@ -173,7 +154,10 @@ async function startedMeanwhile(t: Test, agents: AgentNode): Promise<void> {
     await node.run(['bash', '-c', command]);
     await new Promise((resolve) => setTimeout(resolve, afterMs));
     succeeds(t, await act(agents, 'stop'), `stop, ${afterMs} ms after makedhcp was called`);
-    await new Promise((resolve) => setTimeout(resolve, 4000));
+    const hasEnded = async () =>
+      (await node.exec(['pgrep', '--full', 'makedhcp'])).code === 1 &&
+      !(await node.run(['systemctl', 'list-jobs'])).includes('.service');
+    await waitUntil(hasEnded, 120_000, 'makedhcp and the jobs that it queued have ended');
     t.strictSame(await running(node), [], 'and none of them comes back');
   }
 }

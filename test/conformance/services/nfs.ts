@@ -46,7 +46,7 @@ async function guest(t: Test, agents: AgentNode): Promise<void> {
   await nfsServer.install(node);
   await node.writeFile('/etc/exports', '/install *(rw,no_root_squash)\n/srv *(ro)\n');
   await node.run(['systemctl', 'enable', '--now', 'nfs-server']);
-  await waitUntil(() => isActive(agents), 10_000, 'the NFS server runs');
+  await waitUntil(() => isActive(agents), 120_000, 'the NFS server runs');
   succeeds(t, await act(agents, 'start', never));
   succeeds(t, await agents.monitor(agent));
   t.match((await log(agents)).at(-1), /^exportfs -ra/, 'what stands at its paths now is exported');

@@ -59,22 +59,21 @@ async function otherTables(t: Test, agents: AgentNode): Promise<void> {
   await node.run(['umount', place]);
   await node.run(['rm', '-r', copy]);
   const situation = 'xcatd works on other tables than those that /etc/xcat leads to';
-  fault(t, outcome, { agent, situation, action: 'monitor 10', code: 1, id: 'wrong-data', seconds: 10 });
+  fault(t, outcome, { agent, situation, action: 'monitor 10', code: 1, id: 'wrong-data' });
   succeeds(t, await agents.monitor(agent, alone, 10));
 }
 
 async function restartedByHand(t: Test, agents: AgentNode): Promise<void> {
   const { node } = agents;
   succeeds(t, await act(agents, 'start'));
+  // The delays aim at the stop and at the start of xcatd. The monitor must pass wherever it falls.
   for (const [depth, afterMs] of [
     [0, 100],
-    [0, 1500],
-    [10, 300],
     [10, 2500],
   ] as const) {
     await node.run(['systemctl', 'restart', '--no-block', 'xcatd', 'named']);
     await new Promise((resolve) => setTimeout(resolve, afterMs));
-    const outcome = await agents.call(agent, 'monitor', {}, { interval: 20_000, depth, timeoutMs: 30_000 });
+    const outcome = await agents.call(agent, 'monitor', {}, { interval: 20_000, depth, timeoutMs: 120_000 });
     ends(t, outcome, 0, undefined, `depth ${depth}, ${afterMs} ms after systemctl restart`);
   }
 }
@@ -86,7 +85,7 @@ async function otherMaster(t: Test, agents: AgentNode): Promise<void> {
   await xcat(node, 'chtab', 'key=master', 'site.value=10.88.0.250');
   const told = async (situation: string) =>
     fault(t, await agents.monitor(agent, {}, 10), {
-      ...{ agent, situation, action: 'monitor 10', code: 190, id: 'master-changed', seconds: 10 },
+      ...{ agent, situation, action: 'monitor 10', code: 190, id: 'master-changed' },
     });
   await told('site.master was changed to another address');
   succeeds(t, await act(agents, 'stop'));

@@ -1,7 +1,7 @@
 import type { Test } from 'tap';
 import { keysPicture, namesPicture } from '../../cluster/picture';
 import type { LabNode } from '../../lab';
-import { waitUntil } from '../../lab/processes';
+import { waitFor } from '../../lab/processes';
 import {
   type AgentName,
   type AgentNode,
@@ -85,14 +85,9 @@ export async function running(node: LabNode, among: readonly string[] = units): 
 }
 
 /** What monitor says as soon as it says this code: a process that was killed takes a moment to be gone. */
-export async function monitorUntil(agents: AgentNode, code: number, depth = 0): Promise<Outcome> {
-  let outcome = await agents.monitor(agent, {}, depth);
-  const said = async () => {
-    if (outcome.code !== code) outcome = await agents.monitor(agent, {}, depth);
-    return outcome.code === code;
-  };
-  await waitUntil(said, 10_000, `monitor says ${code}`).catch(() => undefined);
-  return outcome;
+export function monitorUntil(agents: AgentNode, code: number, depth = 0): Promise<Outcome> {
+  const monitor = () => agents.monitor(agent, {}, depth);
+  return waitFor(monitor, (outcome) => outcome.code === code, `the monitor returns ${code}`);
 }
 
 /** What the agent has logged since a moment that the clock of the node names. */

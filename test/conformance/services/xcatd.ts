@@ -1,6 +1,7 @@
 import { cpSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Test } from 'tap';
+import { waitUntil } from '../../lab/processes';
 import { type AgentNode, ends, type Parameters, succeeds } from '../agentnode';
 import { fault } from '../faults';
 import { act, agent, type Cases, monitorUntil, never, running, xcat } from './stage';
@@ -31,7 +32,7 @@ async function lostChildren(t: Test, agents: AgentNode): Promise<void> {
     const outcome = await monitorUntil(agents, 1);
     const situation = `a process of xcatd died: ${what}`;
     // As long as it is new, what is missing may be to come.
-    fault(t, outcome, { agent, situation, action: 'monitor', code: 1, id, seconds: 10 });
+    fault(t, outcome, { agent, situation, action: 'monitor', code: 1, id });
     t.match(outcome.reason, says);
     await agents.node.run(['systemctl', 'restart', 'xcatd']);
     succeeds(t, await monitorUntil(agents, 0), 'after a restart of xcatd, as the cluster does it, all is well');
@@ -44,7 +45,7 @@ async function stopped(t: Test, agents: AgentNode): Promise<void> {
   await node.run(['pkill', '-STOP', '--full', '^xcatd: SSL listener']);
   const short = await agents.monitor(agent);
   const hung = { agent, code: 1, id: 'xcatd-hung' } as const;
-  fault(t, short, { ...hung, situation: 'somebody has stopped xcatd (SIGSTOP)', action: 'monitor', seconds: 2 });
+  fault(t, short, { ...hung, situation: 'somebody has stopped xcatd (SIGSTOP)', action: 'monitor' });
   t.match(short.reason, /is stopped \(SIGSTOP\): xcatd: SSL listener/);
   await node.run(['pkill', '-CONT', '--full', '^xcatd: SSL listener']);
   succeeds(t, await agents.monitor(agent));
@@ -53,10 +54,10 @@ async function stopped(t: Test, agents: AgentNode): Promise<void> {
   await node.run(['nft', 'add rule inet deaf in tcp dport 3001 drop']);
   const situation = 'xcatd takes requests and never answers them';
   // By /proc it looks well.
-  fault(t, await agents.monitor(agent), { agent, situation, action: 'monitor', code: 0, seconds: 2 });
+  fault(t, await agents.monitor(agent), { agent, situation, action: 'monitor', code: 0 });
   const deep = await agents.monitor(agent, {}, 10);
   await node.run(['nft', 'delete table inet deaf']);
-  fault(t, deep, { ...hung, situation, action: 'monitor 10', seconds: 20 });
+  fault(t, deep, { ...hung, situation, action: 'monitor 10' });
 }
 
 /** Each request of `rpower` waits 14 s for a BMC that does not answer, and only few are served at a time. */
@@ -67,10 +68,14 @@ async function busy(t: Test, agents: AgentNode): Promise<void> {
   const many =
     '. /etc/profile.d/xcat.sh; for i in $(seq 7); do setsid rpower cn1 stat </dev/null >/dev/null 2>&1 & done';
   await node.run(['bash', '-c', many]);
-  const outcome = await agents.call(agent, 'monitor', alone, { interval: 60_000, depth: 10, timeoutMs: 60_000 });
-  t.ok(outcome.ms > 15_000, `a request takes ${outcome.ms} ms`);
+  const clients = async () => Number((await node.exec(['pgrep', '--count', '--exact', 'rpower'])).stdout);
+  const connections = async () => (await node.run(['ss', '-Htn', 'state', 'established', 'dport = :3001'])).split('\n');
+  await waitUntil(async () => (await connections()).filter(Boolean).length >= 7, 120_000, 'all clients are connected');
+  const outcome = await agents.call(agent, 'monitor', alone, { interval: 60_000, depth: 10, timeoutMs: 120_000 });
+  t.ok((await clients()) <= 3, 'the monitor has waited for two rounds of requests');
+  await node.exec(['pkill', '--exact', 'rpower']);
   const situation = 'xcatd is at work on as many requests as it serves at a time, and answers others later';
-  fault(t, outcome, { agent, situation, action: 'monitor 10', code: 0, seconds: 60 });
+  fault(t, outcome, { agent, situation, action: 'monitor 10', code: 0 });
   await xcat(node, 'chtab', '-d', 'key=xcatmaxconnections', 'site');
 }
 
@@ -78,14 +83,12 @@ async function waiting(t: Test, agents: AgentNode): Promise<void> {
   const { node } = agents;
   const cfgloc = '/etc/xcat/cfgloc';
   await node.writeFile(cfgloc, 'Pg:dbname=xcatdb;host=10.88.0.100|xcatadm|VerySecret7\n', 0o600);
-  const limit = 30_000;
-  const outcome = await agents.call(agent, 'start', { ...alone, database: 'postgresql' }, { timeoutMs: limit });
+  const outcome = await agents.call(agent, 'start', { ...alone, database: 'postgresql' }, { timeoutMs: 30_000 });
   await node.run(['rm', cfgloc]);
   const situation = 'the database does not let xcatd in';
-  fault(t, outcome, { agent, situation, action: 'start', code: 1, id: 'xcatd-waits', seconds: 60 });
+  fault(t, outcome, { agent, situation, action: 'start', code: 1, id: 'xcatd-waits' });
   t.match(outcome.reason, /waits for its database on 10\.88\.0\.100/);
   t.notMatch(outcome.reason, 'VerySecret7');
-  t.ok(outcome.ms < limit, `${outcome.ms} ms, before the cluster gives up`);
   t.strictSame(await running(node), [], 'it does not wait on behind our back');
 }
 
@@ -95,7 +98,7 @@ async function takenPorts(t: Test, agents: AgentNode): Promise<void> {
     await occupy(agents, port);
     const outcome = await act(agents, 'start', { ...alone, retries: '1' });
     const situation = 'another program has a port of xcatd';
-    fault(t, outcome, { agent, situation, action: 'start', code: 1, id: 'port-taken', seconds: 60 });
+    fault(t, outcome, { agent, situation, action: 'start', code: 1, id: 'port-taken' });
     t.match(outcome.reason, new RegExp(`tcp port ${port} .* process \\d+ \\(python3\\)`));
     t.strictSame(await running(node), [], 'nothing was started');
     await free(agents, port);
@@ -109,7 +112,7 @@ async function takenPorts(t: Test, agents: AgentNode): Promise<void> {
   t.match(outcome.reason, /in\.tftpd.*; http: unit apache2 has no process/);
   await node.run(['systemctl', 'restart', 'xcatd']);
   const situation = 'a service is down that is not critical';
-  const said = { code: 190, id: 'service-degraded', seconds: 2 } as const;
+  const said = { code: 190, id: 'service-degraded' } as const;
   fault(t, await agents.monitor(agent), { agent, situation, action: 'monitor', ...said });
   await free(agents, '80');
 }
@@ -118,12 +121,14 @@ async function takenPorts(t: Test, agents: AgentNode): Promise<void> {
 async function occupy({ node }: AgentNode, port: string): Promise<void> {
   const script = 'python3 -m http.server "$1" --bind 0.0.0.0 </dev/null >/dev/null 2>&1 &';
   await node.run(['sh', '-c', script, 'sh', port]);
-  const shown = 'for i in $(seq 50); do ss -Hltn "sport = :$1" | grep -q . && exit; sleep 0.1; done; exit 1';
-  await node.run(['sh', '-c', shown, 'sh', port]);
+  const listens = async () => (await node.run(['ss', '-Hltn', `sport = :${port}`])) !== '';
+  await waitUntil(listens, 120_000, `another program listens on port ${port}`);
 }
 
 async function free({ node }: AgentNode, port: string): Promise<void> {
   await node.run(['pkill', '--full', `http.server ${port}`]);
+  const isFree = async () => (await node.run(['ss', '-Hltn', `sport = :${port}`])) === '';
+  await waitUntil(isFree, 120_000, `port ${port} is free`);
 }
 
 async function certificates(t: Test, agents: AgentNode): Promise<void> {
@@ -147,7 +152,7 @@ async function certificates(t: Test, agents: AgentNode): Promise<void> {
     const outcome = await agents.monitor(agent, {}, 10);
     await node.run(['umount', place]);
     const situation = `the certificates of xcatd do not work: ${what}`;
-    fault(t, outcome, { agent, situation, action: 'monitor 10', code: 1, id: 'xcatd-certificates', seconds: 10 });
+    fault(t, outcome, { agent, situation, action: 'monitor 10', code: 1, id: 'xcatd-certificates' });
     t.match(outcome.reason, says);
     succeeds(t, await agents.monitor(agent, {}, 10), 'and well again when they are back');
   }

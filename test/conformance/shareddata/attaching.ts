@@ -1,5 +1,6 @@
 import type { Test } from 'tap';
 import type { LabNode } from '../../lab';
+import { waitFor } from '../../lab/processes';
 import { ends, type Parameters, succeeds } from '../agentnode';
 import {
   agent,
@@ -185,8 +186,8 @@ export async function replacedPath(t: Test, { agents, node }: Scene): Promise<vo
 
   succeeds(t, await agents.call(agent, 'start', data));
   await replaceClient(node, 'second');
-  await new Promise((resolve) => setTimeout(resolve, 31_000));
-  const ready = await agents.monitor(agent, data);
+  const monitor = () => agents.monitor(agent, data);
+  const ready = await waitFor(monitor, ({ code }) => code !== 190, 'the directory has stopped changing');
   ends(t, ready, 1, 'path-replaced', 'nobody is any more');
   t.match(ready.reason, /\/root\/\.xcat: .* this restart copies it into the shared data$/);
   ends(t, await agents.monitor(agent, data, 10), 190, 'path-replaced', 'one failure is enough');

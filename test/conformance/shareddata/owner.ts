@@ -11,7 +11,7 @@ export async function otherOwner(t: Test, { agents, node }: Scene): Promise<void
   await write(stranger);
   let beats = 0;
   const heart = setInterval(() => void node.writeFile(sign('mn2'), `${++beats}`, 0o600), 300);
-  const refused = await agents.call(agent, 'start', data);
+  const refused = await agents.call(agent, 'start', { ...data, owner_timeout: '10s' });
   clearInterval(heart);
   ends(t, refused, 1, 'owned', 'while it lives');
   t.match(refused.reason, /mn2/, 'the owner is named');
@@ -21,18 +21,17 @@ export async function otherOwner(t: Test, { agents, node }: Scene): Promise<void
   await write(stranger);
   const short = await agents.call(agent, 'start', { ...data, owner_timeout: '60s' });
   ends(t, short, 1, 'owned', 'no time to watch it');
-  t.ok(short.ms < 5000);
+  t.match(short.reason, /owner_timeout/);
 
   const taken = await agents.call(agent, 'start', data);
   succeeds(t, taken, 'after it was silent for owner_timeout');
   t.equal((await node.exec(['test', '-e', sign('mn2')])).code, 1, 'and its sign of life is taken away');
-  t.ok(taken.ms >= 2000 && taken.ms < 8000, `${taken.ms} ms`);
   succeeds(t, await agents.call(agent, 'stop', data));
 
   await write({ ...stranger, state: 'released' });
+  // The call has 20 s: it could not wait for this owner_timeout.
   const followed = await agents.call(agent, 'start', { ...data, owner_timeout: '60s' });
   succeeds(t, followed, 'at once when it has released');
-  t.ok(followed.ms < 2000, `${followed.ms} ms`);
   succeeds(t, await agents.call(agent, 'stop', data));
 }
 

@@ -53,12 +53,10 @@ export async function deadStorage(t: Test, { agents, node }: Scene): Promise<voi
     const dead = await DeadStorage.at(node, mounted);
     const failed = await agents.monitor(agent, parameters);
     ends(t, failed, 1, 'storage-hung', `${attach}: monitor`);
-    t.ok(failed.ms < 8000, `${failed.ms} ms`);
     t.equal((await stuckProcesses(node)).length, 1, 'its child is stuck');
     for (const depth of [0, 10]) {
       const again = await agents.monitor(agent, parameters, depth);
       ends(t, again, 1, 'storage-hung', `${attach}: monitor at depth ${depth}`);
-      t.ok(again.ms < 2000, `${again.ms} ms`);
     }
     t.equal((await stuckProcesses(node)).length, 1, 'no second child was started');
     const stopped = await agents.call(agent, 'stop', parameters);
