@@ -1,10 +1,10 @@
 {{! Configuration of the xCAT management node as a part of the CIB: cibadmin --modify --allow-create --xml-file FILE.
-    A shape, filled by xcatha-setup. Notes like this one are not written out: they would be stored in the cluster.
-    cibadmin merges by id: it adds what is missing, sets what is named here, and takes nothing away. }}
+    A template for xcatha-setup. Comments like this one are left out of the output, because they would be stored in the CIB.
+    cibadmin merges by id: it adds missing objects, updates those listed here, and deletes nothing. }}
 <configuration>
 {{#if properties}}
-{{! stonith-enabled=false only when it was asked for: two nodes may then both work on the shared data. With load-threshold
-    a takeover is not slowed down because a node is busy; with transition-delay it does not lose a second at every other power cut. }}
+{{! stonith-enabled=false is set only with --no-fencing: both nodes may then write the shared data. load-threshold keeps a busy
+    node from throttling a failover; transition-delay avoids an aborted transition after a power cut. }}
   <crm_config>
     <cluster_property_set id="{{propertySet}}">
 {{#each properties}}
@@ -15,7 +15,7 @@
 {{/if}}
   <resources>
 {{#each fences}}
-{{! What makes sure that a node is off; it never runs on that node itself. fence-xcatha fences nobody: it decides whether the others may. }}
+{{! A fencing device, banned from its target node. fence-xcatha does not fence: it decides whether the other devices may. }}
     <primitive id="{{id}}" class="stonith" type="{{type}}">
 {{#if params}}
       <instance_attributes id="{{paramSet}}">
@@ -54,8 +54,8 @@
     </primitive>
 {{/each}}
 {{#each network}}
-{{! DNS, DHCP and the like, by the agent that runs xcatd too. They stand beside the group, so that they wait neither for the database
-    nor for xcatd, and that what dies is restarted alone. }}
+{{! The network services (DNS, DHCP and others). They are outside the group, so that they do not wait for the database
+    or xcatd, and can be restarted separately. }}
     <primitive id="{{id}}" class="{{class}}" provider="{{provider}}" type="{{type}}">
       <instance_attributes id="{{paramSet}}">
 {{#each params}}
@@ -82,10 +82,10 @@
       </operations>
     </primitive>
 {{/each}}
-{{! All on one node, started in this order, stopped in reverse. }}
+{{! The members run on one node, start in this order and stop in reverse. }}
     <group id="{{group}}">
-{{! The group stays where it is when the other node comes back (resource-stickiness), moves after some failures in place
-    (migration-threshold), and forgets them in time (failure-timeout). }}
+{{! The group does not fail back when the other node returns (resource-stickiness), moves after repeated failures
+    (migration-threshold), and its fail counts expire (failure-timeout). }}
       <meta_attributes id="{{metaSet}}">
 {{#each meta}}
         <nvpair id="{{id}}" name="{{name}}" value="{{value}}"/>
@@ -94,7 +94,7 @@
 {{#each members}}
       <primitive id="{{id}}" class="{{class}}" provider="{{provider}}" type="{{type}}">
 {{#if params}}
-{{! What this site has decided; whatever is not named here is the agent's default. }}
+{{! Parameters that are not listed have the agent's defaults. }}
         <instance_attributes id="{{paramSet}}">
 {{#each params}}
           <nvpair id="{{id}}" name="{{name}}" value="{{value}}"/>
@@ -102,8 +102,8 @@
         </instance_attributes>
 {{/if}}
         <operations>
-{{! How long each action may take: the agent's own times; a stop that takes longer gets its node fenced. The second monitor
-    asks the service itself (OCF_CHECK_LEVEL). }}
+{{! The timeouts are the agent's recommended values. If a stop times out, the node is fenced. The second monitor
+    queries the service (OCF_CHECK_LEVEL). }}
 {{#each operations}}
           <op id="{{id}}" name="{{name}}" interval="{{interval}}" timeout="{{timeout}}">
 {{#if attributes}}
@@ -120,7 +120,7 @@
 {{/each}}
     </group>
 {{#each pings}}
-{{! Counts on each node which addresses of the network it reaches. }}
+{{! Counts how many of the ping addresses each node can reach. }}
     <clone id="{{clone}}">
       <primitive id="{{id}}" class="ocf" provider="pacemaker" type="{{type}}">
         <instance_attributes id="{{paramSet}}">
@@ -144,16 +144,16 @@
 {{/if}}
 {{/each}}
 {{#each network}}
-{{! They start as soon as the data is here, run where it is, and where all stops, they stop last, just before the data goes. }}
+{{! The network services start after the shared data is attached, on the same node. When everything stops, they stop after the database. }}
     <rsc_order id="{{afterData}}" kind="Mandatory" first="{{data}}" first-action="start" then="{{id}}" then-action="start"/>
     <rsc_colocation id="{{withData}}" score="INFINITY" rsc="{{id}}" with-rsc="{{data}}"/>
     <rsc_order id="{{stopsLast}}" kind="Optional" first="{{database}}" first-action="stop" then="{{id}}" then-action="stop" symmetrical="false"/>
 {{/each}}
-{{! The storage is there (started, or promoted) before the group starts, and leaves after it. }}
+{{! The storage is started or promoted before the group starts, and stopped or demoted after the group stops. }}
 {{#each orders}}
     <rsc_order id="{{id}}" kind="Mandatory" first="{{first}}" first-action="{{firstAction}}" then="{{next}}" then-action="start"/>
 {{/each}}
-{{! The group runs where the storage is (promoted). The role is called Master where the CIB's schema is older than
+{{! The group runs on the node where the storage is started or promoted. The role is called Master if the CIB's schema is older than
     pacemaker-3.7; see validate-with in the first line of cibadmin --query. }}
 {{#each colocations}}
 {{#if plain}}
@@ -163,15 +163,15 @@
     <rsc_colocation id="{{id}}" score="INFINITY" rsc="{{resource}}" rsc-role="Started" with-rsc="{{with}}" with-rsc-role="{{promotedRole}}"/>
 {{/if}}
 {{/each}}
-{{! Never on a node that was not set up for it: xcatd would come up there on tables of its own. No probes there either. }}
+{{! Bans the group, and its probes, from nodes that are not set up: xcatd would start there with a local database. }}
 {{#each locations}}
     <rsc_location id="{{id}}" rsc="{{resource}}" node="{{node}}" score="-INFINITY" resource-discovery="never"/>
 {{/each}}
-{{! The preferred node: weaker than the stickiness, so the group does not move back by itself. }}
+{{! The preferred node. The score is lower than the stickiness, so the group does not fail back automatically. }}
 {{#each preferences}}
     <rsc_location id="{{id}}" rsc="{{resource}}" node="{{node}}" score="{{score}}"/>
 {{/each}}
-{{! Rather where more of the network is reached. Where no node reaches anything it stays. }}
+{{! Prefers the node that reaches more ping addresses. If no node reaches any, the group stays where it is. }}
 {{#each connectivities}}
     <rsc_location id="{{id}}" rsc="{{resource}}">
       <rule id="{{id}}-rule" score-attribute="{{attribute}}">
@@ -181,7 +181,7 @@
 {{/each}}
   </constraints>
 {{#if levels}}
-{{! Before a device fences a node, fence-xcatha is asked. }}
+{{! Each fencing level asks fence-xcatha before its devices fence the node. }}
   <fencing-topology>
 {{#each levels}}
     <fencing-level id="{{id}}" index="{{index}}" {{by}}="{{target}}" devices="{{devices}}"/>

@@ -28,8 +28,8 @@ const shownProblems = 20;
 export function addConfigFile(program: Command): (problem: string) => string {
   const places = new Map<string, string>();
   for (const command of [program, ...program.commands]) {
-    const usual = monitoringCommands.includes(command.name()) ? '' : ` (default: ${configFile}, if there is one)`;
-    command.option('--config <file>', `a file with options, "key = value" in each line${usual}`);
+    const usual = monitoringCommands.includes(command.name()) ? '' : ` (default: ${configFile}, if it exists)`;
+    command.option('--config <file>', `read options from a file with one "key = value" per line${usual}`);
   }
   program.hook('preAction', (_program, action) => {
     const given: string | undefined = action.opts().config;
@@ -48,7 +48,7 @@ export function addConfigFile(program: Command): (problem: string) => string {
       const lines = [...problems.slice(0, shownProblems), ...more].map((line) => `${program.name()}: ${line}\n`);
       // Each command has its own exit code for wrong options.
       action.configureOutput({ outputError: (_text, write) => write(lines.join('')) });
-      action.error('the file with the options cannot be used');
+      action.error('the configuration file cannot be used');
     }
   });
   return (problem) => {
@@ -80,7 +80,7 @@ function readSettings(file: string, isNeeded: boolean): Setting[] {
   const stats = statSync(file, { throwIfNoEntry: false });
   if (!stats && !isNeeded) return [];
   if (!stats) throw new Refusal([`there is no file ${file}: correct --config`]);
-  if (!stats.isFile()) throw new Refusal([`${file} is no regular file: put the options into one`]);
+  if (!stats.isFile()) throw new Refusal([`${file} is not a regular file`]);
   const problem = trustProblem(stats, process.getuid?.() ?? 0);
   if (problem) throw new Refusal([`${file} ${problem}`]);
   return parseSettings(decodeText(readSmallFile(file).bytes), file);
@@ -88,8 +88,9 @@ function readSettings(file: string, isNeeded: boolean): Setting[] {
 
 /** Why a file cannot be trusted by a user. */
 export function trustProblem({ uid, mode }: Pick<Stats, 'uid' | 'mode'>, user: number): string | undefined {
-  if (uid !== 0 && uid !== user) return `belongs to user ${uid}, not to root: chown root it after a look at it`;
-  if ((mode & 0o022) !== 0) return 'can be written by others than its owner: chmod go-w it after a look at it';
+  if (uid !== 0 && uid !== user)
+    return `belongs to user ${uid}, not to root: review its content, then run chown root on it`;
+  if ((mode & 0o022) !== 0) return 'is writable by group or others: review its content, then run chmod go-w on it';
   return undefined;
 }
 
@@ -125,9 +126,9 @@ function valueIn(text: string): string | undefined {
 
 function lineProblem(key: string | undefined, value: string | undefined): string {
   if (key === undefined) return 'must be "key = value", or a comment that begins with #';
-  if (value === undefined) return `the value of ${key} has a quote that is not closed, or something behind it`;
+  if (value === undefined) return `the value of ${key} has an unclosed quote, or text after the closing quote`;
   if (value !== '') return `the value of ${key} is not UTF-8: save the file as UTF-8`;
-  return `${key} has no value: give it one, or take the line out`;
+  return `${key} has no value: set one, or remove the line`;
 }
 
 function requireKnownKeys(settings: readonly Setting[], program: Command, file: string): void {
@@ -138,10 +139,10 @@ function requireKnownKeys(settings: readonly Setting[], program: Command, file: 
     if (!option && key.startsWith('-'))
       return [`${file} line ${line}: write the key ${key} without its leading hyphens`];
     if (!option)
-      return [`${file} line ${line}: there is no key ${key}: keys are the long options of ${program.name()} --help`];
+      return [`${file} line ${line}: unknown key ${key}: keys are the long options of ${program.name()} --help`];
     const first = firstLines.get(key);
     if (first === line || mayRepeat(option)) return [];
-    return [`${file} line ${line}: ${key} has been set in line ${first} already`];
+    return [`${file} line ${line}: ${key} is already set in line ${first}`];
   });
   if (problems.length > 0) throw new Refusal(problems);
 }

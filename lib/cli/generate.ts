@@ -18,7 +18,7 @@ export function addGenerateCommand(program: Command): void {
   // The set-up itself has the same flags: those after `generate` are generate's own.
   program.enablePositionalOptions();
   addOptions(program.command('generate'), 'generate')
-    .description('print the configuration of the cluster for the management node, changing nothing')
+    .description('print the cluster configuration for the management node without changing anything')
     .allowExcessArguments(false)
     .configureOutput({ outputError: (text, write) => write(text.replace(/^error: /, 'xcatha-setup: ')) })
     .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : ReturnCode.arguments))

@@ -20,27 +20,27 @@ import { print } from './terminal';
 
 const examples = `
 Examples:
-  On the first node, then the same on the second:
+  Run on the first node, then with the same options on the second:
     xcatha-setup -p /shared -i eth0 -v 10.0.0.100 -n xcatmn
-  With fencing devices that the cluster does not have yet:
+  Also register fencing devices:
     xcatha-setup -p /shared -i eth0 -v 10.0.0.100 -n xcatmn \\
       --fence mn1=fence_ipmilan:lanplus=1,ip=10.0.1.11,username=root,password=@/root/ipmi.password \\
       --fence mn2=fence_ipmilan:lanplus=1,ip=10.0.1.12,username=root,password=@/root/ipmi.password
-  See what it would do, and change nothing:
+  Show the plan without changing anything:
     xcatha-setup -p /shared -i eth0 -v 10.0.0.100 -n xcatmn --dry-run
-  The shared directory is mounted by the cluster's resource fs-shared:
+  If the cluster resource fs-shared mounts the shared directory:
     xcatha-setup -p /shared -i eth0 -v 10.0.0.100 -n xcatmn --after fs-shared
-  Take back what a run that was interrupted has done:
+  Roll back an interrupted run:
     xcatha-setup rollback
-  Where the management node runs, and whether all is well (check --help and status --help have exit codes of their own):
+  Show the active node and check the pair (see status --help and check --help for their exit codes):
     xcatha-setup status
     xcatha-setup check
-  Take the whole set-up back, on the management node first, then on the other one:
+  Remove the set-up, first on the active node, then on the passive node:
     xcatha-setup remove --dry-run
     xcatha-setup remove
 
-Exit codes: 0 done, or nothing to do; 1 a step failed, and what was done has been taken back, or it was interrupted and says where it
-stands; 2 refused, nothing was changed.`;
+Exit codes: 0 done, or nothing to do; 1 a step failed and the run was rolled back, or the run was interrupted (the output lists the
+completed steps); 2 refused, nothing was changed.`;
 
 /** The program xcatha-setup. Returns its exit code. */
 export function runSetup(args: readonly string[]): Promise<number> {
@@ -50,7 +50,7 @@ export function runSetup(args: readonly string[]): Promise<number> {
 /** Its command line; the file of options is made from it, too. */
 export function setupCommand(): Command {
   const description =
-    'Makes this node one of the two that keep an xCAT management node alive, and registers it in the cluster.';
+    'Sets up this node as one of a high-availability pair of xCAT management nodes, and registers the cluster resources.';
   const program = newProgram('xcatha-setup', '-p DIRECTORY -i NIC -v ADDRESS [options]', description, examples);
   program.configureOutput({
     outputError: (text, write) => {
@@ -81,7 +81,7 @@ async function setUp(texts: OptionTexts): Promise<void> {
   const options = readOptions(texts);
   await changeNode(async (stop) => {
     // xCAT's tables take many seconds on a busy host.
-    if (process.stderr.isTTY) process.stderr.write('looking at this node, its xCAT and the cluster ...\n');
+    if (process.stderr.isTTY) process.stderr.write('checking this node, xCAT and the cluster ...\n');
     const prepared = await prepareOrInstall(options, stop);
     if (!prepared) return;
     const { checked, context } = prepared;
@@ -105,9 +105,9 @@ async function setUp(texts: OptionTexts): Promise<void> {
 }
 
 function questionOf({ context }: Prepared): string {
-  const usual = 'Do what is marked [to do]?';
+  const usual = 'Run the steps marked [to do]?';
   if (!takesEmptyXcat(context)) return usual;
-  return `The xCAT of ${context.node} has no node defined. Take it for the management node all the same? ${usual}`;
+  return `xCAT on ${context.node} has no nodes defined. Use its data for the management node anyway? ${usual}`;
 }
 
 /** Where xCAT alone is missing and may be installed, that comes first; undefined where it would, and all else hangs on it. */
@@ -121,7 +121,7 @@ async function prepareOrInstall(options: SetupOptions, stop: AbortSignal): Promi
   const words = installWords(options.xcatInstall);
   const line = { id: 'xcat-install', title: installTitle, finding: Finding.todo(words.join(' ')) };
   const plan = describePlan([line]);
-  const rest = 'the rest depends on that xCAT, and is planned when it is there\n';
+  const rest = 'the remaining steps are planned after xCAT is installed\n';
   if (dryRun) {
     print(json ? installAsJson(line) : `${plan}${rest}`);
     return undefined;
@@ -141,7 +141,7 @@ async function performForPeople(prepared: Prepared, stop: AbortSignal): Promise<
 
 function partOf({ node, mode, records }: Prepared['context']): string {
   if (records.some((record) => record.node === node)) return `${node} is a node`;
-  return `${node} becomes ${mode === 'create' ? 'the first node' : 'a further node'}`;
+  return `${node} becomes ${mode === 'create' ? 'the first node' : 'an additional node'}`;
 }
 
 /** What the administrator does next. */
@@ -151,7 +151,7 @@ function nextSteps({ context }: Prepared): string {
     const first = context.filesystem && handOver(context.filesystem, context.directory);
     const command = 'run xcatha-setup there with the same options';
     // A host with a data set elsewhere waits as well, and neither sees the other.
-    const elsewhere = 'if that has been done, it was with another directory: xcatha-setup remove there first';
+    const elsewhere = 'if you already did, it used a different directory: run xcatha-setup remove there first';
     const names = waiting.join(', ');
     const told = `xCAT, DNS and DHCP are off until ${names} has been set up too: ${command} (${elsewhere})\n`;
     return first === undefined ? told : `${told}${first}\n`;
@@ -161,15 +161,15 @@ function nextSteps({ context }: Prepared): string {
   const { registered, activeOn, node, isNew } = context;
   const isLate = registered && activeOn !== undefined && isNew;
   if (isLate && activeOn !== node) {
-    return `\nnow run xcatha-setup on ${activeOn} once more, with the options of the first time: until then ${node} may have no access to the database, and xCAT does not trust it\n`;
+    return `\nnow run xcatha-setup on ${activeOn} again, with the same options as before: until then ${node} may have no access to the database, and xCAT does not trust it\n`;
   }
   const shell = shellHere();
   const next = [
-    ['crm status', 'where the management node runs; its first start takes a minute'],
-    [`crm resource move ${groupId} force`, 'move it to the other node'],
+    ['crm status', 'show the active node; the first start takes about a minute'],
+    [`crm resource move ${groupId} force`, 'move the management node to the other node'],
     // pcs does that itself from 0.11 on.
-    [`crm resource clear ${groupId}`, 'then: until this it cannot fail over'],
-    ['lsxcatd -a', 'on the active node: xCAT answers'],
+    [`crm resource clear ${groupId}`, 'after the move: allow failover again'],
+    ['lsxcatd -a', 'on the active node: check that xCAT responds'],
   ];
   const lines = next.map(([command = '', what]) => `  ${inShell(command, shell).padEnd(36)}${what}\n`);
   return `\nNext:\n${lines.join('')}`;

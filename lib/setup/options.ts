@@ -36,16 +36,16 @@ export interface OptionRow extends Partial<Record<CommandName, string>> {
   readonly read?: (text: string) => unknown;
 }
 
-const asInSetup = 'as in the set-up; accepted for compatibility';
+const asInSetup = 'as given to xcatha-setup; accepted for compatibility';
 
 /**
  * The options of xcatha-setup and xcatha-failover, in the order of their help: the only place that says what an option is. Help,
  * manual pages, completion and the example of /etc/xcatha.conf are made from it.
  */
 export const optionTable = {
-  format: { flags: '--format <format>', generate: 'for whom', choices: formats },
-  activate: { flags: '-a, --activate', failover: 'make this node the management node' },
-  deactivate: { flags: '-d, --deactivate', failover: 'let another node become the management node' },
+  format: { flags: '--format <format>', generate: 'the output format', choices: formats },
+  activate: { flags: '-a, --activate', failover: 'make this node the active node' },
+  deactivate: { flags: '-d, --deactivate', failover: 'move the management node to another node' },
   directory: {
     flags: '-p, --shared-directory <directory>',
     setup: "the directory on shared storage for xCAT's data",
@@ -57,8 +57,8 @@ export const optionTable = {
   },
   nic: {
     flags: '-i, --nic <interface>',
-    setup: 'the interface that carries the virtual address',
-    generate: 'the interface that carries the address',
+    setup: 'the interface for the virtual address',
+    generate: 'the interface for the virtual address',
     failover: `the interface of the virtual address, ${asInSetup}`,
     required: 'give the interface of the virtual address, for example -i eth0',
     problem: interfaceProblem,
@@ -73,22 +73,22 @@ export const optionTable = {
   },
   hostname: {
     flags: '-n, --hostname <name>',
-    setup: 'the host name of that address (default: the first that /etc/hosts gives it)',
-    generate: 'the host name that belongs to the address',
-    failover: `its host name, ${asInSetup}`,
+    setup: 'the host name of the virtual address (default: its first name in /etc/hosts)',
+    generate: 'the host name of the virtual address',
+    failover: `the host name of the virtual address, ${asInSetup}`,
     problem: hostNameProblem,
   },
   netmask: {
     flags: '-m, --netmask <mask>',
-    setup: "its prefix length or mask (default: that of the interface's network)",
-    generate: 'its prefix length or dotted mask',
-    failover: `its prefix length or mask, ${asInSetup}`,
+    setup: "the prefix length or netmask of the virtual address (default: that of the interface's network)",
+    generate: 'the prefix length or netmask of the virtual address',
+    failover: `the prefix length or netmask, ${asInSetup}`,
     problem: (text) => netmaskProblem(text, 4),
   },
   database: {
     flags: '-t, --database <engine>',
     setup: `xCAT's database: ${databaseEngines.join(', ')} (default: sqlite)`,
-    generate: `the database of xCAT: ${databaseEngines.join(', ')}`,
+    generate: `xCAT's database: ${databaseEngines.join(', ')}`,
     failover: `xCAT's database, ${asInSetup}`,
     default: 'sqlite',
     problem: (text) => oneOf(...databaseEngines)(engineNamed(text)),
@@ -96,12 +96,12 @@ export const optionTable = {
   },
   databasePasswordFile: {
     flags: '--database-password-file <file>',
-    setup: "the password for xCAT's account, where its tables have to move there",
+    setup: "a file with the password for xCAT's database account, used when the tables are migrated from SQLite",
     problem: absolutePathProblem,
   },
   attach: {
-    flags: '--attach <way>',
-    setup: 'how paths are attached to the shared directory: bind (what new data is given) or symlink',
+    flags: '--attach <method>',
+    setup: 'how paths are attached to the shared directory: bind (the default for a new data set) or symlink',
     generate: 'how paths are attached to the shared directory: symlink, bind',
     problem: (text) => oneOf('symlink', 'bind')(text.toLowerCase()),
     read: (text: string) => text.toLowerCase(),
@@ -115,22 +115,22 @@ export const optionTable = {
   // What may be wrong with the next three depends on each other: fileSystemProblems.
   device: {
     flags: '--device <device>',
-    setup: 'what the cluster is to mount at the shared directory (registers a Filesystem resource)',
-    generate: 'what is to be mounted at the shared directory, by a Filesystem resource',
+    setup: 'the device that the cluster mounts on the shared directory (registers a Filesystem resource)',
+    generate: 'the device that a Filesystem resource mounts on the shared directory',
   },
   fstype: {
     flags: '--fstype <type>',
-    setup: 'the type of the file system on that device, such as xfs',
-    generate: 'the type of the file system on that device',
+    setup: 'the file system type of --device, such as xfs',
+    generate: 'the file system type of --device',
   },
   mountOptions: {
     flags: '--mount-options <options>',
-    setup: 'with what options that is mounted',
-    generate: 'with what options that is mounted',
+    setup: 'the mount options for --device',
+    generate: 'the mount options for --device',
   },
   nodes: {
     flags: '--nodes <names>',
-    setup: 'the cluster nodes that can become the management node, all others are barred (default: all)',
+    setup: 'the cluster nodes that may run the management node; it is banned from all others (default: all)',
     problem: nodesProblem,
     read: listOf,
   },
@@ -149,44 +149,47 @@ export const optionTable = {
   ping: {
     flags: '--ping <addresses>',
     setup:
-      'addresses of the network, such as the gateway: who reaches more of them gets the management node, who reaches none fences nobody',
-    generate: 'addresses of the network: who reaches more of them gets the group',
+      'addresses to ping, such as the gateway: the node that reaches more of them is preferred, and a node that reaches none does not fence',
+    generate: 'addresses to ping: the node that reaches more of them is preferred',
     problem: pingProblem,
     read: listOf,
   },
   // Kept as they were given: their secrets stay in their files.
   fences: {
     flags: '--fence <device>',
-    setup: `a fencing device to register, for each node or for all: ${fenceForm}; a secret is written key=@/file`,
+    setup: `a fencing device to register, for one node or for all: ${fenceForm}; pass a secret as key=@/file`,
     generate: `a fencing device for a node: ${fenceForm}`,
     repeats: true,
   },
-  sbd: { flags: '--sbd', setup: "register the disks of this node's SBD as a fencing device for every node" },
+  sbd: { flags: '--sbd', setup: "register this node's SBD disks as a fencing device for every node" },
   fencing: {
     flags: '--no-fencing',
     setup: 'turn fencing off (stonith-enabled=false): two nodes may then write the same data',
-    generate: 'turn fencing off (two nodes may then work on the same data)',
+    generate: 'turn fencing off (two nodes may then write the same data)',
     default: true,
   },
   xcatInstall: {
     flags: '--xcat-install <command>',
-    setup: 'install xCAT first where it is missing: a command, or auto for go-xcat or packages',
+    setup: 'install xCAT first if it is missing: a command to run, or auto to use go-xcat or the package manager',
     problem: installProblem,
   },
-  checksum: { flags: '--checksum', setup: 'compare the copy of the data byte by byte, not by sizes and times' },
+  checksum: {
+    flags: '--checksum',
+    setup: 'verify the copied data by content instead of by size and modification time',
+  },
   giveUpOwnData: {
     flags: '--give-up-own-data',
-    setup: "join although this node's own xCAT knows more nodes than the shared data: they stay behind on its disk",
+    setup: 'join even if the local xCAT defines more nodes than the shared data; the local data stays on disk, unused',
   },
   templates: {
     flags: '--templates <directory>',
-    setup: "a site's own configuration templates",
-    generate: "a site's own templates",
+    setup: 'a directory with customized configuration templates',
+    generate: 'a directory with customized configuration templates',
     problem: absolutePathProblem,
   },
   ownerIsOff: {
     flags: '--owner-is-off <node>',
-    failover: 'without Pacemaker: this node, which owns the shared data, is switched off for certain',
+    failover: 'without Pacemaker: confirm that the given node, which owns the shared data, is powered off',
   },
   force: {
     flags: '--force',
@@ -195,28 +198,28 @@ export const optionTable = {
   dryRun: {
     flags: '--dry-run',
     setup: 'print what would be done and change nothing',
-    rollback: 'print what would be taken back and change nothing',
+    rollback: 'print what would be rolled back and change nothing',
     remove: 'print what would be done and change nothing',
     failover: 'print what would be done and change nothing',
   },
   yes: {
     flags: '-y, --yes',
-    setup: 'do not show the plan and ask first, as is done at a terminal',
-    rollback: 'do not ask first, as is done at a terminal',
-    remove: 'do not show the plan and ask first, as is done at a terminal',
+    setup: 'do not ask for confirmation',
+    rollback: 'do not ask for confirmation',
+    remove: 'do not ask for confirmation',
   },
   json: {
     flags: '--json',
-    setup: 'print the plan (with --dry-run) or what was done as one JSON document',
-    rollback: 'tell it as one JSON document, for machines; nothing is asked then',
-    remove: 'print the plan (with --dry-run) or what was done as one JSON document',
+    setup: 'print the plan (with --dry-run) or the result as one JSON document',
+    rollback: 'print the result as one JSON document; implies --yes',
+    remove: 'print the plan (with --dry-run) or the result as one JSON document',
     check: 'print an array of {id, group, state, evidence, advice}',
-    status: 'print it for machines',
+    status: 'print the status as one JSON document',
   },
-  all: { flags: '--all', check: 'show every check, not only those that found something' },
+  all: { flags: '--all', check: 'show every check, not only those that found a problem' },
   verbose: {
     flags: '--verbose',
-    check: 'show evidence also of what is well, and why what was skipped does not apply',
+    check: 'also show the evidence for passed checks and the reason for skipped ones',
   },
 } as const satisfies Readonly<Record<string, OptionRow>>;
 
@@ -306,15 +309,15 @@ const systemDirectories = /^\/(bin|boot|dev|etc|lib\d*|proc|run|sbin|sys|tmp|usr
 export function misplaced(directory: string): string | undefined {
   const isAround = (own: string) => `${trimSlash(directory)}/`.startsWith(`${own}/`);
   const path = databaseEngines.flatMap((engine) => standardPaths(engine)).find(isAround);
-  if (path) return `lies in ${path}, which is to lead to it: give a directory elsewhere`;
+  if (path) return `is inside ${path}, which will be moved to the shared directory: choose another directory`;
   const system = systemDirectories.exec(directory)?.[0];
-  return system && `lies in ${system}, which belongs to the system: give a directory on shared storage`;
+  return system && `is inside the system directory ${system}: choose a directory on shared storage`;
 }
 
 /** The agent serves an IPv6 address too, but xCAT's own tables (site.master, networks) are set up with an IPv4 one. */
 function vipProblem(text: string): string | undefined {
   const family = familyOf(text);
-  if (family === 6) return 'is an IPv6 address: xCAT is set up under an IPv4 one (site.master), such as 10.0.0.100';
+  if (family === 6) return 'is an IPv6 address: xCAT needs an IPv4 address (site.master), such as 10.0.0.100';
   return family === 4 ? ipProblem(text) : 'must be an IPv4 address such as 10.0.0.100';
 }
 
@@ -330,7 +333,7 @@ function oneOf(...words: readonly string[]): (text: string) => string | undefine
 
 function resourceProblem(text: string): string | undefined {
   const id = text.replace(/:promoted$/, '');
-  return /^[A-Za-z_][\w.-]*$/.test(id) ? undefined : 'must be the id of a resource of the cluster';
+  return /^[A-Za-z_][\w.-]*$/.test(id) ? undefined : 'must be the id of a cluster resource';
 }
 
 /** What is wrong with the fencing devices, each by itself and together. */
@@ -362,9 +365,7 @@ function nodeProblem(text: string): string | undefined {
 function pingProblem(text: string): string | undefined {
   const addresses = listOf(text);
   const bad = addresses.length === 0 || addresses.some((address) => ipProblem(address) !== undefined);
-  return bad
-    ? 'must be addresses that answer while the network works, such as that of the gateway, separated by commas'
-    : undefined;
+  return bad ? 'must be IP addresses to ping, such as the gateway, separated by commas' : undefined;
 }
 
 /** The words of a list, each once. */

@@ -7,7 +7,7 @@ const offers: Readonly<Record<string, string>> = {
   file: 'compopt -o default; COMPREPLY=()',
   interface: 'words=$(command ls /sys/class/net 2>/dev/null)',
   engine: `words="${oneOf('database')}"`,
-  way: `words="${oneOf('attach')}"`,
+  method: `words="${oneOf('attach')}"`,
   resource: 'words=$(crm_resource --list-raw 2>/dev/null)',
   node: nodesOffer(),
   names: nodesOffer(),

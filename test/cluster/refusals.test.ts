@@ -40,7 +40,7 @@ test('xCAT is missing', async (t) => {
   await isRefused(t, site.setupCommand, /xCAT.*install/i);
   await isRefused(t, [...withWords(['-v', '10.99.0.1']), '--xcat-install', 'auto'], /outside every network/);
   const planned = await node.run([...site.setupCommand, '--xcat-install', 'auto', '--dry-run']);
-  t.match(planned, /^ 1\/1 xCAT is installed \[to do\]\n +apt-get --yes install xcat\nthe rest depends on that/);
+  t.match(planned, /^ 1\/1 xCAT is installed \[to do\]\n +apt-get --yes install xcat\nthe remaining steps are planned/);
   const failed = await node.exec([...site.setupCommand, '--xcat-install', 'ls /nowhere']);
   t.match(failed, {
     code: 1,
@@ -65,7 +65,7 @@ const wrongWords: readonly (readonly [words: readonly string[], why: RegExp])[] 
   [['-v', '10.88.0.2'], /10\.88\.0\.2/],
   [['-n', 'mn1'], /mn1/],
   [['-p', '/root/file'], /\/root\/file is not a directory/],
-  [['-p', '/root/inside'], /\/root\/inside leads to \/install\/autoinst, which lies in \/install/],
+  [['-p', '/root/inside'], /\/root\/inside leads to \/install\/autoinst, which is inside \/install/],
   [['-p', '/root/linked'], /\/root\/linked is a symbolic link to \/shared\/xcat.*give -p \/shared\/xcat/],
   [['-p', '/root/dangling'], /\/root\/dangling/],
   [['-i', 'lo'], /\blo\b/],
@@ -81,8 +81,8 @@ const wrongWords: readonly (readonly [words: readonly string[], why: RegExp])[] 
     ['--device', '/dev/sdz', '--fstype', 'xfs'],
     /nothing is mounted at \/shared\/xcat, and this node has no \/dev\/sdz/,
   ],
-  [['--config', '/root/open.conf'], /can be written by others/],
-  [['--config', '/root/odd.conf'], /\/root\/odd\.conf line 1: there is no key colour/],
+  [['--config', '/root/open.conf'], /is writable by group or others/],
+  [['--config', '/root/odd.conf'], /\/root\/odd\.conf line 1: unknown key colour/],
 ];
 
 test('wrong words of every kind: one line that says what, the exit code of a refusal, and nothing is changed', async (t) => {
@@ -117,7 +117,10 @@ test('at a terminal the plan is shown first; who does not say yes has changed no
     // script(1) gives it a terminal.
     const command = ['script', '--quiet', '--return', '--command', site.setupCommand.join(' '), '/dev/null'];
     const { code, stdout } = await node.exec(command, { input: `${answer}\n`, timeoutMs: 120_000 });
-    t.match(stdout, /\[to do\][\s\S]*Do what is marked \[to do\]\? \[y\/N\][\s\S]*not confirmed: nothing was changed/);
+    t.match(
+      stdout,
+      /\[to do\][\s\S]*Run the steps marked \[to do\]\? \[y\/N\][\s\S]*not confirmed: nothing was changed/,
+    );
     t.equal(code, 2);
   }
   t.equal(await wholePicture(node), before);
@@ -182,10 +185,10 @@ test('begun on the host without the data: it is told, and the host that has the 
   // script(1) gives it a terminal.
   const command = ['script', '--quiet', '--return', '--command', site.setupCommand.join(' '), '/dev/null'];
   const asked = await wrong.exec(command, { input: 'n\n', timeoutMs: 120_000 });
-  t.match(asked.stdout, /mn2 has no node defined\. Take it for the management node all the same\? .*\[y\/N\]/);
+  t.match(asked.stdout, /mn2 has no nodes defined\. Use its data for the management node anyway\? .*\[y\/N\]/);
   t.match(await wrong.exec(site.setupCommand, { timeoutMs: 180_000 }), {
     code: 0,
-    stdout: /waits for: mn1; .*\n.*if that has been done, it was with another directory/,
+    stdout: /waits for: mn1; .*\n.*if you already did, it used a different directory/,
     stderr: /has no node defined/,
   });
   await isRefused(t, site.setupCommand, /knows 1 node, .* mn2, none: .*remove on mn2\), .*--give-up-own-data/, 2);

@@ -32,7 +32,7 @@ export function render(model: ClusterModel, format: Format, templates?: string):
   const filled = fill(upgradeTemplate(template, current, format, file));
   // pcs adds it by itself.
   if (format !== 'pcs' && model.fences.some(({ meta }) => meta.settings.length > 0) && !filled.includes('provides')) {
-    const advice = 'copy the part for fences from the template that comes with xcatha';
+    const advice = 'copy the fences block from the template shipped with xcatha';
     throw new Failure(
       'bad-template',
       `${file} does not write meta provides=unfencing: ${advice}`,
@@ -96,7 +96,7 @@ export function templateDirectory(): string {
   if (found) return found;
   throw new Failure(
     'no-templates',
-    `no templates in ${places[0]}: install xcatha again, or name them by --templates`,
+    `no templates in ${places[0]}: reinstall xcatha, or give their directory with --templates`,
     ReturnCode.installed,
   );
 }
@@ -202,7 +202,7 @@ function resourceScope({ id, type, params, operations }: Resource): Scope {
 /**
  * Fills a template: `{{name}}` is a value, written by `quote`; `{{#each list}}…{{/each}}` repeats, `{{#if name}}…{{/if}}` keeps when
  * there is something of that name; `{{! text }}` speaks to the template's reader only. A tag alone on its line leaves no line
- * behind. `file` is for messages.
+ * behind. `file` is for messages. This is not Handlebars, which reads `\{{name}}` and `${x:-{{name}}}` in a site's template differently.
  * @throws Failure `bad-template` (2) naming file and line.
  */
 export function fillTemplate(text: string, scope: Scope, quote: (value: string) => string, file: string): string {
@@ -211,14 +211,14 @@ export function fillTemplate(text: string, scope: Scope, quote: (value: string) 
   const fill = (nodes: readonly Node[], known: Scope): string =>
     nodes.map((node) => (typeof node === 'string' ? node : fillTag(node, known))).join('');
   const fillTag = ({ kind, name, line, body }: Tag, known: Scope): string => {
-    if (!Object.hasOwn(known, name)) throw mistake(line, `{{${name}}} names nothing that is known here`);
+    if (!Object.hasOwn(known, name)) throw mistake(line, `{{${name}}} is not a known variable here`);
     const value = known[name];
     if (kind === 'if') return (Array.isArray(value) ? value.length > 0 : value) ? fill(body, known) : '';
     if (kind === 'each') {
-      if (!Array.isArray(value)) throw mistake(line, `{{#each ${name}}}: ${name} is no list`);
+      if (!Array.isArray(value)) throw mistake(line, `{{#each ${name}}}: ${name} is not a list`);
       return value.map((item: Scope) => fill(body, { ...known, ...item })).join('');
     }
-    if (typeof value !== 'string') throw mistake(line, `{{${name}}} is no text`);
+    if (typeof value !== 'string') throw mistake(line, `{{${name}}} is not a text value`);
     return quote(value);
   };
   return fill(parse(text, mistake), scope);
@@ -250,13 +250,13 @@ function parse(text: string, mistake: (line: number, problem: string) => Failure
     const [, kind, name = tag] = /^#(if|each)\s+([\w-]+)$/.exec(tag) ?? [];
     if (tag.startsWith('!')) continue;
     if (tag.startsWith('/')) {
-      if (open.pop()?.kind !== tag.slice(1)) throw mistake(line, `{{${tag}}} closes nothing`);
+      if (open.pop()?.kind !== tag.slice(1)) throw mistake(line, `{{${tag}}} has no matching opening tag`);
     } else if (/^[\w-]+$/.test(name)) {
       const node: Tag = { kind: (kind ?? 'value') as Tag['kind'], name, line, body: [] };
       body.push(node);
       if (kind !== undefined) open.push(node);
     } else {
-      throw mistake(line, `{{${tag}}} is not understood`);
+      throw mistake(line, `{{${tag}}} is not a valid tag`);
     }
   }
   const left = open.at(-1);

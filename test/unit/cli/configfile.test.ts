@@ -27,8 +27,8 @@ test('lines are keys with values; comments and quotes are understood', async (t)
 
 test('every line that is none is named, with what is wrong there', async (t) => {
   const form = 'must be "key = value", or a comment that begins with #';
-  const empty = 'vip has no value: give it one, or take the line out';
-  const quote = 'the value of vip has a quote that is not closed, or something behind it';
+  const empty = 'vip has no value: set one, or remove the line';
+  const quote = 'the value of vip has an unclosed quote, or text after the closing quote';
   const cases: readonly (readonly [string, string])[] = [
     ...['vip', '= 1', 'vip: 1', '[site]'].map((line) => [line, form] as const),
     ...['vip =', 'vip = # none', 'vip = ""'].map((line) => [line, empty] as const),
@@ -49,7 +49,7 @@ test('only root, or the user himself, may have written it', async (t) => {
   t.equal(trustProblem({ uid: 0, mode: 0o100644 }, 0), undefined);
   t.equal(trustProblem({ uid: 1000, mode: 0o100600 }, 1000), undefined);
   t.match(trustProblem({ uid: 1000, mode: 0o100644 }, 0), /^belongs to user 1000/);
-  for (const mode of [0o100664, 0o100646]) t.match(trustProblem({ uid: 0, mode }, 0), /written by others/);
+  for (const mode of [0o100664, 0o100646]) t.match(trustProblem({ uid: 0, mode }, 0), /writable by group or others/);
 });
 
 test('a key or value that is wrong is named with its line, and the command line wins', async (t) => {
@@ -59,7 +59,7 @@ test('a key or value that is wrong is named with its line, and the command line 
   t.same(runWith(file), {
     status: 2,
     stdout: '',
-    stderr: `xcatha-setup: ${file} line 2: there is no key colour: keys are the long options of xcatha-setup --help\nxcatha-setup: ${file} line 3: vip has been set in line 1 already\n`,
+    stderr: `xcatha-setup: ${file} line 2: unknown key colour: keys are the long options of xcatha-setup --help\nxcatha-setup: ${file} line 3: vip is already set in line 1\n`,
   });
   writing('shared-directory = /s\nnic = eth0\nvip = 1.2.3\n');
   const wrong = {
@@ -142,7 +142,7 @@ test('a file that is too large, a FIFO and a file that is no configuration are r
   truncateSync(file, 2 * 1024 * 1024);
   t.match(runWith(file), { status: 2, stderr: /^xcatha-setup: \S+ is larger than the limit of 1 MiB.*\n$/ });
   execFileSync('mkfifo', [fifo]);
-  t.match(runWith(fifo), { status: 2, stderr: /fifo is no regular file/ });
+  t.match(runWith(fifo), { status: 2, stderr: /fifo is not a regular file/ });
 });
 
 test('keys that generate does not use are named', async (t) => {

@@ -53,7 +53,7 @@ test('all templates are tried before one is needed', async (t) => {
   writeFileSync(join(own, 'group.pcs'), '{{#each locations}}{{nodes}}{{/each}}\n');
   t.throws(() => checkTemplates(own), {
     id: 'bad-template',
-    message: /group\.pcs line 1: \{\{nodes\}\} names nothing/,
+    message: /group\.pcs line 1: \{\{nodes\}\} is not a known variable/,
   });
   rmSync(join(own, 'group.pcs'));
   t.throws(() => checkTemplates(own), { id: 'bad-template', message: /group\.pcs: there is no such file$/ });

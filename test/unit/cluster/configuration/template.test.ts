@@ -25,6 +25,14 @@ test('a note at the start of a line ends where it ends', async (t) => {
   t.equal(fill('{{! note }} {{a}} {{#if a}}x{{/if}}\n', { a: '1' }), ' <1> x\n');
 });
 
+test('braces and backslashes next to a tag are literal text, as a shell script needs them', async (t) => {
+  // Handlebars rejects the first two, and silently changes the others.
+  t.equal(fill('{x:-{{a}}}', { a: '1' }), '{x:-<1>}');
+  t.equal(fill("awk '{{print $1} }'", {}), "awk '{{print $1} }'");
+  t.equal(fill('{{{a}}} \\{{a}}', { a: '1' }), '{<1>} \\<1>');
+  t.equal(fill('{{!-- one }}\nkept\n{{!-- two --}}\n', {}), 'kept\n');
+});
+
 test('mistakes are named with file and line', async (t) => {
   const mistake = (text: string) => {
     try {
@@ -33,13 +41,13 @@ test('mistakes are named with file and line', async (t) => {
       return (error as Error).message;
     }
   };
-  t.equal(mistake('x\n{{b}}'), 'a.crm line 2: {{b}} names nothing that is known here');
-  t.equal(mistake('{{list}}'), 'a.crm line 1: {{list}} is no text');
-  t.equal(mistake('{{#each a}}{{/each}}'), 'a.crm line 1: {{#each a}}: a is no list');
+  t.equal(mistake('x\n{{b}}'), 'a.crm line 2: {{b}} is not a known variable here');
+  t.equal(mistake('{{list}}'), 'a.crm line 1: {{list}} is not a text value');
+  t.equal(mistake('{{#each a}}{{/each}}'), 'a.crm line 1: {{#each a}}: a is not a list');
   t.equal(mistake('\n\n{{#if a}}'), 'a.crm line 3: {{#if}} is never closed');
-  t.equal(mistake('{{#if a}}{{/each}}'), 'a.crm line 1: {{/each}} closes nothing');
-  t.equal(mistake('{{a b}}'), 'a.crm line 1: {{a b}} is not understood');
-  t.equal(mistake('{{constructor}}'), 'a.crm line 1: {{constructor}} names nothing that is known here');
+  t.equal(mistake('{{#if a}}{{/each}}'), 'a.crm line 1: {{/each}} has no matching opening tag');
+  t.equal(mistake('{{a b}}'), 'a.crm line 1: {{a b}} is not a valid tag');
+  t.equal(mistake('{{constructor}}'), 'a.crm line 1: {{constructor}} is not a known variable here');
 });
 
 test("a site's templates: a file that lacks, a name that nobody knows", async (t) => {
@@ -52,7 +60,7 @@ test("a site's templates: a file that lacks, a name that nobody knows", async (t
   t.throws(() => render(buildModel(usual), 'pcs', directory), {
     id: 'bad-template',
     code: 2,
-    message: `${directory}/group.pcs line 2: {{vip}} names nothing that is known here`,
+    message: `${directory}/group.pcs line 2: {{vip}} is not a known variable here`,
   });
 });
 
