@@ -1,5 +1,6 @@
-# ansible-playbook -i INVENTORY site.yml: both hosts of the management node are in the group xcat_mn. They have the packages xcat,
-# pacemaker, corosync and xcatha, a running cluster with fencing, and the shared directory.
+# Usage: ansible-playbook -i INVENTORY site.yml
+# Put both nodes in the group xcat_mn, the one with the xCAT data first. They need the packages xcat, pacemaker, corosync and xcatha,
+# a running cluster with fencing, and the shared directory.
 - hosts: xcat_mn
   become: true
   serial: 1

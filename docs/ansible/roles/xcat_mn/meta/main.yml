@@ -1,4 +1,4 @@
 galaxy_info:
-  description: Sets up a host as one of the two that keep an xCAT management node alive, with xcatha
+  description: Sets up a node of a highly available xCAT management node pair with xcatha
   license: EPL-2.0
   min_ansible_version: "2.10"

@@ -1,5 +1,5 @@
-# One host after another (throttle): the first one puts xCAT's data on the shared directory, the others join.
-- name: The options of xcatha-setup are in /etc/xcatha.conf
+# Hosts run one at a time (throttle): the first copies xCAT's data to the shared directory, and the others join.
+- name: Write /etc/xcatha.conf
   ansible.builtin.copy:
     dest: /etc/xcatha.conf
     owner: root
@@ -14,20 +14,20 @@
       {% endfor %}
   register: xcat_mn_conf
 
-# Where the cluster mounts the shared directory, a host that is set up sees it only as the management node: there is nothing to do on the other.
-- name: The host is set up already
+# If the cluster mounts the shared directory, only the active node sees it. A passive node that is already set up is then skipped.
+- name: Check whether the host is set up
   ansible.builtin.stat:
     path: /var/lib/xcatha/set.json
   register: xcat_mn_set
 
-- name: The shared directory is mounted
+- name: Check whether the shared directory is mounted
   ansible.builtin.stat:
     path: "{{ xcat_mn_options['shared-directory'] }}/.xcatha/manifest.json"
   register: xcat_mn_data
 
-# Exit code 2 is a refusal: its reasons, one a line on stderr, are what Ansible shows. A plan in which nothing is to be done is "ok".
-# With --check the options are not written, and new ones cannot be judged yet.
-- name: The host is to be set up
+# Exit code 2 is a refusal; Ansible shows the reasons from stderr. A plan without changes is "ok".
+# With --check the file is not written, so changed options cannot be planned.
+- name: Plan the set-up
   ansible.builtin.command:
     argv: [xcatha-setup, --dry-run, --json]
   register: xcat_mn_plan
@@ -38,7 +38,7 @@
   check_mode: false
   throttle: 1
 
-- name: The host is set up
+- name: Run the set-up
   ansible.builtin.command:
     argv: [xcatha-setup, --yes]
   when: xcat_mn_plan is changed and not ansible_check_mode
