@@ -1,9 +1,10 @@
-import { test } from 'tap';
+import { type Test, test } from 'tap';
 import { agent, reasonAgainst, type View } from '../../../agents/fence_xcatha';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { fenceMetadata, runFenceAgent } from '../../../lib/ocf/fenceagent';
 import { noLog } from '../../../lib/ocf/log';
 import { parameterProblem } from '../../../lib/ocf/parameters';
+import { fakeClock } from '../fake-clock';
 
 /** A healthy node that has lost one which was not the management node, but for what is said otherwise. */
 const lost: View = {
@@ -12,13 +13,13 @@ const lost: View = {
   whyCutOff: async () => undefined,
   isServedElsewhere: async () => false,
 };
-const patience = { network: 60, rejoin: 60, tie: 100 };
+const patience = { network: 30_000, rejoin: 20_000, tie: 10_000 };
 
-/** What speaks against fencing, and how long that took, ms. */
-async function judge(view: Partial<View>): Promise<[reason: string | undefined, ms: number]> {
-  const began = performance.now();
-  const reason = await reasonAgainst({ ...lost, ...view }, patience, Deadline.in(5000), noLog);
-  return [reason, performance.now() - began];
+/** What speaks against fencing, and how long that took on a fake clock, ms. */
+async function judge(t: Test, view: Partial<View>): Promise<[reason: string | undefined, ms: number]> {
+  const clock = fakeClock(t);
+  const reason = await reasonAgainst({ ...lost, ...view }, patience, Deadline.in(120_000), noLog);
+  return [reason, clock.now()];
 }
 
 /** Answers in their order, the last one for good. */
@@ -27,44 +28,42 @@ function inTurn<T>(...answers: T[]): () => Promise<T> {
 }
 
 test('a node that has crashed is fenced at once', async (t) => {
-  const waits = t.capture(globalThis, 'setTimeout', setTimeout);
-  const [reason] = await judge({});
+  const [reason, ms] = await judge(t, {});
   t.equal(reason, undefined);
-  t.same(waits(), [], 'it waits for nothing');
+  t.equal(ms, 0, 'it waits for nothing');
 });
 
 test('one that is still there has failed to stop something: it is fenced at once, also from a node without network', async (t) => {
-  const waits = t.capture(globalThis, 'setTimeout', setTimeout);
-  const [reason] = await judge({ isMember: async () => true, whyCutOff: async () => 'no link' });
+  const [reason, ms] = await judge(t, { isMember: async () => true, whyCutOff: async () => 'no link' });
   t.equal(reason, undefined);
-  t.same(waits(), [], 'it waits for nothing');
+  t.equal(ms, 0, 'it waits for nothing');
 });
 
 test('a node that is cut off waits for the network, and then for the other one', async (t) => {
-  const [reason, ms] = await judge({ whyCutOff: async () => 'no link' });
+  const [reason, ms] = await judge(t, { whyCutOff: async () => 'no link' });
   t.equal(reason, 'no link');
-  t.ok(ms >= patience.network, `${ms} ms`);
-  const back = await judge({
+  t.equal(ms, patience.network);
+  const back = await judge(t, {
     whyCutOff: inTurn<string | undefined>('no link', undefined),
     isMember: inTurn(false, true),
   });
   t.equal(back[0], 'it has joined the cluster again');
-  const dead = await judge({ whyCutOff: inTurn<string | undefined>('no link', undefined) });
+  const dead = await judge(t, { whyCutOff: inTurn<string | undefined>('no link', undefined) });
   t.equal(dead[0], undefined, 'who does not come back with the network is fenced');
 });
 
 test('a management node that lives has a head start', async (t) => {
-  const [reason, ms] = await judge({ isServedElsewhere: async () => true });
+  const [reason, ms] = await judge(t, { isServedElsewhere: async () => true });
   t.equal(reason, undefined);
-  t.ok(ms >= patience.tie, `${ms} ms`);
-  const found = await judge({ isServedElsewhere: async () => true, isMember: inTurn(false, true) });
+  t.equal(ms, patience.tie);
+  const found = await judge(t, { isServedElsewhere: async () => true, isMember: inTurn(false, true) });
   t.equal(found[0], 'it has joined the cluster again');
 });
 
 test('a node that is alone and to be fenced lets the other one fence first', async (t) => {
-  const [reason, ms] = await judge({ isDoomed: async () => true });
+  const [reason, ms] = await judge(t, { isDoomed: async () => true });
   t.equal(reason, undefined, 'if nobody has, the other one is dead');
-  t.ok(ms >= 2 * patience.tie, `${ms} ms`);
+  t.equal(ms, 2 * patience.tie);
 });
 
 /** Runs the agent as Pacemaker does (a text for stdin), or as a person does (words). */

@@ -72,7 +72,7 @@ test('this boot', async (t) => {
 
 /** spawn returns in the middle of the child's exec, when the kernel may not show its arguments yet. */
 function hasBegun(pid = 0): Promise<void> {
-  return waitUntil(async () => commandLine(pid) !== '', 5000, 'the child shows its arguments');
+  return waitUntil(async () => commandLine(pid) !== '', 60_000, 'the child shows its arguments');
 }
 
 test('a process is told from a later one with its number', async (t) => {

@@ -1,12 +1,8 @@
+import { writeFileSync } from 'node:fs';
 import { test } from 'tap';
 import { failureText, run, runOk } from '../../../lib/host/programs/run';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { failureFrom } from '../support';
-
-async function timed<T>(work: Promise<T>): Promise<[result: T, ms: number]> {
-  const before = performance.now();
-  return [await work, performance.now() - before];
-}
 
 test('what a command says and how it ends', async (t) => {
   const result = await run('sh', ['-c', 'echo out; echo err >&2; exit 3']);
@@ -51,25 +47,27 @@ test('standard input is the given text, or nothing', async (t) => {
 });
 
 test('a command that is too slow is killed, and what it said until then is kept', async (t) => {
-  const slow = run('sh', ['-c', 'echo begun; exec sleep 60'], { timeoutMs: 300 });
-  const [result, ms] = await timed(slow);
+  const timers = t.capture(globalThis, 'setTimeout', setTimeout);
+  // The time limit expires as soon as the command has said something.
+  const expire = () =>
+    timers
+      .args()
+      .find(([, ms]) => ms === 600_000)?.[0]();
+  const result = await run('sh', ['-c', 'echo begun; exec sleep infinity'], { timeoutMs: 600_000, onOutput: expire });
   t.match(result, { code: undefined, timedOut: true, stdout: 'begun' });
-  t.ok(ms < 2000, `${ms} ms`);
-  t.equal(failureText(result), "sh -c 'echo begun; exec sleep 60' timed out: begun");
+  t.equal(failureText(result), "sh -c 'echo begun; exec sleep infinity' timed out: begun");
 });
 
 test('the deadline can only shorten the limit', async (t) => {
-  const [short, ms] = await timed(run('sleep', ['60'], { timeoutMs: 60_000, deadline: Deadline.in(300) }));
-  t.equal(short.timedOut, true);
-  t.ok(ms < 2000, `${ms} ms`);
-  const [limited] = await timed(run('sleep', ['60'], { timeoutMs: 200, deadline: Deadline.in(60_000) }));
-  t.equal(limited.timedOut, true);
+  // The command would succeed within the longer of the two.
+  t.equal((await run('sleep', ['60'], { timeoutMs: 600_000, deadline: Deadline.in(300) })).timedOut, true);
+  t.equal((await run('sleep', ['60'], { timeoutMs: 200, deadline: Deadline.in(600_000) })).timedOut, true);
 });
 
 test('a process left behind with our pipe does not keep us waiting', async (t) => {
-  const [result, ms] = await timed(run('sh', ['-c', 'echo said; sleep 3 & exit 4']));
-  t.match(result, { code: 4, stdout: 'said', timedOut: false });
-  t.ok(ms < 2500, `${ms} ms`);
+  const result = await run('sh', ['-c', 'sleep 600 & echo $!; exit 4']);
+  t.match(result, { code: 4, stdout: /^[1-9]\d*$/, timedOut: false });
+  t.ok(result.stdout && process.kill(Number(result.stdout)), 'it is still running');
 });
 
 test('a program that is not there', async (t) => {
@@ -93,7 +91,12 @@ test('a command that is killed has no exit code', async (t) => {
 
 test('output is told while it comes', async (t) => {
   const pieces: string[] = [];
-  await run('sh', ['-c', 'echo one; sleep 0.2; echo two'], { onOutput: (piece) => pieces.push(piece) });
+  const seen = `${t.testdir()}/seen`;
+  const onOutput = (piece: string) => {
+    pieces.push(piece);
+    writeFileSync(seen, '');
+  };
+  await run('sh', ['-c', 'echo one; until test -e "$0"; do sleep 0.01; done; echo two', seen], { onOutput });
   t.strictSame(pieces, ['one\n', 'two\n']);
 });
 

@@ -8,10 +8,11 @@ import { setSelfCommand } from '../../../lib/host/programs/self';
 import { recall, remember } from '../../../lib/host/runstate';
 import { mountBehindLinks, onStorage, stuckRecord, toolFor } from '../../../lib/host/storage/storage';
 import { serveStorageRequest } from '../../../lib/host/storage/storagechild';
-import { Deadline } from '../../../lib/ocf/deadline';
+import { Deadline, waitUntil } from '../../../lib/ocf/deadline';
+import { fakeClock } from '../fake-clock';
 import { compiledProgram, failureFrom } from '../support';
 
-const limitMs = 10_000;
+const limitMs = 60_000;
 
 /** A shared directory with one file, and a place for the run state. */
 function scene(t: Test): string {
@@ -50,16 +51,12 @@ test('storage that hangs is a Failure within the limit, and its child is told to
   const shared = scene(t);
   const fifo = join(shared, 'fifo');
   execFileSync('mkfifo', [fifo]); // a read of it waits for a writer that never comes
-  const before = performance.now();
   const failure = await failureFrom(() => onStorage(shared, { op: 'read', path: fifo }, Deadline.in(limitMs), 600));
-  const took = performance.now() - before;
   t.equal(failure.id, 'storage-hung');
   t.match(failure.message, /no answer within 600 ms/);
-  t.ok(took < 1500, `${took} ms`);
   const child = recall(stuckRecord(shared)) as { pid: number } | undefined;
   t.ok(child, 'it is remembered, in case SIGKILL does not reach it');
-  await new Promise((resolve) => setTimeout(resolve, 200));
-  t.equal(identify(child?.pid ?? 0), undefined);
+  t.ok(await waitUntil(() => identify(child?.pid ?? 0) === undefined, Deadline.in(limitMs)), 'it has ended');
   const read = onStorage(shared, { op: 'read', path: join(shared, 'file') }, Deadline.in(limitMs), limitMs);
   t.strictSame(await read, { text: 'text' }, 'storage that answers again is used again');
 });
@@ -67,10 +64,10 @@ test('storage that hangs is a Failure within the limit, and its child is told to
 test('the deadline shortens the limit', async (t) => {
   const shared = scene(t);
   execFileSync('mkfifo', [join(shared, 'fifo')]);
-  const before = performance.now();
   const request = { op: 'read', path: join(shared, 'fifo') } as const;
-  t.equal((await failureFrom(() => onStorage(shared, request, Deadline.in(300), limitMs))).id, 'storage-hung');
-  t.ok(performance.now() - before < 1200);
+  fakeClock(t);
+  const failure = await failureFrom(() => onStorage(shared, request, Deadline.in(300), limitMs));
+  t.match(failure, { id: 'storage-hung', message: /within 300 ms/ });
 });
 
 test('while a child hangs no second one is started', async (t) => {

@@ -1,16 +1,17 @@
 import { test } from 'tap';
 import { withLock } from '../../lab/lock';
+import { waitUntil } from '../../lab/processes';
 
 test('one at a time, in any order of failure', async (t) => {
   const name = `test/${process.pid}`;
   const events: string[] = [];
+  let waited = false;
   const task = (label: string, fails: boolean) => async () => {
     events.push(`${label} begins`);
-    await new Promise((resolve) => setTimeout(resolve, 30));
+    await waitUntil(() => waited, 60_000, 'the second task waits');
     events.push(`${label} ends`);
     if (fails) throw new Error(label);
   };
-  let waited = false;
   const first = withLock(name, task('first', true));
   const second = withLock(name, task('second', false), { onWait: () => (waited = true) });
   await t.rejects(first, { message: 'first' });

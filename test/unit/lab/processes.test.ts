@@ -4,7 +4,8 @@ import { test } from 'tap';
 import { findProcesses, identify, isAlive, isInit, kill, waitUntil } from '../../lab/processes';
 
 test('a process is known by number and start time', async (t) => {
-  const child = spawn('sleep', ['31.4159']);
+  const seconds = `600.${process.pid}`;
+  const child = spawn('sleep', [seconds]);
   t.teardown(() => child.kill('SIGKILL'));
   const id = identify(child.pid ?? 0);
   if (id === undefined) throw new Error('a running process is not found');
@@ -12,8 +13,8 @@ test('a process is known by number and start time', async (t) => {
   t.notOk(isAlive({ ...id, startTime: '1' }), 'another process had that number before');
   t.notOk(isInit(id.pid), 'it is not number 1 of a namespace');
   await waitUntil(
-    () => findProcesses((argv) => argv[1] === '31.4159').length === 1,
-    5_000,
+    () => findProcesses((argv) => argv[1] === seconds).length === 1,
+    60_000,
     'it is found by its arguments',
   );
   const ended = once(child, 'exit');

@@ -4,6 +4,7 @@ import { runAction } from '../../../lib/ocf/dispatch';
 import { Failure } from '../../../lib/ocf/failure';
 import type { ParameterTable } from '../../../lib/ocf/parameters';
 import { ReturnCode } from '../../../lib/ocf/returncodes';
+import { fakeClock } from '../fake-clock';
 
 const parameters = {
   color: { type: 'string', required: true, oneOf: ['red', 'blue'], shortdesc: 'color', longdesc: 'The color.' },
@@ -124,6 +125,7 @@ test('stop never refuses for a bad parameter', async (t) => {
 });
 
 test('a stop that fails is tried once more, a start is not', async (t) => {
+  fakeClock(t);
   let calls = 0;
   const failing = (times: number) => async () => {
     if (++calls <= times) throw new Failure('some-id', `failure ${calls}`);
@@ -136,9 +138,9 @@ test('a stop that fails is tried once more, a start is not', async (t) => {
   t.match(await act(fake({ start: failing(9) }), 'start'), { code: 1, stderr: /failure 1\n$/ });
   t.equal(calls, 1);
   const unknown = new Failure('bad-parameter', 'nothing known', ReturnCode.configured);
-  const before = performance.now();
-  t.equal((await act(fake({ stop: () => Promise.reject(unknown) }), 'stop')).code, 6);
-  t.ok(performance.now() - before < 400, 'what a parameter is to blame for is not tried again');
+  const stop = t.captureFn(() => Promise.reject(unknown));
+  t.equal((await act(fake({ stop }), 'stop')).code, 6);
+  t.equal(stop.calls.length, 1, 'what a parameter is to blame for is not tried again');
 });
 
 test('what is wrong across parameters is 6 too', async (t) => {
@@ -185,14 +187,16 @@ test('only root may act; meta-data is for everybody', async (t) => {
 
 test('when the time is up the agent answers itself, with the reason', async (t) => {
   const forever = fake({ start: () => new Promise(() => undefined) });
-  const before = performance.now();
+  fakeClock(t);
+  const timers = t.capture(globalThis, 'setTimeout', setTimeout);
   const { code, stderr } = await act(forever, 'start', { OCF_RESKEY_CRM_meta_timeout: '400' });
   t.equal(code, 1);
   t.match(stderr, /^ocf-exit-reason:\[timeout\] start did not finish in time; .*\n$/);
-  t.ok(performance.now() - before < 390, 'before the cluster would have killed it');
+  t.equal(timers.args()[0]?.[1], 200, 'before the cluster would have killed it');
 });
 
 test('the action learns what surrounds it', async (t) => {
+  fakeClock(t);
   let seen: ActionContext | undefined;
   const agent = fake({
     monitor: async (_values, context) => {
@@ -208,8 +212,7 @@ test('the action learns what surrounds it', async (t) => {
     OCF_RESKEY_CRM_meta_timeout: '20000',
   });
   t.match(seen, { instance: 'f1', node: 'mn2', isProbe: false, depth: 10 });
-  const left = seen?.deadline.remaining() ?? 0;
-  t.ok(left > 15_000 && left <= 19_000, `${left} ms`);
+  t.equal(seen?.deadline.remaining(), 19_000);
   await act(agent, 'monitor');
   t.match(seen, { instance: 'fake', node: undefined, isProbe: true, depth: 0 });
 });

@@ -1,6 +1,7 @@
 import { test } from 'tap';
 import { Deadline, waitUntil } from '../../../lib/ocf/deadline';
 import { actionBudget, readEnvironment } from '../../../lib/ocf/dispatch';
+import { fakeClock } from '../fake-clock';
 
 test('a monitor without an interval is a probe; other actions never are', async (t) => {
   t.equal(readEnvironment('monitor', {}).isProbe, true);
@@ -39,15 +40,16 @@ test('the agent answers before the cluster kills it', async (t) => {
 });
 
 test('a deadline divides the time that is left', async (t) => {
+  fakeClock(t);
   const deadline = Deadline.in(1000);
-  t.ok(deadline.remaining() > 900 && deadline.remaining() <= 1000);
+  t.equal(deadline.remaining(), 1000);
   t.equal(deadline.passed(), false);
   t.equal(deadline.limit(50), 50);
-  t.ok(deadline.limit(5000) <= 1000);
-  t.ok(deadline.keeping(800).remaining() <= 200);
+  t.equal(deadline.limit(5000), 1000);
+  t.equal(deadline.keeping(800).remaining(), 200);
   t.equal(deadline.keeping(5000).passed(), true, 'more kept than there is: nothing is left for the step');
-  t.ok(deadline.within(100).remaining() <= 100);
-  t.ok(deadline.within(5000).remaining() <= 1000);
+  t.equal(deadline.within(100).remaining(), 100);
+  t.equal(deadline.within(5000).remaining(), 1000);
 });
 
 test('a deadline that has passed gives 1 ms: to most tools 0 means no limit', async (t) => {
@@ -58,13 +60,13 @@ test('a deadline that has passed gives 1 ms: to most tools 0 means no limit', as
 });
 
 test('waitUntil asks at least once, stops when it holds, and gives up at the deadline', async (t) => {
+  const clock = fakeClock(t);
   let asked = 0;
   t.equal(await waitUntil(() => ++asked > 0, Deadline.in(0)), true);
   t.equal(asked, 1);
   t.equal(await waitUntil(async () => ++asked === 4, Deadline.in(5000), 1), true);
   t.equal(asked, 4);
-  const before = performance.now();
+  const before = clock.now();
   t.equal(await waitUntil(() => false, Deadline.in(60), 20), false);
-  const took = performance.now() - before;
-  t.ok(took >= 55 && took < 1000, `${took} ms`);
+  t.equal(clock.now() - before, 60);
 });

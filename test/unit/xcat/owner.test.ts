@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
+import { uptimeSeconds } from '../../../lib/host/clock';
 import { setSelfCommand } from '../../../lib/host/programs/self';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { readManifest, writeManifest } from '../../../lib/xcat/data/manifest';
@@ -14,6 +15,7 @@ import {
   requireOwnership,
   takeOwnership,
 } from '../../../lib/xcat/data/owner';
+import { fakeClock } from '../fake-clock';
 import { compiledProgram, failureFrom, recordingLog } from '../support';
 
 const me = claimant('mn1');
@@ -31,6 +33,7 @@ function scene(t: Test, record?: unknown) {
   const log = recordingLog();
   const deadline = () => Deadline.in(20_000);
   return {
+    clock: fakeClock(t),
     log,
     write,
     shared,
@@ -57,20 +60,18 @@ test('taken at once too: released by another node, held by this node in an earli
 });
 
 test("taken after the owner has been silent for its timeout, by this node's own clock", async (t) => {
-  const { take, read, log } = scene(t, other);
-  const before = performance.now();
+  const { take, read, log, clock } = scene(t, other);
   await take(800);
-  t.ok(performance.now() - before >= 800);
+  t.equal(clock.now(), 800);
   t.equal(read().node, 'mn1');
   t.match(log.lines.at(-1), /^warning: taking .* over from mn2: its sequence number stood still for 0.8 s$/);
 });
 
 test('refused, naming the owner, while it is alive', async (t) => {
-  const { take, read, shared } = scene(t, other);
+  const { take, read, shared, clock } = scene(t, other);
   const sign = join(shared, '.xcatha', 'owner.alive.mn2');
   writeFileSync(sign, '7');
-  const beat = setTimeout(() => writeFileSync(sign, '8'), 500);
-  t.teardown(() => clearTimeout(beat));
+  clock.after(500, () => writeFileSync(sign, '8'));
   const failure = await failureFrom(() => take(3000));
   t.equal(failure.id, 'owned');
   t.match(failure.message, /is owned by node mn2, which is alive/);
@@ -78,38 +79,31 @@ test('refused, naming the owner, while it is alive', async (t) => {
 });
 
 test('a start by the cluster watches an owner that lives on: it may be letting go', async (t) => {
-  const { shared, write, read, log } = scene(t, other);
+  const { shared, write, read, log, clock } = scene(t, other);
   const sign = join(shared, '.xcatha', 'owner.alive.mn2');
-  let beats = 0;
-  const heart = setInterval(() => writeFileSync(sign, `${++beats}`), 200);
-  t.teardown(() => clearInterval(heart));
-  const take = (limitMs: number) => takeOwnership(shared, claimantFor('mn1'), 1000, Deadline.in(limitMs), log);
-  const began = performance.now();
-  const failure = await failureFrom(() => take(2000));
+  for (let ms = 1000; ms < 40_000; ms += 1000) clock.after(ms, () => writeFileSync(sign, `${ms}`));
+  const take = () => takeOwnership(shared, claimantFor('mn1'), 5000, Deadline.in(20_000), log);
+  const failure = await failureFrom(take);
   t.equal(failure.id, 'owned');
   t.match(failure.message, /is owned by node mn2, which is alive/);
-  t.ok(performance.now() - began > 1000, 'refused only when its time is nearly over');
-  t.ok(performance.now() - began < 2000, 'and before it is');
-  setTimeout(() => {
-    clearInterval(heart);
-    write({ ...other, state: 'released' });
-  }, 500);
-  await take(20_000);
+  t.ok(clock.now() > 15_000, 'refused only when its time is nearly over');
+  t.ok(clock.now() < 20_000, 'and before it is');
+  clock.after(3000, () => write({ ...other, state: 'released' }));
+  await take();
   t.match(read(), { node: 'mn1', byCluster: true });
 });
 
 test('a record that another claim replaced is alive too', async (t) => {
-  const { take, write } = scene(t, other);
-  setTimeout(() => write({ ...other, claim: 'd' }), 500);
+  const { take, write, clock } = scene(t, other);
+  clock.after(500, () => write({ ...other, claim: 'd' }));
   t.equal((await failureFrom(() => take(3000))).id, 'owned');
 });
 
 test('an owner that releases while it is watched is followed at once', async (t) => {
-  const { take, read, write } = scene(t, other);
-  setTimeout(() => write({ ...other, state: 'released' }), 500);
-  const before = performance.now();
+  const { take, read, write, clock } = scene(t, other);
+  clock.after(1000, () => write({ ...other, state: 'released' }));
   await take(5000);
-  t.ok(performance.now() - before < 4000);
+  t.equal(clock.now(), 1000);
   t.equal(read().node, 'mn1');
 });
 
@@ -127,7 +121,7 @@ test('renewing moves the sequence number and nothing else', async (t) => {
   const before = read();
   const sequence = () => readFileSync(join(shared, '.xcatha', 'owner.alive.mn1'), 'utf8');
   const first = sequence();
-  await new Promise((resolve) => setTimeout(resolve, 30)); // the clock behind it ticks every 10 ms
+  while (uptimeSeconds() <= Number(first)) await new Promise(setImmediate); // it ticks every 10 ms
   await renew();
   t.match(first, /^[0-9.]{14}\n$/);
   t.not(sequence(), first);

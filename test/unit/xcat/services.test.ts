@@ -6,6 +6,7 @@ import { attachmentsOf, recordsDirectory } from '../../../lib/xcat/data/layout';
 import { catalogue, serviceNames } from '../../../lib/xcat/services/catalogue';
 import { askedServices, exceptProblem, serviceListProblem, servicesProblem } from '../../../lib/xcat/services/chosen';
 import { retryUnderWay, runService } from '../../../lib/xcat/services/runservice';
+import { fakeClock } from '../fake-clock';
 import { recordingLog, sourceTree } from '../support';
 
 function context(overrides: { retries?: number; retryDelayMs?: number; ms?: number } = {}) {
@@ -45,16 +46,16 @@ test('after the last try it has failed, with what that try said', async (t) => {
 });
 
 test('no try is begun that there is no time for', async (t) => {
+  const clock = fakeClock(t);
   const around = context({ retryDelayMs: 5000, ms: 1000 });
   let tries = 0;
   const work = async () => {
     tries++;
     throw new Error('broken');
   };
-  const before = performance.now();
   await t.rejects(runService('start named', work, around));
   t.equal(tries, 1);
-  t.ok(performance.now() - before < 900);
+  t.equal(clock.now(), 0, 'nor does it wait for one');
 });
 
 test('which services are asked for', async (t) => {

@@ -1,0 +1,24 @@
+import type { Test } from 'tap';
+import { Deadline } from '../../lib/ocf/deadline';
+
+export interface FakeClock {
+  /** Milliseconds since the clock was installed. */
+  now(): number;
+  /** Runs `event` in the first sleep that ends `ms` from now or later. */
+  after(ms: number, event: () => void): void;
+}
+
+/** Freezes the time that deadlines see until the end of the test. Only `Deadline.sleep` advances it, and returns at once. */
+export function fakeClock(t: Test): FakeClock {
+  let now = 0;
+  const events = new Set<{ at: number; event: () => void }>();
+  t.capture(performance, 'now', () => now);
+  t.capture(Deadline.prototype, 'sleep', async function (this: Deadline, ms: number) {
+    now += Math.min(ms, this.remaining());
+    for (const due of [...events].filter(({ at }) => at <= now)) {
+      events.delete(due);
+      due.event();
+    }
+  });
+  return { now: () => now, after: (ms, event) => void events.add({ at: now + ms, event }) };
+}
