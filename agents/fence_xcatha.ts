@@ -1,7 +1,7 @@
 import { heldAddresses, isHeldAndUp } from '../lib/host/network/addresses';
 import { interfaceProblem, kernelNic, linkState, splitAlias } from '../lib/host/network/interfaces';
 import { canonicalIp, ipProblem, sameNetwork } from '../lib/host/network/ipaddress';
-import { isChildOfFencer, isInPartition, isToBeFenced } from '../lib/host/pacemaker';
+import { isChildOfFencer, isInPartition } from '../lib/host/pacemaker';
 import { Deadline, waitUntil } from '../lib/ocf/deadline';
 import type { FenceAgent, FenceAgentDefinition } from '../lib/ocf/fenceagent';
 import type { Log } from '../lib/ocf/log';
@@ -126,7 +126,7 @@ async function viewOf(target: string, values: Values, deadline: Deadline): Promi
   const { ping = [] } = values;
   const hasAddress = () => isHeldAndUp(ip, undefined, undefined);
   return {
-    isDoomed: async () => hasAddress() && isToBeFenced(),
+    isDoomed: async () => hasAddress() && (await import('../lib/host/fencing/node-state.js')).isToBeFenced(),
     isMember: () => isInPartition(target),
     whyCutOff: async () => {
       // A missing interface proves nothing: it may have been renamed.

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
+import { clusterVouches } from '../../host/fencing/node-state';
 import { forgetKeptFiles } from '../../host/files/keptfiles';
-import { clusterVouches } from '../../host/pacemaker';
 import { isTriggerActive, startTrigger, stopTrigger } from '../../host/programs/units';
 import { Deadline } from '../../ocf/deadline';
 import {

@@ -1,5 +1,5 @@
-import { lastFenced } from '../../host/fencing-history';
-import { clusterCanFence, pacemakerRuns } from '../../host/pacemaker';
+import { lastFenced, stateIfKnown } from '../../host/fencing/node-state';
+import { pacemakerRuns } from '../../host/pacemaker';
 import { failureText, run } from '../../host/programs/run';
 import { programOnStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
@@ -87,7 +87,8 @@ export async function requireRestAfterSilence(
 ): Promise<void> {
   if (!pacemakerRuns()) return;
   const { node } = owner;
-  if (mayFence && (await clusterCanFence(node, deadline)) !== false) {
+  const state = await stateIfKnown(deadline);
+  if (mayFence && (!state || (state.fencingEnabled && state.nodes.some(({ name }) => name === node)))) {
     await awaitRest(directory, owner, deadline, log);
   } else if (await reportsHanging(node, deadline)) {
     throw new Failure('owned', `${node} may still write to the shared data: repair its storage, or reboot it`);

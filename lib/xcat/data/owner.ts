@@ -1,7 +1,6 @@
 import { uptimeSeconds } from '../../host/clock';
 import { jsonValue } from '../../host/files/json';
 import { staticHostname } from '../../host/names/static-hostname';
-import { clusterVouches } from '../../host/pacemaker';
 import { bootId } from '../../host/runstate';
 import { isNetworkMount, mountOf, readMounts } from '../../host/storage/mounts';
 import { onStorage, programOnStorage } from '../../host/storage/storage';
@@ -92,6 +91,7 @@ async function awaitEnd(
   log: Log,
 ): Promise<OwnerRecord | undefined> {
   const { awaitRest, proofOfRest, requireRestAfterSilence } = await import('./late-writes.js');
+  const { clusterVouches } = await import('../../host/fencing/node-state.js');
   const areBothResources = (other: OwnerRecord) => other.byCluster === true && me.byCluster === true;
   if (await clusterVouches(owner.node, areBothResources(owner) ? 'clear' : 'dead', deadline)) {
     // A set-up has nobody fenced.

@@ -6,10 +6,11 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'tap';
 import { uptimeSeconds } from '../../../lib/host/clock';
+import { parseClusterState } from '../../../lib/host/cluster/crm-mon';
+import { vouches } from '../../../lib/host/fencing/node-state';
 import { readLocalFile } from '../../../lib/host/files/localfile';
 import { contentOf, scratchFile } from '../../../lib/host/files/scratchfile';
 import { listenersAmong, listeningPorts, whoListens } from '../../../lib/host/network/ports';
-import { vouches } from '../../../lib/host/pacemaker';
 import { commandLine, findProcesses, identify, stillRuns } from '../../../lib/host/programs/processes';
 import { bootId, forget, recall, remember } from '../../../lib/host/runstate';
 import { waitUntil } from '../../lab/processes';
@@ -151,27 +152,27 @@ test('a known listener is proof as long as its very socket is open', async (t) =
 });
 
 /** What crm_mon 2.1.5 says of two nodes. */
-function crmMon(fencing: string, online: string, unclean: string, root = 'pacemaker-result'): string {
+function crmMon(fencing: string, online: string, unclean: string, root = 'pacemaker-result') {
   const option = root === 'crm_mon' ? 'fencing-enabled' : 'stonith-enabled';
-  return `<${root}><summary><cluster_options ${option}="${fencing}"/></summary><nodes>
+  return parseClusterState(`<${root}><summary><cluster_options ${option}="${fencing}"/></summary><nodes>
     <node name="mn1" online="true" unclean="false"/>
-    <node name="mn2" online="${online}" unclean="${unclean}"/></nodes></${root}>`;
+    <node name="mn2" online="${online}" unclean="${unclean}"/></nodes></${root}>`);
 }
 
 test('the cluster vouches for the death of a node that is offline and fenced, and for no other', async (t) => {
-  t.equal(await vouches(crmMon('true', 'false', 'false'), 'mn2', 'dead'), true);
-  t.equal(await vouches(crmMon('true', 'false', 'false', 'crm_mon'), 'mn2', 'dead'), true, 'Pacemaker 3.0.2 on');
-  t.equal(await vouches(crmMon('true', 'true', 'false'), 'mn2', 'dead'), false, 'online');
-  t.equal(await vouches(crmMon('true', 'false', 'true'), 'mn2', 'dead'), false, 'still to be fenced');
-  t.equal(await vouches(crmMon('false', 'false', 'false'), 'mn2', 'dead'), false, 'no fencing');
-  t.equal(await vouches(crmMon('true', 'false', 'false'), 'mn3', 'dead'), false, 'not of this cluster');
-  t.equal(await vouches('<pacemaker-result/>', 'mn2', 'dead'), false);
+  t.equal(vouches(await crmMon('true', 'false', 'false'), 'mn2', 'dead'), true);
+  t.equal(vouches(await crmMon('true', 'false', 'false', 'crm_mon'), 'mn2', 'dead'), true, 'Pacemaker 3.0.2 on');
+  t.equal(vouches(await crmMon('true', 'true', 'false'), 'mn2', 'dead'), false, 'online');
+  t.equal(vouches(await crmMon('true', 'false', 'true'), 'mn2', 'dead'), false, 'still to be fenced');
+  t.equal(vouches(await crmMon('false', 'false', 'false'), 'mn2', 'dead'), false, 'no fencing');
+  t.equal(vouches(await crmMon('true', 'false', 'false'), 'mn3', 'dead'), false, 'not of this cluster');
+  t.equal(vouches(await parseClusterState('<pacemaker-result/>'), 'mn2', 'dead'), false);
 });
 
 test('that a node has nothing of what starts here it vouches for with fencing alone, and of its own nodes', async (t) => {
-  t.equal(await vouches(crmMon('true', 'true', 'false'), 'mn2', 'clear'), true, 'online');
-  t.equal(await vouches(crmMon('true', 'false', 'false'), 'mn2', 'clear'), true, 'dead');
-  t.equal(await vouches(crmMon('true', 'true', 'true'), 'mn2', 'clear'), false, 'still to be fenced');
-  t.equal(await vouches(crmMon('false', 'true', 'false'), 'mn2', 'clear'), false, 'no fencing');
-  t.equal(await vouches(crmMon('true', 'true', 'false'), 'mn3', 'clear'), false, 'not of this cluster');
+  t.equal(vouches(await crmMon('true', 'true', 'false'), 'mn2', 'clear'), true, 'online');
+  t.equal(vouches(await crmMon('true', 'false', 'false'), 'mn2', 'clear'), true, 'dead');
+  t.equal(vouches(await crmMon('true', 'true', 'true'), 'mn2', 'clear'), false, 'still to be fenced');
+  t.equal(vouches(await crmMon('false', 'true', 'false'), 'mn2', 'clear'), false, 'no fencing');
+  t.equal(vouches(await crmMon('true', 'true', 'false'), 'mn3', 'clear'), false, 'not of this cluster');
 });

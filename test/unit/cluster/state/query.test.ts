@@ -36,8 +36,8 @@ test('of two sets that stop the group and start it the first one counts', async 
 test('what runs where, from crm_mon of Pacemaker 2.1.5', async (t) => {
   const status = await parseSituation(expected('crm_mon-started.xml'));
   t.same(status.nodes, [
-    { name: 'mn1', online: true, standby: false, maintenance: false, unclean: false },
-    { name: 'mn2', online: false, standby: false, maintenance: false, unclean: true },
+    { name: 'mn1', id: '1', online: true, isMember: true, standby: false, maintenance: false, unclean: false },
+    { name: 'mn2', id: '2', online: false, isMember: false, standby: false, maintenance: false, unclean: true },
   ]);
   t.equal(status.activeNode, 'mn1');
   t.same(

@@ -49,6 +49,23 @@ test('what it says after a node was fenced', async (t) => {
   t.equal(await failureOf(() => parseSituation('Connection refused')), 'unreadable-xml');
 });
 
+test('fail counts come with their migration thresholds', async (t) => {
+  const { failCounts } = await parseSituation(recorded('crm_mon-barred.xml'));
+  const banned = {
+    resource: 'xcat-vip',
+    count: 1_000_000,
+    migrationThreshold: 3,
+    lastFailure: 'Thu Dec 17 22:20:19 2026',
+  };
+  t.same(
+    failCounts.toSorted((one, other) => one.node.localeCompare(other.node)),
+    [
+      { ...banned, node: 'mn1' },
+      { ...banned, node: 'mn2' },
+    ],
+  );
+});
+
 test('what the cluster remembers of each operation', async (t) => {
   const history = operations(await parseCib(recorded('cib-fenced.xml')));
   const start = history.find(({ resource, task }) => resource === 'xcat-services' && task === 'start');
