@@ -98,7 +98,7 @@ async function runInternal([role, ...args]: readonly string[]): Promise<number> 
     return 0;
   }
   if (role === 'written') return (await import('./agents/xcat-shareddata.js')).awaitWritten(args);
-  if (role === 'carry') return (await import('./agents/xcat-services.js')).saveChanges();
+  if (role === 'carry') return (await import('./lib/xcat/services/save-state.js')).saveChanges();
   if (role === 'tidy') return (await import('./lib/cli/tidy.js')).runTidy();
   if (role === 'retry') return (await import('./lib/cli/retry.js')).runRetry();
   return 2;

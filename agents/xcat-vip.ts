@@ -1,31 +1,13 @@
-import { uptimeSeconds } from '../lib/host/clock';
-import {
-  changingNames,
-  currentHostname,
-  hostNameProblem,
-  hostnameNeededBy,
-  isHostnameFixed,
-  restoreHostname,
-  setTemporaryHostname,
-} from '../lib/host/names/hostname';
-import {
-  hostnameOf,
-  isInPlace,
-  lossText,
-  type NameSetting,
-  nameSettings,
-  ownNameOf,
-  putNameSettings,
-  undoNameSettings,
-} from '../lib/host/names/nameservice';
-import { type HeldAddress, heldAddresses, isHeldAndUp, placesText, removeAddress } from '../lib/host/network/addresses';
-import { interfaceProblem, kernelNic, linkState, placeFor, splitAlias } from '../lib/host/network/interfaces';
+import { hostNameProblem } from '../lib/host/names/hostname';
+import { ownNameOf } from '../lib/host/names/nameservice';
+import { interfaceProblem } from '../lib/host/network/interfaces';
 import { canonicalIp, familyOf, ipProblem, netmaskProblem, prefixLength } from '../lib/host/network/ipaddress';
-import { ResourceMemory } from '../lib/host/runstate';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
-import { Failure, messageOf } from '../lib/ocf/failure';
+import { Failure } from '../lib/ocf/failure';
 import type { KnownValues, ParameterTable, ParameterValues } from '../lib/ocf/parameters';
 import { ReturnCode } from '../lib/ocf/returncodes';
+import { addressConflict, addressProblem, expectedNic, nameDrift } from '../lib/xcat/vip/monitor';
+import { vipState } from '../lib/xcat/vip/state';
 
 const parameters = {
   ip: {
@@ -134,20 +116,6 @@ nameserver, host names looked up in files first. Stop restores exactly what was 
 
 type Values = ParameterValues<typeof parameters>;
 
-/** What start chose and did, for later actions until the next boot. */
-interface Memory {
-  readonly address: HeldAddress;
-  /** The parameter nic as it was given: an alternative name of the interface, perhaps. */
-  readonly asked?: string | undefined;
-  readonly hostname: string | undefined;
-  /** When the start has asked the network for the address, in seconds after boot. */
-  readonly askedAt?: number;
-  /** Whether the address is a name server of this node. */
-  readonly nameserver?: boolean;
-}
-
-const memory = new ResourceMemory<Memory>('vip', definition.name, { address: 'object' });
-
 export const agent: Agent<typeof parameters> = { definition, actions: { start, stop, monitor, validate } };
 
 function validate({ ip, cidr_netmask: netmask }: Values): string | undefined {
@@ -156,183 +124,47 @@ function validate({ ip, cidr_netmask: netmask }: Values): string | undefined {
 }
 
 async function start(values: Values, context: ActionContext): Promise<void> {
-  const { deadline, log } = context;
-  // Loaded here, and not by every monitor.
-  const { claimAddress } = await import('../lib/host/network/claim.js');
-  const { announceInBackground } = await import('../lib/host/network/neighbours.js');
+  const { planAddress, stopStrayXcatd, bringUpAddress, applyNames } = await import('../lib/xcat/vip/start.js');
   const ip = canonicalIp(values.ip);
-  const earlier = memory.recall(context.instance);
+  const earlier = vipState.recall(context.instance);
   if (earlier && earlier.address.ip !== ip) await stop(values, context);
-  const nic = values.nic === undefined ? undefined : await kernelNic(values.nic, deadline);
-  const held = await heldAddresses(deadline);
-  const address = placeFor(ip, nic, values.cidr_netmask, held);
-  const hostname = values.set_hostname ? hostnameOf(ip, values.hostname) : undefined;
-  requireInterface(address.nic, values.check_link);
-  const own: Memory = { address, asked: values.nic, hostname, nameserver: values.set_nameserver };
-  memory.remember(context.instance, own);
+  const state = await planAddress(ip, values, context);
   await stopStrayXcatd(context);
-  const added = await claimAddress(address, held, values.conflict_check, deadline);
-  if (added && values.conflict_check) memory.remember(context.instance, { ...own, askedAt: uptimeSeconds() });
-  if (added) log.info(`added ${address.ip}/${address.prefix} to ${address.nic}`);
-  await announceInBackground(address, values.announce_count, values.announce_interval).catch((error: unknown) =>
-    log.warning(`${address.ip} could not be announced to the network: ${messageOf(error)}`),
-  );
-  await changingNames(deadline, () => putNames(own, context));
-}
-
-/** Before the shared data is attached, a running xcatd works on this node's own data and must not answer at the address. */
-async function stopStrayXcatd({ deadline, log }: ActionContext): Promise<void> {
-  const { attachedSet } = await import('../lib/xcat/data/attached.js');
-  const { localSet } = await import('../lib/xcat/data/manifest.js');
-  const { endXcatdOnOwnData } = await import('../lib/xcat/services/stop.js');
-  if (localSet() === undefined || attachedSet() !== undefined) return;
-  // xcat-shareddata fails where it still runs.
-  await endXcatdOnOwnData(deadline.keeping(10_000), log).catch((error: unknown) => log.warning(messageOf(error)));
-}
-
-async function putNames(own: Memory, { instance, deadline, log }: ActionContext): Promise<void> {
-  const others = memory.all(instance);
-  // A setting that fails does not make the start fail: it is logged now, and monitor reports it as long as it is missing.
-  const names = await putNameSettings(settingsOf(own), deadline, others.flatMap(settingsOf));
-  for (const text of names.done) log.info(text);
-  for (const text of names.left) log.warning(text);
-  // The node keeps the name that another address has given it.
-  if (own.hostname === undefined || namesOf(others).includes(currentHostname())) return;
-  const needed = hostnameNeededBy();
-  if (needed) log.info(`the host name stays ${currentHostname()}: ${needed} needs it`);
-  else await setTemporaryHostname(own.hostname, deadline);
-}
-
-function settingsOf({ address, hostname, nameserver = true }: Memory): NameSetting[] {
-  return nameSettings(address, hostname, nameserver);
-}
-
-function namesOf(addresses: readonly Memory[]): string[] {
-  return addresses.flatMap(({ hostname }) => hostname ?? []);
-}
-
-function requireInterface(nic: string, checkLink: boolean): void {
-  const state = linkState(nic);
-  if (state === 'absent')
-    throw new Failure('nic-absent', `there is no interface ${nic} on this node`, ReturnCode.installed);
-  if (state === 'down' && checkLink)
-    throw new Failure('link-down', `interface ${nic} has no link; check its cable and switch`);
+  await bringUpAddress(state, values, context);
+  await applyNames(state, context);
 }
 
 /** Restores the names first, where a failure is only logged, and removes the address last and checks it: two nodes must not have it. */
 async function stop(values: KnownValues<typeof parameters>, context: ActionContext): Promise<void> {
-  const { deadline, log } = context;
-  const known = memory.recall(context.instance);
+  const { restoreNames, resetConnections, takeDownAddress } = await import('../lib/xcat/vip/stop.js');
+  const state = vipState.recall(context.instance);
   // The parameter may have changed since the start.
-  const ip = known?.address.ip ?? (values.ip === undefined ? undefined : canonicalIp(values.ip));
+  const ip = state?.address.ip ?? (values.ip === undefined ? undefined : canonicalIp(values.ip));
   if (ip === undefined) {
     const text = 'parameter ip is missing or invalid, and nothing was started here';
     throw new Failure('bad-parameter', text, ReturnCode.configured);
   }
-  const virtualName = values.set_hostname ? (values.hostname ?? ownNameOf(ip)) : undefined;
+  const hostname = state?.hostname ?? (values.set_hostname ? (values.hostname ?? ownNameOf(ip)) : undefined);
   // The last seconds are reserved for the address.
-  const before = deadline.keeping(5000);
-  memory.leave(context.instance);
-  const back = () => restoreNames(ip, known?.hostname ?? virtualName, { ...context, deadline: before });
-  await changingNames(before, back);
-  if (values.cut_connections) await cut(ip, { ...context, deadline: before });
-  let error: string | undefined;
-  for (const address of await addressesOf(ip, context)) {
-    log.info(`removing ${ip}/${address.prefix} from ${address.nic}`);
-    error = (await removeAddress(address, deadline)) ?? error;
-  }
-  const [left] = await addressesOf(ip, context);
-  if (left)
-    throw new Failure('vip-stays', `${ip} is still on ${left.nic} after it was removed${error ? `: ${error}` : ''}`);
-  memory.forget(context.instance);
-}
-
-/** Restores the node's own names, except for entries of its other addresses. */
-async function restoreNames(ip: string, hostname: string | undefined, { instance, deadline, log }: ActionContext) {
-  const others = memory.all(instance);
-  const tryOrWarn = (work: Promise<void>) =>
-    work.catch((error: unknown) => log.warning(`names of this node were not restored: ${messageOf(error)}`));
-  await tryOrWarn(restoreHostname(hostname, deadline, namesOf(others)));
-  await tryOrWarn(undoNameSettings(ip, deadline, others.flatMap(settingsOf)));
-}
-
-/** While the address is still there, so that the reset packets come from it. */
-async function cut(ip: string, { deadline, log }: ActionContext): Promise<void> {
-  const { cutConnections } = await import('../lib/host/network/neighbours.js');
-  const { cut: ended, left } = await cutConnections(ip, deadline);
-  if (ended > 0) log.info(`connections at ${ip} that were cut: ${ended}`);
-  if (left > 0)
-    log.warning(`connections at ${ip} that were not cut: ${left}; has the kernel CONFIG_INET_DIAG_DESTROY?`);
-}
-
-async function addressesOf(ip: string, { deadline }: ActionContext): Promise<HeldAddress[]> {
-  return (await heldAddresses(deadline)).filter((address) => address.ip === ip);
+  const early = { ...context, deadline: context.deadline.keeping(5000) };
+  vipState.leave(context.instance);
+  await restoreNames(ip, hostname, early);
+  if (values.cut_connections) await resetConnections(ip, early);
+  await takeDownAddress(ip, context);
+  vipState.forget(context.instance);
 }
 
 async function monitor(values: Values, context: ActionContext): Promise<Outcome> {
-  const known = memory.recall(context.instance);
-  const ip = canonicalIp(values.ip);
-  // The kernel's name is looked up only where the parameter has an alternative name that start has not recorded.
-  const isKnown = values.nic === undefined || values.nic === known?.asked;
-  const nic = isKnown ? known?.address.nic : splitAlias(await kernelNic(values.nic, context.deadline)).nic;
-  const prefix = values.cidr_netmask === undefined ? known?.address.prefix : prefixLength(values.cidr_netmask);
-  if (!isHeldAndUp(ip, nic, prefix)) {
-    const absence = await whyNotHeld(ip, nic, prefix, values.check_link, context);
-    if (absence) return absence;
-  }
-  // The first monitors follow the start at once, and under load the cluster starts nothing else before they have ended.
-  const hasJustAsked = known?.askedAt !== undefined && uptimeSeconds() - known.askedAt < 1;
-  // Before the names: problems with these may last.
-  if (context.depth >= 10 && nic !== undefined && !hasJustAsked) {
-    const { otherHostAnswering } = await import('../lib/host/network/neighbours.js');
-    const other = await otherHostAnswering(ip, nic, context.deadline, true);
-    const reason = `the host with hardware address ${other} also answers for ${ip} on ${nic}; find it and take the address away`;
-    if (other !== undefined) return { code: ReturnCode.degraded, id: 'vip-duplicate', reason };
-  }
-  return (known && driftOf(values, known, context)) ?? { code: ReturnCode.success };
-}
-
-/** Finds out whether the address is gone, elsewhere, or only without link. A probe needs no reason. */
-async function whyNotHeld(
-  ip: string,
-  nic: string | undefined,
-  prefix: number | undefined,
-  checkLink: boolean,
-  context: ActionContext,
-): Promise<Outcome | undefined> {
-  const places = await addressesOf(ip, context);
-  const [held] = places;
-  const notRunning = (id: string, reason: string): Outcome =>
-    context.isProbe ? { code: ReturnCode.notRunning } : { code: ReturnCode.notRunning, id, reason };
-  if (!held) {
-    if (nic !== undefined && linkState(nic) === 'absent') {
-      return notRunning('nic-absent', `there is no interface ${nic} on this node, and ${ip} on no other`);
-    }
-    return notRunning('vip-gone', `${ip} is on no interface of this node; was it removed by hand?`);
-  }
-  const isWrong = (place: HeldAddress) =>
-    (nic !== undefined && place.nic !== nic) || (prefix !== undefined && place.prefix !== prefix);
-  if (places.length > 1 || isWrong(held) || held.detection === 'failed') {
-    if (context.isProbe) return { code: ReturnCode.notRunning };
-    if (held.detection === 'failed')
-      throw new Failure('vip-taken', `another host has claimed ${ip} on ${held.nic}, and the kernel has given it up`);
-    const expected = `expected only /${prefix ?? held.prefix} on ${nic ?? held.nic}`;
-    throw new Failure('vip-elsewhere', `${placesText(places)}, ${expected}`);
-  }
-  if (!checkLink || linkState(held.nic) === 'up') return undefined;
-  return notRunning('link-down', `interface ${held.nic} of ${ip} has no link; check its cable and switch`);
-}
-
-/** Changes of name files or of the host name: reported as degraded, not a failure. */
-function driftOf(values: Values, { address, hostname }: Memory, { instance }: ActionContext): Outcome | undefined {
-  const degraded = { code: ReturnCode.degraded };
-  const current = currentHostname();
-  const isRight = () => namesOf(memory.all(instance)).includes(current) || isHostnameFixed();
-  if (hostname !== undefined && current !== hostname && !isRight()) {
-    return { ...degraded, id: 'names-drift', reason: `the host name is ${current}, expected ${hostname}` };
-  }
-  const lost = nameSettings(address, hostname, values.set_nameserver).find((setting) => !isInPlace(setting));
-  if (!lost) return undefined;
-  if (lost.keeper === undefined) return { ...degraded, id: 'names-drift', reason: lossText(lost) };
-  return { ...degraded, id: 'resolver-foreign', reason: lossText(lost) };
+  const state = vipState.recall(context.instance);
+  const expected = {
+    ip: canonicalIp(values.ip),
+    nic: await expectedNic(values.nic, state, context),
+    prefix: values.cidr_netmask === undefined ? state?.address.prefix : prefixLength(values.cidr_netmask),
+  };
+  const problem =
+    (await addressProblem(expected, values.check_link, context)) ??
+    (await addressConflict(expected, state, context)) ??
+    // Last: it may persist, and would hide the others.
+    (state && nameDrift({ ...state, nameserver: values.set_nameserver }, context));
+  return problem ?? { code: ReturnCode.success };
 }

@@ -1,15 +1,8 @@
-import type { HeldAddress } from '../host/network/addresses';
 import { sameNetwork } from '../host/network/ipaddress';
 import { literalPattern, pseudoPathsIn } from '../host/storage/submounts';
 import { wordsOf } from '../ocf/parameters';
 import type { Row } from './client';
-import type { NodeRecord } from './data/manifest';
-
-/** The numbers of the accounts that own something in a tree, root aside. */
-export interface FileOwners {
-  readonly users: readonly number[];
-  readonly groups: readonly number[];
-}
+import type { FileOwners, NamedInterfaces, NodeRecord, OwnAddress } from './data/manifest';
 
 type AccountsOfNode = Required<Pick<NodeRecord, 'node' | 'accounts'>>;
 
@@ -101,19 +94,7 @@ function freeNumber(like: number, taken: ReadonlySet<number>): number {
   return number;
 }
 
-export type OwnAddress = Pick<HeldAddress, 'nic' | 'ip' | 'prefix'>;
-
 type AddressesOfNode = Required<Pick<NodeRecord, 'node' | 'addresses'>>;
-
-/** What xCAT's tables say of the management node's interfaces. */
-export interface NamedInterfaces {
-  /** site.dhcpinterfaces; empty where it is not set. */
-  readonly dhcp: string;
-  /** site.dnsinterfaces, if set. */
-  readonly dns?: string;
-  /** networks.mgtifname of the networks that the management node is in. Kea goes by them where the site does not say. */
-  readonly networks: readonly string[];
-}
 
 export function namedInterfaces(site: readonly Row[], networks: readonly Row[]): NamedInterfaces {
   const local = networks.flatMap(({ mgtifname = '' }) => (mgtifname === '' || isRemote(mgtifname) ? [] : [mgtifname]));

@@ -15,7 +15,9 @@ interface Room {
  * that ends in .ts is one file, any other a folder with all that is in it.
  */
 const rooms: Readonly<Record<string, Room>> = {
-  'xcatha.ts': { ours: ['agents', 'lib/cli', 'lib/host', 'lib/ocf', 'lib/release.ts'] },
+  'xcatha.ts': {
+    ours: ['lib/xcat/services/save-state.ts', 'agents', 'lib/cli', 'lib/host', 'lib/ocf', 'lib/release.ts'],
+  },
   agents: { ours: ['lib/ocf', 'lib/host', 'lib/xcat', 'lib/database'] },
   'lib/ocf': { ours: [] },
   'lib/host': {

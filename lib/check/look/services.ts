@@ -1,7 +1,8 @@
 import { registeredParameters } from '../../cluster/state/group';
 import type { Cluster } from '../../cluster/state/readiness';
 import type { Deadline } from '../../ocf/deadline';
-import { type Expected, installedServices, missingServices } from '../../xcat/services/expected';
+import type { Expected } from '../../xcat/services/chosen';
+import { installedServices, missingServices } from '../../xcat/services/expected';
 import { running } from '../../xcat/services/running';
 import { roleServices } from '../../xcat/services/takeover';
 

@@ -4,6 +4,7 @@ import { onStorage, programOnStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { recordsDirectory, standardPaths } from '../../xcat/data/layout';
 import {
+  type FileOwners,
   type NodeRecord,
   readCopiedBack,
   readManifest,
@@ -12,7 +13,7 @@ import {
   storageLimitMs,
 } from '../../xcat/data/manifest';
 import { readOwner } from '../../xcat/data/owner';
-import { type FileOwners, ownersCommand, ownersIn } from '../../xcat/differences';
+import { ownersCommand, ownersIn } from '../../xcat/differences';
 
 /** What is on the shared directory. */
 export type StorageFacts = Awaited<ReturnType<typeof storageFacts>>;

@@ -55,3 +55,8 @@ export function freeName(path: string): string {
     if (!isThere(name)) return name;
   }
 }
+
+/** On the shared directory: where content that is whole waits for a moment before it takes the place of the former one. */
+export function successorPath(source: string): string {
+  return `${source}.xcatha-next`;
+}

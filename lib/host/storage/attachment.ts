@@ -47,11 +47,6 @@ export function keptNewer(path: string): string[] {
   return beside.filter((each) => each.startsWith(newerPath(path)));
 }
 
-/** On the shared directory: where content that is whole waits for a moment before it takes the place of the former one. */
-export function successorPath(source: string): string {
-  return `${source}.xcatha-next`;
-}
-
 /**
  * Notes for attachments that are remembered what will tell later what is ours: a bind mount outlives the mount of the shared
  * directory that it was taken from, and a directory in the place of a link has come after it.

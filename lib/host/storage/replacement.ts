@@ -2,9 +2,9 @@ import { lstatSync, readdirSync, renameSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
 import { syncDirectory } from '../files/atomicfile';
-import { freeName, isThere } from '../files/paths';
+import { freeName, isThere, successorPath } from '../files/paths';
 import { errorLine } from '../programs/error-line';
-import { type Attachment, asidePath, successorPath } from './attachment';
+import { type Attachment, asidePath } from './attachment';
 import { onStorage, programOnStorage } from './storage';
 
 // Content that has replaced a link of ours: `xcatconfig -c`, a package or an administrator has removed the link and made a directory

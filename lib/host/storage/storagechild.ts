@@ -16,8 +16,7 @@ import { errnoOf, messageOf } from '../../ocf/failure';
 import { uptimeSeconds } from '../clock';
 import { syncDirectory, writeDurably } from '../files/atomicfile';
 import { readLocalFile } from '../files/localfile';
-import { freeName, isThere } from '../files/paths';
-import { successorPath } from './attachment';
+import { freeName, isThere, successorPath } from '../files/paths';
 
 /** What this program's own child does on shared storage. Every write is whole and on the disk, or not there at all; but see overwrite. */
 export type OwnRequest =

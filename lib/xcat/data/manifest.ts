@@ -4,11 +4,11 @@ import type { Accounts } from '../../host/accounts';
 import { removeFile, replaceFile } from '../../host/files/atomicfile';
 import { jsonValue, withFields } from '../../host/files/json';
 import { readLocalFile } from '../../host/files/localfile';
+import type { HeldAddress } from '../../host/network/addresses';
 import type { AttachMode } from '../../host/storage/attachment';
 import { onStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
-import type { FileOwners, NamedInterfaces, OwnAddress } from '../differences';
 import { type DatabaseEngine, recordsDirectory } from './layout';
 
 // What the set-up writes down: of the data and of each node on the shared directory, and on each node which data it is for.
@@ -138,6 +138,24 @@ export async function readNodeRecord(
 /** @throws Failure `storage-*`. */
 export function writeNodeRecord(directory: string, record: NodeRecord, deadline: Deadline): Promise<void> {
   return writeShared(directory, nodeRecordPath(directory, record.node), record, deadline);
+}
+
+/** The numbers of the accounts that own something in a tree, root aside. */
+export interface FileOwners {
+  readonly users: readonly number[];
+  readonly groups: readonly number[];
+}
+
+export type OwnAddress = Pick<HeldAddress, 'nic' | 'ip' | 'prefix'>;
+
+/** What xCAT's tables say of the management node's interfaces. */
+export interface NamedInterfaces {
+  /** site.dhcpinterfaces; empty where it is not set. */
+  readonly dhcp: string;
+  /** site.dnsinterfaces, if set. */
+  readonly dns?: string;
+  /** networks.mgtifname of the networks that the management node is in. Kea goes by them where the site does not say. */
+  readonly networks: readonly string[];
 }
 
 /** What the data of a set was when it was taken, for nodes that join: how much it is, and what it needs of every host. */

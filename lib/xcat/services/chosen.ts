@@ -23,6 +23,15 @@ export interface AskedServices {
 
 type Asking = Readonly<Partial<Record<'services' | 'except', readonly string[] | undefined>>>;
 
+/** The parameters of xcat-services. Times in ms. */
+export interface ServiceOptions extends Asking {
+  readonly critical: readonly string[];
+  readonly retries: number;
+  readonly retry_delay: number;
+  readonly regenerate: 'auto' | 'always' | 'never';
+  readonly database: string;
+}
+
 /** Reads the parameters `services` and `except`. Where services are named xcatd is one of them all the same. */
 export function askedServices({ services = [], except = [] }: Asking): AskedServices {
   const areRequired = services.length > 0;
@@ -69,12 +78,22 @@ export function serviceListProblem(text: string, known: readonly string[] = serv
   return unknown === undefined ? undefined : `knows no service "${unknown}"; there are ${known.join(', ')}`;
 }
 
+/** A service that the management node has been running, and the unit that ran it. */
+export interface Expected {
+  readonly name: ServiceName;
+  readonly unit: string;
+}
+
 /** A service that this node runs, and its units: the one that does its work, then those beside it. */
 export interface Chosen {
   readonly name: ServiceName;
   readonly units: readonly string[];
   /** Why no new configuration could be made at the start: it runs on the old one. */
   readonly outdated?: string;
+}
+
+export function serviceNamesOf(services: readonly Chosen[]): ServiceName[] {
+  return services.map(({ name }) => name);
 }
 
 /**
@@ -140,6 +159,10 @@ export function ownedUnits(services: readonly Chosen[]): OwnedUnit[] {
   const own = services.filter(({ name }) => belongsToRole(name));
   const units = new Set(own.flatMap((service) => [...service.units, ...rivalsOf(service)]));
   return [...units].map((unit) => ({ unit, settings: settingsFor(unit) }));
+}
+
+export function ownedUnitNames(services: readonly Chosen[]): string[] {
+  return ownedUnits(services).map(({ unit }) => unit);
 }
 
 /**

@@ -7,7 +7,6 @@ import type { Deadline } from '../../ocf/deadline';
 import { configurationDirectory } from '../data/layout';
 import { readShared } from '../data/manifest';
 import type { RoleState } from '../rolestate/rolestate';
-import type { ServiceName } from './catalogue';
 import { isOfXcat, runBy, type Service } from './service';
 
 /** What makeconservercf writes. */
@@ -56,7 +55,7 @@ const savedName = 'console';
 /** What the older xcatha.py noted at its last deactivation: the console server's lines of `ps`. */
 const consoleLock = `${configurationDirectory}/console.lock`;
 
-export function isConsoleServer(name: ServiceName): name is ConsoleServer {
+export function isConsoleServer(name: string): name is ConsoleServer {
   return name in consoleServers;
 }
 

@@ -4,7 +4,7 @@ import { ReturnCode } from '../../ocf/returncodes';
 import type { Site } from '../client';
 import type { RoleState } from '../rolestate/rolestate';
 import { catalogue, type ServiceName, serviceNames, unitsOf } from './catalogue';
-import type { AskedServices } from './chosen';
+import type { AskedServices, Expected } from './chosen';
 import { isConsoleServer, savedConsoleServer } from './consoles';
 import { dhcpUnits, wantedDhcp } from './dhcpd';
 import { packageOf, programOf } from './packages';
@@ -12,12 +12,6 @@ import { configuredUnit } from './servicedata';
 
 // A resource runs the services that its node has installed. So that none is dropped unnoticed on a node that lacks a package, the role
 // state records which ones it has been running. A site gives a service up with the parameter `except` or `services`.
-
-/** A service that the management node has been running, and the unit that ran it. */
-export interface Expected {
-  readonly name: ServiceName;
-  readonly unit: string;
-}
 
 /** What is saved in the role state for each resource. */
 export interface ServiceRecord {

@@ -16,15 +16,21 @@ import { engineOf } from '../data/cfgloc';
 import { configurationDirectory } from '../data/layout';
 import { storageLimitMs } from '../data/manifest';
 import { catalogue, type ServiceName } from './catalogue';
-import type { Chosen } from './chosen';
-import type { Running } from './running';
-import { holderText, xcatdIsStarting, xcatdProblem, xcatdProcesses, xcatdUnit } from './xcatd';
+import type { AskedServices, Chosen } from './chosen';
+import { isStarting, type Running } from './running';
+import { holderText, xcatdIsStarting, xcatdIsUp, xcatdProblem, xcatdProcesses, xcatdUnit } from './xcatd';
 
 /** Time of a monitor reserved for evaluating a request, ms. */
 const verdictMs = 2000;
 
 /** What a resource runs here, as it has to be; `database`: the engine of the parameter of that name. */
 type Watched = Running & { readonly database: string };
+
+/** Leaves out services that now belong to another resource, and those that wait for xcatd or a start to generate their configuration. */
+export function monitoredServices({ services, site, unmade = [] }: Running, asked: AskedServices): Chosen[] {
+  const arePending = unmade.length > 0 && (isStarting() || !xcatdIsUp(site));
+  return services.filter(({ name }) => asked.names.includes(name) && !(arePending && unmade.includes(name)));
+}
 
 /** What is wrong with a service by what /proc shows: its processes and ports. Starts no program. */
 export function serviceProblem(
@@ -238,11 +244,16 @@ const lookMs = 1000;
  * Whether xcatd runs on another node of the cluster too, where it works on that node's own tables: an upgrade of xCAT starts it on
  * every node (docs/xcat.md, section 8). On a node without the role no monitor runs, so the management node looks, over the network.
  */
-export async function xcatdElsewhere(thisNode: string | undefined, port: number): Promise<Outcome | undefined> {
-  if (thisNode === undefined) return undefined;
+export async function xcatdElsewhere(
+  thisNode: string | undefined,
+  { services, site }: Running,
+): Promise<Outcome | undefined> {
+  if (thisNode === undefined || !services.some(({ name }) => name === 'xcatd')) return undefined;
   const all = corosyncNodes();
   const others = all.filter(({ name, address }) => name !== undefined && name !== thisNode && address !== undefined);
-  const answers = await Promise.all(others.map(({ address = '' }) => takesConnections(address, port, lookMs)));
+  const answers = await Promise.all(
+    others.map(({ address = '' }) => takesConnections(address, site.xcatdPort, lookMs)),
+  );
   const found = others.filter((_node, index) => answers[index]);
   if (found.length === 0) return undefined;
   const names = found.map(({ name }) => name).join(', ');

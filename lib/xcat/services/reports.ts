@@ -8,8 +8,8 @@ import { messageOf } from '../../ocf/failure';
 import { wordsOf } from '../../ocf/parameters';
 import { openRoleState } from '../rolestate/rolestate';
 import { catalogue, serviceNames, unitsOf } from './catalogue';
-import type { AskedServices } from './chosen';
-import { type Expected, installedServices, writeServiceRecord } from './expected';
+import type { AskedServices, Expected } from './chosen';
+import { installedServices, writeServiceRecord } from './expected';
 import type { Running } from './running';
 
 // What one node tells the others about services, in private node attributes: Pacemaker keeps those out of the CIB, so that a change causes

@@ -10,8 +10,7 @@ import type { Site } from '../client';
 import { attachedSet } from '../data/attached';
 import { readNodeRecord } from '../data/manifest';
 import type { ServiceName } from './catalogue';
-import type { AskedServices, Chosen } from './chosen';
-import type { Expected } from './expected';
+import type { AskedServices, Chosen, Expected } from './chosen';
 
 /** What a resource of xcat-services runs on this node, or sets out to run: written before the first service is touched. */
 export interface Running {

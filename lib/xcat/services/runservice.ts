@@ -1,9 +1,11 @@
 import { withFields } from '../../host/files/json';
 import { identify, type ProcessIdentity, stillRuns } from '../../host/programs/processes';
 import { forget, recall, remember } from '../../host/runstate';
+import type { ActionContext } from '../../ocf/agent';
 import type { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
+import type { ServiceOptions } from './chosen';
 
 /** How patiently services are started and stopped. Times in ms. */
 export interface ServiceContext {
@@ -13,6 +15,10 @@ export interface ServiceContext {
   readonly retryDelayMs: number;
   /** A service to stop gets little time to end by itself. */
   readonly hurried?: boolean;
+}
+
+export function serviceContext(options: ServiceOptions, { deadline, log }: ActionContext): ServiceContext {
+  return { deadline, log, retries: options.retries, retryDelayMs: options.retry_delay };
 }
 
 /**

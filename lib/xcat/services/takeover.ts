@@ -2,8 +2,8 @@ import type { Deadline } from '../../ocf/deadline';
 import { wordsOf } from '../../ocf/parameters';
 import { roleStateIn } from '../rolestate/rolestate';
 import type { ServiceName } from './catalogue';
-import { askedServices, servicesProblem } from './chosen';
-import { type Expected, readServiceRecord } from './expected';
+import { askedServices, type Expected, servicesProblem } from './chosen';
+import { readServiceRecord } from './expected';
 import { runningOn } from './reports';
 
 /** The resources of the agent xcat-services. */

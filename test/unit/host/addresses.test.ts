@@ -2,7 +2,8 @@ import { test } from 'tap';
 import { absolutePathListProblem, absolutePathProblem, trimSlash } from '../../../lib/host/files/paths';
 import { hostNameProblem } from '../../../lib/host/names/hostname';
 import { type HeldAddress, isHeldAndUp } from '../../../lib/host/network/addresses';
-import { interfaceProblem, linkState, placeFor, splitAlias } from '../../../lib/host/network/interfaces';
+import { placeFor } from '../../../lib/host/network/claim';
+import { interfaceProblem, linkState, splitAlias } from '../../../lib/host/network/interfaces';
 import { failureFrom } from '../support';
 import { judges } from './judges';
 

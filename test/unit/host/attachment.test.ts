@@ -12,6 +12,7 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type Test, test } from 'tap';
+import { successorPath } from '../../../lib/host/files/paths';
 import { setSelfCommand } from '../../../lib/host/programs/self';
 import {
   asidePath,
@@ -21,7 +22,6 @@ import {
   detach,
   keptNewer,
   located,
-  successorPath,
 } from '../../../lib/host/storage/attachment';
 import { mountAt, readMounts } from '../../../lib/host/storage/mounts';
 import { endReplacing, replacementAt, takeIn } from '../../../lib/host/storage/replacement';

@@ -1,0 +1,246 @@
+import { takeOverUnits } from '../../host/programs/ownedunits';
+import { identify } from '../../host/programs/processes';
+import { unitProcesses } from '../../host/programs/unitprocesses';
+import { disableAtBoot, startTrigger } from '../../host/programs/units';
+import type { ActionContext } from '../../ocf/agent';
+import { Failure, messageOf } from '../../ocf/failure';
+import { readSite, type Site, unknownSite } from '../client';
+import { restoreNames } from '../rolestate/rolenames';
+import { openRoleState, type RoleState, restore } from '../rolestate/rolestate';
+import { restoreRootKeys } from '../rolestate/rootkeys';
+import { catalogue, roleUnits, type ServiceName, unitsOf } from './catalogue';
+import {
+  type AskedServices,
+  askedOf,
+  type Chosen,
+  chooseServices,
+  needsNoXcatd,
+  ownedUnitNames,
+  ownedUnits,
+  type ServiceOptions,
+  serviceNamesOf,
+  withChosenDhcp,
+} from './chosen';
+import { saveConsoleServer } from './consoles';
+import { missingAtStart, missingReason, readServiceRecord } from './expected';
+import { nfsRuns } from './nfs';
+import { recordServices } from './reports';
+import { isSiteTold, learnSite, note, noteStarted, type Running, recallRunning, running } from './running';
+import { type ServiceContext, serviceContext } from './runservice';
+import { saveTrigger } from './save-state';
+import { keepFormer, restoreServiceData } from './servicedata';
+import {
+  correctDhcp,
+  isPlain,
+  makeConfigurations,
+  type PlainService,
+  startService,
+  startXcatd,
+  stopRivals,
+  unmadeOf,
+} from './start';
+import { runsTftp, xcatdIsUp } from './xcatd';
+
+// The steps of a start of xcat-services. start.ts has the start of a single service.
+
+interface Startup {
+  readonly options: ServiceOptions;
+  readonly context: ActionContext;
+  readonly retry: ServiceContext;
+  readonly roleState: RoleState | undefined;
+  readonly asked: AskedServices;
+  readonly services: readonly Chosen[];
+  readonly site: Site;
+  /** Why critical services did not come up. */
+  readonly failures: string[];
+}
+
+/** Chooses the services, and takes over their units for the cluster, unless that was done at boot. */
+export async function prepareStart(options: ServiceOptions, context: ActionContext): Promise<Startup> {
+  const { deadline, log, instance } = context;
+  const roleState = await openRoleState(context.node, deadline);
+  const known = running.recall(instance);
+  const [savedSite, record] = await Promise.all([
+    known?.site ?? roleState?.read('site'),
+    roleState && readServiceRecord(instance, roleState),
+  ]);
+  const saved: Site = { ...unknownSite, ...(savedSite as Partial<Site> | undefined) };
+  const asked = askedOf(options, context, record?.asked);
+  const runsXcatd = asked.names.includes('xcatd');
+  const site = runsXcatd ? saved : ((await currentSite(saved, context)) ?? saved);
+  const missing = record ? missingAtStart(record, asked, site) : [];
+  if (missing.length > 0) log.warning(missingReason(missing, instance));
+  // A site that writes the configurations itself may have one for the other DHCP server.
+  const isTried = (name: ServiceName) => options.regenerate === 'never' && unitsOf(name).length > 0;
+  const names = asked.names.filter((name) => !missing.some((one) => one.name === name) || isTried(name));
+  const chosen = await chooseServices({ ...asked, names }, roleState, deadline);
+  // The resource that runs xcatd leaves out what another resource runs, whatever the parameters say: two would fight over it.
+  const others = runsXcatd ? running.all(instance).flatMap((other) => serviceNamesOf(other.services)) : [];
+  const own = chosen.filter(({ name }) => !others.includes(name));
+  const services = site.master === '' ? own : withChosenDhcp(own, site, log);
+  const now = {
+    node: context.node,
+    asked,
+    missing,
+    starter: identify(process.pid),
+    ...{ services, site, databaseHost: known?.databaseHost, unmade: [], knowledge: known?.knowledge ?? [] },
+    nfsRanBefore: known?.nfsRanBefore ?? (services.some(({ name }) => name === 'nfs') && (await nfsRuns(deadline))),
+    ...{ settled: known?.settled ?? false, tftp: false, listeners: [] },
+  } satisfies Running;
+  running.remember(instance, now);
+  await takeOverUnits(ownedUnits(services), deadline);
+  return { options, context, retry: serviceContext(options, context), roleState, asked, services, site, failures: [] };
+}
+
+/** Services that do not need xcatd start at once, on their data from the previous node. Meanwhile xcatd starts, then what depends on it. */
+export async function startServices(startup: Startup): Promise<void> {
+  const plain = startup.services.filter(isPlain);
+  const restored = restoreAll(plain, startup);
+  const results = await Promise.allSettled([
+    restored.then(() => startAll(plain.filter(needsNoXcatd), startup)),
+    hasXcatd(startup) ? startXcatdAndConsoles(restored, startup) : undefined,
+  ]);
+  for (const result of results) if (result.status === 'rejected') throw result.reason;
+}
+
+/** Has xCAT generate the configurations that were not in the shared data; where it must not, the services start on what there is. */
+export async function generateMissingConfig(startup: Startup): Promise<void> {
+  const { options, context, retry, roleState, failures } = startup;
+  const { deadline, log, instance } = context;
+  const { unmade = [] } = running.recall(instance) ?? {};
+  if (!hasXcatd(startup) && (unmade.length === 0 || !xcatdIsUp(startup.site))) return;
+  // xcatd may have just started, with its site table not read yet.
+  if (!isSiteTold()) await learnSite(await readSite(deadline), context);
+  const { site = unknownSite, hasWrongMaster } = recallRunning(instance) ?? {};
+  correctDhcp(site, log);
+  if (options.regenerate === 'never' || hasWrongMaster) {
+    const own = unmadeOf(instance);
+    note(instance, () => ({ unmade: [] }));
+    return startAll(own, { ...startup, options: { ...options, regenerate: 'never' } });
+  }
+  const { services = [] } = running.recall(instance) ?? {};
+  const made = await makeConfigurations(site, roleState, retry);
+  for (const [name, problem] of made) {
+    if (problem === undefined) continue;
+    // A service of the other resource is reported by that one's monitor.
+    const isOwn = services.some((service) => service.name === name);
+    if (isOwn && options.critical.includes(name)) failures.push(problem);
+    else log.warning(`going on without ${name}`);
+  }
+  if (roleState) await saveConsoleServer(roleState);
+  // Some of xCAT's commands enable what they start.
+  if (made.size > 0) await disableAtBoot(roleUnits(), deadline);
+}
+
+/** @throws Failure `services-failed` if a critical service did not come up. */
+export async function finishStart({ context, asked, services, failures }: Startup): Promise<void> {
+  // An upgrade may have enabled them since, as some of xCAT's commands do.
+  await disableAtBoot(ownedUnitNames(services), context.deadline);
+  note(context.instance, () => ({ tftp: runsTftp() }));
+  if (failures.length > 0) throw new Failure('services-failed', failures.join('; '));
+  const started = running.recall(context.instance);
+  if (started) await recordServices(started, asked, context);
+}
+
+function hasXcatd({ services }: Startup): boolean {
+  return serviceNamesOf(services).includes('xcatd');
+}
+
+/** What an xcatd that runs already says of the site, which may have changed; undefined where none does, as in a takeover. */
+async function currentSite(saved: Site, context: ActionContext): Promise<Site | undefined> {
+  if (!xcatdIsUp(saved)) return undefined;
+  const told = await readSite(context.deadline).catch(() => undefined);
+  return told && (await learnSite(told, context)).site;
+}
+
+/**
+ * Restores the data of services, and notes those whose configuration xCAT has to make. A service that has run since the shared data
+ * was attached is left alone.
+ */
+async function restoreAll(services: readonly PlainService[], { options, context, roleState }: Startup): Promise<void> {
+  const { deadline, log, instance } = context;
+  await Promise.all(services.map((service) => stopRivals(service, deadline)));
+  const idle = services.filter(({ units }) => units.every((unit) => unitProcesses(unit).length === 0));
+  const generated = (those: readonly PlainService[]) =>
+    serviceNamesOf(those).filter((name) => catalogue[name].making !== undefined);
+  const unfit = roleState ? await restoreServiceData(instance, idle, roleState, log) : generated(idle);
+  const pendingConfig = { never: [], auto: unfit, always: generated(services) };
+  note(instance, () => ({ unmade: pendingConfig[options.regenerate] }));
+}
+
+/** Starts in parallel the services that xCAT need not configure. Where one fails on its old configuration, xCAT makes a new one. */
+async function startAll(services: readonly PlainService[], startup: Startup): Promise<void> {
+  const { options, context, retry, failures } = startup;
+  const { instance, log } = context;
+  const startOne = async (service: PlainService) => {
+    const canRegenerate = catalogue[service.name].making !== undefined && options.regenerate !== 'never';
+    const { site = unknownSite, missing = [] } = recallRunning(instance) ?? {};
+    try {
+      const started = await startService(service, site, 'asItIs', canRegenerate ? { ...retry, retries: 1 } : retry);
+      noteStarted(instance, service.name, started);
+    } catch (error) {
+      if (canRegenerate && (await scheduleRegeneration(service, messageOf(error), startup))) return;
+      if (missing.some(({ name }) => name === service.name)) noteStarted(instance, service.name, undefined);
+      else if (options.critical.includes(service.name)) failures.push(messageOf(error));
+      else log.warning(`${service.name} is not critical: going on without it`);
+    }
+  };
+  const { unmade = [] } = running.recall(instance) ?? {};
+  await Promise.all(services.filter(({ name }) => !unmade.includes(name)).map(startOne));
+}
+
+/**
+ * For a service that does not start on its old configuration. That is kept, since somebody may have edited it; where it cannot be
+ * kept, xCAT must not overwrite it. Returns whether xCAT is to make a new one.
+ */
+async function scheduleRegeneration(
+  service: PlainService,
+  problem: string,
+  { context, roleState }: Startup,
+): Promise<boolean> {
+  const { log, instance } = context;
+  const { knowledge: attached = [] } = running.recall(instance) ?? {};
+  const notices: string[] = [];
+  try {
+    const kept = roleState && (await keepFormer(service, attached, roleState));
+    if (kept !== undefined) notices.push(`${service.name}'s bad configuration is kept in ${kept}: ${problem}`);
+  } catch (error) {
+    log.warning(`${service.name} keeps its configuration, which cannot be put aside: ${messageOf(error)}`);
+    return false;
+  }
+  for (const text of notices) log.warning(text);
+  note(instance, ({ unmade = [], replaced = [] }) => ({
+    unmade: [...unmade, service.name],
+    replaced: [...replaced, ...notices],
+  }));
+  return true;
+}
+
+/** Starts xcatd on the expected data, restores names and keys, and starts the console server. */
+async function startXcatdAndConsoles(restored: Promise<void>, startup: Startup): Promise<void> {
+  const { options, context, retry, roleState } = startup;
+  const { deadline, log, instance } = context;
+  const warnings: string[] = [];
+  const keys = roleState && restore("root's ssh key", restoreRootKeys(roleState, log), warnings);
+  // The console server needs a running xcatd, not the answers to our questions, which take xCAT's clients a second.
+  let consoles: Promise<void> | undefined;
+  const startConsoles = () => {
+    consoles ??= restored.then(() => startAll(consolesOf(instance), startup));
+    consoles.catch(() => undefined);
+  };
+  const [{ site: told, databaseHost }] = await Promise.all([startXcatd(options.database, retry, startConsoles), keys]);
+  const { site, hasWrongMaster } = await learnSite(told, context);
+  note(instance, () => ({ databaseHost }));
+  await roleState?.write('site', site);
+  const makehosts = hasWrongMaster ? 'never' : options.regenerate;
+  const { settled = false } = running.recall(instance) ?? {};
+  const names = restoreNames(site, makehosts, settled, roleState, deadline);
+  const [namesRestored] = await Promise.all([restore('names in /etc/hosts', names, warnings), consoles]);
+  note(instance, () => ({ settled: namesRestored, lacking: warnings }));
+  if (roleState) await startTrigger(saveTrigger, deadline);
+}
+
+function consolesOf(instance: string): PlainService[] {
+  const { services = [] } = running.recall(instance) ?? {};
+  return services.filter(isPlain).filter((service) => !needsNoXcatd(service));
+}

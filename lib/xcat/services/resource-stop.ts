@@ -1,0 +1,99 @@
+import { releaseUnits } from '../../host/programs/ownedunits';
+import { unitProcesses } from '../../host/programs/unitprocesses';
+import { stopTrigger } from '../../host/programs/units';
+import type { ActionContext } from '../../ocf/agent';
+import { Failure, messageOf } from '../../ocf/failure';
+import { attachedSet, sharedStorageAnswers } from '../data/attached';
+import { isSetUp } from '../data/manifest';
+import { dropRoleLines } from '../rolestate/nodelines';
+import { openRoleState, type RoleState } from '../rolestate/rolestate';
+import { restoreOwnRootKeys } from '../rolestate/rootkeys';
+import { askedOf, type Chosen, ownedUnitNames, type ServiceOptions, serviceNamesOf, servicesToStop } from './chosen';
+import { lastRecorded } from './reports';
+import { forgetSite, type Running, recallRunning, running } from './running';
+import { type ServiceContext, serviceContext } from './runservice';
+import { saveBeforeStop, saveTrigger } from './save-state';
+import { detachServiceData, saveServiceDirectories, saveServiceFiles } from './servicedata';
+import { restartedMeanwhile, stopService } from './stop';
+
+// The steps of a stop of xcat-services. stop.ts has the stop of a single service.
+
+interface Shutdown {
+  readonly context: ActionContext;
+  readonly retry: ServiceContext;
+  readonly state: Running | undefined;
+  readonly roleState: RoleState | undefined;
+  readonly storageAnswers: boolean;
+  /** What is to be stopped: xcatd (one or none), and the other services. */
+  readonly xcatd: readonly Chosen[];
+  readonly others: readonly Chosen[];
+  /** Those of them that this resource started and that still have processes. */
+  readonly active: readonly Chosen[];
+}
+
+/** Saves the role state for the next node while xcatd still runs, and finds out what has to be stopped. */
+export async function prepareStop(options: ServiceOptions, context: ActionContext): Promise<Shutdown> {
+  const { deadline, log, instance } = context;
+  // A process that waits for dead storage does not end by itself.
+  const storageAnswers = await sharedStorageAnswers();
+  const retry = { ...serviceContext(options, context), hurried: !storageAnswers };
+  const state = recallRunning(instance);
+  if (state?.settled) await stopTrigger(saveTrigger, deadline);
+  const roleState = storageAnswers ? await openRoleState(context.node, deadline).catch(() => undefined) : undefined;
+  if (state?.settled) await saveBeforeStop(state.site, roleState, log);
+  running.leave(instance);
+  const started = state?.services ?? [];
+  const ofOtherResources = running.all().flatMap((other) => other.services);
+  const services = servicesToStop(askedOf(options, context, state?.asked), started, ofOtherResources);
+  const active = started.filter(
+    ({ name, units }) =>
+      serviceNamesOf(services).includes(name) && units.some((unit) => unitProcesses(unit).length > 0),
+  );
+  const xcatd = services.filter(({ name }) => name === 'xcatd');
+  const others = services.filter(({ name }) => name !== 'xcatd');
+  return { context, retry, state, roleState, storageAnswers, xcatd, others, active };
+}
+
+/** Stops the services in parallel; all of them, even if one does not stop. @throws Failure `services-stay`. */
+export async function stopServices(shutdown: Shutdown, isDatabaseSilent: () => Promise<boolean>): Promise<void> {
+  const { retry, state, storageAnswers, xcatd, others } = shutdown;
+  const stopAll = async (services: readonly Chosen[], how = retry) => {
+    const results = await Promise.allSettled(services.map((one) => stopService(one, state?.nfsRanBefore ?? true, how)));
+    return results.flatMap((result) => (result.status === 'rejected' ? [messageOf(result.reason)] : []));
+  };
+  const stopXcatd = async () => {
+    // When it ends, xcatd waits for its database; where that is silent there is nothing to wait for.
+    const hurried = !storageAnswers || (xcatd.length > 0 && (await isDatabaseSilent()));
+    return stopAll(xcatd, { ...retry, hurried });
+  };
+  const failures = (await Promise.all([stopAll(others), stopXcatd()])).flat();
+  if (failures.length === 0) failures.push(...(await stopAll(await restartedMeanwhile(others, retry.deadline))));
+  // The cluster fences the node then.
+  if (failures.length > 0) throw new Failure('services-stay', failures.join('; '));
+}
+
+/** Saves and detaches the services' data, and gives the node its own names and keys back. @throws Failure `path-busy`. */
+export async function finishStop(shutdown: Shutdown): Promise<void> {
+  const { context, state, roleState, storageAnswers, xcatd, others, active } = shutdown;
+  const { deadline, log, instance } = context;
+  const warn = (error: unknown) => log.warning(`not everything was cleaned up: ${messageOf(error)}`);
+  const { knowledge: attached = [], idle = [] } = state ?? {};
+  if (roleState) {
+    await saveServiceFiles([...serviceNamesOf(active), ...idle], roleState).catch(warn);
+    await saveServiceDirectories(active, attached, roleState).catch(warn);
+  }
+  await detachServiceData(others, attached, attachedSet()?.directory, deadline, log);
+  // Where xcatha-setup has run, the cluster keeps the units: a reload of systemd would slow down each takeover.
+  if (!isSetUp()) {
+    const services = [...xcatd, ...others];
+    const units = new Set([...services.flatMap((one) => one.units), ...ownedUnitNames(services)]);
+    await releaseUnits([...units], deadline, storageAnswers).catch(warn);
+  }
+  if (xcatd.length > 0) {
+    forgetSite();
+    await dropRoleLines().catch(warn);
+    await restoreOwnRootKeys(log).catch(warn);
+  }
+  lastRecorded.forget(instance);
+  running.forget(instance);
+}

@@ -1,0 +1,52 @@
+import { Deadline } from '../../ocf/deadline';
+import { messageOf } from '../../ocf/failure';
+import type { Log } from '../../ocf/log';
+import { definedNodes, readSite, type Site } from '../client';
+import { hasNewLines, noteNodes } from '../rolestate/nodelines';
+import { saveNames } from '../rolestate/rolenames';
+import { openRoleState, type RoleState } from '../rolestate/rolestate';
+import { saveComingRootKeys, saveRootKeys } from '../rolestate/rootkeys';
+import { serviceNamesOf } from './chosen';
+import { renewConserver, saveConsoleServer } from './consoles';
+import { recallRunning, running } from './running';
+import { saveServiceFiles } from './servicedata';
+
+/** Calls `saveChanges` whenever a file has changed that belongs to the role state. */
+export const saveTrigger = 'xcatha-carry.path';
+const saveLimitMs = 100_000;
+/** How long a stop waits for xCAT's list of nodes, ms. */
+const nodesLimitMs = 5000;
+
+/** Saves files of the role state that have changed, for the next node. Run by xcatha-carry.service. Returns the exit code. */
+export async function saveChanges(): Promise<number> {
+  const deadline = Deadline.in(saveLimitMs);
+  const own = running.resources().find((resource) => running.recall(resource)?.settled);
+  const known = own === undefined ? undefined : recallRunning(own);
+  const roleState = known && (await openRoleState(known.node, deadline));
+  if (!known || !roleState) return 0;
+  await saveNames(known.site, roleState);
+  const site = await readSite(deadline).catch(() => undefined);
+  if (site) await roleState.write('site', { ...site, master: known.site.master });
+  const names = running.all().flatMap(({ services, idle = [] }) => [...serviceNamesOf(services), ...idle]);
+  await saveServiceFiles(names, roleState);
+  await saveConsoleServer(roleState);
+  renewConserver();
+  await noteNodes(await definedNodes(deadline));
+  // Last: xcatconfig writes a new key before it has compute nodes let it in.
+  await saveRootKeys(roleState);
+  await saveComingRootKeys(roleState);
+  return 0;
+}
+
+/** Saves the role state for the next node while xcatd still runs. The stop goes on where that fails. */
+export async function saveBeforeStop(site: Site, roleState: RoleState | undefined, log: Log): Promise<void> {
+  try {
+    if (!roleState) throw new Error("the shared directory does not answer, or is not this node's any more");
+    await saveNames(site, roleState);
+    await saveRootKeys(roleState);
+    await saveConsoleServer(roleState);
+    if (hasNewLines()) await noteNodes(await definedNodes(roleState.deadline.within(nodesLimitMs)));
+  } catch (error) {
+    log.warning(`the state of the management node was not saved for the next node: ${messageOf(error)}`);
+  }
+}

@@ -1,0 +1,21 @@
+import { updateOwnedUnits } from '../../host/programs/ownedunits';
+import { disableAtBoot } from '../../host/programs/units';
+import type { ActionContext } from '../../ocf/agent';
+import { messageOf } from '../../ocf/failure';
+import { type Chosen, ownedUnitNames, serviceNamesOf } from './chosen';
+
+/** For the deep monitor: keeps the units of healthy services under the cluster's control. Failures are only logged. */
+export async function maintainUnits(services: readonly Chosen[], { deadline, log }: ActionContext): Promise<void> {
+  try {
+    // Some of xCAT's commands enable what they start, and after a power cut this node would serve beside the next active node.
+    const disabled = await disableAtBoot(ownedUnitNames(services), deadline);
+    if (disabled.length > 0) log.info(`${disabled.join(', ')}: no longer started at boot, the cluster does that`);
+  } catch (error) {
+    log.warning(`services may start at boot: ${messageOf(error)}`);
+  }
+  if (!serviceNamesOf(services).includes('xcatd')) return;
+  // After an upgrade of xcatha, services that keep running have the drop-ins of the earlier release.
+  await updateOwnedUnits(deadline).catch((error: unknown) =>
+    log.warning(`the drop-ins of the cluster's units were not updated: ${messageOf(error)}`),
+  );
+}
