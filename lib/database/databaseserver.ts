@@ -107,13 +107,13 @@ async function giveDataToServer(
   ];
   for (const { from, words } of changes) {
     if (from === undefined) continue;
-    log.info(`the data belongs to number ${from}, which is not ${account} on this node: giving it to ${account}`);
+    log.info(`the data is owned by id ${from}, which is not ${account} on this node: changing its owner`);
     const command = ['/bin/chown', '--recursive', '--no-dereference', ...words(from), '--', ...trees];
     const { code, stderr } = await programOnStorage(data, command, deadline, deadline.remaining());
     if (code === 0) continue;
     throw new Failure(
       'db-owner',
-      `${data} belongs to number ${from}, not to ${account}, and cannot be changed: ${errorLine(stderr)}`,
+      `${data} is owned by id ${from}, not ${account}, and chown failed: ${errorLine(stderr)}`,
     );
   }
 }
@@ -184,7 +184,7 @@ function whyItIsDeaf(
     return hung(kind, suspended);
   }
   const text = `${kind.name} listens on tcp port ${port} but does not answer at ${host}: ${answer.text}`;
-  return new Failure('db-not-on-vip', `${text}; look at ${kind.listenSetting}`);
+  return new Failure('db-not-on-vip', `${text}; check ${kind.listenSetting}`);
 }
 
 async function stop(kind: ServerKind, { resource = registered, deadline, log }: DatabaseContext): Promise<void> {

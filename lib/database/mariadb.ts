@@ -72,7 +72,7 @@ async function requireFittingVersion({ data }: Server, context: DatabaseContext)
   if (kinds[0] !== 'directory') {
     throw new Failure(
       'db-no-data',
-      `${data} is no data directory of MariaDB (no ${data}/mysql); is the right data attached?`,
+      `${data} is not a data directory of MariaDB (no ${data}/mysql); is the right data attached?`,
     );
   }
   const ofData = await versionOfData(data, context);

@@ -118,7 +118,7 @@ async function requireFittingVersion({ unit, data }: Server, context: DatabaseCo
   if (text === null) {
     throw new Failure(
       'db-no-data',
-      `${data} is no data directory of PostgreSQL (no PG_VERSION); is the right data attached?`,
+      `${data} is not a data directory of PostgreSQL (no PG_VERSION); is the right data attached?`,
     );
   }
   const ofData = text.trim();

@@ -174,10 +174,7 @@ async function admissions(addresses: readonly string[], ours: string, deadline: 
   const stored = `SELECT 'md5' FROM pg_authid WHERE rolname = '${account}' AND rolpassword LIKE 'md5%'`;
   const method = (await sql(stored, deadline)) || (await sql('SHOW password_encryption', deadline));
   if (!['md5', 'scram-sha-256'].includes(method)) {
-    throw new Failure(
-      'db-provision',
-      `PostgreSQL stores passwords in a way that is unknown here: ${method.slice(0, 40)}`,
-    );
+    throw new Failure('db-provision', `PostgreSQL uses an unknown password encryption: ${method.slice(0, 40)}`);
   }
   return addresses.map((address) => admission(account, address, method, ours));
 }

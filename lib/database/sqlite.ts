@@ -74,7 +74,7 @@ async function checkSoundness(
     if (/database is locked|database is busy/i.test(said)) {
       return {
         id: 'sqlite-locked',
-        reason: `${file} is locked for longer than ${statementTimeoutMs} ms; find out by whom: fuser -v ${file}`,
+        reason: `${file} is locked for longer than ${statementTimeoutMs} ms; find the process: fuser -v ${file}`,
       };
     }
     // A journal waits for its roll-back, which the next writer does: no damage.

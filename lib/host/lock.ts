@@ -17,7 +17,8 @@ export function takeLock(path: string): () => void {
     // A link appears whole or not at all, so a lock always names its process.
     while (!tryLink(own, path)) {
       const holder = holderOf(path);
-      if (holder && stillRuns(holder)) throw new Failure('locked', `process ${holder.pid} is at work on this node`);
+      if (holder && stillRuns(holder))
+        throw new Failure('locked', `process ${holder.pid} is still running on this node`);
       discardStale(path, holder);
     }
   } finally {

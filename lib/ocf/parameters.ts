@@ -113,7 +113,7 @@ export function parameterProblem(parameter: Parameter, text: string): string | u
 }
 
 const expectation: Record<ParameterType, string> = {
-  string: 'must be a text',
+  string: 'must be a string',
   boolean: 'must be true or false',
   integer: 'must be a whole number, 0 or more',
   duration: 'must be a time such as 30s, 200ms or 2m',

@@ -82,7 +82,7 @@ async function ask(command: string, args: readonly string[], deadline: Deadline)
     throw new Failure('xcatd-hung', 'xcatd does not answer a request: it hangs (its main process, or its database)');
   }
   const text = `xcatd is busy with ${served.length} requests, and did not answer a request in time`;
-  throw new Failure('xcatd-busy', `${text}; do many consoles wait for BMCs that are dead?`);
+  throw new Failure('xcatd-busy', `${text}; are consoles waiting for unreachable BMCs?`);
 }
 
 /** Exit codes of xCAT's clients (docs/xcat.md, section 2): they are errno values of the connection. */

@@ -91,6 +91,6 @@ function isSame(one: string, other: string): boolean {
 
 function readIndex(directory: string): Index {
   const whole = (value: unknown) => withFields<Index>(value, { kept: 'list', absent: 'list' });
-  const advice = 'the files that were kept lie beside it under their paths: copy them back, then delete it';
+  const advice = 'the backup copies are in the same directory, under their paths: copy them back, then delete it';
   return readRecord(join(directory, indexName), whole, advice) ?? { kept: [], absent: [] };
 }

@@ -10,7 +10,7 @@ export function absolutePathProblem(text: string): string | undefined {
   }
   if (/[\s,]/.test(text)) return 'must not contain blanks or commas';
   // crm, pcs and XML take each of these for something else than a letter of a name.
-  if (/[^\x21-\x7e]|["'`<>&$;|\\*?#]/.test(text)) return `must be of plain letters, without any of "'\`<>&$;|\\*?#`;
+  if (/[^\x21-\x7e]|["'`<>&$;|\\*?#]/.test(text)) return `must be printable ASCII, without any of "'\`<>&$;|\\*?#`;
   return undefined;
 }
 

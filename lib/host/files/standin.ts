@@ -140,6 +140,6 @@ function readPuts(record: string): readonly Put[] {
   const isPut = (value: unknown) =>
     withFields<Put>(value, { path: 'string', digests: 'list', wasAbsent: 'boolean', directoryWasAbsent: 'boolean' });
   const whole = (value: unknown) => (Array.isArray(value) && value.every(isPut) ? (value as Put[]) : undefined);
-  const advice = `this host's own files wait beside others as .NAME${asideSuffix}: move them back, then delete it`;
+  const advice = `the original files are kept as .NAME${asideSuffix}: move them back, then delete it`;
   return readRecord(record, whole, advice) ?? [];
 }

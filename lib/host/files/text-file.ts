@@ -19,7 +19,7 @@ export function readTextFile(path: string): string | undefined {
 export function readSmallFile(path: string): { readonly bytes: Buffer; readonly stats: Stats } {
   try {
     const stats = statSync(path);
-    if (!stats.isFile()) throw new Error(`${path} is no regular file: give one`);
+    if (!stats.isFile()) throw new Error(`${path} is not a regular file`);
     // The size in the inode proves nothing: files in /proc report 0.
     const bytes = readAtMost(path, sizeLimit.bytes + 1);
     if (bytes.length <= sizeLimit.bytes) return { bytes, stats };

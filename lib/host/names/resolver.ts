@@ -41,7 +41,7 @@ export function resolvConfKeeper(path = '/etc/resolv.conf'): string | undefined 
   const lines = textLines(attempt(() => readTextFile(path)) ?? ''); // a link to itself, say
   const head = lines.filter((line) => /^\s*[#;]/.test(line));
   const byHead = writers.find((writer) => head.some((line) => writer.head.test(line)));
-  return byHead?.program ?? (target && `whoever made it a link to ${target}`);
+  return byHead?.program ?? (target && `the program that linked it to ${target}`);
 }
 
 /** The name servers that glibc takes from a resolv.conf, in its order. It skips a line that is indented or has a CR after the address. */

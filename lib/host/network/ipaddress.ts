@@ -54,7 +54,7 @@ function unfit6(bytes: readonly number[], ip: string): string | undefined {
   if (/^::ffff:\w+:\w+$/.test(ip)) return `an IPv4 one in the form of IPv6: give ${bytes.slice(12).join('.')}`;
   if (first === 0) return 'a reserved one';
   if (first === 0xff) return 'a multicast one';
-  return first === 0xfe && second >> 6 === 2 ? 'a link-local one, which means another host on each link' : undefined;
+  return first === 0xfe && second >> 6 === 2 ? 'a link-local one, which is valid on one link only' : undefined;
 }
 
 /** What is wrong with a text as a prefix length, or as a dotted mask, for addresses of a family (undefined: of any). */

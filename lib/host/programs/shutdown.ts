@@ -11,7 +11,7 @@ const pollMs = 1000;
  * @throws Failure `node-stopping`, or what `start` throws.
  */
 export async function unlessShuttingDown(start: Promise<void>): Promise<void> {
-  const reason = 'start given up: the node or Pacemaker is shutting down, and systemd holds our units back';
+  const reason = 'start aborted: the node or Pacemaker is shutting down, and systemd starts no more units';
   let timer: NodeJS.Timeout | undefined;
   const shutdown = new Promise<never>((_resolve, reject) => {
     timer = setInterval(async () => {

@@ -143,7 +143,7 @@ export function checkAttachable(attachment: Attachment, mode: AttachMode): void 
   if (state === 'attached') return;
   if (mountAt(readMounts(), path)) {
     if (mode === 'bind') return;
-    throw new Failure('path-mounted', `${path} is a mount point, where no link can be put; use attach=bind`);
+    throw new Failure('path-mounted', `${path} is a mount point, which a link cannot replace; use attach=bind`);
   }
   if (state === 'foreign') {
     const there = resolve(dirname(path), linkTarget(path) ?? '');

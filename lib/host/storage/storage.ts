@@ -138,7 +138,7 @@ function isAbsence(complaint: string): boolean {
 }
 
 function orError({ code, stderr }: ChildResult, answer: object): object | { error: string } {
-  return code === 0 ? answer : { error: stderr.trim() || `the tool that looks at it ended with ${code}` };
+  return code === 0 ? answer : { error: stderr.trim() || `the command exited with ${code}` };
 }
 
 function kindsOf(paths: readonly string[], { stdout, stderr }: ChildResult): object | { error: string } {

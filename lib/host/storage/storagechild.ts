@@ -127,7 +127,7 @@ function probe(directory: string): void {
   rmSync(marker, { force: true });
   try {
     writeDurably(marker, text, 0o600);
-    if (readFileSync(marker, 'utf8') !== text) throw new Error(`${marker} reads back otherwise than it was written`);
+    if (readFileSync(marker, 'utf8') !== text) throw new Error(`${marker} reads back differently than it was written`);
   } finally {
     rmSync(marker, { force: true });
   }

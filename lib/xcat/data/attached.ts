@@ -91,7 +91,7 @@ export function requireSharedData(log: Log): void {
 export function requireOnSharedData(path: string): void {
   const shared = standingAttachments().map((attachment) => attachment.path);
   if (shared.length === 0 || isBelow(path, shared)) return;
-  const text = `${path} is not on the shared directory, only ${shared.join(', ')}; look at the parameter links`;
+  const text = `${path} is not on the shared directory, only ${shared.join(', ')}; check the parameter links`;
   throw new Failure('data-not-shared', text);
 }
 

@@ -43,12 +43,12 @@ export async function restoreRootKeys(roleState: RoleState, log: Log): Promise<v
   });
   const files = standIns.flatMap((name) => filesOf(name, admitted(name)));
   const obstacles = files.length > 0 ? await putStandIns(standInName, files) : [];
-  for (const path of obstacles) log.warning(`root's ssh key stays this node's own: ${path} is in the way`);
+  for (const path of obstacles) log.warning(`root's ssh key was not replaced: ${path} is in the way`);
   if (obstacles.length === 0)
     for (const name of standIns) log.info(`${join(directory, name)} is the management node's now`);
   await saveRootKeys(roleState);
   if (!keyNames.map(pairHere).some((pair) => pair && admits(pair))) {
-    log.warning(`no ssh key of root's is in ${authorizedKeys}: compute nodes will not let this node in`);
+    log.warning(`none of root's ssh keys is in ${authorizedKeys}: this node cannot log in to compute nodes`);
   }
 }
 
@@ -86,7 +86,9 @@ export async function dropRootKeys(roleState: RoleState): Promise<void> {
 /** Restores this node's own keys, byte for byte. Throws system errors. */
 export async function restoreOwnRootKeys(log: Log): Promise<void> {
   for (const path of await restoreOwnFiles(standInName)) {
-    log.warning(`root's ssh key was changed while this node was the management node and stays so; its own is ${path}`);
+    log.warning(
+      `root's ssh key was changed while this node was the management node and is kept; the node's original key is ${path}`,
+    );
   }
 }
 

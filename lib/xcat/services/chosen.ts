@@ -75,7 +75,7 @@ export function exceptProblem(text: string): string | undefined {
 /** What is wrong with a text as a list of services, or of other words. */
 export function serviceListProblem(text: string, known: readonly string[] = serviceNames): string | undefined {
   const unknown = wordsOf(text).find((word) => !known.includes(word));
-  return unknown === undefined ? undefined : `knows no service "${unknown}"; there are ${known.join(', ')}`;
+  return unknown === undefined ? undefined : `unknown service "${unknown}"; there are ${known.join(', ')}`;
 }
 
 /** A service that the management node has been running, and the unit that ran it. */

@@ -91,7 +91,7 @@ async function answerProblem({ site, ...expected }: Watched, limit: Deadline): P
   const [inUse, { master }] = await Promise.all([databaseInUse(deadline), readSite(deadline)]);
   const problem = databaseProblem(inUse, expected);
   if (problem || master === site.master) return problem;
-  const text = `site.master is ${master}, which nodes and xCAT's own commands look for, and not ${site.master}`;
+  const text = `site.master is ${master}, but the virtual address is ${site.master}`;
   return new Failure('master-changed', `${text}: chdef -t site master=${site.master}`);
 }
 
@@ -101,7 +101,7 @@ export function databaseProblem(
   { database, databaseHost }: Pick<Watched, 'database' | 'databaseHost'>,
 ): Failure | undefined {
   if (engineOf(inUse.engine) !== database) {
-    return new Failure('wrong-data', `xcatd works on ${inUse.engine}, expected ${database}; look at /etc/xcat/cfgloc`);
+    return new Failure('wrong-data', `xcatd works on ${inUse.engine}, expected ${database}; check /etc/xcat/cfgloc`);
   }
   if (databaseHost === undefined || inUse.host === databaseHost) return undefined;
   const text = `xcatd works on the database of host ${inUse.host}, /etc/xcat/cfgloc says ${databaseHost}`;
@@ -116,7 +116,7 @@ export function databaseProblem(
 export async function wrongDataProblem(deadline: Deadline): Promise<Failure | undefined> {
   const pids = xcatdProcesses().filter((pid) => commandLine(pid).startsWith('xcatd: '));
   if (pids.some(predatesSharedData)) {
-    const text = 'xcatd was started before the shared data was attached, and works on the data from before';
+    const text = 'xcatd was started before the shared data was attached, and still uses the local data';
     return new Failure('wrong-data', text);
   }
   const open = new Map(pids.flatMap(openTables));
@@ -134,7 +134,7 @@ export async function wrongDataProblem(deadline: Deadline): Promise<Failure | un
   const other = names.find(isReplaced);
   if (other === undefined) return undefined;
   const what = `${open.get(other)} has been replaced since it was opened`;
-  return new Failure('wrong-data', `xcatd works on other tables than those in ${configurationDirectory}: ${what}`);
+  return new Failure('wrong-data', `xcatd is not using the tables in ${configurationDirectory}: ${what}`);
 }
 
 /** The table files that a process has open, each by its name in /proc, with where xCAT has that table now. */
@@ -204,7 +204,7 @@ async function problemsNow(
   const why = well.some(({ name }) => name === 'xcatd') ? problems.get('xcatd') : undefined;
   if (why && (await isDatabaseSilent())) {
     // One failure, counted once: by the resource that can repair it.
-    const text = `${why.message}: its database does not answer, which xcat-db repairs`;
+    const text = `${why.message}: its database does not answer, which xcat-db handles`;
     problems.set('xcatd', new Failure('xcatd-waits', text));
   }
   return problems;
@@ -258,6 +258,6 @@ export async function xcatdElsewhere(
   if (found.length === 0) return undefined;
   const names = found.map(({ name }) => name).join(', ');
   // The advice first: the cluster keeps 128 characters.
-  const reason = `on ${names}, systemctl stop xcatd: it runs there too, which is not the management node (started by an upgrade of xCAT or by hand)`;
+  const reason = `on ${names}, systemctl stop xcatd: it also runs on that passive node (started by an upgrade of xCAT or manually)`;
   return { code: ReturnCode.degraded, id: 'xcatd-elsewhere', reason };
 }

@@ -42,7 +42,7 @@ export const named: Service = {
     },
     isMade: () => configurations.some((path) => isOfXcat(readLocalFile(path) ?? '')),
     impossible: ({ domain }) =>
-      domain === undefined ? 'site.domain is not set, so makedns has nothing to make' : undefined,
+      domain === undefined ? 'site.domain is not set, so makedns has nothing to generate' : undefined,
     // makedns fails on a single invalid name in /etc/hosts, which must not stop the management node.
     runsUnmade: true,
   },

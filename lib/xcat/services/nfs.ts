@@ -68,7 +68,7 @@ export async function stopNfs(
   for (const unit of units) await stopUnit(unit, deadline, politeMs);
   const ended = () => !listeningPorts().has('tcp', nfsPort);
   if (!runs || (await waitUntil(ended, deadline.within(limitMs)))) return;
-  throw new Failure('nfs-stays', `nfs: the kernel still serves tcp port ${nfsPort}; it may wait for dead storage`);
+  throw new Failure('nfs-stays', `nfs: the kernel still serves tcp port ${nfsPort}; it may be blocked on the storage`);
 }
 
 async function exportfs(args: readonly string[], deadline: Deadline): Promise<void> {

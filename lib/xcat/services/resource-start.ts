@@ -125,7 +125,7 @@ export async function generateMissingConfig(startup: Startup): Promise<void> {
     // A service of the other resource is reported by that one's monitor.
     const isOwn = services.some((service) => service.name === name);
     if (isOwn && options.critical.includes(name)) failures.push(problem);
-    else log.warning(`going on without ${name}`);
+    else log.warning(`continuing without ${name}`);
   }
   if (roleState) await saveConsoleServer(roleState);
   // Some of xCAT's commands enable what they start.
@@ -182,7 +182,7 @@ async function startAll(services: readonly PlainService[], startup: Startup): Pr
       if (canRegenerate && (await scheduleRegeneration(service, messageOf(error), startup))) return;
       if (missing.some(({ name }) => name === service.name)) noteStarted(instance, service.name, undefined);
       else if (options.critical.includes(service.name)) failures.push(messageOf(error));
-      else log.warning(`${service.name} is not critical: going on without it`);
+      else log.warning(`${service.name} is not critical: continuing without it`);
     }
   };
   const { unmade = [] } = running.recall(instance) ?? {};
@@ -205,7 +205,7 @@ async function scheduleRegeneration(
     const kept = roleState && (await keepFormer(service, attached, roleState));
     if (kept !== undefined) notices.push(`${service.name}'s bad configuration is kept in ${kept}: ${problem}`);
   } catch (error) {
-    log.warning(`${service.name} keeps its configuration, which cannot be put aside: ${messageOf(error)}`);
+    log.warning(`${service.name} keeps its configuration, which could not be backed up: ${messageOf(error)}`);
     return false;
   }
   for (const text of notices) log.warning(text);

@@ -71,7 +71,7 @@ export async function learnSite(told: Site, context: ActionContext): Promise<Tol
   const master = await rightMaster(told, context);
   // With the wrong address xCAT's commands would query a name server that is not there, and send nodes to it. The monitor reports it.
   if (master !== undefined)
-    context.log.warning(`site.master is ${told.master}, not ${master}: nothing is made anew with it`);
+    context.log.warning(`site.master is ${told.master}, not ${master}: no configuration is regenerated`);
   const learnt = { site: { ...told, master: master ?? told.master }, hasWrongMaster: master !== undefined };
   remember(siteMemory, learnt);
   return learnt;

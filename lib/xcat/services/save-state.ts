@@ -41,7 +41,7 @@ export async function saveChanges(): Promise<number> {
 /** Saves the role state for the next node while xcatd still runs. The stop goes on where that fails. */
 export async function saveBeforeStop(site: Site, roleState: RoleState | undefined, log: Log): Promise<void> {
   try {
-    if (!roleState) throw new Error("the shared directory does not answer, or is not this node's any more");
+    if (!roleState) throw new Error('the shared directory does not respond, or this node no longer owns it');
     await saveNames(site, roleState);
     await saveRootKeys(roleState);
     await saveConsoleServer(roleState);

@@ -277,7 +277,7 @@ async function giveTo(
     for (const [name, number] of Object.entries(own[kind])) {
       const former = before?.[kind][name];
       if (former === undefined || former === number) continue;
-      log.info(`${sources.join(', ')}: what belongs to number ${former} is given to ${name}, ${number} on this node`);
+      log.info(`${sources.join(', ')}: changing the owner from id ${former} to ${name} (${number} on this node)`);
       const change = [`--from=${sign}${former}`, `${sign}${number}`];
       const words = ['/bin/chown', '--recursive', '--no-dereference', ...change, '--', ...sources];
       await workOn(directory, words, deadline);

@@ -84,7 +84,7 @@ export async function restartedMeanwhile(services: readonly Chosen[], deadline: 
 export async function endXcatdOnOwnData(deadline: Deadline, log: Log): Promise<void> {
   // One that waits for a database server does not call itself xcatd yet.
   if (xcatdProcesses().length === 0 && unitProcesses(xcatdUnit).length === 0) return;
-  log.warning("xcatd runs here on this node's own data, started by an upgrade or by hand: it is stopped first");
+  log.warning("xcatd is running on this node's local data (started by an upgrade or manually): stopping it");
   const hurry = { deadline, log, retries: 1, retryDelayMs: 0, hurried: true };
   await stopService({ name: 'xcatd', units: [xcatdUnit] }, false, hurry);
 }

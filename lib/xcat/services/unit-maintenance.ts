@@ -9,7 +9,7 @@ export async function maintainUnits(services: readonly Chosen[], { deadline, log
   try {
     // Some of xCAT's commands enable what they start, and after a power cut this node would serve beside the next active node.
     const disabled = await disableAtBoot(ownedUnitNames(services), deadline);
-    if (disabled.length > 0) log.info(`${disabled.join(', ')}: no longer started at boot, the cluster does that`);
+    if (disabled.length > 0) log.info(`${disabled.join(', ')}: disabled at boot; the cluster manages them`);
   } catch (error) {
     log.warning(`services may start at boot: ${messageOf(error)}`);
   }

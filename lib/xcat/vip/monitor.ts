@@ -40,13 +40,16 @@ export async function addressProblem(
     if (nic !== undefined && linkState(nic) === 'absent') {
       return notRunning('nic-absent', `there is no interface ${nic} on this node, and ${ip} on no other`);
     }
-    return notRunning('vip-gone', `${ip} is on no interface of this node; was it removed by hand?`);
+    return notRunning('vip-gone', `${ip} is on no interface of this node; was it removed manually?`);
   }
   const isMisplaced = held.nic !== (nic ?? held.nic) || held.prefix !== (prefix ?? held.prefix);
   if (places.length > 1 || isMisplaced || held.detection === 'failed') {
     if (isProbe) return { code: ReturnCode.notRunning };
     if (held.detection === 'failed')
-      throw new Failure('vip-taken', `another host has claimed ${ip} on ${held.nic}, and the kernel has given it up`);
+      throw new Failure(
+        'vip-taken',
+        `another host has claimed ${ip} on ${held.nic} (duplicate address detection failed)`,
+      );
     const expected = `expected only /${prefix ?? held.prefix} on ${nic ?? held.nic}`;
     throw new Failure('vip-elsewhere', `${placesText(places)}, ${expected}`);
   }
@@ -65,7 +68,7 @@ export async function addressConflict(
   if (state?.askedAt !== undefined && uptimeSeconds() - state.askedAt < 1) return undefined;
   const { otherHostAnswering } = await import('../../host/network/neighbours.js');
   const other = await otherHostAnswering(ip, nic, deadline, true);
-  const reason = `the host with hardware address ${other} also answers for ${ip} on ${nic}; find it and take the address away`;
+  const reason = `the host with hardware address ${other} also answers for ${ip} on ${nic}; find it and remove the address`;
   return other === undefined ? undefined : { code: ReturnCode.degraded, id: 'vip-duplicate', reason };
 }
 

@@ -22,7 +22,7 @@ export async function resetConnections(ip: string, { deadline, log }: ActionCont
   const { cut, left } = await cutConnections(ip, deadline);
   if (cut > 0) log.info(`connections at ${ip} that were cut: ${cut}`);
   if (left > 0)
-    log.warning(`connections at ${ip} that were not cut: ${left}; has the kernel CONFIG_INET_DIAG_DESTROY?`);
+    log.warning(`connections at ${ip} that were not cut: ${left}; the kernel may lack CONFIG_INET_DIAG_DESTROY`);
 }
 
 /** Removes the address from every interface, and verifies that it is gone. @throws Failure `vip-stays`. */

@@ -7,7 +7,7 @@ import { Deadline } from '../../../lib/ocf/deadline';
 test('a lock can be had once, and again when it was given back', async (t) => {
   const path = join(t.testdir(), 'lock');
   const release = takeLock(path);
-  t.throws(() => takeLock(path), { message: `process ${process.pid} is at work on this node` });
+  t.throws(() => takeLock(path), { message: `process ${process.pid} is still running on this node` });
   release();
   takeLock(path)();
   t.same(readdirSync(t.testdirName), []);
@@ -18,7 +18,7 @@ test('the lock of a process that is gone, or of an older one with the same numbe
   writeFileSync(path, JSON.stringify({ pid: process.pid, startTime: '1' }));
   const release = takeLock(path);
   t.ok(existsSync(path));
-  t.throws(() => takeLock(path), { message: `process ${process.pid} is at work on this node` });
+  t.throws(() => takeLock(path), { message: `process ${process.pid} is still running on this node` });
   release();
   t.same(readdirSync(t.testdirName), []);
 });

@@ -36,8 +36,8 @@ test('a link leads to its keeper, also while nothing is there', async (t) => {
     ['/var/run/netconfig/resolv.conf', 'netconfig'],
     ['/etc/resolvconf/run/resolv.conf', 'resolvconf'],
     ['/run/resolvconf/resolv.conf', 'resolvconf'],
-    ['mine', /^whoever made it a link to .*\/mine$/],
-    ['itself', /^whoever made it a link to .*\/itself$/],
+    ['mine', /^the program that linked it to .*\/mine$/],
+    ['itself', /^the program that linked it to .*\/itself$/],
   ];
   for (const [index, [target, keeper]] of targets.entries()) {
     const link = join(directory, target === 'itself' ? 'itself' : `link${index}`);

@@ -98,7 +98,7 @@ test('a secret is read from a file for its owner alone, and nobody waits for a p
   chmodSync(at('open'), 0o644);
   for (const name of ['empty', 'good']) chmodSync(at(name), 0o600);
   t.equal(readSecretLine(at('good')), 'word');
-  t.throws(() => readSecretLine(at('pipe')), /pipe is no regular file/);
+  t.throws(() => readSecretLine(at('pipe')), /pipe is not a regular file/);
   t.throws(() => readSecretLine(at('open')), /open can be read by others: chmod 600/);
   t.throws(() => readSecretLine(at('empty')), /empty has nothing in its first line/);
   t.throws(() => readSecretLine(at('absent')), /absent cannot be read/);

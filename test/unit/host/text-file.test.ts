@@ -43,7 +43,7 @@ test('a FIFO, a device, a directory and a missing file are refused', async (t) =
   const fifo = join(directory, 'fifo');
   execFileSync('mkfifo', ['-m', '600', fifo]);
   for (const path of [fifo, '/dev/zero', directory]) {
-    t.throws(() => readSmallFile(path), { message: `${path} is no regular file: give one` });
+    t.throws(() => readSmallFile(path), { message: `${path} is not a regular file` });
   }
   t.throws(() => readSmallFile('/nonexistent'), { message: /^\/nonexistent cannot be read: ENOENT/ });
 });

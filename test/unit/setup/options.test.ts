@@ -85,7 +85,7 @@ test('each bad text is told in one sentence that names the option', async (t) =>
 
 test('what crm, pcs or the network would take for something else is refused', async (t) => {
   for (const directory of ['/shared/donn\u00e9es', '/shared/a<b', "/shared/a'b", '/shared/a$b', '/shared/a&b']) {
-    t.match(problemsOf({ ...good, directory }), [/^--shared-directory .* must be of plain letters/], directory);
+    t.match(problemsOf({ ...good, directory }), [/^--shared-directory .* must be printable ASCII/], directory);
   }
   t.strictSame(problemsOf({ ...good, directory: '/shared/x-1_2.3@site:a+b=c%' }), []);
   t.match(problemsOf({ ...good, hostname: '1234' }), [/^--hostname "1234" .* not of digits alone/]);

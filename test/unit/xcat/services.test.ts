@@ -75,15 +75,15 @@ test('which services are asked for', async (t) => {
   t.equal(read('xcatd', 'xcatd consoles'), 'all of ');
   for (const text of ['', 'xcatd', 'xcatd,named dhcpd']) t.equal(servicesProblem(text), undefined, text);
   t.match(servicesProblem('conserver goconserver'), /both console servers/);
-  t.match(servicesProblem('network'), /knows no service "network"; there are xcatd, named/);
+  t.match(servicesProblem('network'), /unknown service "network"; there are xcatd, named/);
   for (const text of ['', 'network', 'xcatd,consoles', 'ntp']) t.equal(exceptProblem(text), undefined, text);
-  t.match(exceptProblem('frobd'), /knows no service "frobd"; there are xcatd, named.*network, consoles/);
+  t.match(exceptProblem('frobd'), /unknown service "frobd"; there are xcatd, named.*network, consoles/);
 });
 
 test('lists of single services', async (t) => {
   for (const text of ['', 'xcatd', 'xcatd,named dhcpd', serviceNames.join(' ')])
     t.equal(serviceListProblem(text), undefined);
-  t.match(serviceListProblem('xcatd,frobd'), /knows no service "frobd"; there are xcatd, named/);
+  t.match(serviceListProblem('xcatd,frobd'), /unknown service "frobd"; there are xcatd, named/);
   t.match(serviceListProblem('Named'), /"Named"/);
 });
 
