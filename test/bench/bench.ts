@@ -4,23 +4,25 @@ import { join } from 'node:path';
 import { type EngineName, engineNames } from '../cluster/engine';
 import { Site } from '../cluster/site';
 import { projectRoot } from '../lab/paths';
-import { compareMonitors } from './monitors';
+import { describeCommit, describeHardware, describeSoftware } from './environment';
+import { measureMonitors, monitorReport } from './monitors';
 import { plot } from './plot';
-import { comparison } from './results';
+import { type Report, type Takeover, takeoverReport } from './results';
 import { natural, oneOf } from './settings';
 import { type Extent, measureTakeovers } from './takeovers';
 
 /**
- * xcatha beside the stock agents, in one lab: what its monitors cost, and how long a takeover keeps clients waiting. Markdown
- * tables on standard output, a plot in docs/takeover.svg; exit code 1 when something is not as wanted.
+ * Compares xcatha with the stock agents on one pair: the cost of monitors, and how long a takeover keeps clients waiting. Prints the
+ * tables of docs/performance.md, and progress on standard error. Exit code 1 when a budget is missed by more than the spread.
  */
 async function bench(environment: NodeJS.ProcessEnv): Promise<number> {
   const engine = oneOf<EngineName>('DATABASE', environment.DATABASE || 'sqlite', engineNames);
-  // The stock agents' group is one for SQLite.
+  // The group of stock agents has no database server.
   const possible = engine === 'sqlite' ? ['monitors', 'takeover'] : ['monitors'];
   const parts = environment.PART ? [oneOf('PART', environment.PART, possible)] : possible;
+  const counts = new Set((environment.NODES || '1').split(',').map((count) => natural('NODES', count)));
   const extent = {
-    nodeCounts: (environment.NODES || '1,1000,10000').split(',').map((count) => natural('NODES', count)),
+    nodeCounts: [...counts].sort((one, other) => one - other),
     rounds: natural('ROUNDS', environment.ROUNDS || '3'),
   };
 
@@ -29,39 +31,51 @@ async function bench(environment: NodeJS.ProcessEnv): Promise<number> {
     const minutes = ((performance.now() - began) / 60_000).toFixed(1);
     process.stderr.write(`${minutes.padStart(5)} min  ${line}\n`);
   };
-  const [load = 0] = loadavg();
-  if (load > 1)
-    say(
-      `this machine is busy (load ${load.toFixed(1)}): Pacemaker does one thing at a time then, and all takes longer`,
-    );
-  // The stock agent `symlink` takes nothing but links for well; takeovers alone are measured as a set-up makes them.
-  const attach = parts.includes('monitors') ? ({ attach: 'symlink' } as const) : {};
-  const site = await Site.fresh('bench', say, { engine, ...attach });
+  const commit = describeCommit();
+  const site = await Site.fresh('bench', say, { engine });
   try {
     for (const node of ['mn1', 'mn2']) await site.setUp(node);
-    // Its first start has xCAT make DNS and DHCP: nobody else shall do so meanwhile.
+    // The first start regenerates DNS and DHCP, and must be over before compute nodes are defined.
     await site.waitActive();
     await site.waitServed();
-    let isGood = true;
-    if (parts.includes('monitors')) isGood = await compareMonitors(site, say);
-    if (parts.includes('takeover')) isGood = (await compareTakeovers(site, extent, say)) && isGood;
-    return isGood ? 0 : 1;
+    const [load = 0] = loadavg();
+    if (load > 2) say(`the load average is ${load.toFixed(1)}: other work on this machine distorts the results`);
+    print(`Commit ${commit}, ${describeHardware()}, ${await describeSoftware(site)}. Rounds: ${extent.rounds}.`);
+    const reports: Report[] = [];
+    if (parts.includes('monitors')) {
+      say('measuring monitors');
+      const report = monitorReport(await measureMonitors(site, extent.rounds));
+      print(report.text);
+      reports.push(report);
+    }
+    if (parts.includes('takeover')) reports.push(await compareTakeovers(site, extent, say));
+    return reports.every(({ passed }) => passed) ? 0 : 1;
   } finally {
     await site.lab.down();
   }
 }
 
-async function compareTakeovers(site: Site, extent: Extent, say: (line: string) => void): Promise<boolean> {
-  const takeovers = await measureTakeovers(site, extent, say);
-  const { table, isGood } = comparison(takeovers);
-  process.stdout.write(`\n${table}\n`);
-  const xcat = process.env.LAB_XCAT ? 'xCAT' : 'a stand-in for xCAT';
-  const caption = `Measured from outside the nodes, with ${xcat} on SQLite; medians of ${extent.rounds}.`;
-  // The README shows the whole of it.
-  const file = join(projectRoot(), extent.nodeCounts.length > 2 ? 'docs' : 'build', 'takeover.svg');
-  writeFileSync(file, plot(takeovers, caption));
-  say(`plot: ${file}`);
-  return isGood;
+/** Prints the tables after an error too, with what was measured until then. */
+async function compareTakeovers(site: Site, extent: Extent, say: (line: string) => void): Promise<Report> {
+  const { nodeCounts, rounds } = extent;
+  const takeovers: Takeover[] = [];
+  try {
+    for await (const takeover of measureTakeovers(site, extent, say)) takeovers.push(takeover);
+  } finally {
+    print(takeoverReport(takeovers, nodeCounts).text);
+  }
+  if (nodeCounts.length > 1) {
+    const xcat = process.env.LAB_XCAT ? 'xCAT' : 'a stand-in for xCAT';
+    const caption = `Measured from outside the nodes, with ${xcat} on SQLite; medians of ${rounds}.`;
+    const file = join(projectRoot(), 'build/takeover.svg');
+    writeFileSync(file, plot(takeovers, nodeCounts, caption));
+    say(`plot: ${file}`);
+  }
+  return takeoverReport(takeovers, nodeCounts);
+}
+
+function print(paragraph: string): void {
+  process.stdout.write(`${paragraph}\n\n`);
 }
 
 bench(process.env).then(

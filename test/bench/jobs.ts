@@ -17,10 +17,12 @@ export interface Pair {
 }
 
 /**
- * The budgets speak of a resource for each of five links: SQLite's data has four, PostgreSQL's on Debian six. One monitor of a
- * link costs as much as another, so the first one stands for the fifth too.
+ * Links for the stock agent `symlink` to monitor, since our own paths are bind mounts. The budgets assume five: a site has four on SQLite,
+ * and six on Debian's PostgreSQL.
  */
-const stockLinks = 5;
+export function stockLinks(directory: string): { readonly link: string; readonly target: string }[] {
+  return [1, 2, 3, 4, 5].map((number) => ({ link: `/run/bench-link${number}`, target: `${directory}/install` }));
+}
 
 /** Daemons without a stock agent of their own, for which there is `anything`. */
 const xcatd = { binfile: '/usr/sbin/xcatd', pidfile: '/run/xcatd.pid' };
@@ -59,7 +61,7 @@ const stockDatabases: Readonly<
 /** All of them, for a management node that is up as test/cluster/site.ts sets it up. */
 export function pairs(node: string, directory: string, engine: Engine): Pair[] {
   const address = { ip: '10.88.0.100', nic: 'eth0', cidr_netmask: '24' };
-  const links = [...engine.paths, ...engine.paths].slice(0, stockLinks);
+  const links = stockLinks(directory);
   const database = { database: engine.name };
   const stock = stockDatabases[engine.name];
   const call = (agent: string, parameters: Readonly<Record<string, string>> = {}, instance?: string) =>
@@ -74,8 +76,8 @@ export function pairs(node: string, directory: string, engine: Engine): Pair[] {
     {
       agent: 'xcat-shareddata',
       ours: call('xcat/xcat-shareddata', { directory, ...database }),
-      stock: links.map((link) => call('heartbeat/symlink', { link, target: `${directory}${link}` })),
-      stockName: `symlink × ${stockLinks}`,
+      stock: links.map((link) => call('heartbeat/symlink', link)),
+      stockName: `symlink × ${links.length}`,
     },
     {
       agent: `xcat-db (${engine.word})`,

@@ -3,14 +3,18 @@ import { join } from 'node:path';
 import type { Site } from '../cluster/site';
 import type { LabNode } from '../lab';
 import { projectRoot } from '../lab/paths';
-import { type Call, type Pair, pairs } from './jobs';
+import { type Call, pairs, stockLinks } from './jobs';
+import { markdownTable } from './markdown';
+import { isFailure, judge, judgementCells, judgementColumns, median } from './ratio';
+import type { Report } from './results';
 
-// What a monitor costs, beside the stock agents' monitors for the same job on the same node, in turn.
+// The cost of our monitors and of the stock agents' monitors for the same jobs, called in turn on one node.
 
-const rounds = 60;
+/** A single call is too noisy, so a round is the median of this many. */
+const callsPerRound = 10;
 
-/** The budgets of one monitor at depth 0, and of a whole round of them beside the stock agents' round. */
-const budget = { wallMs: 15, ratio: 0.35, round: 0.2, peakMiB: 60 };
+/** All monitors together as a share of the stock agents' time, and the memory of each. */
+const budget = { ratio: 0.2, peakMiB: 40 };
 
 interface Sample {
   readonly code: number;
@@ -19,86 +23,101 @@ interface Sample {
   readonly peakMiB: number;
 }
 
-interface Cost {
-  readonly wallMs: number;
-  readonly cpuMs: number;
-  readonly peakMiB: number;
+type Cost = Omit<Sample, 'code'>;
+
+/** The cost in each round of one of our monitors, and of the stock monitors for the same job if there are any. */
+export interface MonitorCosts {
+  readonly agent: string;
+  readonly stockName: string;
+  readonly ours: readonly Cost[];
+  readonly stock: readonly Cost[];
 }
 
-/** Measures the monitors of the management node that runs, and writes the table. Returns whether all are within their budgets. */
-export async function compareMonitors(site: Site, say: (line: string) => void): Promise<boolean> {
+/** Measures the monitors on the active node. */
+export async function measureMonitors(site: Site, rounds: number): Promise<MonitorCosts[]> {
   const active = await site.waitActive();
-  // The cluster's own monitors would get in between.
+  // The cluster's own monitors would disturb the measurement.
   const setMaintenance = (value: boolean) =>
     active.run(['crm_attribute', '--type=crm_config', '--name=maintenance-mode', `--update=${value}`]);
   await setMaintenance(true);
-  say(`measuring ${rounds} rounds of monitors on ${active.name}`);
+  for (const { link, target } of stockLinks(site.directory)) await active.run(['ln', '--symbolic', target, link]);
   const all = pairs(active.name, site.directory, site.engine);
-  const costs = await measure(active, all);
+  const jobs = all.flatMap(({ ours, stock }) => [[ours], stock]);
+  await active.writeFile('/run/measure.py', readFileSync(join(projectRoot(), 'test/bench/measure.py'), 'utf8'));
+  const measured: Cost[][] = [];
+  while (measured.length < rounds) measured.push(await measureRound(active, jobs));
   await setMaintenance(false);
-  return report(all, costs);
+  const costsOf = (job: number) => (jobs[job]?.length ? measured.flatMap((round) => round[job] ?? []) : []);
+  return all.map(({ agent, stockName }, index) => ({
+    agent,
+    stockName,
+    ours: costsOf(2 * index),
+    stock: costsOf(2 * index + 1),
+  }));
 }
 
-/** For each pair what ours costs, and what the stock agents cost together. */
-async function measure(node: LabNode, all: readonly Pair[]): Promise<[Cost, Cost][]> {
-  const jobs: Call[][] = all.flatMap(({ ours, stock }) => [[ours], [...stock]]);
-  await node.writeFile('/run/measure.py', readFileSync(join(projectRoot(), 'test/bench/measure.py'), 'utf8'));
-  const input = JSON.stringify({ rounds, jobs });
+/** The cost of each job; the calls of a job count together. @throws Error when a monitor does not report "running". */
+async function measureRound(node: LabNode, jobs: readonly (readonly Call[])[]): Promise<Cost[]> {
+  const input = JSON.stringify({ rounds: callsPerRound, jobs });
   const output = await node.run(['python3', '/run/measure.py'], { input, timeoutMs: 600_000 });
-  const samples = JSON.parse(output) as Sample[][][];
-  return all.map((pair, index) => [
-    costOf(samples[2 * index] ?? [], [pair.agent]),
-    costOf(
-      samples[2 * index + 1] ?? [],
-      pair.stock.map(({ words }) => words[0] ?? ''),
-    ),
-  ]);
+  return (JSON.parse(output) as Sample[][][]).map((repeats, job) => {
+    for (const [call, { code }] of repeats.flatMap((samples) => [...samples.entries()])) {
+      if (code !== 0) throw new Error(`the monitor of ${jobs[job]?.[call]?.words[0]} returned ${code}, not 0`);
+    }
+    const typical = (figure: keyof Cost) => median(repeats.map((samples) => sum(samples.map((one) => one[figure]))));
+    return { wallMs: typical('wallMs'), cpuMs: typical('cpuMs'), peakMiB: peakMiB(repeats.flat()) };
+  });
 }
 
-/** The median of all rounds; the calls of one round count together. @throws Error when one did not say "running". */
-function costOf(roundsOfCalls: readonly Sample[][], names: readonly string[]): Cost {
-  for (const calls of roundsOfCalls) {
-    const wrong = calls.findIndex(({ code }) => code !== 0);
-    if (wrong >= 0) throw new Error(`${names[wrong]} says ${calls[wrong]?.code}, not 0: the comparison is none`);
-  }
-  const sum = (value: (sample: Sample) => number) =>
-    median(roundsOfCalls.map((calls) => calls.reduce((total, sample) => total + value(sample), 0)));
-  const peaks = roundsOfCalls.flat().map(({ peakMiB }) => peakMiB);
-  return { wallMs: sum(({ wallMs }) => wallMs), cpuMs: sum(({ cpuMs }) => cpuMs), peakMiB: Math.max(0, ...peaks) };
+/** The tables of docs/performance.md. */
+export function monitorReport(monitors: readonly MonitorCosts[]): Report {
+  const ms = (values: readonly number[]) => (values.length > 0 ? `${median(values).toFixed(1)} ms` : '');
+  const times = (costs: readonly Cost[]) => [
+    ms(costs.map(({ wallMs }) => wallMs)),
+    ms(costs.map(({ cpuMs }) => cpuMs)),
+  ];
+  const each = markdownTable(
+    'lrrrlrr',
+    ['monitor', 'time', 'CPU time', 'peak memory', 'stock agents', 'time', 'CPU time'],
+    monitors.map(({ agent, ours, stockName, stock }) => [
+      agent,
+      ...times(ours),
+      `${peakMiB(ours).toFixed(0)} MiB`,
+      stockName,
+      ...times(stock),
+    ]),
+  );
+
+  // A monitor without a stock counterpart counts on neither side.
+  const compared = monitors.filter(({ stock }) => stock.length > 0);
+  const totals = (side: 'ours' | 'stock') =>
+    (compared[0]?.[side] ?? []).map((_, round) => sum(compared.map((one) => one[side][round]?.wallMs ?? Number.NaN)));
+  const time = judge(totals('ours'), totals('stock'), budget.ratio);
+  const peak = peakMiB(monitors.flatMap(({ ours }) => ours));
+  const fits = peak <= budget.peakMiB;
+  const together = markdownTable(
+    'lrrrrrl',
+    ['monitors', 'stock agents', 'xcatha', ...judgementColumns],
+    [
+      ['all that have a stock counterpart', ms(totals('stock')), ms(totals('ours')), ...judgementCells(time)],
+      [
+        'highest peak memory',
+        '',
+        `${peak.toFixed(1)} MiB`,
+        '',
+        '',
+        `≤ ${budget.peakMiB} MiB`,
+        fits ? 'ok' : '**missed**',
+      ],
+    ],
+  );
+  return { text: `### Monitors\n\n${each}\n\n${together}`, passed: fits && !isFailure(time) };
 }
 
-function median(values: readonly number[]): number {
-  return [...values].sort((a, b) => a - b)[Math.floor(values.length / 2)] ?? 0;
+function peakMiB(costs: readonly Cost[]): number {
+  return Math.max(0, ...costs.map((cost) => cost.peakMiB));
 }
 
-/** Writes the table; returns whether all is within the budgets. */
-function report(all: readonly Pair[], costs: readonly [Cost, Cost][]): boolean {
-  const over: string[] = [];
-  const ms = (value: number) => value.toFixed(1);
-  print('| monitor | wall ms | cpu ms | peak MiB | stock agents | wall ms | cpu ms | ratio of wall |');
-  print('| --- | ---: | ---: | ---: | --- | ---: | ---: | ---: |');
-  for (const [index, { agent, stock, stockName }] of all.entries()) {
-    const [ours, theirs] = costs[index] ?? [];
-    if (!ours || !theirs) continue;
-    const ratio = stock.length > 0 ? ours.wallMs / theirs.wallMs : undefined;
-    const cells = [agent, ms(ours.wallMs), ms(ours.cpuMs), ours.peakMiB.toFixed(0), stockName];
-    const stockCells = ratio === undefined ? ['', '', ''] : [ms(theirs.wallMs), ms(theirs.cpuMs), ratio.toFixed(2)];
-    print(`| ${[...cells, ...stockCells].join(' | ')} |`);
-    if (ours.wallMs > budget.wallMs) over.push(`${agent}: ${ms(ours.wallMs)} ms of ${budget.wallMs}`);
-    if (ours.peakMiB > budget.peakMiB) over.push(`${agent}: ${ours.peakMiB.toFixed(0)} MiB of ${budget.peakMiB}`);
-    if (ratio !== undefined && ratio > budget.ratio)
-      over.push(`${agent}: ratio ${ratio.toFixed(2)} of ${budget.ratio}`);
-  }
-  // Like with like: a monitor for which there is no stock agent stands on neither side.
-  const compared = costs.filter((_pair, index) => (all[index]?.stock.length ?? 0) > 0);
-  const total = (side: 0 | 1) => compared.reduce((sum, pair) => sum + pair[side].wallMs, 0);
-  const round = total(0) / total(1);
-  print(`| **round of those compared** | ${ms(total(0))} | | | | ${ms(total(1))} | | ${round.toFixed(2)} |`);
-  if (round > budget.round) over.push(`round: ratio ${round.toFixed(2)} of ${budget.round}`);
-  for (const line of over) process.stderr.write(`over budget: ${line}\n`);
-  return over.length === 0;
-}
-
-function print(line: string): void {
-  process.stdout.write(`${line}\n`);
+function sum(values: readonly number[]): number {
+  return values.reduce((total, value) => total + value, 0);
 }

@@ -1,4 +1,5 @@
-import { type Event, type Figure, median, nodeCounts, type Side, type Takeover, thousands } from './results';
+import { median } from './ratio';
+import { type Event, type Figure, figures, type Side, type Takeover, thousands } from './results';
 import { gridStep, round, style, text } from './svg';
 
 /** What the four parts show. They share their scales, so that they compare at a glance. */
@@ -14,10 +15,9 @@ const area = { left: 40, top: 84, width: 280, height: 110, right: 340, down: 168
 const page = { width: 690, height: 408 };
 
 /** The seconds without DNS and without xCAT over the number of compute nodes, as SVG. `measuredWith` is the second line. */
-export function plot(takeovers: readonly Takeover[], measuredWith: string): string {
-  const counts = nodeCounts(takeovers);
+export function plot(takeovers: readonly Takeover[], counts: readonly number[], measuredWith: string): string {
   const value = (side: Side, [event, figure]: (typeof parts)[number], nodes: number) =>
-    median(takeovers, { side, event, nodes }, figure);
+    median(figures(takeovers, { side, event, nodes }, figure));
   const values = parts.flatMap((part) =>
     counts.flatMap((nodes) => [value('ours', part, nodes), value('stock', part, nodes)]),
   );

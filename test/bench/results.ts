@@ -1,95 +1,154 @@
-/** Who takes the management node over: the stock agents' group, or ours. */
+import { markdownTable } from './markdown';
+import { isFailure, type Judgement, judge, judgementCells, judgementColumns, median } from './ratio';
+
+/** Which group fails over: that of the stock agents, or ours. */
 export type Side = 'stock' | 'ours';
 export type Event = 'planned move' | 'power cut';
 
-/** One takeover, in seconds. */
-export interface Takeover {
+/** The conditions under which takeovers are repeated. */
+export interface Series {
   readonly side: Side;
-  readonly event: Event;
-  /** How many compute nodes were defined. */
+  /** How many compute nodes are defined. */
   readonly nodes: number;
+  /** Whether the cluster has the properties of `--tune-cluster`. */
+  readonly tuned: boolean;
+  /** Corosync's token timeout: the lab's short one, or the default. */
+  readonly token: 'lab' | 'default';
+}
+
+/** One takeover; its figures are seconds. */
+export interface Takeover extends Series {
+  readonly event: Event;
+  /** The token timeout that corosync reported. */
+  readonly tokenMs: number;
   /** Until the cluster had started the last resource. */
   readonly started: number;
-  /** For how long a client got no answer from DNS, and from xcatd. */
+  /** How long a client got no answer from DNS, and from xcatd. */
   readonly dns: number;
   readonly xcat: number;
 }
 
 export type Figure = 'started' | 'dns' | 'xcat';
 
+/** Markdown, and whether the benchmark passes. */
+export interface Report {
+  readonly text: string;
+  readonly passed: boolean;
+}
+
 const figureNames: Readonly<Record<Figure, string>> = {
-  started: 'until the last resource has started',
-  dns: 'DNS does not answer',
-  xcat: 'xcatd does not answer',
+  started: 'until all has started',
+  dns: 'without DNS',
+  xcat: 'without xcatd',
 };
 
-/** The greatest ratio that is wanted of ours beside the stock agents. */
-const wanted: readonly (readonly [event: Event, figure: Figure, ratio: number])[] = [
-  ['planned move', 'started', 0.45],
-  ['planned move', 'dns', 0.2],
+/** The highest ratio of our time to that of the stock agents. */
+const budgets: readonly (readonly [event: Event, figure: Figure, ratio: number])[] = [
+  ['planned move', 'started', 0.4],
+  ['planned move', 'dns', 0.15],
   ['planned move', 'xcat', 0.9],
-  ['power cut', 'dns', 0.6],
+  ['power cut', 'dns', 0.5],
   ['power cut', 'xcat', 1],
 ];
 
-/** The same of ours beside ours with the fewest compute nodes. */
-const wantedGrowth = 1.2;
+/** The highest ratio of our time with many compute nodes to our time with the fewest. */
+const growthBudget = 1.2;
 
-const head = `| takeover | nodes | stock agents | xcatha | ratio | wanted | |
-| --- | ---: | ---: | ---: | ---: | ---: | --- |`;
-
-/** All that was measured as a table in Markdown, and whether all of it is as wanted. */
-export function comparison(takeovers: readonly Takeover[]): { readonly table: string; readonly isGood: boolean } {
-  const counts = nodeCounts(takeovers);
-  const [fewest = 0] = counts;
-  const typical = (side: Side, event: Event, figure: Figure, nodes: number) =>
-    median(takeovers, { side, event, nodes }, figure);
-  const besideStock = counts.flatMap((nodes) =>
-    wanted.map(([event, figure, ratio]) => {
-      const [stock, ours] = [typical('stock', event, figure, nodes), typical('ours', event, figure, nodes)];
-      return row(`${event}, ${figureNames[figure]}`, nodes, [stock, ours], ratio);
-    }),
-  );
-  const growth = counts.slice(1).map((nodes) => {
-    const [before, now] = [fewest, nodes].map((count) => typical('ours', 'planned move', 'started', count));
-    return row(`planned move, ${figureNames.started}`, nodes, [before, now], wantedGrowth, ` (xcatha with ${fewest})`);
-  });
-  const rows = [...besideStock, ...growth];
-  return { table: [head, ...rows.map(({ line }) => line)].join('\n'), isGood: rows.every(({ isGood }) => isGood) };
+/** All series, in an order with few changes: switching groups or properties takes as long as a round. */
+export function planSeries([fewest = 1, ...more]: readonly number[]): Series[] {
+  const usual = { nodes: fewest, tuned: true, token: 'lab' } as const;
+  return [
+    { ...usual, side: 'ours' },
+    { ...usual, side: 'ours', token: 'default' },
+    { ...usual, side: 'stock' },
+    { ...usual, side: 'stock', tuned: false },
+    { ...usual, side: 'ours', tuned: false },
+    ...more.flatMap((nodes) => (['ours', 'stock'] as const).map((side) => ({ ...usual, side, nodes }))),
+  ];
 }
 
-/** A line of the table; `whose` is said of the first figure where it is not the stock agents'. */
-function row(
-  what: string,
-  nodes: number,
-  [beside = 0, ours = 0]: readonly (number | undefined)[],
-  wantedRatio: number,
-  whose = '',
-): { readonly line: string; readonly isGood: boolean } {
-  const ratio = ours / beside;
-  const isGood = ratio <= wantedRatio;
-  const figures = [`${beside.toFixed(1)} s${whose}`, `${ours.toFixed(1)} s`, ratio.toFixed(2), `≤ ${wantedRatio}`];
-  const cells = [what, thousands(nodes), ...figures, isGood ? 'ok' : '**not ok**'];
-  return { line: `| ${cells.join(' | ')} |`, isGood };
-}
-
-/** The numbers of compute nodes that were measured with, the smallest first. */
-export function nodeCounts(takeovers: readonly Takeover[]): number[] {
-  return [...new Set(takeovers.map(({ nodes }) => nodes))].sort((one, other) => one - other);
-}
-
-/** The median of one figure of all takeovers of a kind; NaN when there was none. */
-export function median(
+/** One figure of each matching takeover; with the tuning and the lab's token unless told. */
+export function figures(
   takeovers: readonly Takeover[],
-  kind: Pick<Takeover, 'side' | 'event' | 'nodes'>,
-  figure: Figure,
-): number {
-  const alike = takeovers.filter(
-    ({ side, event, nodes }) => side === kind.side && event === kind.event && nodes === kind.nodes,
+  wanted: Pick<Takeover, 'side' | 'event' | 'nodes'> & Partial<Series>,
+  figure: Figure | 'tokenMs',
+): number[] {
+  const conditions = Object.entries({ tuned: true, token: 'lab', ...wanted });
+  return takeovers
+    .filter((takeover) => conditions.every(([name, value]) => takeover[name as keyof Takeover] === value))
+    .map((takeover) => takeover[figure]);
+}
+
+/** The tables of docs/performance.md for the series of `planSeries(nodeCounts)`. */
+export function takeoverReport(takeovers: readonly Takeover[], [fewest = 1, ...more]: readonly number[]): Report {
+  const sections = [
+    besideStock(takeovers, fewest, true),
+    besideStock(takeovers, fewest, false),
+    byToken(takeovers, fewest),
+    ...more.flatMap((nodes) => [besideStock(takeovers, nodes, true), growth(takeovers, fewest, nodes)]),
+  ];
+  return { text: sections.map(({ text }) => text).join('\n\n'), passed: sections.every(({ passed }) => passed) };
+}
+
+function besideStock(takeovers: readonly Takeover[], nodes: number, tuned: boolean): Report {
+  const rows = budgets.map(([event, figure, budget]) => {
+    const of = (side: Side) => figures(takeovers, { side, event, nodes, tuned }, figure);
+    return row(event, figure, of('stock'), of('ours'), budget);
+  });
+  const title = `${tuned ? 'With' : 'Without'} \`--tune-cluster\`, ${computeNodes(nodes)}`;
+  return section(title, ['stock agents', 'xcatha'], rows);
+}
+
+function growth(takeovers: readonly Takeover[], fewest: number, most: number): Report {
+  const event = 'planned move';
+  const of = (nodes: number) => figures(takeovers, { side: 'ours', event, nodes }, 'started');
+  const rows = [row(event, 'started', of(fewest), of(most), growthBudget)];
+  return section(`Growth up to ${computeNodes(most)}`, [computeNodes(fewest), computeNodes(most)], rows);
+}
+
+/** Not judged: the difference is corosync's, whatever the agents are. */
+function byToken(takeovers: readonly Takeover[], nodes: number): Report {
+  const rows = (['lab', 'default'] as const).map((token) => {
+    const of = (figure: Figure | 'tokenMs') =>
+      figures(takeovers, { side: 'ours', event: 'power cut', nodes, token }, figure);
+    const [ms] = of('tokenMs');
+    const name = token === 'lab' ? "the lab's" : "corosync's default";
+    return [ms ? `${ms} ms, ${name}` : name, ...[of('started'), of('dns'), of('xcat')].map(seconds)];
+  });
+  const table = markdownTable('lrrr', ['token timeout', ...Object.values(figureNames)], rows);
+  return { text: `### Power cut by token timeout, xcatha with \`--tune-cluster\`\n\n${table}`, passed: true };
+}
+
+interface Row {
+  readonly cells: readonly string[];
+  readonly judgement: Judgement;
+}
+
+function row(event: Event, figure: Figure, reference: number[], values: number[], budget: number): Row {
+  const judgement = judge(values, reference, budget);
+  const cells = [`${event}, ${figureNames[figure]}`, seconds(reference), seconds(values), ...judgementCells(judgement)];
+  return { cells, judgement };
+}
+
+function section(title: string, compared: readonly [string, string], rows: readonly Row[]): Report {
+  const head = ['takeover', ...compared, ...judgementColumns];
+  const table = markdownTable(
+    'lrrrrrl',
+    head,
+    rows.map(({ cells }) => cells),
   );
-  const values = alike.map((takeover) => takeover[figure]).sort((one, other) => one - other);
-  const middle = [values[Math.floor((values.length - 1) / 2)], values[Math.floor(values.length / 2)]];
-  return middle.reduce<number>((sum, value) => sum + (value ?? Number.NaN) / 2, 0);
+  return { text: `### ${title}\n\n${table}`, passed: !rows.some(({ judgement }) => isFailure(judgement)) };
+}
+
+/** The median, and the range if there is more than one value. */
+function seconds(values: readonly number[]): string {
+  if (values.length === 0) return '';
+  const range = ` (${Math.min(...values).toFixed(1)} to ${Math.max(...values).toFixed(1)})`;
+  return `${median(values).toFixed(1)} s${values.length > 1 ? range : ''}`;
+}
+
+export function computeNodes(count: number): string {
+  return `${thousands(count)} compute node${count === 1 ? '' : 's'}`;
 }
 
 /** 10000 as 10,000. */

@@ -1,10 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { takeoverProperties } from '../../lib/cluster/configuration/model';
 import type { Site } from '../cluster/site';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
+import { readTuning, setToken, setTuning, tokenTimeouts } from './cluster-settings';
 import { defineComputeNodes } from './computenodes';
-import { type Event, type Side, type Takeover, thousands } from './results';
+import { waitIdle } from './idle';
+import { computeNodes, type Event, planSeries, type Series, type Side, type Takeover } from './results';
 import {
   keepConfiguration,
   placeConfiguration,
@@ -31,40 +32,50 @@ const groups = {
 const limit = 900_000;
 
 /**
- * Has the management node moved and its power cut, under our group and the stock agents' in turn, on the same data in the same
- * lab. The set-up is done, and our group runs.
+ * Moves the group and cuts the power of the active node, under the conditions of each series, on the same pair and the same data. The
+ * set-up is done, with `--tune-cluster`, and our group runs.
  */
-export async function measureTakeovers(
+export async function* measureTakeovers(
   site: Site,
   { nodeCounts, rounds }: Extent,
   say: (line: string) => void,
-): Promise<Takeover[]> {
-  // The stand-in for xCAT takes the whole of the real one's time, however many nodes there are.
+): AsyncGenerator<Takeover> {
+  // Lets the commands of the stand-in for xCAT slow down with the number of nodes as the real ones do.
   for (const node of site.lab.nodes) await node.writeFile('/etc/xcat-double.conf', 'growth=1\n');
-  const inTurn = Array.from({ length: rounds }, () => ['ours', 'stock'] as const).flat();
-  const events = ['planned move', 'power cut'] as const;
-  const takeovers: Takeover[] = [];
-  const began = performance.now();
-  const minutesToGo = () => {
-    const left = nodeCounts.length * inTurn.length * events.length - takeovers.length;
-    return Math.ceil(((performance.now() - began) / takeovers.length / 60_000) * left);
-  };
-  for (const nodes of nodeCounts) {
-    say(`compute nodes: ${thousands(nodes)}; xCAT is told of them, and tells DNS and DHCP`);
-    const known = await defineNodes(site, nodes);
-    for (const side of inTurn) {
-      for (const event of events) {
+  const tuning = await readTuning(site);
+  const plan = planSeries(nodeCounts);
+  let before: Series = { side: 'ours', nodes: 0, tuned: true, token: 'lab' };
+  let known: KnownName | undefined;
+  for (const [index, series] of plan.entries()) {
+    const { side, nodes, tuned, token } = series;
+    const conditions = `${side}, ${tuned ? 'tuned' : 'not tuned'}, ${token} token, ${computeNodes(nodes)}`;
+    say(`series ${index + 1} of ${plan.length}: ${conditions}`);
+    if (token !== before.token) await setToken(site, token);
+    if (tuned !== before.tuned) await setTuning(site, tuning, tuned);
+    if (side !== before.side) await switchGroups(site, before.side);
+    if (nodes !== before.nodes || !known) known = await defineNodes(site, nodes);
+    before = series;
+    const [tokenMs = 0] = await tokenTimeouts(site);
+    for (let round = 0; round < rounds; round++) {
+      for (const event of await nextEvents(site, series)) {
         const seconds = await takeOver(site, side, event, known);
-        takeovers.push({ side, event, nodes, ...seconds });
         const [started, dns, xcat] = [seconds.started, seconds.dns, seconds.xcat].map((value) => value.toFixed(1));
-        say(
-          `${side}, ${event}: started in ${started} s, no DNS ${dns} s, no xCAT ${xcat} s; ${minutesToGo()} min to go`,
-        );
+        say(`  ${event}: started in ${started} s, without DNS ${dns} s, without xcatd ${xcat} s`);
+        yield { ...series, event, tokenMs, ...seconds };
       }
-      await change(site, side);
     }
   }
-  return takeovers;
+}
+
+/** The takeovers of a round, in the order that needs no extra move to keep the power cut away from the DC. */
+async function nextEvents(site: Site, { side, token }: Series): Promise<Event[]> {
+  if (token === 'default') return ['power cut'];
+  const isOnDc = await isDc(site, await whereStarted(site, side));
+  return isOnDc ? ['planned move', 'power cut'] : ['power cut', 'planned move'];
+}
+
+async function isDc(site: Site, node: LabNode): Promise<boolean> {
+  return (await site.lab.cluster.status())?.coordinator === node.name;
 }
 
 /** While our group runs; what xCAT's commands make of the nodes is kept for the stock agents, which call none. */
@@ -86,13 +97,14 @@ async function takeOver(
   let to = site.other(from);
   const move = (option: '--move' | '--clear', ...more: string[]) =>
     to.run(['crm_resource', '--resource', groups[side].id, option, ...more]);
-  if (event === 'power cut' && (await site.lab.cluster.status())?.coordinator === from.name) {
-    // With its coordinator (DC) the cluster loses a second more: that shall not depend on chance.
+  if (event === 'power cut' && (await isDc(site, from))) {
+    // Losing the DC adds an election, which must not depend on chance.
     await move('--move', '--node', to.name);
     await whereStarted(site, side, to);
     await move('--clear');
     [from, to] = [to, from];
   }
+  await waitIdle(site);
   const watch = Watch.begin(site, known);
   await watch.served(limit);
   const begin = Date.now();
@@ -130,7 +142,7 @@ async function lastStart(node: LabNode, side: Side, since: number): Promise<numb
 }
 
 /** Stops one group and starts the other. */
-async function change(site: Site, from: Side): Promise<void> {
+async function switchGroups(site: Site, from: Side): Promise<void> {
   const [node] = site.lab.nodes;
   const setRole = (side: Side, role: 'Started' | 'Stopped') => {
     const parameter = ['--meta', '--set-parameter', 'target-role', '--parameter-value', role];
@@ -148,11 +160,6 @@ async function change(site: Site, from: Side): Promise<void> {
     await site.lab.cluster.load(stockConfiguration(site));
   }
   const to = from === 'ours' ? 'stock' : 'ours';
-  // Our set-up registers it: a cluster with the stock agents has Pacemaker's own. load-threshold stays: Pacemaker heeds a change only half a
-  // minute later, and a single chain of resources is no faster with it.
-  const delay = 'transition-delay';
-  const way = to === 'ours' ? ['--update', takeoverProperties[delay]] : ['--delete'];
-  await node?.run(['crm_attribute', '--type', 'crm_config', '--name', delay, ...way]);
   await setRole(to, 'Started');
   await whereStarted(site, to);
 }

@@ -46,7 +46,7 @@ export class Watch {
       restsUntil = answered ? at + Math.max(rest.ms, rest.factor * took) : 0;
       this.#looks.push({ service, at, answered });
     };
-    this.#timers.push(setInterval(look, 50));
+    this.#timers.push(setInterval(look, 50).unref());
   }
 
   /** Both services were lost at that moment, though the client may ask for them only later. */

@@ -1,43 +1,89 @@
 import { test } from 'tap';
+import { monitorReport } from '../../bench/monitors';
 import { plot } from '../../bench/plot';
-import { comparison, type Event, type Side, type Takeover } from '../../bench/results';
+import { planSeries, type Series, type Takeover, takeoverReport } from '../../bench/results';
 import { type Look, secondsWithout } from '../../bench/watch';
 
-/** A takeover whose figures are these seconds. */
-function takeover(side: Side, event: Event, nodes: number, [started, dns, xcat]: [number, number, number]): Takeover {
-  return { side, event, nodes, started, dns, xcat };
+/** A whole run of three rounds. The stock agents take 20 s for everything, and we take 2 s unless told. */
+function run(nodeCounts: number[], ours: (series: Series) => number[] | false = () => false): Takeover[] {
+  return planSeries(nodeCounts).flatMap((series) => {
+    const rounds = series.side === 'stock' ? [20, 20, 20] : ours(series) || [2, 2, 2];
+    const tokenMs = series.token === 'lab' ? 1000 : 3000;
+    return (['planned move', 'power cut'] as const).flatMap((event) =>
+      rounds.map((seconds) => ({ ...series, event, tokenMs, started: seconds, dns: seconds, xcat: seconds })),
+    );
+  });
 }
 
-const measured = [
-  takeover('stock', 'planned move', 1, [20, 10, 5]),
-  takeover('ours', 'planned move', 1, [9, 1, 5]),
-  takeover('ours', 'planned move', 1, [8, 1, 4]),
-  takeover('ours', 'planned move', 1, [60, 1, 4]),
-  takeover('stock', 'power cut', 1, [14, 8, 6]),
-  takeover('ours', 'power cut', 1, [9, 4, 6]),
-  takeover('stock', 'planned move', 10_000, [20, 10, 5]),
-  takeover('ours', 'planned move', 10_000, [12, 1, 4]),
-  takeover('stock', 'power cut', 10_000, [14, 8, 6]),
-  takeover('ours', 'power cut', 10_000, [9, 4, 6]),
-];
+function section(text: string, title: string): string {
+  return text.split('### ').find((part) => part.startsWith(title)) ?? '';
+}
 
-test('ours beside the stock agents: medians, ratios, and what is wanted', async (t) => {
-  const { table, isGood } = comparison(measured);
-  const lines = table.split('\n');
-  t.ok(
-    lines.includes('| planned move, until the last resource has started | 1 | 20.0 s | 9.0 s | 0.45 | ≤ 0.45 | ok |'),
+test('a miss within the spread is printed and passes', async (t) => {
+  const { text, passed } = takeoverReport(
+    run([1], () => [2, 4, 6]),
+    [1],
   );
-  t.ok(lines.includes('| power cut, xcatd does not answer | 1 | 6.0 s | 6.0 s | 1.00 | ≤ 1 | ok |'));
-  t.equal(
-    lines.at(-1),
-    '| planned move, until the last resource has started | 10,000 | 9.0 s (xcatha with 1) | 12.0 s | 1.33 | ≤ 1.2 | **not ok** |',
+  t.match(
+    text,
+    '| planned move, without DNS | 20.0 s (20.0 to 20.0) | 4.0 s (2.0 to 6.0) | 0.20 | ± 0.10 | ≤ 0.15 | missed within the spread |',
   );
-  t.notOk(isGood);
-  t.ok(comparison(measured.filter(({ nodes }) => nodes === 1)).isGood);
+  t.ok(passed);
 });
 
-test('what was not measured is not ok', async (t) => {
-  t.notOk(comparison(measured.filter(({ event }) => event === 'planned move')).isGood);
+test('tuned and untuned series are judged separately', async (t) => {
+  const { text, passed } = takeoverReport(
+    run([1], ({ tuned }) => !tuned && [9, 9, 9]),
+    [1],
+  );
+  t.notMatch(section(text, 'With `'), /missed/);
+  t.match(section(text, 'Without `'), '| 0.45 | ± 0.00 | ≤ 0.4 | **missed** |');
+  t.notOk(passed);
+});
+
+test('the power cut with the default token is reported, and counts in no ratio', async (t) => {
+  const { text, passed } = takeoverReport(
+    run([1], ({ token }) => token === 'default' && [30, 31, 35]),
+    [1],
+  );
+  t.match(text, "| 1000 ms, the lab's | 2.0 s (2.0 to 2.0) |");
+  t.match(text, "| 3000 ms, corosync's default | 31.0 s (30.0 to 35.0) |");
+  t.ok(passed);
+});
+
+test('many compute nodes are compared with our own time for the fewest', async (t) => {
+  const counts = [1, 10_000];
+  const { text, passed } = takeoverReport(
+    run(counts, ({ nodes }) => nodes > 1 && [2.6, 2.6, 2.6]),
+    counts,
+  );
+  t.match(section(text, 'Growth up to 10,000'), '| 1.30 | ± 0.00 | ≤ 1.2 | **missed** |');
+  t.notOk(passed);
+  t.ok(takeoverReport(run(counts), counts).passed);
+});
+
+test('a run that ended early fails, and its tables show what is missing', async (t) => {
+  const { text, passed } = takeoverReport(
+    run([1]).filter(({ tuned }) => tuned),
+    [1],
+  );
+  t.match(section(text, 'Without `'), '**not measured**');
+  t.notMatch(text, /NaN|Infinity/);
+  t.notOk(passed);
+});
+
+test('monitors are judged by the ratio of all together and by memory, never by milliseconds', async (t) => {
+  const costs = (times: number[], peakMiB = 30) => times.map((wallMs) => ({ wallMs, cpuMs: wallMs, peakMiB }));
+  const report = (times: number[], peakMiB?: number) =>
+    monitorReport([
+      { agent: 'xcat-vip', stockName: 'IPaddr2', ours: costs([500, 500]), stock: costs([1000, 1000]) },
+      { agent: 'xcat-network', stockName: 'named', ours: costs(times), stock: costs([4000, 4000]) },
+      { agent: 'xcat-db', stockName: 'none', ours: costs([900, 900], peakMiB), stock: [] },
+    ]);
+  t.match(report([400, 500]), { passed: true, text: '| 5000.0 ms | 950.0 ms | 0.19 | ± 0.01 | ≤ 0.2 | ok |' });
+  t.ok(report([400, 800]).passed, 'a miss within the spread');
+  t.notOk(report([700, 800]).passed, 'a larger miss');
+  t.notOk(report([400, 500], 41).passed, 'too much memory');
 });
 
 test('the seconds without a service: all its gaps, whatever comes in between', async (t) => {
@@ -49,19 +95,12 @@ test('the seconds without a service: all its gaps, whatever comes in between', a
 });
 
 test('the plot has a line for each group and service, and labels with units', async (t) => {
-  const svg = plot(measured, 'measured in a test');
+  const svg = plot(run([1, 10_000]), [1, 10_000], 'measured in a test');
   t.equal(svg.match(/<polyline/g)?.length, 8);
-  // 10 s is the highest of all: the top of the scale.
+  // 20 s is the highest of all: the top of the scale.
   t.match(svg, /<polyline class="stock line" points="0,0 280,0"\/>/);
   t.match(svg, />planned move: seconds without DNS</);
   t.match(svg, />10,000</);
   t.notMatch(svg, /NaN/);
-  t.notMatch(
-    plot(
-      measured.filter(({ nodes }) => nodes === 1),
-      '',
-    ),
-    /NaN/,
-    'also with one number of nodes',
-  );
+  t.notMatch(plot(run([1]), [1], ''), /NaN/, 'also with one number of nodes');
 });

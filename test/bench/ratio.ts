@@ -1,0 +1,51 @@
+export type Verdict = 'ok' | 'missed within the spread' | 'missed, spread unknown' | 'missed' | 'not measured';
+
+/** Measurements compared with a reference and with a budget for their ratio. */
+export interface Judgement {
+  /** The ratio of the two medians. */
+  readonly ratio: number;
+  /** Half the distance between the lowest and the highest ratio of any two rounds. A single round has none. */
+  readonly spread: number | undefined;
+  readonly budget: number;
+  readonly verdict: Verdict;
+}
+
+/** Judges one value per round against the reference's values. */
+export function judge(values: readonly number[], reference: readonly number[], budget: number): Judgement {
+  const ratio = median(values) / median(reference);
+  if (!Number.isFinite(ratio)) return { ratio, spread: undefined, budget, verdict: 'not measured' };
+  const lowest = Math.min(...values) / Math.max(...reference);
+  const highest = Math.max(...values) / Math.min(...reference);
+  const spread = values.length > 1 && reference.length > 1 ? (highest - lowest) / 2 : undefined;
+  return { ratio, spread, budget, verdict: verdictOn(ratio - budget, spread) };
+}
+
+function verdictOn(miss: number, spread: number | undefined): Verdict {
+  if (miss <= 0) return 'ok';
+  if (spread === undefined) return 'missed, spread unknown';
+  return miss > spread ? 'missed' : 'missed within the spread';
+}
+
+/** Whether the benchmark fails for it. */
+export function isFailure({ verdict }: Judgement): boolean {
+  return verdict === 'missed' || verdict === 'not measured';
+}
+
+export const judgementColumns = ['ratio', 'spread', 'budget', 'result'];
+
+export function judgementCells(judgement: Judgement): string[] {
+  const { ratio, spread, budget, verdict } = judgement;
+  return [
+    Number.isFinite(ratio) ? ratio.toFixed(2) : '',
+    spread === undefined ? '' : `± ${spread.toFixed(2)}`,
+    `≤ ${budget}`,
+    isFailure(judgement) ? `**${verdict}**` : verdict,
+  ];
+}
+
+/** NaN for no values. */
+export function median(values: readonly number[]): number {
+  const sorted = values.toSorted((one, other) => one - other);
+  const middle = (sorted.length - 1) / 2;
+  return ((sorted[Math.floor(middle)] ?? Number.NaN) + (sorted[Math.ceil(middle)] ?? Number.NaN)) / 2;
+}
