@@ -38,7 +38,7 @@ OR_EXPLAIN := || { $(CHECK_CPU); exit 1; }
 
 .DEFAULT_GOAL := build
 .DELETE_ON_ERROR:
-.PHONY: help build runnable install uninstall deb rpm npm-tree lint format unit test test-all sweep demo bench campaign clean xcat-double
+.PHONY: help build runnable install uninstall deb rpm npm-tree lint format unit test test-all sweep demo bench campaign campaign-report clean xcat-double
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -177,14 +177,17 @@ sweep: ## kill every agent at every step of start and stop, and the set-up, on e
 	$(MAKE) --no-print-directory RUNTIME=bun build/js/.stamp trees build/node.stamp
 	RUNTIME=$(RUNTIME) AGENT=$(AGENT) DATABASE=$(DATABASE) ACTION=$(ACTION) MODE=$(MODE) AFTER='$(AFTER)' POINT='$(POINT)' PART=$(PART) node --enable-source-maps build/js/test/sweep/main.js
 
-demo: build/js/.stamp trees ## show it: set up a real cluster, move the management node, cut its power (RECORD=docs/demo.svg: as a film, too)
+demo: build/js/.stamp trees ## set up a real cluster, move the management node and cut its power (RECORD=docs/demo.svg also records it)
 	RECORD=$(RECORD) node build/js/test/demo/demo.js
 
-bench: build/js/.stamp trees ## measure monitors and takeovers beside the stock agents': half an hour (PART=monitors|takeover, NODES=1,1000, ROUNDS=1, DATABASE=)
+bench: build/js/.stamp trees ## compare monitors and takeovers with the stock agents (PART=monitors|takeover, NODES=1,10000, ROUNDS=3, DATABASE=, LAB_XCAT=)
 	PART=$(PART) NODES=$(NODES) ROUNDS=$(ROUNDS) node build/js/test/bench/bench.js
 
-campaign: build/js/.stamp trees ## random faults in a row on a live pair (COUNT=100, SEED=, ONLY=number, DATABASE=, ATTACH=bind|symlink, LAB_XCAT=); REPORT=1 writes docs/campaign.md
-	COUNT=$(COUNT) SEED=$(SEED) ONLY=$(ONLY) ATTACH=$(ATTACH) REPORT=$(REPORT) node --enable-source-maps build/js/test/campaign/main.js
+campaign: build/js/.stamp trees ## inject random faults into a live pair (COUNT=150, PAIRS=1, SEED=, ONLY=number, DATABASE=, ATTACH=bind|symlink, LAB_XCAT=)
+	COUNT=$(COUNT) PAIRS=$(PAIRS) SEED=$(SEED) ONLY=$(ONLY) ATTACH=$(ATTACH) node --enable-source-maps build/js/test/campaign/main.js
+
+campaign-report: build/js/.stamp ## write the latest campaign, finished or not, into docs/campaign.md (RUN=directory)
+	RUN=$(RUN) node build/js/test/campaign/publish.js
 
 clean: ## remove what make made in this tree
 	rm -rf build

@@ -16,8 +16,10 @@ export async function killAgent(
   const executor = [...children, ...children.flatMap(childrenOf)].find((pid) =>
     argumentsOf(pid)[0]?.endsWith('/pacemaker-execd'),
   );
+  // A monitor runs for some 10 ms, a start or stop for much longer.
+  const pollMs = actions.includes('monitor') ? 3 : 10;
   const deadline = performance.now() + 15_000;
-  while (executor !== undefined && performance.now() < deadline) {
+  while (executor !== undefined && identify(executor) && performance.now() < deadline) {
     const agent = childrenOf(executor)
       .map(agentOf)
       .find((found) => found && actions.includes(found.action));
@@ -26,8 +28,7 @@ export async function killAgent(
       kill(agent.id);
       return `${agent.name} ${agent.action}`;
     }
-    // A monitor lives for some 10 ms.
-    await sleep(1);
+    await sleep(pollMs);
   }
   return `no ${actions.join(' or ')}`;
 }

@@ -1,13 +1,16 @@
 import { cpus } from 'node:os';
-import { Observer, type Sight } from '../cluster/observer';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type Conflict, Observer, type Sight } from '../cluster/observer';
 import type { Site, SiteChoices } from '../cluster/site';
 import { Writer } from '../cluster/writer';
+import { waitUntil } from '../lab/processes';
+import { cleanUpTarget } from './bans';
 import { ClusterLog, failedStopsIn } from './clusterlog';
 import { type Consequence, inflict, type Scene } from './fault';
-import { broken, secondsToService } from './judge';
+import { secondsToService, violations } from './judge';
 import { draw } from './kinds';
 import { Random } from './random';
-import { becomesWhole, failures, mendByHand } from './recovery';
+import { failures, repair, waitForRecovery } from './recovery';
 import type { Result } from './results';
 
 /** What a site has to be for a campaign: its fencing as the set-up registers it, and corosync on a network of its own. */
@@ -15,9 +18,17 @@ export const siteChoices = { fencedBy: 'setup', clusterNetwork: true } as const 
 
 /** What came of a fault, and what the cluster wrote about it. */
 export interface Outcome {
-  readonly result: Pick<Result, 'kind' | 'what' | 'seconds' | 'broken' | 'mendedByHand' | 'idle'>;
+  readonly result: Result;
   readonly log: string;
+  /** Whether the pair is healthy again, unattended or after a repair. */
+  readonly isHealthy: boolean;
 }
+
+/** Neither Pacemaker nor xcatha restarts a corosync that has crashed; the guide recommends this drop-in. */
+const corosyncRestart = {
+  path: '/etc/systemd/system/corosync.service.d/restart.conf',
+  text: '[Service]\nRestart=on-failure\n',
+};
 
 /** From an answer to the client's next write; a campaign runs for hours, beside others. */
 const writerPauseMs = 1000;
@@ -26,6 +37,10 @@ const silenceMs = 4000;
 
 /** Random faults, one after another, on a site whose management node runs; from outside, all the time, the invariants. */
 export class Campaign {
+  /** Each conflict and each lost write is reported once, with the first fault after which it is seen. */
+  #reportedConflicts = 0;
+  readonly #reportedLosses = new Set<number>();
+
   private constructor(
     private readonly site: Site,
     private readonly observer: Observer,
@@ -37,6 +52,10 @@ export class Campaign {
 
   /** Begins to watch the site. */
   static async begin(site: Site): Promise<Campaign> {
+    for (const node of site.lab.nodes) {
+      await node.writeFile(corosyncRestart.path, corosyncRestart.text);
+      await node.run(['systemctl', 'daemon-reload']);
+    }
     await site.waitActive();
     await site.waitServed();
     const writer = await Writer.start(site, writerPauseMs);
@@ -51,41 +70,54 @@ export class Campaign {
     await Promise.all([this.observer.end(), this.writer.end()]);
   }
 
-  /** Lets the fault with this number of a seed's happen. Afterwards the pair is whole again, by itself or by hand. `budget` as in judge.ts. */
-  async suffer(seed: string, number: number, budget?: number): Promise<Outcome> {
+  /** Injects the fault that a seed has at this number, and waits until the pair has recovered or has been repaired. */
+  async suffer(seed: string, number: number): Promise<Outcome> {
     const { site, observer } = this;
-    const client = { sights: this.sights, now: () => observer.now() };
+    const client = { sights: this.sights, now: () => observer.now(), sleep };
     const random = new Random(`${seed}/${number}`);
     const kind = draw(random);
+    const cleanedUp = kind.requestsMove ? await cleanUpTarget(site, site.other(await site.waitActive())) : [];
     const active = await site.waitActive();
     const scene = { site, active, standby: site.other(active) };
     const [struckAt, clock, processors] = [observer.now(), Date.now(), processorTime()];
     const { what, mendedAt, trouble } = await inflict(kind, scene, random, client.now);
-    const { amiss, possibleAt } = trouble
-      ? { amiss: trouble, possibleAt: mendedAt }
-      : await becomesWhole(site, client, mendedAt);
+    const { problem, possibleAt } = trouble
+      ? { problem: trouble, possibleAt: mendedAt }
+      : await waitForRecovery(site, client, mendedAt);
     const log = this.log.news();
-    const course = {
+    const idle = idleSince(processors);
+    const unattended = {
       sights: client.sights.filter(({ at }) => at >= struckAt),
       possibleAt,
-      conflicts: observer.conflicts(struckAt),
-      lost: await this.lostWrites(),
       consequences: await this.consequences(scene, clock, log),
       may: kind.may,
-      amiss,
+      problem: problem && `${problem}; ${await failures(site)}`,
     };
-    const mendedByHand = amiss === undefined ? null : await failures(site);
-    const idle = idleSince(processors);
-    if (amiss !== undefined) await mendByHand(site, client);
+    const isHealthy = problem === undefined || (await repair(site, client));
+    const course = { ...unattended, lost: await this.newlyLostWrites(), conflicts: this.newConflicts() };
     const seconds = secondsToService(course);
     const rounded = seconds === undefined ? null : Math.round(seconds * 10) / 10;
-    const result = { kind: kind.name, what, seconds: rounded, broken: broken(course, budget), mendedByHand, idle };
-    return { result, log };
+    const result = { number, kind: kind.name, what, seconds: rounded, broken: violations(course), cleanedUp, idle };
+    return { result, log: problem === undefined ? log : log + this.log.news(), isHealthy };
   }
 
-  private async lostWrites(): Promise<number[] | undefined> {
-    const name = await this.site.lab.cluster.activeNode('xcat-services');
-    return name === undefined ? undefined : this.writer.lost(this.site.lab.node(name));
+  private newConflicts(): Conflict[] {
+    const conflicts = this.observer.conflicts().slice(this.#reportedConflicts);
+    this.#reportedConflicts += conflicts.length;
+    return conflicts;
+  }
+
+  private async newlyLostWrites(): Promise<number[] | undefined> {
+    let lost: number[] | undefined;
+    const isRead = async () => {
+      const [name] = this.site.holders();
+      if (name) lost = await this.writer.lost(this.site.lab.node(name)).catch(() => undefined);
+      return lost !== undefined;
+    };
+    await waitUntil(isRead, 60_000, "xCAT's tables are read").catch(() => undefined);
+    const news = lost?.filter((write) => !this.#reportedLosses.has(write));
+    for (const write of news ?? []) this.#reportedLosses.add(write);
+    return news;
   }
 
   /** What the cluster did since then that not every fault calls for. */

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { join } from 'node:path';
 import type { LabNode } from '../lab';
 
@@ -13,10 +13,16 @@ export class ClusterLog {
   /** What was written since it was last asked. */
   news(): string {
     const pieces = this.nodes.map((node) => {
-      const text = readFileSync(join(node.root, 'var/log/pacemaker/pacemaker.log'), 'utf8');
-      const piece = text.slice(this.#read.get(node.name) ?? 0);
-      this.#read.set(node.name, text.length);
-      return piece;
+      const file = openSync(join(node.root, 'var/log/pacemaker/pacemaker.log'), 'r');
+      const { size } = fstatSync(file);
+      const known = this.#read.get(node.name) ?? 0;
+      // A file that has shrunk was rotated.
+      const position = known > size ? 0 : known;
+      const piece = Buffer.alloc(size - position);
+      readSync(file, piece, { position });
+      closeSync(file);
+      this.#read.set(node.name, size);
+      return piece.toString();
     });
     return pieces.join('');
   }

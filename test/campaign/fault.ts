@@ -32,6 +32,8 @@ export interface Kind {
   readonly may: readonly Consequence[];
   /** Whether a node could serve all the while; else service is possible from when the fault is mended. */
   readonly leavesOneWell: boolean;
+  /** Whether an administrator asks for a move as a part of it. */
+  readonly requestsMove?: boolean;
   strike(scene: Scene, random: Random): Promise<Blow>;
 }
 

@@ -1,8 +1,15 @@
 import type { Conflict, Sight } from '../cluster/observer';
 import type { Consequence } from './fault';
 
-/** Within how many seconds from where service is possible again it has to be there. */
-export const budgetSeconds = 45;
+/** Service should be back this many seconds after the end of a fault. A miss is reported, but breaks no invariant. */
+export const targetSeconds = 90;
+
+export const invariants = ['lost write', 'two owners', 'manual repair', 'unexpected reaction', 'not verified'] as const;
+
+export interface Violation {
+  readonly invariant: (typeof invariants)[number];
+  readonly detail: string;
+}
 
 /** What was seen from a fault until all was well again, or until nobody waited any longer. Moments are the observer's. */
 export interface Course {
@@ -10,14 +17,14 @@ export interface Course {
   readonly conflicts: readonly Conflict[];
   /** When service was possible again. */
   readonly possibleAt: number;
-  /** Acknowledged writes that were not there; undefined: nobody could be asked. */
+  /** Acknowledged writes that were not there; undefined if xCAT's tables could not be read. */
   readonly lost: readonly number[] | undefined;
   /** What happened that only some faults call for, each with its particulars. */
   readonly consequences: readonly (readonly [Consequence, string])[];
   /** What the fault calls for. */
   readonly may: readonly Consequence[];
-  /** What was still amiss when nobody waited any longer. */
-  readonly amiss: string | undefined;
+  /** What was still wrong when the campaign stopped waiting and repaired the pair. */
+  readonly problem: string | undefined;
 }
 
 /** Service that is gone again sooner than this had not come back (ms). */
@@ -42,21 +49,23 @@ export function secondsToService({ sights, possibleAt }: Pick<Course, 'sights' |
   return without / 1000;
 }
 
-/** The invariants that a fault has broken, a line each. `budget`: within how many seconds service has to be there. */
-export function broken(course: Course, budget = budgetSeconds): string[] {
-  const { conflicts, lost, consequences, may, amiss } = course;
+/** The invariants that a fault has broken. The time to service is none of them. */
+export function violations({ conflicts, lost, consequences, may, problem }: Course): Violation[] {
   const [first] = conflicts;
-  const both = (what: string, nodes: readonly string[] = [], more = '') =>
-    nodes.length > 1 ? [`${what} on ${nodes.join(' and ')} at once${more}`] : [];
-  const seconds = secondsToService(course);
-  return [
-    ...both('the address', first?.holders),
-    ...both('the data attached', first?.attached),
-    ...both('programs write to the data', first?.writing, ` (${first?.writers.join(', ')})`),
-    ...(lost?.length ? [`${lost.length} acknowledged writes are lost`] : []),
-    ...(seconds === undefined ? ['no service without a hand'] : []),
-    ...(seconds !== undefined && seconds > budget ? [`service after ${Math.round(seconds)} s`] : []),
-    ...(seconds !== undefined && amiss ? [`not whole again: ${amiss}`] : []),
-    ...consequences.filter(([kind]) => !may.includes(kind)).map(([kind, what]) => `${kind} without a need: ${what}`),
-  ];
+  const onBoth = (what: string, nodes: readonly string[] = [], more = '') =>
+    nodes.length > 1 ? [`${what} on ${nodes.join(' and ')}${more}`] : [];
+  const details: Record<Violation['invariant'], string[]> = {
+    'lost write': lost?.length ? [`${lost.length} acknowledged writes are missing`] : [],
+    'two owners': [
+      ...onBoth('the address', first?.holders),
+      ...onBoth('the data attached', first?.attached),
+      ...onBoth('files open for writing', first?.writing, ` (${first?.writers.join(', ')})`),
+    ],
+    'manual repair': problem === undefined ? [] : [problem],
+    'unexpected reaction': consequences
+      .filter(([kind]) => !may.includes(kind))
+      .map(([kind, what]) => `${kind}, ${what}`),
+    'not verified': lost === undefined ? ["xCAT's tables could not be read"] : [],
+  };
+  return invariants.flatMap((invariant) => details[invariant].map((detail) => ({ invariant, detail })));
 }

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { xcatdTitles } from '../../lib/xcat/services/xcatd';
+import { isIdle } from '../bench/idle';
 import type { Site } from '../cluster/site';
 import { DeadStorage } from '../conformance/deadstorage';
 import type { LabNode } from '../lab';
@@ -13,13 +14,14 @@ const plannedMove: Kind = {
   weight: 4,
   may: ['a move'],
   leavesOneWell: true,
+  requestsMove: true,
   strike: beginMove,
 };
 
 /** All that can happen to a pair of hosts, one thing at a time. */
 export const kinds: readonly Kind[] = [
   {
-    name: 'power cut: management node',
+    name: 'power cut: active node',
     weight: 6,
     may: ['a move', 'fencing'],
     leavesOneWell: true,
@@ -33,7 +35,7 @@ export const kinds: readonly Kind[] = [
     strike: ({ standby }) => cutPower(standby),
   },
   {
-    name: 'power cut: both',
+    name: 'power cut: both nodes',
     weight: 2,
     may: ['a move', 'fencing'],
     leavesOneWell: false,
@@ -44,7 +46,7 @@ export const kinds: readonly Kind[] = [
     },
   },
   {
-    name: 'power cut: management node, and fencing refuses',
+    name: 'power cut: active node, fence device fails',
     weight: 2,
     may: ['a move', 'fencing'],
     leavesOneWell: false,
@@ -55,49 +57,49 @@ export const kinds: readonly Kind[] = [
     },
   },
   {
-    name: 'LAN cable out: management node',
+    name: 'LAN cable pulled: active node',
     weight: 3,
     may: ['a move'],
     leavesOneWell: true,
     strike: ({ active }, random) => pullCables(random.between(3, 40), [active], ['lan']),
   },
   {
-    name: 'LAN cable out: passive node',
+    name: 'LAN cable pulled: passive node',
     weight: 1,
     may: [],
     leavesOneWell: true,
     strike: ({ standby }, random) => pullCables(random.between(3, 40), [standby], ['lan']),
   },
   {
-    name: 'LAN cables out: both (the switch restarts)',
+    name: 'LAN cable pulled: both nodes',
     weight: 3,
     may: ['a move'],
     leavesOneWell: false,
     strike: ({ active, standby }, random) => pullCables(random.between(5, 45), [active, standby], ['lan']),
   },
   {
-    name: "corosync's cable out",
+    name: 'corosync cable pulled',
     weight: 2,
     may: ['a move', 'fencing'],
     leavesOneWell: true,
     strike: ({ active }, random) => pullCables(random.between(1, 30), [active], ['cluster']),
   },
   {
-    name: 'all cables out: management node',
+    name: 'all cables pulled: active node',
     weight: 2,
     may: ['a move', 'fencing'],
     leavesOneWell: true,
     strike: ({ active }, random) => pullCables(random.between(3, 40), [active], ['lan', 'cluster']),
   },
   {
-    name: 'storage hangs: management node',
+    name: 'storage hangs: active node',
     weight: 2,
     may: ['a move', 'fencing', 'a failed stop'],
     leavesOneWell: true,
     strike: ({ site, active }, random) => hangStorage(site, [active], random),
   },
   {
-    name: 'storage hangs: both',
+    name: 'storage hangs: both nodes',
     weight: 2,
     may: ['a move', 'fencing', 'a failed stop'],
     leavesOneWell: false,
@@ -130,6 +132,7 @@ export const kinds: readonly Kind[] = [
     weight: 4,
     may: ['a move', 'fencing', 'a failed stop'],
     leavesOneWell: true,
+    requestsMove: true,
     strike: async (scene, random) => {
       const [node, action] = random.pick([[scene.active, 'stop'] as const, [scene.standby, 'start'] as const]);
       const delayMs = random.between(0, 400);
@@ -143,7 +146,7 @@ export const kinds: readonly Kind[] = [
     },
   },
   {
-    name: 'a part of the cluster software is killed',
+    name: 'a cluster daemon is killed',
     weight: 4,
     may: ['a move', 'fencing', 'a failed stop'],
     leavesOneWell: true,
@@ -159,7 +162,7 @@ export function draw(random: Random): Kind {
   const one = chance < 0.1 ? plannedMove : pickBut(undefined, random);
   if (chance >= 0.2) return one;
   const pauseMs = one === plannedMove ? random.between(0, 6000) : 0;
-  const name = one === plannedMove ? 'one in the middle of a move' : 'two at once';
+  const name = one === plannedMove ? 'a fault during a move' : 'two faults at once';
   return together(name, [one, pickBut(one, random)], pauseMs);
 }
 
@@ -180,6 +183,7 @@ function together(name: string, parts: readonly Kind[], pauseMs: number): Kind {
     weight: 0,
     may: parts.flatMap(({ may }) => may),
     leavesOneWell: parts.includes(plannedMove) && parts.every(({ leavesOneWell }) => leavesOneWell),
+    requestsMove: parts.some(({ requestsMove }) => requestsMove),
     strike: async (scene, random) => {
       const blows: Blow[] = [];
       for (const part of parts) {
@@ -255,10 +259,19 @@ async function beginMove({ site, active, standby }: Scene): Promise<Blow> {
   return {
     what: `${active.name} to ${standby.name}`,
     tidy: async () => {
-      await site.waitActive(standby.name, 40_000).catch(() => undefined);
+      await waitForMove(site);
       await ask('--clear');
     },
   };
+}
+
+/** Waits until the cluster has finished a move or given up on it, for 40 s at most. It is also idle for a moment between two transitions. */
+async function waitForMove(site: Site): Promise<void> {
+  const deadline = performance.now() + 40_000;
+  for (let idlePolls = 0; idlePolls < 2 && performance.now() < deadline; ) {
+    await sleep(1000);
+    idlePolls = (await isIdle(site)) ? idlePolls + 1 : 0;
+  }
 }
 
 /** Runs a command of the cluster on a node where it works. */

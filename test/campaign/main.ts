@@ -1,78 +1,82 @@
 import { randomInt } from 'node:crypto';
-import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { describeCommit, describeHardware, describeSoftware } from '../bench/environment';
 import { natural, oneOf } from '../bench/settings';
 import { type EngineName, engineNames } from '../cluster/engine';
 import { Site } from '../cluster/site';
+import { onInterrupt } from '../lab/interrupt';
 import { projectRoot } from '../lab/paths';
-import { Campaign, siteChoices } from './campaign';
-import { plot } from './plot';
-import { report } from './report';
-import { inWords, keep, type Result, recordResults, table } from './results';
+import { Campaign, type Outcome, siteChoices } from './campaign';
+import { describe, report } from './report';
+import { loadRun, newRunDirectory, saveResult, saveRun } from './results';
 
-/**
- * Random faults on a live pair: a line for each on standard output, a table at the end, and the results in build/campaign. Exit code 1 when an
- * invariant broke.
- */
-async function campaign(environment: NodeJS.ProcessEnv): Promise<number> {
-  const database = oneOf<EngineName>('DATABASE', environment.DATABASE || 'sqlite', engineNames);
+/** Injects random faults into live pairs. Prints a line for each fault and a report at the end. Exit code 1 when an invariant broke. */
+async function main(environment: NodeJS.ProcessEnv): Promise<number> {
+  const engine = oneOf<EngineName>('DATABASE', environment.DATABASE || 'sqlite', engineNames);
   const attach = oneOf('ATTACH', environment.ATTACH || 'bind', ['bind', 'symlink']);
+  const pairs = natural('PAIRS', environment.PAIRS || '1');
   const seed = environment.SEED || String(randomInt(1_000_000));
-  const count = natural('COUNT', environment.COUNT || '100');
-  const numbers = environment.ONLY
+  const queue = environment.ONLY
     ? [natural('ONLY', environment.ONLY)]
-    : Array.from({ length: count }, (_, index) => index + 1);
-  const xcat = environment.LAB_XCAT ? 'real' : 'stand-in';
-  say(`seed ${seed}: SEED=${seed} repeats all of it, ONLY=NUMBER with it a single fault`);
+    : Array.from({ length: natural('COUNT', environment.COUNT || '150') }, (_, index) => index + 1);
+  const extent = environment.ONLY ? `ONLY=${queue[0]}` : `COUNT=${queue.length}`;
+  const command = `make campaign SEED=${seed} ${extent} PAIRS=${pairs} DATABASE=${engine} ATTACH=${attach}`;
+  const run = { seed, count: queue.length, commit: describeCommit(), command, hardware: describeHardware() };
+  const directory = newRunDirectory(join(projectRoot(), 'build/campaign'), seed);
+  say(`${command}\nresults: ${directory}`);
 
-  const site = await Site.fresh(`campaign-${seed}`, say, { ...siteChoices, engine: database, attach });
-  const results: Result[] = [];
-  try {
-    for (const node of site.lab.nodes) await site.setUp(node.name);
-    const campaign = await Campaign.begin(site);
-    const began = performance.now();
-    for (const number of numbers) {
-      const outcome = await campaign.suffer(seed, number);
-      const result = { seed, number, database, attach, xcat, ...outcome.result } as const;
-      keep(result, outcome.log);
-      results.push(result);
-      const minutes = (performance.now() - began) / 60_000;
-      tell(result, Math.ceil((minutes / results.length) * (numbers.length - results.length)));
+  // An interrupt takes the labs down, which must not be recorded as the result of a fault.
+  let isInterrupted = false;
+  onInterrupt(() => {
+    isInterrupted = true;
+  });
+  const began = performance.now();
+  const next = () => (isInterrupted ? undefined : queue.shift());
+
+  /** Sets a pair up and takes faults from the queue until there is none left, or the pair is beyond repair. */
+  async function usePair(name: string): Promise<void> {
+    const site = await Site.fresh(name, (line) => say(`${name}: ${line}`), { ...siteChoices, engine, attach });
+    try {
+      for (const node of site.lab.nodes) await site.setUp(node.name);
+      saveRun(directory, { ...run, setupCommand: site.setupCommand.join(' '), software: await describeSoftware(site) });
+      const campaign = await Campaign.begin(site);
+      for (let number = next(); number !== undefined; number = next()) {
+        const { result, log, isHealthy } = await campaign.suffer(seed, number).catch(aborted(number));
+        if (isInterrupted) break;
+        saveResult(directory, result, log);
+        say(`${((performance.now() - began) / 60_000).toFixed(1).padStart(5)} min  ${name}: ${describe(result)}`);
+        if (!isHealthy) break;
+      }
+      await campaign.end().catch((error: Error) => say(`${name}: ${error.message}`));
+    } finally {
+      await site.lab.down();
     }
-    await campaign.end();
-  } finally {
-    await site.lab.down();
-    say(`\n${table(results)}`);
   }
-  return results.every(({ broken }) => broken.length === 0) ? 0 : 1;
+
+  const workers = Array.from({ length: Math.min(pairs, queue.length) }, async (_, index) => {
+    const name = `campaign-${process.pid}-${index + 1}`;
+    while (queue.length > 0 && !isInterrupted) await usePair(name);
+  });
+  await Promise.all(workers.map((worker) => worker.catch((error: Error) => say(`a pair failed: ${error.message}`))));
+  const saved = loadRun(directory);
+  say(`\n${report(saved.run, saved.results)}\n\nmake campaign-report RUN=${directory} writes this to docs/campaign.md`);
+  return saved.results.length === run.count && saved.results.every(({ broken }) => broken.length === 0) ? 0 : 1;
 }
 
-function tell({ number, kind, what, seconds, broken, mendedByHand }: Result, minutesToGo: number): void {
-  const verdict = broken.length === 0 ? 'held' : `BROKEN: ${broken.join('; ')}`;
-  say(`${String(number).padStart(4)}  ${kind}: ${what}: ${inWords(seconds)}, ${verdict} (${minutesToGo} min to go)`);
-  if (mendedByHand !== null) say(`      mended by hand; ${mendedByHand}`);
-}
-
-/** Writes what all runs together have found into the documentation. */
-function writeReport(): number {
-  const results = recordResults();
-  const docs = join(projectRoot(), 'docs');
-  const caption = `${results.length} random faults: seconds to service, from where it is possible again. Orange: an invariant broke.`;
-  writeFileSync(join(docs, 'campaign.svg'), plot(results, caption));
-  writeFileSync(join(docs, 'campaign.md'), report(results));
-  say(`${results.length} faults: docs/campaign.md and docs/campaign.svg are written`);
-  return 0;
-}
-
-async function run(): Promise<number> {
-  return process.env.REPORT ? writeReport() : campaign(process.env);
+/** An error in the campaign itself leaves the fault unverified and the pair in an unknown state. */
+function aborted(number: number): (error: Error) => Outcome {
+  return ({ message, stack = '' }) => {
+    const broken = [{ invariant: 'not verified', detail: message }] as const;
+    const result = { number, kind: 'aborted', what: 'error in the campaign', seconds: null, broken, cleanedUp: [] };
+    return { result, log: stack, isHealthy: false };
+  };
 }
 
 function say(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
-run().then(
+main(process.env).then(
   (code) => process.exit(code),
   (error: unknown) => {
     process.stderr.write(`campaign: ${error instanceof Error ? error.message : String(error)}\n`);

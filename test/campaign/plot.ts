@@ -1,5 +1,5 @@
 import { gridStep, round, style, text } from '../bench/svg';
-import { budgetSeconds } from './judge';
+import { targetSeconds } from './judge';
 import { byKind, type Result } from './results';
 
 /** In pixels: where the drawing area stands, how wide it is, and how high a kind of fault. */
@@ -8,7 +8,7 @@ const area = { left: 350, top: 60, width: 400, row: 22 };
 /** A dot for each fault by its seconds to service, a line for each kind; orange where an invariant broke. `caption` is the first line. */
 export function plot(results: readonly Result[], caption: string): string {
   const kinds = byKind(results);
-  const longest = Math.max(budgetSeconds, ...results.map(({ seconds }) => seconds ?? 0));
+  const longest = Math.max(targetSeconds, ...results.map(({ seconds }) => seconds ?? 0));
   const step = gridStep(longest);
   const end = Math.ceil(longest / step) * step;
   const across = (seconds: number) => (seconds / end) * area.width;
@@ -27,14 +27,14 @@ export function plot(results: readonly Result[], caption: string): string {
     });
     return `${text(-12, middle + 4, `${kind} (${some.length})`, 'end')}${dots.join('')}`;
   });
-  const limit = `<path class="stock line" d="M${round(across(budgetSeconds))} -6v${height + 6}"/>`;
+  const limit = `<path class="stock line" d="M${round(across(targetSeconds))} -6v${height + 6}"/>`;
   const [width, down] = [area.left + area.width + 30, area.top + height + 30];
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${down}" width="${width}" role="img">
 <title>Seconds to service after each random fault, by kind</title>
 <style>${style}</style>
 <rect class="ground" width="100%" height="100%" rx="6"/>
 ${text(16, 24, caption)}
-<g transform="translate(${area.left},${area.top})">${[...grid, limit, text(across(budgetSeconds), -10, 'wanted', 'middle'), ...rows].join('\n')}</g>
+<g transform="translate(${area.left},${area.top})">${[...grid, limit, text(across(targetSeconds), -10, 'target', 'middle'), ...rows].join('\n')}</g>
 </svg>
 `;
 }

@@ -1,89 +1,91 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { xcatdTitles } from '../../lib/xcat/services/xcatd';
 import type { Sight } from '../cluster/observer';
 import { members, type Site } from '../cluster/site';
+import type { LabNode } from '../lab';
 import { processTitles, suspendedPrograms } from '../lab/insight';
-import { budgetSeconds } from './judge';
 
 /** What a client sees, and its clock (ms). */
 export interface Client {
   readonly sights: readonly Sight[];
   now(): number;
+  sleep(ms: number): Promise<unknown>;
 }
 
-/** So long all has to be well until it counts: what a fault has done may not have been noticed yet. */
+/** The pair must be healthy for this long, because the cluster may not have noticed a fault yet. */
 const steadyMs = 3000;
-/** How long the cluster is waited for in all, from where service is possible (ms). */
-const patienceMs = 100_000;
+/** How long after the end of a fault the campaign repairs the pair. Well above the target, so that slow is not taken for stuck. */
+const patienceMs = 240_000;
+/** How long a node that is off waits for the cluster to fence it, while the other one serves. */
+const fencingPatienceMs = 45_000;
+const pollMs = 1000;
 
 /** How a pair came through a fault. */
 export interface Recovery {
-  /** What did not mend itself. */
-  readonly amiss?: string | undefined;
+  /** What did not recover unattended. */
+  readonly problem?: string | undefined;
   /** From when on service was possible, by the client's clock. */
   readonly possibleAt: number;
 }
 
 /**
- * Waits until the pair is whole: service, both nodes online, each resource started and each daemon at work. Nodes that are off get
- * their power back when the other one serves, or has had its time for it. `mendedAt`: when the fault was over.
+ * Waits until the pair is healthy: service, both nodes online, each resource started and each daemon running. Fail counts may remain.
+ * A node that is off stays off until the other one serves, so that its return cannot hide a takeover that failed.
  */
-export async function becomesWhole(site: Site, client: Client, mendedAt: number): Promise<Recovery> {
-  let possibleAt = mendedAt;
-  let wellSince: number | undefined;
+export async function waitForRecovery(site: Site, client: Client, faultEndedAt: number): Promise<Recovery> {
+  let possibleAt = faultEndedAt;
+  let healthySince: number | undefined;
   for (;;) {
-    // A node may lose its power while it is looked at.
-    const amiss = await findAmiss(site, client).catch((error: Error) => error.message);
+    const off = site.lab.nodes.filter((node) => !node.hasPower());
+    // A node may lose its power during the inspection.
+    const problem = await findProblem(site, client, off).catch((error: Error) => error.message);
     const now = client.now();
-    if (amiss === undefined) wellSince ??= now;
-    else wellSince = undefined;
-    if (wellSince !== undefined && now - wellSince >= steadyMs) return { possibleAt };
-    if (now - possibleAt > patienceMs) return { amiss, possibleAt };
-    if (await waitsForOther(site)) {
-      await givePowerBack(site, true);
-      possibleAt = client.now();
+    healthySince = problem === undefined ? (healthySince ?? now) : undefined;
+    if (healthySince !== undefined && now - healthySince >= steadyMs) return { possibleAt };
+    if (problem !== undefined && now - possibleAt > patienceMs) return { problem, possibleAt };
+    if (off.length > 0) {
+      const survivor = site.lab.nodes.find((node) => !off.includes(node));
+      if (!survivor) await boot(off);
+      else if (await lacksQuorum(survivor)) {
+        await boot(off);
+        possibleAt = client.now();
+      } else if (isServed(client, 3) && (now - possibleAt > fencingPatienceMs || (await isFenced(site, off)))) {
+        await boot(off);
+      }
     }
-    const hadItsTime = now - possibleAt > budgetSeconds * 1000;
-    if (isServed(client) || hadItsTime) await givePowerBack(site, hadItsTime);
-    await sleep(700);
+    await client.sleep(pollMs);
   }
 }
 
-/** Whether a client has been served at its last three looks. */
-function isServed({ sights }: Client): boolean {
-  const last = sights.slice(-3);
-  return last.length === 3 && last.every(({ dns, xcat }) => dns && xcat);
+function isServed({ sights }: Client, looks: number): boolean {
+  const last = sights.slice(-looks);
+  return last.length === looks && last.every(({ dns, xcat }) => dns && xcat);
 }
 
-/**
- * Whether one node is off, and corosync on the other one has begun anew: alone, it has no quorum before it has seen the first one
- * (wait_for_all), lest both serve.
- */
-async function waitsForOther({ lab }: Site): Promise<boolean> {
-  if (lab.nodes.every((node) => node.hasPower())) return false;
-  return (await lab.cluster.status())?.quorate === false;
+/** A corosync that has restarted gets no quorum before it has seen the other node (wait_for_all), so the fault lasts until that one boots. */
+async function lacksQuorum(node: LabNode): Promise<boolean> {
+  const answer = await node.exec(['corosync-quorumtool', '-s'], { timeoutMs: 10_000 }).catch(() => undefined);
+  return /^Quorate:\s+No/m.test(answer?.stdout ?? '');
 }
 
-/** Boots the nodes without power. The cluster has to know first that they are off, unless it has had its time: it would fence them again. */
-async function givePowerBack(site: Site, atOnce: boolean): Promise<void> {
-  const off = site.lab.nodes.filter((node) => !node.hasPower());
-  if (off.length === 0) return;
-  const status = await site.lab.cluster.status();
-  const isKnown = off.every(({ name }) =>
-    status?.nodes.some((node) => node.name === name && !node.online && !node.unclean),
-  );
-  if (isKnown || atOnce) await Promise.all(off.map((node) => node.boot()));
+/** Whether the cluster knows that these nodes are off. If they booted earlier, it would fence them again. */
+async function isFenced({ lab }: Site, off: readonly LabNode[]): Promise<boolean> {
+  const status = await lab.cluster.status();
+  return off.every(({ name }) => status?.nodes.some((node) => node.name === name && !node.online && !node.unclean));
+}
+
+/** A node may be fenced while it boots; the next poll finds it off again. */
+async function boot(nodes: readonly LabNode[]): Promise<void> {
+  await Promise.allSettled(nodes.map((node) => node.boot()));
 }
 
 /**
  * The first thing that is not as it should be, the cheapest question first. A console server that fails is none: the cluster says
  * "degraded", and the next start brings it back.
  */
-async function findAmiss(site: Site, client: Client): Promise<string | undefined> {
+async function findProblem(site: Site, client: Client, off: readonly LabNode[]): Promise<string | undefined> {
   const { lab, names, engine } = site;
-  if (!isServed(client)) return `${lab.vip} does not serve`;
-  const dark = lab.nodes.find((node) => !node.hasPower());
-  if (dark) return `${dark.name} has no power`;
+  if (!isServed(client, 1)) return `${lab.vip} does not serve`;
+  if (off[0]) return `${off[0].name} has no power`;
   const status = await lab.cluster.status();
   if (!status?.quorate) return 'the cluster has no quorum';
   const absent = status.nodes.find(({ online, pending, unclean }) => !online || pending || unclean);
@@ -94,7 +96,7 @@ async function findAmiss(site: Site, client: Client): Promise<string | undefined
   if (idle) return `${idle.id} is ${idle.failed ? 'failed' : idle.pending || idle.role}`;
   const places = new Set(status.resources.filter(({ id }) => isMember(id)).flatMap(({ nodes }) => nodes));
   const [place = ''] = places;
-  if (places.size !== 1) return `the management node is in pieces: ${[...places].join(', ')}`;
+  if (places.size !== 1) return `the resources are spread over ${[...places].join(', ')}`;
   const node = lab.node(place);
   const suspended = suspendedPrograms(node.initPid()).find((program) => program !== 'conserver');
   if (suspended) return `${suspended} on ${place} is stopped (SIGSTOP)`;
@@ -119,26 +121,16 @@ export async function failures(site: Site): Promise<string> {
   return failed.trim().replace(/\s+/g, ' ') || 'the cluster knows of no failure';
 }
 
-/**
- * What an administrator does who is called at night: first all cables are put in and the failures forgotten, then both plugs are pulled.
- * Throws when that does not help either.
- */
-export async function mendByHand(site: Site, client: Client): Promise<void> {
-  const forget = async () => {
-    const node = site.lab.nodes.find((candidate) => candidate.hasPower());
-    await node?.exec(['crm_resource', '--resource', 'g-xcat', '--clear'], { timeoutMs: 60_000 });
-    await node?.exec(['crm_resource', '--cleanup'], { timeoutMs: 60_000 });
-  };
-  site.lab.setFencing('work');
-  for (const node of site.lab.nodes) {
+/** Repairs a pair as an administrator would: power, cables, and a cleanup. Returns whether that has helped. */
+export async function repair(site: Site, client: Client): Promise<boolean> {
+  const { lab } = site;
+  lab.setFencing('work');
+  for (const node of lab.nodes) {
     for (const cable of ['lan', 'cluster'] as const) await node.restoreNetwork(cable);
   }
-  await forget();
-  if ((await becomesWhole(site, client, client.now())).amiss === undefined) return;
-  await Promise.all(site.lab.nodes.map((node) => node.powerCut()));
-  await Promise.all(site.lab.nodes.map((node) => node.boot()));
-  await site.lab.cluster.waitQuorate();
-  await forget();
-  const { amiss } = await becomesWhole(site, client, client.now());
-  if (amiss) throw new Error(`the pair cannot be mended: ${amiss}; ${await failures(site)}`);
+  await boot(lab.nodes.filter((node) => !node.hasPower()));
+  for (const words of [['--resource', 'g-xcat', '--clear'], ['--cleanup']]) {
+    await lab.nodes.find((node) => node.hasPower())?.exec(['crm_resource', ...words], { timeoutMs: 60_000 });
+  }
+  return (await waitForRecovery(site, client, client.now())).problem === undefined;
 }

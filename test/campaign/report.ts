@@ -1,47 +1,90 @@
-import { byGround, inWords, type Result, table } from './results';
+import { markdownTable } from '../bench/markdown';
+import { median } from '../bench/ratio';
+import { invariants, targetSeconds } from './judge';
+import { byKind, isLate, type Result, type Run } from './results';
 
-const introduction = `# Random faults
+const heading = '## Results\n';
 
-\`make campaign\` lets a fault happen to a live pair of hosts, waits until the pair is whole again, and goes on to the next. From outside,
-all the time, it watches that
-
-- the address, the attached data and whoever writes there are on one node at most,
-- each acknowledged write is there after each fault,
-- service is back without a hand within 45 s from where it is possible again,
-- nobody is fenced, and no stop fails, unless the fault calls for it.
-
-This page is made by \`make campaign REPORT=1\` from campaign.jsonl, to which it adds the runs in build/campaign. It holds the runs of
-earlier versions too, and those that shared the machine with other work. Before seed 2311, a fault that left no node well and
-met a move was timed from the end of that move, which made it look shorter than it was. Before seed 2335, the service between
-two outages counted as outage however long it lasted; now only if it lasts less than 15 s.`;
-
-/** All results as a page in Markdown; the plot stands beside it. */
-export function report(results: readonly Result[]): string {
-  const broken = results
-    .filter((result) => result.broken.length > 0)
-    .map(({ seed, number, kind, what, broken, idle = 1 }) => {
-      const busy = idle < 0.03 ? ' (the machine had no processor to spare)' : '';
-      return `- SEED=${seed} ONLY=${number}, ${kind} (${what}): ${broken.join('; ')}${busy}`;
-    });
-  const parts = [
-    introduction,
-    grounds(results),
-    '![Seconds to service after each fault](campaign.svg)',
-    table(results),
-  ];
-  return `${[...parts, ...(broken.length > 0 ? ['## Broken invariants', broken.join('\n')] : [])].join('\n\n')}\n`;
+/** docs/campaign.md with another run in its last section. The method above it is written by hand. */
+export function withResults(page: string, run: Run, results: readonly Result[]): string {
+  const [method] = page.split(heading);
+  const plot = '![Seconds to service after each fault](campaign.svg)';
+  return `${method}${heading}\n${report(run, results)}\n\n${plot}\n`;
 }
 
-const groundsHead = `| site | faults | with attach=symlink | since an invariant last broke | the worst of these |
-| --- | ---: | ---: | ---: | ---: |`;
+/** A run as Markdown. */
+export function report(run: Run, results: readonly Result[]): string {
+  const broken = results.filter((result) => result.broken.length > 0);
+  return [
+    conditions(run, results),
+    summary(results),
+    tableOfKinds(results),
+    ...list('Broken invariants', broken),
+    ...list(`Service after more than ${targetSeconds} s`, results.filter(isLate)),
+  ].join('\n\n');
+}
 
-/** A line for each kind of site; `results` are in the order of their runs. */
-function grounds(results: readonly Result[]): string {
-  const rows = byGround(results).map(([ground, all]) => {
-    const linked = all.filter(({ attach }) => attach === 'symlink');
-    const since = all.slice(all.findLastIndex(({ broken }) => broken.length > 0) + 1);
-    const worst = since.length > 0 ? inWords(Math.max(...since.map(({ seconds }) => seconds ?? 0))) : '';
-    return `| ${[ground, all.length, linked.length, since.length, worst].join(' | ')} |`;
-  });
-  return [groundsHead, ...rows].join('\n');
+function conditions(run: Run, results: readonly Result[]): string {
+  const idle = median(results.flatMap((result) => result.idle ?? []));
+  return [
+    `- Commit: ${run.commit}`,
+    `- Command: \`${run.command}\``,
+    `- Faults: ${results.length}${results.length < run.count ? ` of ${run.count}; the run was not completed` : ''}`,
+    `- Set-up: \`${run.setupCommand}\``,
+    `- Software: ${run.software}`,
+    `- Hardware: ${run.hardware}${Number.isNaN(idle) ? '' : `; ${Math.round(idle * 100)}% idle during the median fault`}`,
+  ].join('\n');
+}
+
+function summary(results: readonly Result[]): string {
+  const count = (matches: (result: Result) => boolean) => results.filter(matches).length;
+  const table = markdownTable(
+    'lr',
+    ['finding', 'faults'],
+    [
+      ...invariants.map((name) => [name, count(({ broken }) => broken.some(({ invariant }) => invariant === name))]),
+      [`service after more than ${targetSeconds} s`, count(isLate)],
+      ['cleanup of the target before a planned move', count(({ cleanedUp }) => cleanedUp.length > 0)],
+    ],
+  );
+  const [typical, worst] = medianAndWorst(results);
+  const outages = results.filter(({ seconds }) => seconds !== 0);
+  const ofOutages = `\nOf the ${outages.length} faults with a time above zero, the median is ${medianAndWorst(outages)[0]}.`;
+  return `${table}\n\nTime to service: median ${typical}, worst ${worst}.${outages.length > 0 ? ofOutages : ''}`;
+}
+
+function tableOfKinds(results: readonly Result[]): string {
+  const rows = byKind(results).map(([kind, some]) => [
+    kind,
+    some.length,
+    some.filter(({ broken }) => broken.length > 0).length,
+    some.filter(isLate).length,
+    ...medianAndWorst(some),
+  ]);
+  const head = ['fault', 'count', 'broke an invariant', `over ${targetSeconds} s`, 'median', 'worst'];
+  return markdownTable('lrrrrr', head, rows);
+}
+
+function list(title: string, results: readonly Result[]): string[] {
+  return results.length > 0 ? [`### ${title}`, results.map((result) => `- ${describe(result)}`).join('\n')] : [];
+}
+
+/** One fault in one line. */
+export function describe(result: Result): string {
+  const { number, kind, what, seconds, broken, cleanedUp } = result;
+  return [
+    `Fault ${number}, ${kind} (${what}): ${seconds === null ? 'no service' : inSeconds(seconds)}`,
+    ...(isLate(result) ? ['LATE'] : []),
+    ...(cleanedUp.length > 0 ? [`after a cleanup of ${cleanedUp.join(', ')} on the target`] : []),
+    ...broken.map(({ invariant, detail }) => `BROKEN, ${invariant}: ${detail}`),
+  ].join('; ');
+}
+
+function medianAndWorst(results: readonly Result[]): string[] {
+  const times = results.map(({ seconds }) => seconds ?? Number.POSITIVE_INFINITY);
+  return [median(times), Math.max(...times)].map(inSeconds);
+}
+
+function inSeconds(seconds: number): string {
+  return Number.isFinite(seconds) ? `${seconds.toFixed(1)} s` : 'never';
 }

@@ -1,85 +1,77 @@
 import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { EngineName } from '../cluster/engine';
-import { projectRoot } from '../lab/paths';
+import { targetSeconds, type Violation } from './judge';
 
-/** What came of one fault. */
-export interface Result {
-  /** The seed and the number with which it can be repeated. */
+// A run is a directory that is written as the campaign goes on, so that one that was ended early can be reported too.
+
+/** How a run was made. */
+export interface Run {
   readonly seed: string;
+  /** The number of faults that were planned. */
+  readonly count: number;
+  readonly commit: string;
+  readonly command: string;
+  readonly setupCommand: string;
+  readonly hardware: string;
+  readonly software: string;
+}
+
+/** The result of one fault. */
+export interface Result {
+  /** With the seed, it repeats the fault. */
   readonly number: number;
   readonly kind: string;
   /** On which nodes, and with what. */
   readonly what: string;
-  readonly database: EngineName;
-  readonly attach: 'symlink' | 'bind';
-  readonly xcat: 'real' | 'stand-in';
-  /** From where service is possible again until it was there; null: it did not come back. */
+  /** Seconds without service after the end of the fault; null if service did not return unattended. */
   readonly seconds: number | null;
-  /** The broken invariants. */
-  readonly broken: readonly string[];
-  /** What the campaign had to mend before it could go on, as the cluster tells it. */
-  readonly mendedByHand: string | null;
-  /** The part of the machine's processor time that nobody wanted meanwhile; older results have none. Where it is 0, times tell little. */
+  readonly broken: readonly Violation[];
+  /** Resources whose fail counts were cleared on the target of a planned move, before the fault. */
+  readonly cleanedUp: readonly string[];
+  /** The share of the machine's CPU time that was idle meanwhile. */
   readonly idle?: number;
 }
 
-const directory = join(projectRoot(), 'build/campaign');
-/** What all campaigns have found, wherever they ran. */
-const recordFile = join(projectRoot(), 'docs/campaign.jsonl');
+export function isLate({ seconds }: Result): boolean {
+  return seconds !== null && seconds > targetSeconds;
+}
 
-/** Writes a result down at once: an interrupted campaign has not been for nothing. Where an invariant broke, the cluster's log lies beside it. */
-export function keep(result: Result, log: string): void {
-  const { seed, number, database, attach, broken } = result;
-  const file = join(directory, `${seed}-${database}-${attach}`);
+export function saveRun(directory: string, run: Run): void {
   mkdirSync(directory, { recursive: true });
-  appendFileSync(`${file}.jsonl`, `${JSON.stringify(result)}\n`);
-  if (broken.length > 0) writeFileSync(`${file}-${number}.log`, log);
+  writeFileSync(join(directory, 'run.json'), `${JSON.stringify(run, null, 2)}\n`);
 }
 
-/** Adds what ran in this tree to the record, and returns all of it. */
-export function recordResults(): Result[] {
-  const here = existsSync(directory) ? readdirSync(directory).filter((file) => file.endsWith('.jsonl')) : [];
-  const files = [...(existsSync(recordFile) ? [recordFile] : []), ...here.map((file) => join(directory, file))];
-  const lines = new Set(files.flatMap((file) => readFileSync(file, 'utf8').trim().split('\n')));
-  writeFileSync(recordFile, `${[...lines].join('\n')}\n`);
-  return [...lines].map((line) => JSON.parse(line) as Result);
+/** Pacemaker's log is kept for each fault that needs explaining. */
+export function saveResult(directory: string, result: Result, log: string): void {
+  appendFileSync(join(directory, 'results.jsonl'), `${JSON.stringify(result)}\n`);
+  if (result.broken.length > 0 || isLate(result)) writeFileSync(join(directory, `${result.number}.log`), log);
 }
 
-/** The results of each kind of fault, the kinds by name. */
+/** What a run has saved so far. @throws Error when it has no result. */
+export function loadRun(directory: string): { run: Run; results: Result[] } {
+  const file = join(directory, 'results.jsonl');
+  // What follows the last newline is empty, or a line that was cut short.
+  const lines = existsSync(file) ? readFileSync(file, 'utf8').split('\n').slice(0, -1) : [];
+  if (lines.length === 0) throw new Error(`${directory} has no results of a campaign`);
+  const results = lines.map((line) => JSON.parse(line) as Result).sort((one, other) => one.number - other.number);
+  return { run: JSON.parse(readFileSync(join(directory, 'run.json'), 'utf8')) as Run, results };
+}
+
+/** The directory for a run that starts now. The names sort by time. */
+export function newRunDirectory(parent: string, seed: string): string {
+  return join(parent, `${new Date().toISOString().slice(0, 19).replaceAll(':', '')}-${encodeURIComponent(seed)}`);
+}
+
+/** @throws Error when there is none. */
+export function latestRunDirectory(parent: string): string {
+  const names = existsSync(parent) ? readdirSync(parent) : [];
+  const latest = names.sort().findLast((name) => existsSync(join(parent, name, 'run.json')));
+  if (latest === undefined) throw new Error(`${parent} has no run; start one with make campaign`);
+  return join(parent, latest);
+}
+
+/** The results of each kind of fault, sorted by its name. */
 export function byKind(results: readonly Result[]): [kind: string, results: Result[]][] {
-  return groups(results, ({ kind }) => kind);
-}
-
-/** The results on each kind of site. */
-export function byGround(results: readonly Result[]): [ground: string, results: Result[]][] {
-  return groups(results, ({ database, xcat }) => `${database}, ${xcat} xCAT`);
-}
-
-function groups(results: readonly Result[], nameOf: (result: Result) => string): [string, Result[]][] {
-  const names = [...new Set(results.map(nameOf))].sort();
-  return names.map((name) => [name, results.filter((result) => nameOf(result) === name)]);
-}
-
-const head = `| fault | times | held | mended by hand | median | worst |
-| --- | ---: | ---: | ---: | ---: | ---: |`;
-
-/** A line of Markdown for each kind, and one for all; times are those from where service is possible until it is there. */
-export function table(results: readonly Result[]): string {
-  return [head, ...[...byKind(results), ['**all**', results] as const].map(([kind, some]) => row(kind, some))].join(
-    '\n',
-  );
-}
-
-function row(kind: string, results: readonly Result[]): string {
-  const held = results.filter(({ broken }) => broken.length === 0).length;
-  const mended = results.filter(({ mendedByHand }) => mendedByHand !== null).length;
-  const seconds = results.map((result) => result.seconds ?? Number.POSITIVE_INFINITY).sort((one, other) => one - other);
-  const times = [seconds[Math.floor((seconds.length - 1) / 2)], seconds.at(-1)].map(inWords);
-  return `| ${[kind, results.length, held, mended || '', ...times].join(' | ')} |`;
-}
-
-/** Seconds for a reader. */
-export function inWords(seconds: number | null = null): string {
-  return seconds === null || seconds === Number.POSITIVE_INFINITY ? 'never' : `${seconds.toFixed(1)} s`;
+  const kinds = [...new Set(results.map(({ kind }) => kind))].sort((one, other) => one.localeCompare(other, 'en'));
+  return kinds.map((kind) => [kind, results.filter((result) => result.kind === kind)]);
 }

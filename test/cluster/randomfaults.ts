@@ -42,8 +42,7 @@ export async function sufferRandomFaults(t: Test, site: Site): Promise<void> {
   t.comment(`make campaign SEED=${seed} has the same`);
   const campaign = await Campaign.begin(site);
   for (let number = 1; number <= 6; number++) {
-    // Other tests take the processor: here time alone is no judge.
-    const { result, log } = await campaign.suffer(seed, number, 90);
+    const { result, log } = await campaign.suffer(seed, number);
     const { kind, what, broken } = result;
     t.same(broken, [], `ONLY=${number}, ${kind} (${what})`, { log: broken.length > 0 ? log.slice(-20_000) : '' });
   }

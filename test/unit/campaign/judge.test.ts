@@ -1,6 +1,6 @@
 import { test } from 'tap';
 import { failedStopsIn } from '../../campaign/clusterlog';
-import { broken, type Course, secondsToService } from '../../campaign/judge';
+import { type Course, secondsToService, violations } from '../../campaign/judge';
 import type { Sight } from '../../cluster/observer';
 import { lostWrites } from '../../cluster/writer';
 
@@ -25,36 +25,45 @@ const well: Course = {
     ['fencing', 'mn1'],
   ],
   may: ['a move', 'fencing'],
-  amiss: undefined,
+  problem: undefined,
 };
 
 const places = { at: 0, holders: [], attached: [], writing: [], writers: [] };
 
 test('a fault after which all is as it should be breaks nothing', async (t) => {
-  t.same(broken(well), []);
+  t.same(violations(well), []);
   t.equal(secondsToService(well), 4);
 });
 
 test('each invariant, broken', async (t) => {
-  const breaks = (change: Partial<Course>, what: RegExp) => {
-    const found = broken({ ...well, ...change });
-    t.equal(found.length, 1, found.join());
-    t.match(found[0], what);
-  };
+  const breaks = (change: Partial<Course>, invariant: string, detail: string) =>
+    t.same(violations({ ...well, ...change }), [{ invariant, detail }]);
   const both = ['mn1', 'mn2'];
-  breaks({ conflicts: [{ ...places, holders: both }] }, /^the address on mn1 and mn2 at once$/);
-  breaks({ conflicts: [{ ...places, attached: both }] }, /^the data attached on mn1 and mn2 at once$/);
+  breaks({ conflicts: [{ ...places, holders: both }] }, 'two owners', 'the address on mn1 and mn2');
+  breaks({ conflicts: [{ ...places, attached: both }] }, 'two owners', 'the data attached on mn1 and mn2');
   breaks(
     { conflicts: [{ ...places, writing: both, writers: ['mn2: named'] }] },
-    /^programs write .* on mn1 and mn2 at once \(mn2: named\)$/,
+    'two owners',
+    'files open for writing on mn1 and mn2 (mn2: named)',
   );
-  breaks({ lost: [7, 8] }, /^2 acknowledged writes are lost$/);
-  breaks({ sights: looks('+---') }, /^no service without a hand$/);
-  breaks({ sights: looks(`+${'-'.repeat(91)}++`) }, /^service after 46 s$/);
-  breaks({ amiss: 'mn1 has no power' }, /^not whole again: mn1 has no power$/);
-  breaks({ may: ['a move'] }, /^fencing without a need: mn1$/);
-  breaks({ may: ['fencing'] }, /^a move without a need: mn1 to mn2$/);
-  breaks({ consequences: [['a failed stop', 'xcat-db on mn1']] }, /^a failed stop without a need: xcat-db on mn1$/);
+  breaks({ lost: [7, 8] }, 'lost write', '2 acknowledged writes are missing');
+  breaks({ lost: undefined }, 'not verified', "xCAT's tables could not be read");
+  breaks({ sights: looks('+---'), problem: 'no service' }, 'manual repair', 'no service');
+  breaks({ problem: 'mn1 has no power' }, 'manual repair', 'mn1 has no power');
+  breaks({ may: ['a move'] }, 'unexpected reaction', 'fencing, mn1');
+  breaks({ may: ['fencing'] }, 'unexpected reaction', 'a move, mn1 to mn2');
+  breaks(
+    { consequences: [['a failed stop', 'xcat-db on mn1']] },
+    'unexpected reaction',
+    'a failed stop, xcat-db on mn1',
+  );
+});
+
+test('late service breaks no invariant', async (t) => {
+  const late = { ...well, sights: looks(`+${'-'.repeat(199)}++`) };
+  t.equal(secondsToService(late), 100);
+  t.same(violations(late), []);
+  t.equal(secondsToService({ ...well, sights: looks('+---') }), undefined, 'service that never returns has no time');
 });
 
 test('the time to service counts from where service is possible, and to the end of the last outage', async (t) => {

@@ -1,28 +1,29 @@
+import { appendFileSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'tap';
 import { draw, kinds } from '../../campaign/kinds';
 import { plot } from '../../campaign/plot';
 import { Random } from '../../campaign/random';
-import { report } from '../../campaign/report';
-import { type Result, table } from '../../campaign/results';
+import { report, withResults } from '../../campaign/report';
+import { latestRunDirectory, loadRun, type Result, type Run, saveResult, saveRun } from '../../campaign/results';
 
-const held: Result = {
+const run: Run = {
   seed: '7',
-  number: 1,
-  kind: 'power cut: both',
-  what: 'mn1 and mn2',
-  database: 'sqlite',
-  attach: 'bind',
-  xcat: 'stand-in',
-  seconds: 12.34,
-  broken: [],
-  mendedByHand: null,
+  count: 3,
+  commit: 'abc1234',
+  command: 'make campaign SEED=7 COUNT=3',
+  setupCommand: 'xcatha-setup --tune-cluster',
+  hardware: '2 cores',
+  software: 'Pacemaker 2.1.5',
 };
+const held: Result = { number: 1, kind: 'power cut', what: 'mn1', seconds: 12.34, broken: [], cleanedUp: [] };
+const late: Result = { ...held, number: 2, seconds: 90.1 };
 const down: Result = {
   ...held,
-  number: 2,
+  number: 3,
+  kind: 'planned move',
   seconds: null,
-  broken: ['no service without a hand'],
-  mendedByHand: 'link-down',
+  broken: [{ invariant: 'manual repair', detail: 'xcat-db is Stopped' }],
 };
 
 test('the same seed gives the same faults in the same order', async (t) => {
@@ -37,34 +38,60 @@ test('the same seed gives the same faults in the same order', async (t) => {
 test('each kind of fault is drawn, two at once and one in the middle of a move too', async (t) => {
   const drawn = new Set(Array.from({ length: 1000 }, (_, number) => draw(new Random(`all/${number}`)).name));
   for (const { name } of kinds) t.ok(drawn.has(name), name);
-  t.ok(drawn.has('two at once'));
-  t.ok(drawn.has('one in the middle of a move'));
+  t.ok(drawn.has('two faults at once'));
+  t.ok(drawn.has('a fault during a move'));
 });
 
-test('the table: how often, how many held, median and worst', async (t) => {
-  const lines = table([
-    held,
-    { ...held, seconds: 2 },
-    { ...held, seconds: 30 },
-    { ...down, kind: 'planned move' },
-  ]).split('\n');
-  t.ok(lines.includes('| power cut: both | 3 | 3 |  | 12.3 s | 30.0 s |'));
-  t.ok(lines.includes('| planned move | 1 | 0 | 1 | never | never |'));
-  t.equal(lines.at(-1), '| **all** | 4 | 3 | 1 | 12.3 s | never |');
+test('the report has median and worst, for all faults and for each kind', async (t) => {
+  const text = report(run, [held, { ...held, seconds: 0 }, { ...held, seconds: 90, cleanedUp: ['xcat-vip'] }]);
+  t.match(
+    text,
+    'Time to service: median 12.3 s, worst 90.0 s.\nOf the 2 faults with a time above zero, the median is 51.2 s.',
+  );
+  t.match(text, '| power cut | 3 | 0 | 0 | 12.3 s | 90.0 s |');
+  t.match(text, '| cleanup of the target before a planned move | 1 |');
+  t.notMatch(text, /###|not completed|NaN/);
 });
 
-test('the page names what broke, and how to repeat it; the plot has a dot for each fault', async (t) => {
-  t.match(report([held, down]), /^- SEED=7 ONLY=2, power cut: both \(mn1 and mn2\): no service without a hand$/m);
-  t.notMatch(report([held]), /Broken/);
+test('late service is listed apart from broken invariants', async (t) => {
+  const [tables, broken, slow] = report(run, [held, late, down]).split('### ');
+  t.match(tables, '| lost write | 0 |\n| two owners | 0 |\n| manual repair | 1 |');
+  t.match(tables, '| service after more than 90 s | 1 |');
+  t.match(tables, '| planned move | 1 | 1 | 0 | never | never |');
+  t.equal(
+    broken,
+    'Broken invariants\n\n- Fault 3, planned move (mn1): no service; BROKEN, manual repair: xcat-db is Stopped\n\n',
+  );
+  t.equal(slow, 'Service after more than 90 s\n\n- Fault 2, power cut (mn1): 90.1 s; LATE');
+});
+
+test('a run that was killed is reported as incomplete', async (t) => {
+  const parent = t.testdir();
+  t.throws(() => latestRunDirectory(parent), /has no run/);
+  const directory = join(parent, '2026-02');
+  for (const each of [directory, join(parent, '2026-01')]) saveRun(each, run);
+  t.throws(() => loadRun(directory), /has no results/);
+  for (const result of [late, held]) saveResult(directory, result, 'log');
+  appendFileSync(join(directory, 'results.jsonl'), '{"number":3,');
+  const saved = loadRun(latestRunDirectory(parent));
+  t.same(saved, { run, results: [held, late] });
+  t.match(report(saved.run, saved.results), '- Faults: 2 of 3; the run was not completed');
+  t.same(
+    readdirSync(directory).filter((name) => name.endsWith('.log')),
+    ['2.log'],
+  );
+});
+
+test('a new run replaces the results on the page and keeps the method', async (t) => {
+  const first = withResults('# Random faults\n\nThe method.\n\n## Results\n', run, [down]);
+  const second = withResults(first, { ...run, commit: 'def5678' }, [held]);
+  t.match(second, /^# Random faults\n\nThe method.\n\n## Results\n\n- Commit: def5678\n/);
+  t.notMatch(second, /abc1234|Broken/);
+});
+
+test('the plot has a dot for each fault', async (t) => {
   const svg = plot([held, down], 'measured in a test');
   t.equal(svg.match(/<circle/g)?.length, 2);
   t.equal(svg.match(/<circle class="stock"/g)?.length, 1);
   t.notMatch(svg, /NaN/);
-});
-
-test('the page counts for each site the faults since an invariant last broke', async (t) => {
-  const linked = { ...held, attach: 'symlink', seconds: 20 } as const;
-  const lines = report([{ ...held, seconds: 40 }, down, held, linked, { ...down, xcat: 'real' }]).split('\n');
-  t.ok(lines.includes('| sqlite, stand-in xCAT | 4 | 1 | 2 | 20.0 s |'));
-  t.ok(lines.includes('| sqlite, real xCAT | 1 | 0 | 0 |  |'));
 });
