@@ -10,14 +10,14 @@ import { Stage } from './stage';
  */
 async function demo(): Promise<void> {
   const stage = new Stage();
-  stage.title('Two fresh hosts with xCAT, corosync and pacemaker');
+  stage.title('Two fresh hosts with xCAT, corosync and Pacemaker');
   const site = await Site.fresh('demo', (line) => stage.say(line));
   const observer = Observer.watch(site, (sight) => stage.show(sight));
   try {
     await play(site, observer, stage);
   } finally {
     await observer.end();
-    stage.title('Taking the hosts down');
+    stage.title('Removing the hosts');
     await site.lab.down();
   }
   stage.title('Timeline');
@@ -53,7 +53,7 @@ async function play(site: Site, observer: Observer, stage: Stage): Promise<void>
 
   const dead = active;
   const survivor = site.other(dead);
-  stage.title(`The plug of ${dead.name} is pulled`);
+  stage.title(`${dead.name} loses power`);
   since = observer.now();
   active = await stage.timed(`power cut of ${dead.name}, ${survivor.name} takes over`, async () => {
     await dead.powerCut();
@@ -62,19 +62,19 @@ async function play(site: Site, observer: Observer, stage: Stage): Promise<void>
     return node;
   });
   stage.outages(observer, since);
-  await prove(site, stage, 'the survivor is the management node');
+  await prove(site, stage, 'the management node has failed over');
   const table = await site.xcat(active, 'tabdump', 'site');
-  if (!table.includes('written-before-the-power-cut')) throw new Error('what was written before the power cut is lost');
-  stage.say('what was written before the power cut is there');
+  if (!table.includes('written-before-the-power-cut')) throw new Error('the data written before the power cut is lost');
+  stage.say('the data written before the power cut is intact');
 
-  stage.title(`${dead.name} has power again`);
+  stage.title(`${dead.name} is powered on again`);
   since = observer.now();
   await stage.timed(`return of ${dead.name}`, async () => {
     await dead.boot();
     await site.lab.cluster.waitQuorate();
   });
   if (observer.outage('xcat', since) > 0) throw new Error(`the return of ${dead.name} disturbed the management node`);
-  await prove(site, stage, `${dead.name} is back as the passive node; the management node was not disturbed`);
+  await prove(site, stage, `${dead.name} has rejoined without an outage`);
 
   const conflicts = observer.conflicts();
   if (conflicts.length > 0) throw new Error(`the address was on two nodes: ${JSON.stringify(conflicts[0])}`);
