@@ -3,8 +3,7 @@
     cibadmin merges by id: it adds missing objects, updates those listed here, and deletes nothing. }}
 <configuration>
 {{#if properties}}
-{{! stonith-enabled=false is set only with --no-fencing: both nodes may then write the shared data. load-threshold keeps a busy
-    node from throttling a failover; transition-delay avoids an aborted transition after a power cut. }}
+{{! Cluster properties, each only on request: those of --tune-cluster, and stonith-enabled=false for --no-fencing. }}
   <crm_config>
     <cluster_property_set id="{{propertySet}}">
 {{#each properties}}

@@ -36,6 +36,8 @@ export interface OptionRow extends Partial<Record<CommandName, string>> {
   readonly read?: (text: string) => unknown;
 }
 
+const tuningHelp =
+  'set load-threshold, transition-delay and stonith-max-attempts for the whole cluster, for faster takeovers and more fencing attempts';
 const asInSetup = 'as given to xcatha-setup; accepted for compatibility';
 
 /**
@@ -167,6 +169,11 @@ export const optionTable = {
     setup: 'turn fencing off (stonith-enabled=false): two nodes may then write the same data',
     generate: 'turn fencing off (two nodes may then write the same data)',
     default: true,
+  },
+  tuneCluster: {
+    flags: '--tune-cluster',
+    setup: `${tuningHelp} (recommended)`,
+    generate: tuningHelp,
   },
   xcatInstall: {
     flags: '--xcat-install <command>',

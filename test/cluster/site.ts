@@ -34,6 +34,8 @@ export interface SiteChoices {
   readonly fencedBy?: 'lab' | 'setup';
   /** Whether corosync has a network of its own. */
   readonly clusterNetwork?: boolean;
+  /** False: the set-up runs without --tune-cluster. */
+  readonly tuned?: boolean;
   /** The nodes come without xcatha, and the test installs it. */
   readonly withoutXcatha?: boolean;
 }
@@ -115,7 +117,7 @@ export class Site {
 
   /** The words of the set-up as an administrator types them; the same on both nodes. */
   get setupCommand(): string[] {
-    const { engine, attach, fencedBy, words = [] } = this.choices;
+    const { engine, attach, fencedBy, tuned = true, words = [] } = this.choices;
     const usual = ['xcatha-setup', '-p', this.directory, '-i', 'eth0', '-v', this.lab.vip, '-n', this.lab.vipHostname];
     // A fenced node stays off until a test gives it power, as with the lab's own devices.
     const fences = this.lab.nodes.flatMap(({ name }) => ['--fence', `${name}=fence_lab:pcmk_reboot_action=off`]);
@@ -124,6 +126,7 @@ export class Site {
       ...(engine ? ['-t', engine] : []),
       ...(attach ? ['--attach', attach] : []),
       ...(fencedBy === 'setup' ? fences : []),
+      ...(tuned ? ['--tune-cluster'] : []),
       ...words,
     ];
   }

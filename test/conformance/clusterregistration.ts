@@ -8,8 +8,10 @@ import { templates, usual } from '../unit/cluster/sources';
 import { difference, freshCib, load, nodeTemplates, oldDrbd, onFile, registrar, type Shells } from './clusternode';
 
 const request: RegistrationRequest = { options: usual, templates: nodeTemplates };
+const tuning = ['load-threshold', 'stonith-max-attempts', 'transition-delay'].map(
+  (name) => `cib-bootstrap-options-${name}`,
+);
 /** What is registered beside the group, by id. */
-const haste = ['load-threshold', 'transition-delay'].map((name) => `cib-bootstrap-options-${name}`);
 const besides = ['xcat-network', 'xcat-network-after-data', 'xcat-network-stops-last', 'xcat-network-with-data'];
 const shells: readonly Shell[] = ['crm', 'pcs', 'cibadmin'];
 
@@ -66,7 +68,7 @@ export async function testRegistration(t: Test, lab: Lab, { crmTakesOldRoles }: 
         { node: 'mn1', agent: 'fence_lab', params: { plug: 'other' } },
         { node: 'all', agent: 'fence_lab', params: { plug: 'not-to-be-told' } },
       ];
-      const more = { fences, prefer: 'mn2', ping: ['10.88.0.250'] };
+      const more = { fences, prefer: 'mn2', ping: ['10.88.0.250'], tuneCluster: true };
       const job = { request: { ...request, ...more }, cibFile, backups: '/root/backups' };
       const before = await node.readFile(cibFile);
       const { changed, failure, message, plan } = await registrar(node, { action: 'register', ...job });
@@ -87,6 +89,7 @@ export async function testRegistration(t: Test, lab: Lab, { crmTakesOldRoles }: 
         'add location: g-xcat prefers nodes with a higher xcat-ping',
         'set the cluster property load-threshold=1000%',
         'set the cluster property transition-delay=50ms',
+        'set the cluster property stonith-max-attempts=1000',
       ]);
       t.notMatch(JSON.stringify(plan?.changes), 'not-to-be-told');
       t.same(plan?.kept, ['fencing device fence-mn1'], 'the one that is there stays');
@@ -120,7 +123,7 @@ export async function testRegistration(t: Test, lab: Lab, { crmTakesOldRoles }: 
       t.same(
         removed?.toSorted(),
         [
-          ...haste,
+          ...tuning,
           'g-xcat',
           'g-xcat-prefers',
           'g-xcat-with-network',
@@ -187,8 +190,6 @@ export async function testRegistration(t: Test, lab: Lab, { crmTakesOldRoles }: 
     t.same(plan?.changes, [
       'set xcat-services except=network',
       'add resource xcat-network beside the group, where xcat-shareddata is',
-      'set the cluster property load-threshold=1000%',
-      'set the cluster property transition-delay=50ms',
     ]);
     // What the cluster has noted of the former agent: a change of its parameter services is a restart of xcatd.
     t.match(recorded('cib-fenced.xml'), /id="xcat-services_last_0" .* op-force-restart="[^"]* services /);
@@ -261,7 +262,7 @@ export async function testRegistration(t: Test, lab: Lab, { crmTakesOldRoles }: 
       ],
     );
     const gone = await registrar(node, { action: 'unregister' });
-    t.same(gone.removed?.toSorted(), [...haste, 'g-xcat', ...besides], gone.message ?? '');
+    t.same(gone.removed?.toSorted(), ['g-xcat', ...besides], gone.message ?? '');
     await node.writeFile('/root/cib/live-after.xml', await node.run(['cibadmin', '--query']));
     const configuration = async (file: string) =>
       /<configuration>.*<\/configuration>/s.exec(await node.readFile(file))?.[0];
@@ -278,7 +279,7 @@ export async function testRegistration(t: Test, lab: Lab, { crmTakesOldRoles }: 
       await node.run(command);
       const { changed, failure, plan } = await registrar(node, { action: 'register', request });
       t.same([changed, failure, plan?.changes, plan?.kept], [false, undefined, [], []], command.join(' '));
-      t.same((await registrar(node, { action: 'unregister' })).removed?.toSorted(), [...haste, 'g-xcat', ...besides]);
+      t.same((await registrar(node, { action: 'unregister' })).removed?.toSorted(), ['g-xcat', ...besides]);
     }
   });
 

@@ -309,7 +309,7 @@ function keepProperties(wanted: SettingSet, cib: Cib, notes: Notes): SettingSet 
     fencing.includes(one.name) ? { ...one, ...there, value: one.value } : one,
   );
   const settings = named.filter(({ name, value }) => {
-    const before = clusterProperty(cib, name);
+    const before = clusterProperty(cib, name.replace('stonith-', 'fencing-')) ?? clusterProperty(cib, name);
     if (before === value || (isFalse(before) && value === 'false')) return false;
     if (before !== undefined && !fencing.includes(name)) {
       notes.kept.push(`cluster property ${name}=${before}`);

@@ -11,7 +11,7 @@ import { isArbiterId } from '../../host/fencing/devices';
 import { type Level, levelElements, readFencing } from '../../host/fencing/topology';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
-import { colocationId, groupId, locationPrefix, orderId, pingId, takeoverProperties } from '../configuration/model';
+import { colocationId, groupId, locationPrefix, orderId, pingId, tuningProperties } from '../configuration/model';
 import { groupResources, network, resourceDefinitions } from '../configuration/resources';
 import { inShell } from '../configuration/shell';
 import { isArbitrated, isGenerated } from '../fencing/plan';
@@ -75,7 +75,7 @@ export function ownedObjects(cib: Cib): XmlElement[] {
   );
   if (about.length + resources.length === 0) return [];
   // With another value they belong to an administrator, and also where nothing else is ours.
-  const properties = Object.entries(takeoverProperties).flatMap(([name, value]) => {
+  const properties = Object.entries(tuningProperties).flatMap(([name, value]) => {
     const entry = propertyEntry(cib, name);
     return entry?.attributes.value === value ? [entry] : [];
   });

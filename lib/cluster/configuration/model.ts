@@ -22,6 +22,8 @@ export interface Surroundings {
   readonly filesystem?: FileSystemRequest | undefined;
   /** Turns fencing off, in so many words. */
   readonly noFencing?: boolean | undefined;
+  /** Sets `tuningProperties`. */
+  readonly tuneCluster?: boolean | undefined;
   /** The nodes that the group never runs on; unset: nothing is said of nodes. */
   readonly notOn?: readonly string[] | undefined;
   /** The preferred node of the group. */
@@ -96,7 +98,7 @@ export interface ClusterModel {
   readonly fences: readonly FenceDevice[];
   readonly arbiter: Arbiter | undefined;
   readonly connectivity: Connectivity | undefined;
-  /** Cluster properties: stonith-enabled=false only on request, and what keeps a takeover from being slowed down. */
+  /** Cluster properties, each only on request. */
   readonly properties: SettingSet;
 }
 
@@ -126,14 +128,14 @@ export function commandsFor(command: string, resources: readonly string[], end =
 export const failureMeta = { 'failure-timeout': '1h', 'migration-threshold': '3' };
 const groupMeta = { ...failureMeta, 'resource-stickiness': '100' };
 
-/** Cluster properties that keep Pacemaker from slowing a takeover down. */
-export const takeoverProperties = {
-  // Where one node is busy, as a management node may be that fails, Pacemaker does one action at a time, and each first monitor comes before
-  // the next start. That is meant for clusters with hundreds of resources; this says that none is as busy as that.
+/** The cluster properties that --tune-cluster sets. They affect every resource of the cluster. */
+export const tuningProperties = {
+  // By default Pacemaker runs one action at a time on a busy node, so each first monitor delays the next start.
   'load-threshold': '1000%',
-  // When a node is lost, Pacemaker notes it in its status and decides at once what to do. Where the note is not written yet, it waits a whole
-  // second, which happens at every other power cut. This gives it the time.
+  // The scheduler may run before the loss of a node is written to the CIB, and then waits a whole second.
   'transition-delay': '50ms',
+  // A device that refuses at once uses up the default of 10 within seconds. The next attempt may then be 15 minutes later.
+  'stonith-max-attempts': '1000',
 } as const satisfies Readonly<Record<string, string>>;
 
 /** Builds the model. */
@@ -170,7 +172,7 @@ export function buildModel(options: GroupOptions, surroundings: Surroundings = {
     connectivity: ping && buildConnectivity(ping),
     // The set that all tools write cluster properties into.
     properties: settingSet('cib-bootstrap-options', {
-      ...takeoverProperties,
+      ...(surroundings.tuneCluster ? tuningProperties : {}),
       ...(noFencing ? { 'stonith-enabled': 'false' } : {}),
     }),
   };

@@ -83,7 +83,8 @@ function recordOf(context: SetupContext): NodeRecord {
   const { ip, prefix, nic } = address;
   const { nodes, prefer, ping } = context;
   const asked = { directory, ip, prefix, nic, hostname, database, attach, after, filesystem, nodes, prefer, ping };
-  return { node, set, ...versions, ...asked, accounts: context.accounts, addresses: context.ownAddresses };
+  const tuneCluster = context.options.tuneCluster ?? context.records.find((one) => one.node === node)?.tuneCluster;
+  return { node, set, ...versions, ...asked, tuneCluster, accounts: context.accounts, addresses: context.ownAddresses };
 }
 
 /** This node leaves its data set. Where the data was copied back, the copy on the shared directory no longer counts as a set. */

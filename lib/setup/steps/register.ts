@@ -99,6 +99,7 @@ function requestOf(context: SetupContext): RegistrationRequest {
     ...options,
     prefer,
     ping,
+    tuneCluster: options.tuneCluster ?? (!registered && records.some((record) => record.tuneCluster)),
     options: group,
     after,
     filesystem,

@@ -113,6 +113,8 @@ export interface NodeRecord {
   /** The preferred node, and the addresses that show whether a node reaches the network. */
   readonly prefer?: string | undefined;
   readonly ping?: readonly string[] | undefined;
+  /** Whether its set-up was run with --tune-cluster. */
+  readonly tuneCluster?: boolean | undefined;
   /** Its own accounts, by which it reads the numbers of files, and its own addresses; an older xcatha did not say. */
   readonly accounts?: Accounts;
   readonly addresses?: readonly OwnAddress[];

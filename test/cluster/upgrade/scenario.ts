@@ -26,7 +26,11 @@ export function upgradeFrom(release: Release, choices: SiteChoices): void {
       old: readFileSync(await releasePackage(release)),
       new: readFileSync(await makePackage('deb', 'bun')),
     };
-    site = await Site.fresh(`upgrade-${release}`, (line) => t.comment(line), { ...choices, withoutXcatha: true });
+    site = await Site.fresh(`upgrade-${release}`, (line) => t.comment(line), {
+      ...choices,
+      tuned: false,
+      withoutXcatha: true,
+    });
     [mn1, mn2] = [site.lab.node('mn1'), site.lab.node('mn2')];
     for (const [age, bytes] of Object.entries(packages))
       writeFileSync(join(site.lab.sharedDirectory, `${age}.deb`), bytes);

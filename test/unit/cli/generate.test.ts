@@ -41,6 +41,7 @@ test('prints the configuration and nothing else', async (t) => {
     'sqlite',
     '--attach',
     'bind',
+    '--tune-cluster',
   ];
   const { status, stdout } = run(...site, ...more, '--no-fencing', '--after', 'drbd-clone:promoted', '--not-on', 'mn3');
   t.same([status, withoutLinks(stdout)], [0, withoutLinks(expected('full.xml'))]);

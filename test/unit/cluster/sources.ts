@@ -31,7 +31,7 @@ export function fullModel(storage: Storage = { id: 'drbd-clone', promoted: true 
     database: 'sqlite',
     links: `/install, /it's"here"\\<&>`,
   };
-  return buildModel(options, { storage, noFencing: true, notOn: ['mn3'] });
+  return buildModel(options, { storage, noFencing: true, tuneCluster: true, notOn: ['mn3'] });
 }
 
 /** A cluster with a fencing device, a Filesystem, a plain clone and a promotable one; `more` goes into the resources. */
@@ -55,7 +55,7 @@ export function cibText(more = '', constraints = '', config = ''): string {
 </cib>`;
 }
 
-/** What every registration sets. */
+/** What release 4ca9e03 set with every registration. */
 const haste = `<cluster_property_set id="cib-bootstrap-options">
   <nvpair id="h1" name="load-threshold" value="1000%"/><nvpair id="h2" name="transition-delay" value="50ms"/>
 </cluster_property_set>`;

@@ -203,16 +203,27 @@ test('a file system that is to be mounted is registered once, and follows what i
   t.equal(await failureOf(() => carryOver(wanted(), taken)), 'id-taken');
 });
 
-test('a takeover is not slowed down by a busy node, unless an administrator has said when', async (t) => {
-  const property = (value: string) =>
-    `<cluster_property_set id="p"><nvpair id="p1" name="load-threshold" value="${value}"/></cluster_property_set>`;
-  const changes = carryOver(buildModel(usual), await parseCib(cibText())).changes;
-  t.same(changes.slice(-2), [
+test('--tune-cluster sets only the properties that have no value, and leaving it out removes none', async (t) => {
+  const withProperty = (name: string, value: string) =>
+    parseCib(
+      cibText(
+        '',
+        '',
+        `<cluster_property_set id="p"><nvpair id="p1" name="${name}" value="${value}"/></cluster_property_set>`,
+      ),
+    );
+  const tuned = buildModel(usual, { tuneCluster: true });
+  t.same(carryOver(tuned, await parseCib(cibText())).changes.slice(-3), [
     'set the cluster property load-threshold=1000%',
     'set the cluster property transition-delay=50ms',
+    'set the cluster property stonith-max-attempts=1000',
   ]);
-  const kept = carryOver(buildModel(usual), await parseCib(cibText('', '', property('90%')))).kept;
-  t.same(kept, ['cluster property load-threshold=90%']);
+  t.same(carryOver(tuned, await withProperty('load-threshold', '90%')).kept, ['cluster property load-threshold=90%']);
+  const renamed = carryOver(tuned, await withProperty('fencing-max-attempts', '5'));
+  t.notMatch(renamed.changes.join(), 'max-attempts', 'also under the name that Pacemaker 3.0.2 gave it');
+  const untuned = carryOver(buildModel(usual), await withProperty('load-threshold', '1000%'));
+  t.notMatch(untuned.changes.join(), 'cluster property');
+  t.same(untuned.outdated, []);
 });
 
 test('fencing that is off already needs no change; fencing that is on is named', async (t) => {

@@ -61,10 +61,11 @@ test('only what was given and is no default is written', async (t) => {
   t.same(settings({ attach: 'bind' }), [vip, 'xcat-shareddata attach=bind', data, ...told]);
 });
 
-test('fencing is turned off only on request', async (t) => {
+test('cluster properties are set only on request', async (t) => {
   const names = (surroundings = {}) => buildModel(usual, surroundings).properties.settings.map(({ name }) => name);
-  t.same(names(), ['load-threshold', 'transition-delay']);
-  t.same(names({ noFencing: true }), ['load-threshold', 'transition-delay', 'stonith-enabled']);
+  t.same(names(), []);
+  t.same(names({ noFencing: true }), ['stonith-enabled']);
+  t.same(names({ tuneCluster: true }), ['load-threshold', 'transition-delay', 'stonith-max-attempts']);
 });
 
 test('options are judged by the rules of the parameters', async (t) => {

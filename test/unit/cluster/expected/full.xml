@@ -3,6 +3,7 @@
     <cluster_property_set id="cib-bootstrap-options">
       <nvpair id="cib-bootstrap-options-load-threshold" name="load-threshold" value="1000%"/>
       <nvpair id="cib-bootstrap-options-transition-delay" name="transition-delay" value="50ms"/>
+      <nvpair id="cib-bootstrap-options-stonith-max-attempts" name="stonith-max-attempts" value="1000"/>
       <nvpair id="cib-bootstrap-options-stonith-enabled" name="stonith-enabled" value="false"/>
     </cluster_property_set>
   </crm_config>

@@ -1,10 +1,4 @@
 <configuration>
-  <crm_config>
-    <cluster_property_set id="cib-bootstrap-options">
-      <nvpair id="cib-bootstrap-options-load-threshold" name="load-threshold" value="1000%"/>
-      <nvpair id="cib-bootstrap-options-transition-delay" name="transition-delay" value="50ms"/>
-    </cluster_property_set>
-  </crm_config>
   <resources>
     <primitive id="xcat-network" class="ocf" provider="xcat" type="xcat-services">
       <instance_attributes id="xcat-network-instance_attributes">

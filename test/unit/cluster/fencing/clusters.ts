@@ -70,8 +70,6 @@ export function planned(cib: Cib, fences: FenceRequest[] = []) {
 /** What a run of the set-up does; `changes` has those that concern fencing. */
 export function registration(cib: Cib, fences: FenceRequest[] = [], options = usual) {
   const carried = carryOver(buildModel(options, { fences, existing: readFencing(cib) }), cib);
-  const changes = carried.changes.filter(
-    (line) => !/^add (group|resource|operation|order|colocation)|load-threshold|transition-delay/.test(line),
-  );
+  const changes = carried.changes.filter((line) => !/^add (group|resource|operation|order|colocation)/.test(line));
   return { ...carried, changes };
 }
