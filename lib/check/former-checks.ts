@@ -1,13 +1,13 @@
 import { groupId } from '../cluster/configuration/model';
-import { groupObstacles, nodeObstacle } from '../cluster/state/readiness';
 import type { NodeStatus, Situation } from '../cluster/state/situation';
 import { fencingState, findResource, isFalse, isTrue, valuesOf } from '../host/cluster/cib';
 import { readFencing } from '../host/fencing/topology';
 import { addressesOfName } from '../host/names/nameservice';
 import { sameIp } from '../host/network/ipaddress';
-import { type Check, ok, problem, together, type Verdict, warning } from './check';
-import { known, NotApplicable } from './fact';
-import { isActive, type Look, registeredCluster, theCluster, theSettings, theStorage } from './site';
+import { known, NotApplicable } from '../site/fact';
+import { type Check, ok, problem, together, type Verdict, warning } from '../site/finding';
+import { groupObstacles, nodeObstacle } from '../site/rules/readiness';
+import { isActive, type Look, registeredCluster, theCluster, theSettings, theStorage } from '../site/site';
 
 /*
  * Checks of earlier releases that are now part of a wider one. Each is judged on its own subject, by today's rules: mostly by showing its

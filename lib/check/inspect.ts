@@ -1,23 +1,23 @@
 import { inShell, shellAmong } from '../cluster/configuration/shell';
 import { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
-import type { Check, State, Verdict } from './check';
-import { certificateChecks } from './checks/certificates';
-import { clusterChecks } from './checks/cluster';
-import { dataChecks } from './checks/data';
-import { databaseChecks } from './checks/database';
-import { fencingChecks } from './checks/fencing';
-import { groupChecks } from './checks/group';
-import { hostChecks } from './checks/host';
-import { nameChecks } from './checks/names';
-import { networkChecks } from './checks/network';
-import { nodeChecks } from './checks/nodes';
-import { runningChecks } from './checks/running';
-import { serviceChecks } from './checks/services';
-import { storageChecks } from './checks/storage';
-import { xcatChecks } from './checks/xcat';
-import { answersTo, NotApplicable, seen } from './fact';
-import { type Look, siteQuestions } from './site';
+import { answersTo, NotApplicable, seen } from '../site/fact';
+import type { Check, State, Verdict } from '../site/finding';
+import { certificateChecks } from '../site/rules/certificates';
+import { clusterChecks } from '../site/rules/cluster';
+import { dataChecks } from '../site/rules/data';
+import { databaseChecks } from '../site/rules/database';
+import { fencingChecks } from '../site/rules/fencing';
+import { groupChecks } from '../site/rules/group';
+import { hostChecks } from '../site/rules/host';
+import { nameChecks } from '../site/rules/names';
+import { networkChecks } from '../site/rules/network';
+import { nodeChecks } from '../site/rules/nodes';
+import { runningChecks } from '../site/rules/running';
+import { serviceChecks } from '../site/rules/services';
+import { storageChecks } from '../site/rules/storage';
+import { xcatChecks } from '../site/rules/xcat';
+import { type Look, siteQuestions } from '../site/site';
 
 /** All checks by group, with what the group is about, in the order in which they are shown. */
 export const groups: Readonly<Record<string, readonly [about: string, checks: readonly Check[]]>> = {

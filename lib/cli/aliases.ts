@@ -1,14 +1,14 @@
-import { authorityVerdict } from '../check/checks/certificates';
-import { keptOffVerdict } from '../check/checks/group';
-import { databaseToolVerdict, toolVerdict } from '../check/checks/host';
-import { joinedVerdict, setsVerdict, versionVerdict } from '../check/checks/nodes';
-import { attributesVerdict, siteVerdict } from '../check/checks/xcat';
-import { known } from '../check/fact';
 import * as former from '../check/former-checks';
 import { checkNamed, type Result, resultOf } from '../check/inspect';
-import type { Look } from '../check/site';
-import { requiredTools, usefulTools } from '../check/tools';
-import type { StepId } from '../setup/journal';
+import { known } from '../site/fact';
+import { requiredTools, usefulTools } from '../site/facts/tools';
+import type { StepId } from '../site/journal';
+import { authorityVerdict } from '../site/rules/certificates';
+import { keptOffVerdict } from '../site/rules/group';
+import { databaseToolVerdict, toolVerdict } from '../site/rules/host';
+import { joinedVerdict, setsVerdict, versionVerdict } from '../site/rules/nodes';
+import { attributesVerdict, siteVerdict } from '../site/rules/xcat';
+import type { Look } from '../site/site';
 
 type CheckAlias = readonly [group: string, replacedBy: readonly [string, ...string[]], judge: former.FormerCheck];
 type StepAlias = readonly [replacedBy: StepId, title: string];

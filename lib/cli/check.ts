@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
-import { type State, states } from '../check/check';
 import { groups, inspect, lookAtSite, type Result, severityOf } from '../check/inspect';
-import type { Look } from '../check/site';
+import { type State, states } from '../site/finding';
+import type { Look } from '../site/site';
 import { checkAliases } from './aliases';
 import { addLookingCommand } from './command';
 import { painted, print, standardTerminal, type Terminal } from './terminal';

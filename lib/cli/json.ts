@@ -1,10 +1,11 @@
 import { openSyslog } from '../host/syslog';
 import { messageOf } from '../ocf/failure';
 import { Interrupted, SetupFailure } from '../setup/refusal';
-import { hasWork, type Reporter, type StepResult } from '../setup/runner';
+import { hasWork } from '../setup/runner';
 import type { Prepared } from '../setup/setup';
 import { detailOf } from '../setup/step';
 import { notJoined, outdatedNodes } from '../setup/steps/register';
+import type { Reporter, StepResult } from '../site/reporter';
 import { withStepAliases } from './aliases';
 import { linesOf, type PlanLine } from './session';
 import { print } from './terminal';

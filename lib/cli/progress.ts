@@ -1,4 +1,4 @@
-import type { Reporter, StepResult } from '../setup/runner';
+import type { Reporter, StepResult } from '../site/reporter';
 import { painted, type Terminal } from './terminal';
 
 /** How often progress is written where it cannot be rewritten in place, in ms. */

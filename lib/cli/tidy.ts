@@ -1,8 +1,8 @@
-import { settingsKnown } from '../check/look/settings';
 import { savedCib } from '../host/cluster/access';
 import { noLog } from '../ocf/log';
 import { tidyAfterCrash } from '../setup/aftercrash';
-import { Journal } from '../setup/journal';
+import { settingsKnown } from '../site/facts/settings';
+import { Journal } from '../site/journal';
 import { print } from './terminal';
 
 /** What xcatha-tidy.service runs at boot, before anything that could work on xCAT's data. Returns the exit code. */

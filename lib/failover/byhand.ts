@@ -5,7 +5,7 @@ import { savedCib } from '../host/cluster/access';
 import type { Deadline } from '../ocf/deadline';
 import { Failure, messageOf } from '../ocf/failure';
 import { ReturnCode } from '../ocf/returncodes';
-import { Journal } from '../setup/journal';
+import { Journal } from '../site/journal';
 import { type NodeRecord, readManifest, readNodeRecord } from '../xcat/data/manifest';
 import { claimantFor, readOwner } from '../xcat/data/owner';
 import { packagesText } from '../xcat/services/expected';

@@ -1,4 +1,4 @@
-import type { Reporter } from '../setup/runner';
+import type { Reporter } from '../site/reporter';
 
 /** Whether this node is to become the management node, or to give that up. */
 export type Direction = 'activate' | 'deactivate';

@@ -1,7 +1,7 @@
 import { isOver, operations } from '../cluster/state/history';
-import type { Cluster } from '../cluster/state/readiness';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
+import type { Cluster } from '../site/facts/cluster';
 import { databaseEngines } from '../xcat/data/layout';
 import { isExhausted, measureRoom } from '../xcat/data/reserve';
 import type { FailoverPlan } from './plan';

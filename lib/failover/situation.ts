@@ -1,10 +1,11 @@
 import { groupId } from '../cluster/configuration/model';
 import { inShell } from '../cluster/configuration/shell';
 import { type MoveConstraint, registeredParameters } from '../cluster/state/group';
-import { type Cluster, groupObstacles, queryCluster, successors, unfitness } from '../cluster/state/readiness';
 import { queryCib } from '../host/cluster/access';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
+import { type Cluster, queryCluster } from '../site/facts/cluster';
+import { groupObstacles, successors, unfitness } from '../site/rules/readiness';
 import { isAlreadyThere, type Moves, requireNoOtherMove, sortedConstraints } from './constraint';
 import type { Direction } from './plan';
 

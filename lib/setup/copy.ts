@@ -2,6 +2,7 @@ import { statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { findProcesses, killProcess } from '../host/programs/processes';
 import { failureText, type RunOptions, run, runOk } from '../host/programs/run';
+import { bytesText } from '../host/storage/directory';
 import { lacksAttributes, type Mount, mountOf, readMounts } from '../host/storage/mounts';
 import { onStorage, pathBehindLinks } from '../host/storage/storage';
 import {
@@ -211,12 +212,4 @@ export async function flushStorage(directory: string): Promise<void> {
 /** Removes a file of ours on the shared directory, or a directory of such; one that is not there is already removed. @throws Failure as runOk. */
 export async function removeRecord(path: string): Promise<void> {
   await runOk('rm', ['-rf', path], { timeoutMs: smallMs });
-}
-
-/** A number of bytes for people: 1.4 GiB. */
-export function bytesText(bytes: number): string {
-  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
-  const power = Math.min(units.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
-  const value = bytes / 2 ** (10 * power);
-  return `${value.toFixed(power === 0 || value >= 100 ? 0 : 1)} ${units[power]}`;
 }

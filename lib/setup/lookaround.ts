@@ -6,11 +6,8 @@ import { checkTemplates } from '../cluster/configuration/render';
 import { network } from '../cluster/configuration/resources';
 import { inShell } from '../cluster/configuration/shell';
 import { registeredParameters } from '../cluster/state/group';
-import { quorumObstacle, startupObstacle } from '../cluster/state/readiness';
-import { installedRelease, releaseFinding } from '../cluster/state/release';
 import { clusterSituation } from '../cluster/state/situation';
 import { resolveStorage } from '../cluster/state/storage';
-import { unsafeRepairProblem } from '../cluster/state/tagged-device';
 import { missingReader } from '../database/moving';
 import { provisionFor } from '../database/provisions';
 import { localAccounts } from '../host/accounts';
@@ -29,9 +26,10 @@ import { readMounts } from '../host/storage/mounts';
 import { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
 import type { Log } from '../ocf/log';
-import { attachmentsOf, standardPaths } from '../xcat/data/layout';
-import { localSet, type Manifest } from '../xcat/data/manifest';
-import { missingOfXcat, notInstalled } from '../xcat/installation';
+import { installedRelease } from '../site/facts/cluster';
+import { versionsHere } from '../site/facts/versions';
+import { Journal } from '../site/journal';
+import { knownProgress } from '../site/removal-progress';
 import {
   databaseProblem,
   disagreements,
@@ -39,16 +37,19 @@ import {
   joinProblems,
   nodesProblem,
   settle,
-  versionsHere,
   withoutLost,
-} from './agreement';
+} from '../site/rules/agreement';
+import { quorumObstacle, startupObstacle } from '../site/rules/readiness';
+import { releaseFinding } from '../site/rules/release';
+import { unsafeRepairProblem } from '../site/rules/tagged-device';
+import { attachmentsOf, standardPaths } from '../xcat/data/layout';
+import { localSet, type Manifest } from '../xcat/data/manifest';
+import { missingOfXcat, notInstalled } from '../xcat/installation';
 import { reviewFencing } from './fencing';
 import { Hold } from './hold';
-import { Journal } from './journal';
 import type { SetupOptions } from './options';
 import { databasePassword, engineHere, engineProblem, inventoryHere, leftBehindProblem } from './ownxcat';
 import { Refusal, XcatMissing } from './refusal';
-import { knownProgress } from './removalprogress';
 import { mountProblems, sharedFacts } from './shareddirectory';
 import type { SetupContext } from './step';
 

@@ -4,11 +4,11 @@ import { provisionFor } from '../database/provisions';
 import { readLocalFile } from '../host/files/localfile';
 import { stopUnit } from '../host/programs/units';
 import { Deadline } from '../ocf/deadline';
+import { databaseContext, startXcatd, stopXcatd } from '../site/local-services';
 import { cfglocFile } from '../xcat/data/cfgloc';
 import type { DatabaseEngine } from '../xcat/data/layout';
 import { xcatdUnit } from '../xcat/services/xcatd';
 import { changeAttribute, type WrongAttribute } from '../xcat/tables';
-import { databaseContext, startXcatd, stopXcatd } from './managed';
 import { Finding, type RemovalContext } from './step';
 import { putCfgloc } from './steps/database';
 

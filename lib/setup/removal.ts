@@ -7,14 +7,14 @@ import { clusterNodes } from '../host/cluster/cib';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import type { Log } from '../ocf/log';
+import { Journal } from '../site/journal';
+import { knownProgress } from '../site/removal-progress';
 import { attachmentsOf, standardPaths } from '../xcat/data/layout';
 import { localSet, readCopiedBack, readManifest } from '../xcat/data/manifest';
 import { readOwner } from '../xcat/data/owner';
 import { knownDirectories } from '../xcat/services/servicedata';
 import { Hold } from './hold';
-import { Journal } from './journal';
 import { Refusal } from './refusal';
-import { knownProgress } from './removalprogress';
 import type { RemovalContext } from './step';
 
 const lookMs = 60_000;

@@ -1,5 +1,6 @@
 import { messageOf } from '../ocf/failure';
-import type { Journal } from './journal';
+import type { Journal } from '../site/journal';
+import type { Reporter } from '../site/reporter';
 import { Interrupted, Refusal, SetupFailure } from './refusal';
 import {
   detailOf,
@@ -10,16 +11,6 @@ import {
   type SetupContext,
   type Step,
 } from './step';
-
-/** How a step ended, for the reader. */
-export type StepResult = 'passed' | 'already' | 'unneeded' | 'stopped' | 'failed';
-
-/** Receives the progress of a run. */
-export interface Reporter extends Omit<Running, 'stop'> {
-  begin(number: number, total: number, title: string): void;
-  end(result: StepResult, detail: string): void;
-  undoing(title: string): void;
-}
 
 /** A step and what it found before anything was done. */
 export interface Checked<AStep> {

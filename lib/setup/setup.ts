@@ -1,27 +1,26 @@
 import { registeredParameters } from '../cluster/state/group';
 import { savedCib } from '../host/cluster/access';
-import { lockHolder, takeLock } from '../host/lock';
+import { takeLock } from '../host/lock';
 import { readHosts } from '../host/names/hosts-file';
 import { addressesOfName, isInPlace, lossText, nameSettings, namesOfAddress } from '../host/names/nameservice';
 import { isInstalled, shieldCommands } from '../host/programs/run';
 import { fileSystemAdvice, fileSystemProblem, lacksAttributes } from '../host/storage/mounts';
 import { Failure, messageOf } from '../ocf/failure';
 import type { Log } from '../ocf/log';
+import { Journal, lockFile } from '../site/journal';
+import type { Reporter } from '../site/reporter';
+import { differenceWarnings } from '../site/rules/agreement';
 import { assumptions } from '../xcat/assumptions';
 import { installXcat, notInstalled } from '../xcat/installation';
-import { differenceWarnings } from './agreement';
-import { Journal } from './journal';
 import { lookAround } from './lookaround';
 import { essenceOf, type SetupOptions } from './options';
 import { leftElsewhere } from './ownxcat';
 import { plan } from './plan';
 import { Interrupted, Refusal, SetupFailure } from './refusal';
-import { type Checked, checkPlan, type Reporter, undoSteps } from './runner';
+import { type Checked, checkPlan, undoSteps } from './runner';
 import type { SetupContext, Step } from './step';
 
 export { installWords } from '../xcat/installation';
-
-const lockFile = '/run/xcatha-setup.lock';
 
 /** A set-up that can be done: nothing has been changed yet. */
 export interface Prepared {
@@ -47,11 +46,6 @@ export async function alone<T>(work: () => Promise<T>): Promise<T> {
   } finally {
     release();
   }
-}
-
-/** The process that works on a set-up here, if one does. */
-export function processAtWork(): number | undefined {
-  return lockHolder(lockFile);
 }
 
 /** What is true when xCAT was installed, before anything else. */

@@ -1,12 +1,14 @@
 import type { Accounts } from '../host/accounts';
 import type { HeldAddress } from '../host/network/addresses';
 import type { AttachMode, Attachment } from '../host/storage/attachment';
+import type { Versions } from '../site/facts/versions';
+import type { Journal, Mode, StepId } from '../site/journal';
+import type { Reporter } from '../site/reporter';
+import type { Settled } from '../site/rules/agreement';
 import type { DatabaseEngine } from '../xcat/data/layout';
 import type { Manifest, NodeRecord, Origin, OwnAddress } from '../xcat/data/manifest';
 import type { OwnerRecord } from '../xcat/data/owner';
-import type { Settled, Versions } from './agreement';
 import type { Hold } from './hold';
-import type { Journal, Mode, StepId } from './journal';
 import type { SetupOptions } from './options';
 import type { Inventory } from './ownxcat';
 
@@ -115,12 +117,7 @@ export interface RemovalContext extends NodeContext {
 }
 
 /** What any step has while it does something. */
-export interface Running {
-  /** Reports progress. */
-  progress(text: string): void;
-  /** Prints a line that stays on the screen. */
-  say(text: string): void;
-  warn(text: string): void;
+export interface Running extends Pick<Reporter, 'progress' | 'say' | 'warn'> {
   /** The administrator wants to stop: a step that takes long ends early, by throwing. */
   readonly stop: AbortSignal;
 }

@@ -5,19 +5,20 @@ import { fencingGap, type Gap } from '../../cluster/fencing/gaps';
 import { type MoveConstraint, moveConstraints } from '../../cluster/state/group';
 import { failCounts, groupStarts, latest, type Operated, operations } from '../../cluster/state/history';
 import { clusterLog, emptyLog, wholeHistory } from '../../cluster/state/log';
-import { type Cluster, groupObstacles, nodeObstacle, successors } from '../../cluster/state/readiness';
 import { type FencingEvent, failedText, isInTransition, type NodeStatus } from '../../cluster/state/situation';
 import { fencingState } from '../../host/cluster/cib';
 import { localTime, localTimeOf } from '../../host/cluster/time';
 import { readFencing } from '../../host/fencing/topology';
 import { Deadline } from '../../ocf/deadline';
 import { ReturnCode } from '../../ocf/returncodes';
+import { answersTo, fact, once, seen } from '../../site/fact';
+import type { Cluster } from '../../site/facts/cluster';
+import { type OwnRuns, unfinishedRun } from '../../site/rules/host';
+import { groupObstacles, nodeObstacle, successors } from '../../site/rules/readiness';
+import { groupFailures } from '../../site/rules/running';
+import { isGroupInTransition, siteQuestions } from '../../site/site';
 import { packagesText } from '../../xcat/services/expected';
 import { retryUnderWay } from '../../xcat/services/runservice';
-import { type OwnRuns, unfinishedRun } from '../checks/host';
-import { groupFailures } from '../checks/running';
-import { answersTo, fact, once, seen } from '../fact';
-import { isGroupInTransition, siteQuestions } from '../site';
 import { type LastMove, lastMove } from './lastmove';
 
 /** No status takes longer than this, ms. */

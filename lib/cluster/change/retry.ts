@@ -14,7 +14,6 @@ import { recall, remember } from '../../host/runstate';
 import { ReturnCode } from '../../ocf/returncodes';
 import { orderId } from '../configuration/model';
 import { groupResources, network, resourceDefinitions, shareddata } from '../configuration/resources';
-import { nodeObstacle } from '../state/readiness';
 import { type FailedAction, parseSituation } from '../state/situation';
 
 // Pacemaker takes one failed start as final on a node, and so do three failed monitors, until failure-timeout. That is right while another
@@ -108,7 +107,7 @@ export async function dueTries(
 ): Promise<Try[]> {
   const { mayAct, maintenanceMode, nodes, failures } = await parseSituation(xml);
   if (!mayAct || maintenanceMode) return [];
-  const fit = nodes.filter((node) => nodeObstacle(node) === undefined);
+  const fit = nodes.filter((node) => node.online && !node.unclean && !node.standby && !node.maintenance);
   const newestFirst = failures
     .filter(({ code }) => code !== ReturnCode.degraded)
     .sort((one, other) => secondsOf(other.at) - secondsOf(one.at));

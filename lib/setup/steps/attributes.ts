@@ -11,6 +11,7 @@ import { releaseUnits } from '../../host/programs/ownedunits';
 import { run } from '../../host/programs/run';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
+import { startXcatd } from '../../site/local-services';
 import { make, readTable } from '../../xcat/client';
 import { cfglocFile } from '../../xcat/data/cfgloc';
 import {
@@ -22,7 +23,6 @@ import {
   wrongSiteAttributes,
   wrongTftpServers,
 } from '../../xcat/tables';
-import { startXcatd } from '../managed';
 import { checkOldTables, restoreOldTables } from '../oldtables';
 import { Finding, type RemovalContext, type RemovalStep, type Step } from '../step';
 import { needsActivation } from './activation';

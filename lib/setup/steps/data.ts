@@ -15,11 +15,13 @@ import {
   notAttached,
   ownDiskSize,
 } from '../../host/storage/attachment';
-import { freeRoom, type TreeSize, treeSize } from '../../host/storage/directory';
+import { bytesText, freeRoom, type TreeSize, treeSize } from '../../host/storage/directory';
 import { fileSystemAdvice, fileSystemProblem, mountOf, readMounts } from '../../host/storage/mounts';
 import { pseudoMountsBelow } from '../../host/storage/submounts';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
+import { runningServices, stopServices } from '../../site/local-services';
+import { knownProgress, readCopyProgress, writeCopyProgress } from '../../site/removal-progress';
 import { attachmentsOf, standardPaths } from '../../xcat/data/layout';
 import {
   type Manifest,
@@ -37,7 +39,6 @@ import { roleStateDirectory } from '../../xcat/rolestate/rolestate';
 import { knownDirectories } from '../../xcat/services/servicedata';
 import { xcatdUnit } from '../../xcat/services/xcatd';
 import {
-  bytesText,
   copyAhead,
   copyTree,
   endOrphanCopies,
@@ -55,9 +56,7 @@ import {
   treeThere,
 } from '../copy';
 import { stopTestedServer, testStoppedServer } from '../database-preflight';
-import { runningServices, stopServices } from '../managed';
 import { inventoryText } from '../ownxcat';
-import { knownProgress, readCopyProgress, writeCopyProgress } from '../removalprogress';
 import { Finding, type RemovalContext, type RemovalStep, type SetupContext, type Step, type Work } from '../step';
 
 const smallMs = 15_000;

@@ -2,16 +2,14 @@ import { rmSync } from 'node:fs';
 import { readTables } from '../../database/moving';
 import type { Provision, ServerBefore, WantedDatabase } from '../../database/provision';
 import { provisionFor } from '../../database/provisions';
-import { corosyncNodes } from '../../host/corosync';
 import { discardUnfinished, replaceFile, writeDurably } from '../../host/files/atomicfile';
 import { readLocalFile } from '../../host/files/localfile';
-import { addressesOf } from '../../host/names/resolver';
 import { Deadline } from '../../ocf/deadline';
-import { serviceNodes } from '../../xcat/client';
+import { databaseClients } from '../../site/facts/database';
+import { startXcatd, stopXcatd } from '../../site/local-services';
 import { cfglocFile, type DatabaseLocation, parseCfgloc, parseConnection, withHost } from '../../xcat/data/cfgloc';
 import { makeTables, tableNames } from '../../xcat/tables';
 import { databaseProblem, outsideFilesProblem } from '../database-preflight';
-import { startXcatd, stopXcatd } from '../managed';
 import { Finding, isActiveHere, type RemovalContext, type SetupContext, type Step, type Work } from '../step';
 import { needsActivation } from './activation';
 
@@ -201,30 +199,4 @@ function provisionOf(context: SetupContext): Provision {
 
 function wantedOf({ address, databasePassword = '' }: SetupContext, clients: readonly string[]): WantedDatabase {
   return { address: address.ip, clients, password: databasePassword };
-}
-
-/** A host that works on xCAT's database over the network, under any of its addresses. */
-export interface DatabaseClient {
-  readonly name: string;
-  /** `node`: it can be the management node. `service`: a service node of xCAT's. */
-  readonly kind: 'node' | 'service';
-  readonly addresses: readonly string[];
-}
-
-/**
- * The hosts that need access to xCAT's database. Cluster nodes connect from their own address, even as the management node: the
- * kernel does not send from the virtual one. Service nodes are known while xcatd answers.
- */
-export async function databaseClients(deadline: Deadline): Promise<DatabaseClient[]> {
-  const nodes = corosyncNodes().map(({ name, address }) => ({
-    name: name ?? address ?? '',
-    kind: 'node' as const,
-    // corosync may have a network of its own.
-    hosts: [name, address].filter((host) => host !== undefined),
-  }));
-  const services = await serviceNodes(deadline).catch(() => []);
-  const clients = [...nodes, ...services.map((name) => ({ name, kind: 'service' as const, hosts: [name] }))];
-  return Promise.all(
-    clients.map(async ({ name, kind, hosts }) => ({ name, kind, addresses: await addressesOf(hosts, deadline) })),
-  );
 }

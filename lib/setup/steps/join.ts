@@ -3,6 +3,7 @@ import { clusterVouches } from '../../host/fencing/node-state';
 import { forgetKeptFiles } from '../../host/files/keptfiles';
 import { isTriggerActive, startTrigger, stopTrigger } from '../../host/programs/units';
 import { Deadline } from '../../ocf/deadline';
+import { forgetSet } from '../../site/removal-progress';
 import {
   copiedBackPath,
   localSet,
@@ -14,7 +15,6 @@ import {
   writeNodeRecord,
 } from '../../xcat/data/manifest';
 import { moveTree, removeRecord, treeThere } from '../copy';
-import { forgetSet } from '../removalprogress';
 import { Finding, type RemovalStep, type SetupContext, type Step } from '../step';
 
 const limitMs = 30_000;

@@ -6,10 +6,10 @@ import { registeredParameters } from '../../cluster/state/group';
 import { queryCib } from '../../host/cluster/access';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
+import { knownProgress, writeCopyProgress } from '../../site/removal-progress';
 import { type ServiceName, serviceNames } from '../../xcat/services/catalogue';
 import { askedServices } from '../../xcat/services/chosen';
 import { listOf } from '../options';
-import { knownProgress, writeCopyProgress } from '../removalprogress';
 import { Finding, type RemovalStep, type SetupContext, type Step } from '../step';
 
 const limitMs = 180_000;

@@ -19,6 +19,8 @@ import { disableAtBoot, enableAtBoot, isEnabledAtBoot, startUnit, stopUnit } fro
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { type Log, noLog } from '../../ocf/log';
+import { bootUnits, idleUnits, runningServices, stopServices } from '../../site/local-services';
+import { knownProgress } from '../../site/removal-progress';
 import { readSite, type Site } from '../../xcat/client';
 import { localSet } from '../../xcat/data/manifest';
 import { keepNames } from '../../xcat/rolestate/rolenames';
@@ -28,9 +30,7 @@ import { catalogue, madeFiles, serviceNames } from '../../xcat/services/catalogu
 import { type Chosen, chooseServices, roleOwnedUnits, withChosenDhcp } from '../../xcat/services/chosen';
 import { isPlain, type PlainService, startService } from '../../xcat/services/start';
 import { xcatdUnit } from '../../xcat/services/xcatd';
-import { bootUnits, idleUnits, runningServices, stopServices } from '../managed';
 import { startedForOldSetup } from '../oldtables';
-import { knownProgress } from '../removalprogress';
 import {
   Finding,
   isActiveHere,

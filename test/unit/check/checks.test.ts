@@ -1,7 +1,7 @@
 import { type Test, test } from 'tap';
-import type { State } from '../../../lib/check/check';
 import { inspect, type Result, severityOf } from '../../../lib/check/inspect';
 import { inShell } from '../../../lib/cluster/configuration/shell';
+import type { State } from '../../../lib/site/finding';
 import { defects } from './defects';
 import type { Defect } from './defects/edits';
 import { goodLook, passiveLook, record } from './samples';

@@ -1,7 +1,7 @@
 import { test } from 'tap';
-import { check, ok } from '../../../lib/check/check';
-import { answersTo, fact, known, NotApplicable, once, seen } from '../../../lib/check/fact';
 import { verdictOf } from '../../../lib/check/inspect';
+import { answersTo, fact, known, NotApplicable, once, seen } from '../../../lib/site/fact';
+import { check, ok } from '../../../lib/site/finding';
 import { goodLook } from './samples';
 
 test('a question is looked into when it is first asked, and once', async (t) => {

@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { settingsKnown } from '../../../lib/check/look/settings';
-import type { Look } from '../../../lib/check/site';
-import { toolFacts } from '../../../lib/check/tools';
 import { buildModel } from '../../../lib/cluster/configuration/model';
 import { render } from '../../../lib/cluster/configuration/render';
 import { parseSituation } from '../../../lib/cluster/state/situation';
 import { clusterNodes, parseCib } from '../../../lib/host/cluster/cib';
+import { settingsKnown } from '../../../lib/site/facts/settings';
+import { toolFacts } from '../../../lib/site/facts/tools';
+import type { Look } from '../../../lib/site/site';
 import type { NodeRecord } from '../../../lib/xcat/data/manifest';
 import { sectionOf, templates, usual } from '../cluster/sources';
 import { sourceTree } from '../support';

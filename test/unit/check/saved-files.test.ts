@@ -1,13 +1,13 @@
 import { writeFileSync } from 'node:fs';
 import { test } from 'tap';
 import { agent as xcatDb } from '../../../agents/xcat-db';
-import { fact } from '../../../lib/check/fact';
 import { inspect } from '../../../lib/check/inspect';
-import { nameFacts } from '../../../lib/check/look/host';
-import type { Look } from '../../../lib/check/site';
 import { staticHostname } from '../../../lib/host/names/static-hostname';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { engineProblem } from '../../../lib/setup/ownxcat';
+import { fact } from '../../../lib/site/fact';
+import { nameFacts } from '../../../lib/site/facts/host';
+import type { Look } from '../../../lib/site/site';
 import { parseCfgloc } from '../../../lib/xcat/data/cfgloc';
 import { localSet, readManifest } from '../../../lib/xcat/data/manifest';
 import { machine } from '../agents/machine';

@@ -1,10 +1,10 @@
 import { test } from 'tap';
-import type { Look } from '../../../lib/check/site';
 import { reportOf, type StatusReport, statusCode } from '../../../lib/check/status/report';
 import { describeStatus, statusAsJson } from '../../../lib/cli/status';
 import type { Terminal } from '../../../lib/cli/terminal';
 import { emptyLog } from '../../../lib/cluster/state/log';
 import { parseSituation } from '../../../lib/cluster/state/situation';
+import type { Look } from '../../../lib/site/site';
 import { clusterOf, type Edits, goodLook, recorded } from './samples';
 
 const plain: Terminal = { write: () => {}, interactive: false, colour: false, columns: 80 };

@@ -1,14 +1,14 @@
 import { join } from 'node:path';
 import { test } from 'tap';
-import { type State, states } from '../../../lib/check/check';
-import { known } from '../../../lib/check/fact';
 import { inspect } from '../../../lib/check/inspect';
-import type { Look } from '../../../lib/check/site';
 import { describeResults, resultsAsJson } from '../../../lib/cli/check';
 import { JsonReporter, planAsJson, runAsJson } from '../../../lib/cli/json';
 import { plan } from '../../../lib/setup/plan';
 import type { Prepared } from '../../../lib/setup/setup';
 import { Finding } from '../../../lib/setup/step';
+import { known } from '../../../lib/site/fact';
+import { type State, states } from '../../../lib/site/finding';
+import type { Look } from '../../../lib/site/site';
 import type { NodeRecord } from '../../../lib/xcat/data/manifest';
 import {
   constraint,

@@ -1,5 +1,4 @@
 import { test } from 'tap';
-import { settingsKnown } from '../../../lib/check/look/settings';
 import { carryOver } from '../../../lib/cluster/change/carryover';
 import { buildModel } from '../../../lib/cluster/configuration/model';
 import { render } from '../../../lib/cluster/configuration/render';
@@ -7,6 +6,7 @@ import { resourceDefinitions } from '../../../lib/cluster/configuration/resource
 import { registeredParameters } from '../../../lib/cluster/state/group';
 import { type Cib, parseCib, primitives, valuesOf } from '../../../lib/host/cluster/cib';
 import { parameterProblems } from '../../../lib/ocf/parameters';
+import { settingsKnown } from '../../../lib/site/facts/settings';
 import { cibText, sectionOf, templates } from '../cluster/sources';
 import { recordOf, releases } from './recorded';
 

@@ -9,10 +9,10 @@ import { changedSinceKept, restoreKeptFiles } from '../../../lib/host/files/kept
 import { Deadline } from '../../../lib/ocf/deadline';
 import { noLog } from '../../../lib/ocf/log';
 import { tidyAfterCrash } from '../../../lib/setup/aftercrash';
-import { Journal } from '../../../lib/setup/journal';
 import { essenceOf, readOptions } from '../../../lib/setup/options';
 import { Refusal } from '../../../lib/setup/refusal';
 import { rollBack } from '../../../lib/setup/setup';
+import { Journal } from '../../../lib/site/journal';
 import { attachmentsOf, standardPaths } from '../../../lib/xcat/data/layout';
 import { localSet, readManifest, readNodeRecord } from '../../../lib/xcat/data/manifest';
 import { readOwner } from '../../../lib/xcat/data/owner';

@@ -9,7 +9,7 @@ import {
   settle,
   versionProblems,
   withoutLost,
-} from '../../../lib/setup/agreement';
+} from '../../../lib/site/rules/agreement';
 import type { Manifest } from '../../../lib/xcat/data/manifest';
 import { options, record } from './samples';
 

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
-import { Journal } from '../../../lib/setup/journal';
+import { Journal } from '../../../lib/site/journal';
 import { options } from './samples';
 
 const run = { options, mode: 'create', node: 'mn1', set: 'set-1' } as const;

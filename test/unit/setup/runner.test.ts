@@ -1,10 +1,10 @@
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
-import { Journal, type StepId } from '../../../lib/setup/journal';
 import { Interrupted, Refusal, SetupFailure } from '../../../lib/setup/refusal';
 import { checkPlan, hasWork, performPlan, performRemoval } from '../../../lib/setup/runner';
 import { Finding, type RemovalContext, type RemovalStep, type Step } from '../../../lib/setup/step';
+import { Journal, type StepId } from '../../../lib/site/journal';
 import { recordingReporter, sampleContext } from './samples';
 
 /** A step that writes down what is done with it. */

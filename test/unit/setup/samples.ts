@@ -1,9 +1,9 @@
 import type { Log } from '../../../lib/ocf/log';
 import { Hold } from '../../../lib/setup/hold';
-import { Journal } from '../../../lib/setup/journal';
 import type { SetupOptions } from '../../../lib/setup/options';
-import type { Reporter } from '../../../lib/setup/runner';
 import type { SetupContext } from '../../../lib/setup/step';
+import { Journal } from '../../../lib/site/journal';
+import type { Reporter } from '../../../lib/site/reporter';
 import type { NodeRecord } from '../../../lib/xcat/data/manifest';
 
 /** What an administrator asked for. */

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { test } from 'tap';
-import { Journal } from '../../../lib/setup/journal';
 import { removalPlan } from '../../../lib/setup/plan';
 import type { RemovalContext } from '../../../lib/setup/step';
 import { unitsBefore } from '../../../lib/setup/steps/services';
+import { Journal } from '../../../lib/site/journal';
 
 /** What the set-up has noted of the services of a node on which xCAT ran by itself, all but its DNS. */
 const memo = { enabled: ['xcatd', 'isc-dhcp-server'], running: ['xcatd', 'isc-dhcp-server'], idle: ['named'] };

@@ -1,5 +1,5 @@
 import { type Test, test } from 'tap';
-import { exportsWithoutFsid } from '../../../lib/check/look/host';
+import { exportsWithoutFsid } from '../../../lib/site/facts/host';
 import { rememberAttached } from '../../../lib/xcat/data/attached';
 import { nfs } from '../../../lib/xcat/services/nfs';
 import { machine } from '../agents/machine';

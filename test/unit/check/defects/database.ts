@@ -1,4 +1,4 @@
-import type { Look } from '../../../../lib/check/site';
+import type { Look } from '../../../../lib/site/site';
 import type { Defect } from './edits';
 
 /** What else is said of the sample, which is on SQLite, where its group has a server. */

@@ -1,5 +1,5 @@
-import type { Tables } from '../../../../lib/check/look/xcat';
-import type { Look } from '../../../../lib/check/site';
+import type { Tables } from '../../../../lib/site/facts/xcat';
+import type { Look } from '../../../../lib/site/site';
 import type { Edits } from '../samples';
 
 /** Something that is wrong, and the check that names it. */

@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import { generate } from '../../../../lib/cli/generate';
 import { fileSystemOf, fileSystemProblems, mountCommand } from '../../../../lib/cluster/configuration/storage';
-import { disagreements, settle } from '../../../../lib/setup/agreement';
+import { disagreements, settle } from '../../../../lib/site/rules/agreement';
 import { options, record } from '../../setup/samples';
 import { templates } from '../sources';
 

@@ -1,6 +1,6 @@
 import { test } from 'tap';
-import { unsafeRepairProblem } from '../../../../lib/cluster/state/tagged-device';
 import type { Cib } from '../../../../lib/host/cluster/cib';
+import { unsafeRepairProblem } from '../../../../lib/site/rules/tagged-device';
 import { cib } from '../sources';
 
 function mounting(device: string): Promise<Cib> {

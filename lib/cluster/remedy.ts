@@ -1,0 +1,105 @@
+import { isInstalled } from '../host/programs/run';
+
+/** The two shells that administrators use to manage a cluster. */
+export type ClusterShell = 'crm' | 'pcs';
+
+/** The arguments of each action. A plain string is the id of a resource, node or constraint, or several separated by blanks. */
+interface Arguments {
+  status: true;
+  cleanup: string;
+  clear: string;
+  move: string;
+  start: string;
+  stop: string;
+  restart: string;
+  manage: string;
+  endMaintenance: string;
+  edit: string;
+  /** Without a value the parameter is deleted. */
+  setParameter: { resource: string; name: string; value?: string };
+  setProperty: { name: string; value: string };
+  ban: { resource: string; node: string };
+  deleteConstraint: string;
+  removeFromGroup: { group: string; resource: string };
+  unstandby: string;
+  endNodeMaintenance: string;
+  /** `any`: the administrator chooses the agent. A specific device is created disabled. */
+  createDevice: 'any' | { id: string; agent: string; parameters: string };
+  enableDevice: string;
+  /** The devices of each level, by node. */
+  setLevels: readonly { node: string; levels: readonly (readonly string[])[] }[];
+  enableSbd: true;
+}
+
+/** Something that an administrator tells the cluster to do, such as `{ cleanup: 'g-xcat' }`. */
+export type Action = { [Name in keyof Arguments]: Pick<Arguments, Name> }[keyof Arguments];
+
+/** What to do about a finding: an action, a manual step or explanation, or a sequence of these. */
+export type Remedy = Action | string | readonly Remedy[];
+
+const commands: { [Name in keyof Arguments]: (given: Arguments[Name]) => [crm: string, pcs: string] } = {
+  status: () => ['status', 'status'],
+  cleanup: (id) => [`resource cleanup ${id}`, `resource cleanup ${id}`],
+  clear: (id) => [`resource clear ${id}`, `resource clear ${id}`],
+  move: (id) => [`resource move ${id} force`, `resource move ${id}`],
+  start: (id) => [`resource start ${id}`, `resource enable ${id}`],
+  stop: (id) => [`resource stop ${id}`, `resource disable ${id}`],
+  restart: (id) => [`resource restart ${id}`, `resource restart ${id}`],
+  manage: (id) => [`resource manage ${id}`, `resource manage ${id}`],
+  endMaintenance: (id) => [`resource maintenance ${id} off`, `resource meta ${id} maintenance=false`],
+  edit: (id) => [`configure edit ${id}`, `resource update ${id}`],
+  setParameter: ({ resource, name, value }) => [
+    `resource param ${resource} ${value === undefined ? `delete ${name}` : `set ${name} ${value}`}`,
+    `resource update ${resource} ${name}=${value ?? ''}`,
+  ],
+  setProperty: ({ name, value }) => [`configure property ${name}=${value}`, `property set ${name}=${value}`],
+  ban: ({ resource, node }) => [
+    `configure location l-${resource} ${resource} -inf: ${node}`,
+    `constraint location ${resource} avoids ${node}`,
+  ],
+  deleteConstraint: (id) => [`configure delete ${id}`, `constraint delete ${id}`],
+  removeFromGroup: ({ group, resource }) => [
+    `configure modgroup ${group} remove ${resource}`,
+    `resource group remove ${group} ${resource}`,
+  ],
+  unstandby: (node) => [`node online ${node}`, `node unstandby ${node}`],
+  endNodeMaintenance: (node) => [`node ready ${node}`, `node unmaintenance ${node}`],
+  createDevice: (device) =>
+    device === 'any'
+      ? ['configure primitive … stonith:…', 'stonith create …']
+      : [
+          `configure primitive ${device.id} stonith:${device.agent} params ${device.parameters} meta target-role=Stopped`,
+          `stonith create ${device.id} ${device.agent} ${device.parameters} --disabled`,
+        ],
+  enableDevice: (id) => [`resource start ${id}`, `stonith enable ${id}`],
+  setLevels: (topology) => [
+    `configure fencing_topology ${topology.map(({ node, levels }) => `${node}: ${levels.join(' ')}`).join(' ')}`,
+    topology
+      .flatMap(({ node, levels }) => levels.map((ids, at) => `stonith level add ${at + 1} ${node} ${ids.join(' ')}`))
+      .join(' and pcs '),
+  ],
+  enableSbd: () => ['cluster init sbd', 'stonith sbd enable'],
+};
+
+/** Builds a remedy from a template, and keeps its actions as data: remedy`fix the cause, then ${{ cleanup: id }}`. */
+export function remedy(texts: TemplateStringsArray, ...parts: readonly Remedy[]): Remedy {
+  return texts.flatMap((text, at) => [text, parts[at] ?? '']).filter((part) => part !== '');
+}
+
+export function joined(remedies: readonly Remedy[], separator: string): Remedy {
+  return remedies.flatMap((one, at) => (at === 0 ? [one] : [separator, one]));
+}
+
+/** A remedy as text, with its actions as commands of one shell. */
+export function remedyText(given: Remedy, shell: ClusterShell = shellHere()): string {
+  if (typeof given === 'string') return given;
+  if (Array.isArray(given)) return given.map((part) => remedyText(part, shell)).join('');
+  const [[name, argument]] = Object.entries(given) as [[keyof Arguments, never]];
+  const [crm, pcs] = commands[name](argument);
+  return shell === 'crm' ? `crm ${crm}` : `pcs ${pcs}`;
+}
+
+/** The shell of this node: crm, unless only pcs is installed. */
+export function shellHere(has: (program: string) => boolean | undefined = isInstalled): ClusterShell {
+  return has('crm') || !has('pcs') ? 'crm' : 'pcs';
+}

@@ -1,0 +1,27 @@
+import { clusterSituation, type Situation } from '../../cluster/state/situation';
+import { type ClusterAccess, queryCib, thisNode } from '../../host/cluster/access';
+import { type Cib, clusterNodes } from '../../host/cluster/cib';
+import { run } from '../../host/programs/run';
+import type { Deadline } from '../../ocf/deadline';
+
+/** The cluster, as this node sees it. */
+export interface Cluster {
+  readonly cib: Cib;
+  /** This node's name in it. */
+  readonly node: string;
+  readonly clusterNodes: readonly string[];
+  readonly situation: Situation;
+}
+
+/** Asks the cluster. @throws Failure `cluster-down`, `cluster-refused`, `missing-program` (5). */
+export async function queryCluster(access: ClusterAccess): Promise<Cluster> {
+  const cib = await queryCib(access);
+  const [node, situation] = await Promise.all([thisNode(access), clusterSituation(access)]);
+  return { cib, node, clusterNodes: clusterNodes(cib), situation };
+}
+
+/** The release of Pacemaker on this node, such as 2.1.5; undefined where none is installed. Needs no running cluster. */
+export async function installedRelease(deadline: Deadline): Promise<string | undefined> {
+  const { stdout } = await run('pacemakerd', ['--version'], { timeoutMs: 15_000, deadline });
+  return /^Pacemaker (\d\S*)/m.exec(stdout)?.[1];
+}

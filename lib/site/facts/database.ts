@@ -1,0 +1,120 @@
+import { databaseFor, serverKinds } from '../../database/engines';
+import { filesOutside } from '../../database/outside-files';
+import type { FileLocation } from '../../database/provision';
+import { provisionFor } from '../../database/provisions';
+import { ask, riskySettings } from '../../database/serverkind';
+import { corosyncNodes } from '../../host/corosync';
+import { addressesOf } from '../../host/names/resolver';
+import type { Deadline } from '../../ocf/deadline';
+import { messageOf } from '../../ocf/failure';
+import { noLog } from '../../ocf/log';
+import { serviceNodes } from '../../xcat/client';
+import { parseCfgloc, parseConnection } from '../../xcat/data/cfgloc';
+import { type DatabaseEngine, standardPaths } from '../../xcat/data/layout';
+import type { Settings } from './settings';
+import { cfglocText } from './xcat';
+
+function contextOf(deadline: Deadline) {
+  return { deadline, log: noLog, statementTimeoutMs: 5000 };
+}
+
+/** How xCAT's database answered a question put from this node. */
+interface DatabaseAnswer {
+  /** Why it did not answer; undefined: it did. */
+  readonly problem: string | undefined;
+  /** It answers, but denies xCAT access from here. */
+  readonly denied: boolean;
+  /** Settings under which a crash loses what it has acknowledged. */
+  readonly risks: readonly string[];
+}
+
+/**
+ * How xCAT's database answers from this node, the way that cfgloc says. A server is asked over the network, so that the
+ * passive node shows that it has access too. @throws Failure `storage-*`.
+ */
+export async function databaseAnswer(
+  engine: DatabaseEngine,
+  directory: string | undefined,
+  deadline: Deadline,
+): Promise<DatabaseAnswer> {
+  const context = contextOf(deadline);
+  if (engine === 'sqlite') {
+    const problem = await databaseFor(engine).checkDeeply(context).catch(messageOf);
+    return { problem: typeof problem === 'string' ? problem : problem?.reason, denied: false, risks: [] };
+  }
+  const connection = parseConnection((await cfglocText(directory, deadline)) ?? '');
+  const answer = await ask(serverKinds[engine], connection, context);
+  if (!answer.ok) return { problem: answer.text, denied: answer.id === 'db-access', risks: [] };
+  const risks = await riskySettings(serverKinds[engine], connection, context);
+  return { problem: undefined, denied: false, risks };
+}
+
+/**
+ * The clients of xCAT's database that have no access to its server, which runs on this node; none with SQLite.
+ * @throws Failure `db-provision`.
+ */
+export async function clientsWithoutAccess(engine: DatabaseEngine, deadline: Deadline): Promise<DatabaseClient[]> {
+  const provision = provisionFor(engine);
+  if (provision === undefined) return [];
+  const clients = await databaseClients(deadline);
+  const all = clients.flatMap(({ addresses }) => addresses);
+  const out = await provision.withoutAccess(all, deadline);
+  return clients.filter(({ addresses }) => addresses.some((address) => out.includes(address)));
+}
+
+/** Why the server that is installed here cannot work on the shared data; undefined where it can. @throws Failure `storage-*`. */
+export async function databaseMisfit(
+  engine: DatabaseEngine,
+  directory: string,
+  deadline: Deadline,
+): Promise<string | undefined> {
+  if (engine === 'sqlite') return undefined;
+  const kind = serverKinds[engine];
+  for (const server of await kind.dataBelow(directory, deadline)) {
+    const problem = await kind.requireFittingVersion(server, contextOf(deadline)).then(() => undefined, messageOf);
+    if (problem !== undefined) return problem;
+  }
+  return undefined;
+}
+
+/**
+ * The files of xCAT's database that do not move with the management node. Before the set-up: those that would not.
+ * `directory` is the shared one, once it holds the data. @throws Failure `db-*`, `storage-*`.
+ */
+export async function databaseFilesOutside(
+  settings: Settings | undefined,
+  directory: string | undefined,
+  isActive: boolean,
+  deadline: Deadline,
+): Promise<FileLocation[]> {
+  const engine = settings?.database ?? parseCfgloc(await cfglocText(undefined, deadline)).engine;
+  if (engine === 'other') return [];
+  const sharedPaths = settings?.attachments.map(({ path }) => path) ?? standardPaths(engine);
+  return filesOutside({ engine, sharedPaths, directory, isLocal: isActive || directory === undefined }, deadline);
+}
+
+/** A host that works on xCAT's database over the network, under any of its addresses. */
+export interface DatabaseClient {
+  readonly name: string;
+  /** `node`: it can be the management node. `service`: a service node of xCAT's. */
+  readonly kind: 'node' | 'service';
+  readonly addresses: readonly string[];
+}
+
+/**
+ * The hosts that need access to xCAT's database. Cluster nodes connect from their own address, even as the management node: the
+ * kernel does not send from the virtual one. Service nodes are known while xcatd answers.
+ */
+export async function databaseClients(deadline: Deadline): Promise<DatabaseClient[]> {
+  const nodes = corosyncNodes().map(({ name, address }) => ({
+    name: name ?? address ?? '',
+    kind: 'node' as const,
+    // corosync may have a network of its own.
+    hosts: [name, address].filter((host) => host !== undefined),
+  }));
+  const services = await serviceNodes(deadline).catch(() => []);
+  const clients = [...nodes, ...services.map((name) => ({ name, kind: 'service' as const, hosts: [name] }))];
+  return Promise.all(
+    clients.map(async ({ name, kind, hosts }) => ({ name, kind, addresses: await addressesOf(hosts, deadline) })),
+  );
+}

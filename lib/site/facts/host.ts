@@ -1,0 +1,206 @@
+import { existsSync, readdirSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { agentDefinitions } from '../../cluster/configuration/resources';
+import type { Situation } from '../../cluster/state/situation';
+import { databaseFor } from '../../database/engines';
+import { corosyncConf, hasQuorumDevice } from '../../host/corosync';
+import { configuredExports } from '../../host/exports';
+import { readLocalFile } from '../../host/files/localfile';
+import { isBelow } from '../../host/files/paths';
+import { currentHostname, isHostnameFixed } from '../../host/names/hostname';
+import { readHosts } from '../../host/names/hosts-file';
+import { isInPlace, lossText, misreadHosts, nameSettings } from '../../host/names/nameservice';
+import type { HeldAddress } from '../../host/network/addresses';
+import { otherHostAnswering } from '../../host/network/neighbours';
+import { listeningPorts } from '../../host/network/ports';
+import { run } from '../../host/programs/run';
+import { unitProcesses } from '../../host/programs/unitprocesses';
+import { isEnabledAtBoot } from '../../host/programs/units';
+import {
+  type Attachment,
+  attachmentState,
+  checkAttachable,
+  keptNewer,
+  strayMountTexts,
+} from '../../host/storage/attachment';
+import { freeRoom } from '../../host/storage/directory';
+import type { Deadline } from '../../ocf/deadline';
+import { messageOf } from '../../ocf/failure';
+import { standingAttachments } from '../../xcat/data/attached';
+import type { DatabaseEngine } from '../../xcat/data/layout';
+import { catalogue } from '../../xcat/services/catalogue';
+import { serviceProblem } from '../../xcat/services/health';
+import { roleIsExported } from '../../xcat/services/nfs';
+import { running } from '../../xcat/services/running';
+import { bootUnits } from '../local-services';
+import type { Settings } from './settings';
+
+/** The agents that this node has not. */
+export function missingAgents(): string[] {
+  return agentDefinitions
+    .map(({ name }) => name)
+    .filter((name) => !existsSync(join('/usr/lib/ocf/resource.d/xcat', name)));
+}
+
+/** All units that are the management node's own, those of the database included. @throws Failure as run. */
+export async function unitFacts(database: DatabaseEngine, deadline: Deadline) {
+  const atBoot = bootUnits(database);
+  // Debian's umbrella starts the servers below it: only it can be enabled by somebody, they are by a generator.
+  const names = [...new Set([...atBoot, ...databaseFor(database).runningUnits()])];
+  return Promise.all(
+    names.map(async (unit) => ({
+      unit,
+      enabled: atBoot.includes(unit) && (await isEnabledAtBoot(unit, deadline)),
+      running: unitProcesses(unit).length > 0,
+    })),
+  );
+}
+
+/** The cluster's own services, corosync apart, which Pacemaker starts: whether each starts at boot, and runs. */
+export async function clusterUnits(deadline: Deadline) {
+  const units = ['pacemaker', ...(hasQuorumDevice(readLocalFile(corosyncConf) ?? '') ? ['corosync-qdevice'] : [])];
+  return Promise.all(
+    units.map(async (unit) => ({
+      unit,
+      enabled: await isEnabledAtBoot(unit, deadline),
+      running: unitProcesses(unit).length > 0,
+    })),
+  );
+}
+
+/** The service that keeps the clock and runs now, and whether the clock is synchronised, where timedatectl tells that. */
+export async function timeFacts(deadline: Deadline) {
+  const candidates = [...catalogue.ntp.candidates(), 'systemd-timesyncd'];
+  const service = candidates.find((unit) => unitProcesses(unit).length > 0);
+  const args = ['show', '--property=NTPSynchronized', '--value'];
+  const answer = await run('timedatectl', args, { deadline, timeoutMs: 5000 });
+  const said = answer.code === 0 ? answer.stdout.trim() : '';
+  return { service, synchronised: said === 'yes' ? true : said === 'no' ? false : undefined };
+}
+
+const ownDirectory = '/var/lib/xcatha';
+
+/** What is free where this node itself writes while it is, or becomes, the management node. @throws Failure as runOk. */
+export function localRoom(deadline: Deadline) {
+  const places = ['/run', '/tmp', existsSync(ownDirectory) ? ownDirectory : '/var/lib', '/var/log'];
+  return Promise.all(places.map(async (path) => ({ path, freeBytes: (await freeRoom(path, deadline)).bytes })));
+}
+
+/** Where scheduled jobs are configured. */
+const schedulePlaces = [
+  '/etc/crontab',
+  ...['d', 'hourly', 'daily', 'weekly'].map((name) => `/etc/cron.${name}`),
+  ...['/var/spool/cron', '/var/spool/cron/crontabs', '/var/spool/cron/tabs', '/etc/systemd/system'],
+];
+
+/** Local files that dump xCAT's database on a schedule. Throws system errors. */
+export function dumpFiles(): string[] {
+  return filesIn(schedulePlaces).filter((file) => /^[^#]*\bdumpxCATdb\b/m.test(readLocalFile(file) ?? ''));
+}
+
+/** Where distributions keep what their interfaces are given at boot. */
+const networkPlaces = [
+  '/etc/network/interfaces',
+  '/etc/network/interfaces.d',
+  '/etc/netplan',
+  '/etc/systemd/network',
+  '/etc/sysconfig/network-scripts',
+  '/etc/sysconfig/network',
+  '/etc/NetworkManager/system-connections',
+];
+
+/** Local files that give this address to an interface at boot: not those that only name it as a name server. Throws system errors. */
+export function filesWithAddress(ip: string): string[] {
+  const quoted = ip.replace(/[.]/g, '\\.');
+  const given = new RegExp(
+    `^(?!\\s*#).*(?:(?<![\\d.])${quoted}/\\d|(?:IPADDR\\w*=|\\baddress\\s+)["']?${quoted}(?![\\d.]))`,
+    'm',
+  );
+  return filesIn(networkPlaces).filter((file) => given.test(readLocalFile(file) ?? ''));
+}
+
+/** The files at these places: the place itself, or what is in it. */
+function filesIn(places: readonly string[]): string[] {
+  return places.flatMap((place) => {
+    const stat = statSync(place, { throwIfNoEntry: false });
+    if (stat?.isFile()) return [place];
+    if (!stat?.isDirectory()) return [];
+    return readdirSync(place, { withFileTypes: true })
+      .filter((entry) => entry.isFile())
+      .map((entry) => join(place, entry.name));
+  });
+}
+
+/**
+ * Each path of xCAT's, by the local disk and the kernel's mount table alone. `obstacle`: why it could not be attached when the
+ * management node comes here. `newer`: directories of this host with content that has come into the path's place and is not in the
+ * shared data.
+ */
+export function pathFacts({ attachments, attach }: Settings) {
+  return attachments.map((attachment) => {
+    let obstacle: string | undefined;
+    try {
+      checkAttachable(attachment, attach);
+    } catch (error) {
+      obstacle = messageOf(error);
+    }
+    const { path } = attachment;
+    const mounts = strayMountTexts(standingAttachments().find((one) => one.path === path) ?? attachment);
+    return { ...attachment, state: attachmentState(attachment), newer: keptNewer(path), obstacle, mounts };
+  });
+}
+
+/** Looked for only where this node has the address or no node should: otherwise the other node answers, correctly. */
+export async function otherHolder(
+  { ip, nic }: Settings,
+  isActive: boolean,
+  situation: Situation | undefined,
+  deadline: Deadline,
+): Promise<string | undefined> {
+  const isFree = situation?.resources.every(({ nodes }) => nodes.length === 0) ?? false;
+  if (nic === undefined || (!isActive && !isFree)) return undefined;
+  return otherHostAnswering(ip, nic, deadline, isActive);
+}
+
+/**
+ * The name files of this node. `lost`: what is not in place of the management node's name resolution; `settings` are given on that
+ * node alone. Throws system errors.
+ */
+export function nameFacts(settings: Settings | undefined, addresses: readonly HeldAddress[] = []) {
+  const misread = misreadHosts();
+  const names = {
+    hosts: readHosts(),
+    hostname: currentHostname(),
+    isFixed: isHostnameFixed(),
+    ...(misread && { misread }),
+  };
+  if (!settings) return { ...names, lost: [] };
+  const { ip, hostname, setHostname, setNameserver } = settings;
+  const nic = addresses.find((address) => address.ip === ip)?.nic ?? settings.nic ?? '';
+  const wanted = nameSettings({ ip, nic }, setHostname ? hostname : undefined, setNameserver);
+  return { ...names, lost: wanted.filter((setting) => !isInPlace(setting)).map(lossText) };
+}
+
+/** The services that the agent xcat-services has started on this node, each with what is wrong with it by what /proc shows. */
+export function serviceFacts() {
+  const started = running.all();
+  if (started.length === 0) return [];
+  const listening = listeningPorts();
+  const facts = started.flatMap((known) =>
+    known.services.map((service) => ({
+      name: service.name,
+      units: service.units,
+      problem: serviceProblem(service, known, listening)?.message,
+    })),
+  );
+  // Until its next start, a resource remembers what another one has taken over.
+  return facts.filter(({ name }, at) => facts.findIndex((other) => other.name === name) === at);
+}
+
+/** The exported paths of the shared data that would have another file handle on the other node; undefined: none is exported. */
+export function exportsWithoutFsid(attachments: readonly Attachment[]): string[] | undefined {
+  if (!roleIsExported()) return undefined;
+  const shared = attachments.flatMap((one) => [one.path, one.source]);
+  const without = configuredExports().filter(({ options }) => !options.some((option) => option.startsWith('fsid=')));
+  return [...new Set(without.map(({ path }) => path))].filter((path) => isBelow(path, shared));
+}

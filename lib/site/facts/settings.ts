@@ -1,0 +1,65 @@
+import { parametersFor, type ResourceDefinition, shareddata, vip } from '../../cluster/configuration/resources';
+import { registeredParameters } from '../../cluster/state/group';
+import type { Cib } from '../../host/cluster/cib';
+import { trimSlash } from '../../host/files/paths';
+import { splitAlias } from '../../host/network/interfaces';
+import { prefixLength } from '../../host/network/ipaddress';
+import type { AttachMode, Attachment } from '../../host/storage/attachment';
+import { wordsOf } from '../../ocf/parameters';
+import { standingAttachments } from '../../xcat/data/attached';
+import { attachmentsOf, type DatabaseEngine, standardPaths } from '../../xcat/data/layout';
+import { Journal } from '../journal';
+
+/** What the management node is set up with, defaults filled in. */
+export interface Settings {
+  readonly directory: string;
+  readonly ip: string;
+  readonly prefix: number | undefined;
+  readonly nic: string | undefined;
+  readonly hostname: string | undefined;
+  readonly database: DatabaseEngine;
+  readonly attach: AttachMode;
+  readonly attachments: readonly Attachment[];
+  readonly setHostname: boolean;
+  readonly setNameserver: boolean;
+}
+
+/** The settings that this node knows of: the registered group's, which an administrator may have changed, else those of its own set-up. */
+export function settingsKnown(cib: Cib | undefined): Settings | undefined {
+  const registered = cib && registeredParameters(cib);
+  if (registered) return settingsOf(registered);
+  try {
+    const options = Journal.read()?.options;
+    return options && settingsOf(parametersFor({ ...options, attach: options.attach ?? 'bind' }));
+  } catch {
+    return undefined; // what is wrong with the journal is told of the run itself
+  }
+}
+
+/** The settings by the parameters of the resources. */
+function settingsOf(parameters: ReturnType<typeof parametersFor>): Settings {
+  const valueAt = (resource: ResourceDefinition, name: string) =>
+    parameters[resource.name]?.[name] ?? resource.parameters[name]?.default;
+  const directory = trimSlash(valueAt(shareddata, 'directory') ?? '');
+  const database = valueAt(shareddata, 'database') as DatabaseEngine;
+  const links = valueAt(shareddata, 'links');
+  const nic = valueAt(vip, 'nic');
+  const netmask = valueAt(vip, 'cidr_netmask');
+  const standing = standingAttachments();
+  return {
+    directory,
+    ip: valueAt(vip, 'ip') ?? '',
+    prefix: netmask === undefined ? undefined : prefixLength(netmask),
+    nic: nic === undefined ? undefined : splitAlias(nic).nic,
+    hostname: valueAt(vip, 'hostname'),
+    database,
+    attach: valueAt(shareddata, 'attach') === 'bind' ? 'bind' : 'symlink',
+    // Present attachments have the file system that they were made from.
+    attachments: attachmentsOf(
+      directory,
+      links === undefined ? standardPaths(database) : [...new Set(wordsOf(links))],
+    ).map((one) => standing.find((other) => other.path === one.path && other.source === one.source) ?? one),
+    setHostname: valueAt(vip, 'set_hostname') !== 'false',
+    setNameserver: valueAt(vip, 'set_nameserver') !== 'false',
+  };
+}

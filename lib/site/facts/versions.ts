@@ -1,0 +1,34 @@
+import { databaseFor } from '../../database/engines';
+import { osRelease } from '../../host/osrelease';
+import type { Deadline } from '../../ocf/deadline';
+import type { DatabaseEngine } from '../../xcat/data/layout';
+import type { NodeRecord } from '../../xcat/data/manifest';
+import { xcatVersion } from '../../xcat/installation';
+import { databaseContext } from '../local-services';
+
+/** What has to be of the same version on all nodes. */
+export type Versions = Pick<NodeRecord, 'xcatVersion' | 'distribution' | 'databaseVersion'>;
+
+/** The versions on this node; for an xcatd that is starting, and does not answer yet, its `own` record does. @throws Error. */
+export async function versionsHere(
+  database: DatabaseEngine,
+  deadline: Deadline,
+  own: NodeRecord | undefined,
+): Promise<Versions> {
+  const version = (await xcatVersion(deadline)) ?? own?.xcatVersion;
+  if (version === undefined) {
+    throw new Error('lsxcatd -v reports no xCAT version: check that xCAT works on this node');
+  }
+  const databaseVersion = await databaseFor(database).version({ ...databaseContext(), deadline });
+  return {
+    xcatVersion: version,
+    distribution: distributionName(),
+    ...(databaseVersion === undefined ? {} : { databaseVersion }),
+  };
+}
+
+/** The distribution with its major release: within one, nodes are upgraded one after the other. */
+function distributionName(): string {
+  const { id, version } = osRelease();
+  return `${id} ${version.split('.')[0] ?? ''}`.trim();
+}

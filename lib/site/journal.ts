@@ -1,0 +1,172 @@
+import { mkdirSync, rmdirSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { removeFile, replaceFile } from '../host/files/atomicfile';
+import { readLocalFile } from '../host/files/localfile';
+import type { Request } from './request';
+
+const journalFile = '/var/lib/xcatha/journal.json';
+
+/** The first node puts its data on the shared directory (`create`), every later one joins. */
+export type Mode = 'create' | 'join';
+
+export type StepId =
+  | 'vip-free'
+  | 'vip'
+  | 'data'
+  | 'links'
+  | 'attributes'
+  | 'database'
+  | 'policy'
+  | 'deactivate'
+  | 'services'
+  | 'join'
+  | 'register';
+
+/** The journal's entry for a step that was begun. */
+interface JournalEntry {
+  readonly step: StepId;
+  readonly state: 'begun' | 'done';
+  /** What undo needs. */
+  readonly memo?: unknown;
+}
+
+interface JournalText {
+  readonly layout: 1;
+  readonly options: Request;
+  readonly mode: Mode;
+  readonly node: string;
+  /** The id of the data set that this run makes or joins. */
+  readonly set: string;
+  readonly state: 'running' | 'complete';
+  /** What this run did. */
+  readonly entries: readonly JournalEntry[];
+  /** What earlier, completed runs did: rolling this one back leaves it alone. */
+  readonly past: readonly JournalEntry[];
+}
+
+/**
+ * The record of a run on this node's disk: written before each change, so that after a crash a later run can continue or roll it
+ * back. Every write is durable and atomic; only root can read the file.
+ */
+export class Journal {
+  private constructor(
+    private readonly path: string,
+    private text: JournalText,
+  ) {}
+
+  /** The journal that is there, or undefined. @throws Error when it cannot be understood. */
+  static read(path = journalFile): Journal | undefined {
+    const text = readLocalFile(path);
+    if (text === undefined) return undefined;
+    try {
+      const parsed = JSON.parse(text) as JournalText;
+      if (parsed.layout === 1 && Array.isArray(parsed.entries)) return new Journal(path, parsed);
+    } catch {
+      // Reported below: writes are whole, so this is none of ours.
+    }
+    throw new Error(`${path} is not a journal that this version of xcatha-setup understands; move it away`);
+  }
+
+  /** Begins a new run in memory, after an `earlier` complete one if there was; it reaches the disk with the first step. */
+  static begin(
+    run: Pick<JournalText, 'options' | 'mode' | 'node' | 'set'>,
+    earlier?: Journal,
+    path = journalFile,
+  ): Journal {
+    return new Journal(path, { layout: 1, ...run, state: 'running', entries: [], past: earlier?.text.past ?? [] });
+  }
+
+  get options(): Request {
+    return this.text.options;
+  }
+
+  get mode(): Mode {
+    return this.text.mode;
+  }
+
+  get set(): string {
+    return this.text.set;
+  }
+
+  get node(): string {
+    return this.text.node;
+  }
+
+  /** Whether the run is neither complete nor rolled back. */
+  get unfinished(): boolean {
+    return this.text.state === 'running' && this.text.entries.length > 0;
+  }
+
+  get entries(): readonly JournalEntry[] {
+    return this.text.entries;
+  }
+
+  entry(step: StepId): JournalEntry | undefined {
+    return this.text.entries.find((entry) => entry.step === step);
+  }
+
+  /** What a step noted in an earlier, completed run; of several the first. Earlier versions had a step "xcat". */
+  pastMemo<Memo>(step: StepId | 'xcat'): Memo | undefined {
+    return this.text.past.find((entry) => entry.step === step)?.memo as Memo | undefined;
+  }
+
+  isDone(step: StepId): boolean {
+    return this.entry(step)?.state === 'done';
+  }
+
+  /** Enters that a step begins; what an earlier attempt noted stays. Throws system errors. */
+  async begin(step: StepId): Promise<void> {
+    await this.put({ ...this.entry(step), step, state: 'begun' });
+  }
+
+  /** Notes what the undo of a begun step needs. Throws system errors. */
+  async note(step: StepId, memo: unknown): Promise<void> {
+    await this.put({ step, state: this.entry(step)?.state ?? 'begun', memo });
+  }
+
+  /** Enters that a step is done. Throws system errors. */
+  async finish(step: StepId): Promise<void> {
+    await this.put({ ...this.entry(step), step, state: 'done' });
+  }
+
+  /** Removes a step that was rolled back; with the last step of all runs the journal itself is removed. Throws system errors. */
+  async drop(step: StepId): Promise<void> {
+    const entries = this.text.entries.filter((entry) => entry.step !== step);
+    const state = entries.length === 0 ? 'complete' : 'running';
+    if (entries.length > 0 || this.text.past.length > 0) return this.write({ ...this.text, entries, state });
+    this.text = { ...this.text, entries };
+    this.remove();
+  }
+
+  /** The run is complete; what undo would need is kept, of each step the oldest. Throws system errors. */
+  async complete(): Promise<void> {
+    const { entries, past } = this.text;
+    if (entries.length === 0) return;
+    const added = entries.filter((entry) => !past.some((older) => older.step === entry.step));
+    await this.write({ ...this.text, state: 'complete', entries: [], past: [...past, ...added] });
+  }
+
+  private async put(entry: JournalEntry): Promise<void> {
+    const rest = this.text.entries.filter((other) => other.step !== entry.step);
+    await this.write({ ...this.text, entries: [...rest, entry] });
+  }
+
+  private async write(text: JournalText): Promise<void> {
+    mkdirSync(dirname(this.path), { recursive: true, mode: 0o755 });
+    await replaceFile(this.path, `${JSON.stringify(text, null, 2)}\n`, 0o600);
+    this.text = text;
+  }
+
+  /** Throws system errors. */
+  remove(): void {
+    removeFile(this.path);
+    try {
+      rmdirSync(dirname(this.path));
+    } catch {
+      // Something else of ours is kept there.
+    }
+  }
+}
+
+/** The lock that a set-up, rollback or removal holds while it runs. */
+export const lockFile = '/run/xcatha-setup.lock';

@@ -1,0 +1,13 @@
+/** How a step ended, for the reader. */
+export type StepResult = 'passed' | 'already' | 'unneeded' | 'stopped' | 'failed';
+
+/** Receives the progress of a command that changes the site in steps: a set-up, a removal or a failover. */
+export interface Reporter {
+  begin(number: number, total: number, title: string): void;
+  end(result: StepResult, detail: string): void;
+  undoing(title: string): void;
+  progress(text: string): void;
+  /** Prints a line that stays on the screen. */
+  say(text: string): void;
+  warn(text: string): void;
+}

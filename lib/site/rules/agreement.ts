@@ -1,0 +1,223 @@
+import { type FileSystemRequest, fileSystemOf, withDevicePath } from '../../cluster/configuration/storage';
+import type { Accounts } from '../../host/accounts';
+import { namesOfAddress, ownNameOf, strayAddress } from '../../host/names/nameservice';
+import type { AttachMode } from '../../host/storage/attachment';
+import { standardPaths } from '../../xcat/data/layout';
+import type { Manifest, NodeRecord, Origin, OwnAddress } from '../../xcat/data/manifest';
+import { accountDifferences, type Difference, interfaceDifferences } from '../../xcat/differences';
+import type { Versions } from '../facts/versions';
+import type { Request } from '../request';
+
+/** The options that may be left out on a node because an earlier node was given them. */
+export interface Settled {
+  readonly hostname: string;
+  readonly attach: AttachMode;
+  readonly after: string | undefined;
+  readonly filesystem: FileSystemRequest | undefined;
+  readonly nodes: readonly string[] | undefined;
+  readonly prefer: string | undefined;
+  readonly ping: readonly string[] | undefined;
+}
+
+/** Works out what was left out. @throws Error when the virtual address has no name. */
+export function settle(options: Request, records: readonly NodeRecord[]): Settled {
+  const first = records[0];
+  const recorded = first?.filesystem && withDevicePath(first.filesystem);
+  return {
+    hostname: options.hostname ?? first?.hostname ?? nameFromHosts(options.ip),
+    // A bind mount cannot be replaced by other content, as a link can.
+    attach: options.attach ?? first?.attach ?? 'bind',
+    // One registers the storage, the other names it: giving one here excludes the other.
+    after: options.after ?? (options.device ? undefined : first?.after),
+    filesystem: fileSystemOf(options) ?? (options.after === undefined ? recorded : undefined),
+    nodes: options.nodes ?? widestNodes(records),
+    prefer: options.prefer ?? first?.prefer,
+    ping: options.ping ?? first?.ping,
+  };
+}
+
+/** A list of nodes can grow: the longest is the one that was given last. */
+function widestNodes(records: readonly NodeRecord[]): readonly string[] | undefined {
+  return records.flatMap(({ nodes }) => (nodes ? [nodes] : [])).sort((one, other) => other.length - one.length)[0];
+}
+
+/** A record as it counts now: nodes that the cluster has lost are no longer waited for, and need not be named. */
+export function withoutLost(record: NodeRecord, clusterNodes: readonly string[]): NodeRecord {
+  if (!record.nodes) return record;
+  return { ...record, nodes: record.nodes.filter((name) => clusterNodes.includes(name)) };
+}
+
+/** Why this node is not in the list of nodes, or why that list cannot be changed to this one: it can only grow. */
+export function nodesProblem(
+  node: string,
+  nodes: readonly string[] | undefined,
+  records: readonly NodeRecord[],
+): string | undefined {
+  const given = nodes?.join(',');
+  if (nodes && !nodes.includes(node)) {
+    return `--nodes was ${given} when the others were set up, without ${node}: give --nodes ${given},${node} to add it`;
+  }
+  const narrower = records.find((record) => nodes && !record.nodes?.every((name) => nodes.includes(name)));
+  if (!narrower) return undefined;
+  const there = said(narrower.nodes?.join(','));
+  return `--nodes is ${given} here and was ${there} on ${narrower.node}: nodes can be added to it, not taken from it`;
+}
+
+function nameFromHosts(ip: string): string {
+  const name = ownNameOf(ip);
+  if (name) return name;
+  throw new Error(`${ip} has no host name: give one with --hostname, or add a line for it to /etc/hosts`);
+}
+
+/**
+ * Why a name cannot be that of the virtual address: the node that bears a cluster node's name would be taken for that node, by
+ * the cluster's tools and by whoever looks the name up; and one that `hosts` (the text of /etc/hosts) gives another address
+ * leads to that one.
+ */
+export function hostnameProblem(
+  hostname: string,
+  ip: string,
+  clusterNodes: readonly string[],
+  hosts: string,
+): string | undefined {
+  const short = (name: string) => (name.split('.')[0] ?? name).toLowerCase();
+  const taken = ['localhost', ...clusterNodes].find((name) => short(name) === short(hostname));
+  if (taken !== undefined) {
+    const whose = taken === 'localhost' ? 'of every host itself' : `of the cluster node ${taken}`;
+    return `--hostname ${hostname} is the name ${whose}: give the virtual address a name of its own`;
+  }
+  const other = strayAddress(hosts, hostname, ip);
+  if (other !== undefined) {
+    return `/etc/hosts gives ${hostname} the address ${other}, not ${ip}: correct that line, or give another name with --hostname`;
+  }
+  const node = clusterNodes.find((name) => namesOfAddress(hosts, ip).some((alias) => short(alias) === short(name)));
+  if (node === undefined) return undefined;
+  return `${ip} is the address of the cluster node ${node}, says /etc/hosts: the management node needs one of its own`;
+}
+
+/** Options that differ from those of other nodes, although the cluster has one value for all. */
+export function disagreements(
+  options: Request,
+  settled: Settled,
+  prefix: number,
+  records: readonly NodeRecord[],
+): string[] {
+  const compared: readonly (readonly [string, string | undefined, (record: NodeRecord) => string | undefined])[] = [
+    ['--shared-directory', options.directory, ({ directory }) => directory],
+    ['--vip', options.ip, ({ ip }) => ip],
+    ['--netmask', String(prefix), (record) => String(record.prefix)],
+    ['--hostname', settled.hostname, ({ hostname }) => hostname],
+    ['--attach', settled.attach, ({ attach }) => attach],
+    ['--after', settled.after, ({ after }) => after],
+    ['--device', deviceText(settled.filesystem), ({ filesystem }) => deviceText(filesystem)],
+  ];
+  return compared.flatMap(([flag, here, there]) => {
+    const other = records.find((record) => there(record) !== here);
+    if (!other) return [];
+    const both = `${said(here)} here and was ${said(there(other))} on ${other.node}`;
+    return [`${flag} is ${both}: give the same on all nodes; ${toChange}`];
+  });
+}
+
+/** What the data set was made with is part of it: of xCAT's tables, of links, of the cluster's configuration. */
+const toChange = 'to change it, take the set-up back first: xcatha-setup remove on each node that is set up';
+
+function deviceText(filesystem: FileSystemRequest | undefined): string | undefined {
+  return filesystem && [withDevicePath(filesystem).device, filesystem.type, filesystem.options ?? ''].join(' ').trim();
+}
+
+function said(value: string | undefined): string {
+  return value ?? 'not given';
+}
+
+/** Why the requested database is not that of the data set; also checked on a node that has joined. */
+export function databaseProblem({ directory, database }: Request, manifest: Manifest): string | undefined {
+  if (manifest.database === database) return undefined;
+  return `${directory} holds a ${manifest.database} data set, not ${database}: give --database ${manifest.database}; ${toChange}`;
+}
+
+/**
+ * Why this node cannot join the data set that is on the shared directory. The version is compared with that of the nodes
+ * that have joined: the manifest's is the one that the data was made with, before any upgrade.
+ */
+export function joinProblems(
+  { directory, database }: Request,
+  manifest: Manifest,
+  versions: Versions,
+  others: readonly NodeRecord[],
+): string[] {
+  if (manifest.database !== database) return [];
+  const problems = clockProblems(others, Date.now() / 1000);
+  const made = { node: 'the node that made the data', xcatVersion: manifest.xcatVersion };
+  for (const other of others.length > 0 ? others : [made])
+    problems.push(...versionProblems(versions, other, other.node));
+  const paths = standardPaths(database);
+  if (manifest.paths.length !== paths.length || manifest.paths.some((path) => !paths.includes(path))) {
+    const both = `${manifest.paths.join(', ')}, expected ${paths.join(', ')}`;
+    problems.push(`${directory} holds ${both}: use the same version of xcatha on all nodes`);
+  }
+  return problems;
+}
+
+/** What of this node's versions is another one than on a node that has joined, each with what to do. */
+export function versionProblems(here: Versions, there: Versions, node: string): string[] {
+  const compared: readonly (readonly [string, string | undefined, string | undefined])[] = [
+    ['xCAT', here.xcatVersion, there.xcatVersion],
+    ['the distribution', here.distribution, there.distribution],
+    ['the database server', here.databaseVersion, there.databaseVersion],
+  ];
+  return compared.flatMap(([what, mine, its]) => {
+    if (its === undefined || mine === its) return [];
+    return [`${node} has ${what} ${its}, this node ${mine ?? 'none'}: install the same version on all nodes`];
+  });
+}
+
+/** A difference of clocks that does no harm yet, s: certificates and logs are of minutes. */
+const toleranceSeconds = 60;
+
+/**
+ * Nodes whose clocks are ahead of this one's: they have joined in its future. One that is behind cannot be told from one that
+ * joined earlier. `now` is the time here, in seconds since 1970.
+ */
+export function clockProblems(records: readonly NodeRecord[], now: number): string[] {
+  return records.flatMap(({ node, joined }) => {
+    const ahead = Math.round((joined ?? 0) - now);
+    if (ahead <= toleranceSeconds) return [];
+    return [`${node} joined ${ahead} s in the future of this node's clock: set both clocks right (chronyc makestep)`];
+  });
+}
+
+/**
+ * What the shared data needs to be the same on all nodes, and is not on this one. The management node still runs, except for
+ * DHCP; xCAT's tables can only be changed while xcatd runs.
+ */
+export function differenceWarnings(context: {
+  origin: Origin | undefined;
+  records: readonly NodeRecord[];
+  node: string;
+  accounts: Accounts;
+  ownAddresses: readonly OwnAddress[];
+  directory: string;
+  hostname: string;
+}): string[] {
+  const { origin, records, node, accounts, ownAddresses, directory, hostname } = context;
+  if (!origin) return [];
+  // The node that the data was taken from comes first: its names for the owners count.
+  const others = records
+    .filter((record) => record.node !== node)
+    .sort((one, other) => Number(other.node === origin.node) - Number(one.node === origin.node));
+  const accountsOf = others.flatMap((record) => (record.accounts ? [{ ...record, accounts: record.accounts }] : []));
+  const addressesOf = others.flatMap((record) =>
+    record.addresses ? [{ ...record, addresses: record.addresses }] : [],
+  );
+  const interfaces = interfaceDifferences(
+    origin.interfaces,
+    [...addressesOf, { node, addresses: ownAddresses }],
+    hostname,
+  );
+  const told = ({ text, advice }: Difference, when: string) => `${text}: ${when}${advice}`;
+  return [
+    ...accountDifferences(origin.owners, [...accountsOf, { node, accounts }], directory).map((one) => told(one, '')),
+    ...interfaces.map((one) => told(one, 'as soon as the management node runs, say there: ')),
+  ];
+}

@@ -1,0 +1,100 @@
+import type { Manifest } from '../../xcat/data/manifest';
+import { known, seen } from '../fact';
+import { type Check, check, ok, problem, together, type Verdict, warning } from '../finding';
+import { isActive, isCopiedBack, type Look, requireFinished, theSettings, theStorage } from '../site';
+
+/** xCAT's data: the right set, attached where it has to be and nowhere else. */
+export const dataChecks: readonly Check[] = [
+  check(
+    'data-set',
+    'the shared directory holds the set that this node was set up for, with all that the group attaches',
+    (look) => {
+      const { manifest } = theStorage(look);
+      const { directory } = theSettings(look);
+      if (isCopiedBack(look)) {
+        return problem(
+          `a removal has copied the data set of this node from ${directory} back to another node`,
+          'run xcatha-setup remove on this node, too',
+        );
+      }
+      if (manifest) return together(setVerdict(look, manifest), contentVerdict(look, manifest));
+      requireFinished(look);
+      return problem(`${directory} holds no data set (.xcatha/manifest.json)`, 'is the shared storage mounted there?');
+    },
+  ),
+  check(
+    'data-attached',
+    'the paths lead to the shared directory on the management node, and are local on the passive node',
+    (look) => {
+      const active = isActive(look);
+      const paths = known(look.paths);
+      const wrong = paths.filter(({ state }) => (state === 'attached') !== active);
+      if (wrong.length === 0) return ok(paths.map(({ path }) => path).join(', '));
+      if (active) {
+        const where = { attached: '', foreign: 'leads elsewhere', detached: "is this node's own" };
+        return problem(
+          wrong.map(({ path, state }) => `${path} ${where[state]}`).join(', '),
+          'the cluster repairs it by a restart of xcat-shareddata; find out what changed it: xcatconfig -c, or the upgrade of a package',
+        );
+      }
+      return problem(
+        `still lead to the shared directory: ${wrong.map(({ path }) => path).join(', ')}`,
+        'left by a crash: run no command of xCAT here before it is clean: systemctl restart xcatha-tidy',
+      );
+    },
+  ),
+  check('data-newer', 'no newer content waits outside the shared data', (look) => {
+    theSettings(look);
+    const newer = known(look.paths).flatMap((path) => path.newer);
+    if (newer.length === 0) return ok('no directory NAME.xcatha-newer');
+    return warning(
+      `${newer.join(', ')}: came into the place of a link to the shared data, and is not in it`,
+      'copy what is needed to the management node, then remove it here',
+    );
+  }),
+  check('data-mounts', 'nothing has been left mounted below the paths', (look) => {
+    theSettings(look);
+    const mounts = known(look.paths).flatMap((path) => path.mounts);
+    if (mounts.length === 0) return ok('no mounts below them');
+    return warning(
+      `mounted on this node only: ${mounts.join(', ')}`,
+      'a stop of the management node unmounts what is in the shared data; by hand: mount --make-rprivate PATH && umount --recursive PATH',
+    );
+  }),
+  check('data-attachable', 'nothing keeps the paths from being attached here', (look) => {
+    theSettings(look);
+    const paths = known(look.paths);
+    const obstacles = paths.flatMap(({ obstacle }) => obstacle ?? []);
+    if (obstacles.length === 0) return ok(paths.map(({ path }) => path).join(', '));
+    return problem(obstacles.join('; '), 'the management node cannot start on this node before it is gone');
+  }),
+];
+
+/** Whether this node belongs to the set that is there. */
+function setVerdict(look: Look, { set }: Manifest): Verdict {
+  const found = `${theSettings(look).directory} holds data set ${set}`;
+  if (look.localSet === set) return ok(set);
+  if (look.localSet !== undefined) {
+    return problem(
+      `${found}, this node was set up for ${look.localSet}`,
+      'mount the right storage; if the data was replaced on purpose, run xcatha-setup remove here, then the set-up',
+    );
+  }
+  if (!seen(look.cluster)?.situation.resources.length)
+    return warning(`${found}, this node belongs to none`, 'run xcatha-setup here');
+  return problem(
+    `${found}, this node belongs to none, and the group may run on it`,
+    'run xcatha-setup here: its disk may have been replaced',
+  );
+}
+
+/** Whether the set has what the group attaches. */
+function contentVerdict(look: Look, manifest: Manifest): Verdict {
+  const { attachments, database } = theSettings(look);
+  if (manifest.database !== database) {
+    return problem(`it is a ${manifest.database} set, the group says ${database}`, 'correct the parameter database');
+  }
+  const missing = attachments.filter(({ path }) => !manifest.paths.includes(path)).map(({ path }) => path);
+  if (missing.length === 0) return ok(manifest.paths.join(', '));
+  return problem(`not in the set: ${missing.join(', ')}`, 'correct the parameter links, or put the data there');
+}

@@ -1,0 +1,89 @@
+import { locationsText } from '../../database/outside-files';
+import { sameIp } from '../../host/network/ipaddress';
+import { known, NotApplicable, seen } from '../fact';
+import { type Check, check, ok, problem, together, warning } from '../finding';
+import { registeredCluster, requireActive, requireFinished, theSettings } from '../site';
+
+/** xCAT's database. */
+export const databaseChecks: readonly Check[] = [
+  check('database-cfgloc', 'cfgloc names the database that the group runs, at the virtual address', (look) => {
+    const { database, ip } = theSettings(look);
+    const { engine, word, host, flaw } = known(look.cfgloc);
+    if (flaw !== undefined) return problem(flaw, 'xcat-db refuses to start until that is corrected');
+    if (engine !== database) requireFinished(look);
+    const wrongEngine = problem(
+      `/etc/xcat/cfgloc says ${word}, the group ${database}`,
+      'xcat-db refuses to start: correct the one that is wrong',
+    );
+    const wrongHost = problem(
+      `/etc/xcat/cfgloc names the host ${host}, not ${ip}`,
+      'after a move xCAT would look for it on the other node',
+    );
+    return together(
+      engine === database ? ok(word) : wrongEngine,
+      host === undefined || sameIp(host, ip) ? ok(host ?? '') : wrongHost,
+    );
+  }),
+  check('database-answers', "xCAT's tables can be read from this node", (look) => {
+    const { database } = theSettings(look);
+    if (look.role !== 'active') {
+      if (database === 'sqlite') throw new NotApplicable('SQLite is read on the management node alone');
+      if (registeredCluster(look).situation.activeNode === undefined)
+        throw new NotApplicable('there is no management node now');
+    }
+    const { problem: why, denied } = known(look.databaseAnswer);
+    if (why === undefined)
+      return ok(look.role === 'active' ? 'the table site was read' : 'the table site was read at the virtual address');
+    if (denied) {
+      return problem(
+        why,
+        'xcat-db cannot start here: run xcatha-setup on the management node again, which gives access',
+      );
+    }
+    const advice = 'docs/exit-reasons.md, xcat-db; the server must listen at the virtual address and accept both nodes';
+    return (look.role === 'active' ? problem : warning)(why, advice);
+  }),
+  check('database-clients', 'all nodes and service nodes have access to the database', (look) => {
+    if (theSettings(look).database === 'sqlite') throw new NotApplicable('SQLite has no server');
+    requireActive(look);
+    const out = known(look.withoutAccess);
+    if (out.length === 0) return ok('all of them have');
+    const advice = 'run xcatha-setup here again, with the options of the first time: it gives them access';
+    const found = out.map(({ name, addresses }) => `${name} (${addresses.join(', ')})`).join(', ');
+    const canMove = out.every(({ kind }) => kind === 'service');
+    return (canMove ? warning : problem)(`no access: ${found}`, advice);
+  }),
+  check('database-durable', 'the database keeps what it has acknowledged', (look) => {
+    if (theSettings(look).database === 'sqlite') throw new NotApplicable('SQLite has no settings for it');
+    const { problem: why, risks } = known(look.databaseAnswer);
+    if (why !== undefined) throw new NotApplicable('it does not answer, see database-answers');
+    if (risks.length === 0) return ok('no setting that risks data');
+    const advice = 'what was written last is lost with the power: set it back to the default of the server';
+    return warning(risks.slice(0, 3).join(', '), advice);
+  }),
+  check('database-files', 'all files of the database move with the management node', (look) => {
+    const outside = known(look.databaseFilesOutside);
+    if (outside.length === 0) return ok('none is outside the shared data');
+    return problem(
+      `not in the shared data: ${locationsText(outside)}`,
+      'the other node does not have them: stop the database, move them into its data directory, and remove the setting or link',
+    );
+  }),
+  check('database-version', 'the database server of this node can work on the data', (look) => {
+    if (theSettings(look).database === 'sqlite') throw new NotApplicable('SQLite has no server');
+    const why = known(look.databaseMisfit);
+    const version = seen(look.versions)?.databaseVersion;
+    return why === undefined
+      ? ok(version === undefined ? 'its version fits' : `version ${version}`)
+      : problem(why, 'install the same version on both nodes');
+  }),
+  check('database-dump', "xCAT's database is dumped on a schedule", (look) => {
+    if (look.role === 'plain') throw new NotApplicable('this node is not set up');
+    const files = known(look.dumps);
+    if (files.length > 0) return ok(files.join(', '));
+    return warning(
+      'no cron file or timer of this node calls dumpxCATdb',
+      'shared data is no backup: dump it every night, on both nodes, to a place off the shared directory (dumpxCATdb -p DIR)',
+    );
+  }),
+];

@@ -1,0 +1,219 @@
+import { canHarm, missingHeadStart, withNewArbiter } from '../../cluster/configuration/arbiter';
+import { pingId } from '../../cluster/configuration/model';
+import { fencingGap, spentArbiters, unusedDevices } from '../../cluster/fencing/gaps';
+import { arbitratedDevices, isArbitrated } from '../../cluster/fencing/plan';
+import { failedText } from '../../cluster/state/situation';
+import { type Cib, fencingState, findResource, valuesOf } from '../../host/cluster/cib';
+import { localTimeOf } from '../../host/cluster/time';
+import { hasQuorumDevice } from '../../host/corosync';
+import { arbiterId, type Device, hostsOf, isArbiterId, isSbd, watchdogId } from '../../host/fencing/devices';
+import { longestDelayMs, missingParameters, secondsText } from '../../host/fencing/timing';
+import { deviceOf, type Fencing, hasArbiter, levelsFor, readFencing } from '../../host/fencing/topology';
+import { NotApplicable, seen } from '../fact';
+import { type Check, check, listText, ok, problem, together, type Verdict, warning } from '../finding';
+import { type Look, theCluster } from '../site';
+import { startupObstacle } from './readiness';
+
+const risk = 'a node that is cut off may still write to the shared data';
+
+/** Fencing: the only guarantee that two nodes never write the same data. */
+export const fencingChecks: readonly Check[] = [
+  check('fencing-enabled', 'fencing is turned on', (look) => {
+    const { cib } = theCluster(look);
+    const { enabled, offBy } = fencingState(cib);
+    if (!enabled) return problem(`${offBy}=false`, `${risk}: crm configure property ${offBy}=true`);
+    const obstacle = startupObstacle(cib);
+    return obstacle ? problem(obstacle.text, obstacle.advice) : ok(`${offBy} is not false`);
+  }),
+  check('fencing-devices', 'each node has a fencing device', (look) => {
+    const { clusterNodes } = theCluster(look);
+    const fencing = theFencing(look);
+    const devices = actingDevices(fencing).map(({ id }) => id);
+    const gaps = clusterNodes.flatMap((node) => fencingGap(fencing, node, look.corosync ?? '') ?? []);
+    if (!fencing.devices.some(({ kind, isEnabled }) => isEnabled && kind !== 'arbiter')) {
+      return problem(
+        'the cluster has no fencing device',
+        `${risk}: configure one for each node (crm configure primitive … stonith:…)`,
+      );
+    }
+    return together(
+      ok(devices.join(', ') || 'each node has a watchdog that ends it by itself (SBD without a disk)'),
+      ...gaps.map(({ text, advice }) => problem(text, `a takeover from that node is blocked or unsafe: ${advice}`)),
+    );
+  }),
+  check('fencing-levels', 'behind fence-xcatha, every device is still used, with its own timeouts', (look) => {
+    const fencing = theFencing(look);
+    const nodes = theCluster(look).clusterNodes.filter((node) => levelsFor(fencing, node).some(isArbitrated));
+    if (nodes.length === 0) throw new NotApplicable(`no fencing level has ${arbiterId}`);
+    const unused = nodes.flatMap((node) =>
+      unusedDevices(fencing, node).map((device) =>
+        warning(
+          `${device.id} is in no fencing level of ${node}`,
+          `Pacemaker never uses it: ${levelAdvice(fencing, node, device)}`,
+        ),
+      ),
+    );
+    const skipped = nodes.flatMap((node) =>
+      spentArbiters(fencing, node).map(({ level, arbiter }) =>
+        warning(
+          `level ${level.index} of ${node} is never tried, since ${arbiter} has run in an earlier level`,
+          'Pacemaker runs a device once in each fencing: run xcatha-setup again, which gives each level its own arbiter',
+        ),
+      ),
+    );
+    const unadapted = arbitratedDevices(fencing).flatMap((device) => {
+      const missing = pairsText(missingParameters(fencing, device));
+      return missing
+        ? [
+            warning(
+              `${device.id} lacks ${missing}`,
+              'it is asked for "off" instead of "reboot": run xcatha-setup again',
+            ),
+          ]
+        : [];
+    });
+    return together(ok(listText(nodes.map((node) => orderText(fencing, node)))), ...skipped, ...unused, ...unadapted);
+  }),
+  check('fencing-placement', 'no fencing device of one node alone runs on that node', (look) => {
+    const devices = actingDevices(theFencing(look));
+    if (devices.length === 0) throw new NotApplicable('there is no fencing device');
+    // A node needs a device that provides unfencing to unfence itself.
+    const own = devices
+      .filter(({ traits }) => !traits.needsUnfencing)
+      .flatMap((device) => {
+        const [host, ...more] = hostsOf(device) ?? [];
+        return host !== undefined && more.length === 0 && !device.bannedFrom.includes(host)
+          ? [{ id: device.id, host }]
+          : [];
+      });
+    if (own.length === 0) return ok('each is kept off the node that it fences');
+    return warning(
+      `may run on the node that it fences: ${listText(own.map(({ id }) => id))}`,
+      `keep it off, so that it is watched from the other node: ${own.map(({ id, host }) => `crm configure location l-${id} ${id} -inf: ${host}`).join(' and ')}`,
+    );
+  }),
+  check('fencing-tie', 'a node that is cut off does not fence the other one', (look) => {
+    const cluster = theCluster(look);
+    const fencing = theFencing(look);
+    if (actingDevices(fencing).length === 0 || !fencingState(cluster.cib).enabled)
+      throw new NotApplicable('there is no fencing');
+    if (cluster.clusterNodes.length !== 2) throw new NotApplicable('quorum decides who may fence');
+    if (hasQuorumDevice(look.corosync ?? '')) return ok('a quorum device decides');
+    // A delay decides only who is first: with priority-fencing-delay a management node without a network shoots the healthy one.
+    if (cluster.clusterNodes.every((node) => isGuarded(fencing, node))) return headStartVerdict(fencing);
+    const commands = arbiterCommands(fencing, cluster.clusterNodes, {
+      ip: look.settings?.ip ?? 'ADDRESS',
+      ...pingParameter(cluster.cib),
+    });
+    return warning(
+      'when the two nodes lose each other, each may fence the other at once',
+      `a management node whose cable is pulled may take the power from the healthy node: ${commands.join(', then ')}`,
+    );
+  }),
+  check('fencing-failures', 'no fencing device and no fencing action has failed', (look) => {
+    const { cib, situation } = theCluster(look);
+    const watched = fencingState(cib).enabled ? readFencing(cib).devices.filter(({ isEnabled }) => isEnabled) : [];
+    const failed = situation.failures.filter(({ resource }) => watched.some(({ id }) => id === resource));
+    // An older failure that a success followed is history.
+    const latest = situation.fencing.filter(
+      (event, at, all) => all.findIndex(({ target }) => target === event.target) === at,
+    );
+    const bad = latest.filter(({ status }) => status !== 'success');
+    const forget =
+      'look at the device of that node, unless the network was gone (fence-xcatha refuses then; the log says so); after the repair: stonith_admin --cleanup --history NODE';
+    return together(
+      ok(latest.map(({ target, action, at }) => `${target}: ${action} ${localTimeOf(at)}`).join('; ') || 'none'),
+      ...failed.map((one) =>
+        problem(failedText(one), `repair the device or its network, then crm resource cleanup ${one.resource}`),
+      ),
+      ...bad.map(({ target, action, status }) => problem(`${action} of ${target}: ${status}`, forget)),
+    );
+  }),
+];
+
+function theFencing(look: Look): Fencing {
+  return readFencing(theCluster(look).cib, seen(look.fenceTraits));
+}
+
+/** The enabled devices that another node operates. */
+function actingDevices({ devices }: Fencing): Device[] {
+  return devices.filter(({ kind, isEnabled }) => isEnabled && kind !== 'arbiter' && kind !== 'watchdog');
+}
+
+/** Whether an arbiter is asked before anything is done to a node. */
+function isGuarded(fencing: Fencing, node: string): boolean {
+  const levels = levelsFor(fencing, node);
+  return levels.length > 0 && levels.every((level) => hasArbiter(fencing, level) || !canHarm(fencing, level));
+}
+
+function headStartVerdict(fencing: Fencing): Verdict {
+  const arbiters = fencing.devices.filter(({ id }) => isArbiterId(id));
+  const missing = Object.fromEntries(arbiters.flatMap((arbiter) => Object.entries(missingHeadStart(fencing, arbiter))));
+  const advice = `run xcatha-setup again, which sets ${pairsText(missing)} on ${arbiterId}`;
+  if (missing.tie_delay !== undefined) {
+    const delay = secondsText(longestDelayMs(fencing));
+    const evidence = `fencing is delayed by up to ${delay}, which uses up the management node's head start (tie_delay)`;
+    return warning(evidence, `the passive node may fence the management node: remove the delay, or ${advice}`);
+  }
+  if (missing.pcmk_off_timeout !== undefined) {
+    return warning(
+      `${arbiterId} times out before its tie_delay is over`,
+      `a node that has to wait can never fence: ${advice}`,
+    );
+  }
+  return ok(`${fencing.devices.find(({ kind }) => kind === 'arbiter')?.id} is asked first`);
+}
+
+/** The commands that put the arbiter in front of the site's devices, and keep all that these do. */
+function arbiterCommands(fencing: Fencing, nodes: readonly string[], own: Device['params']): string[] {
+  const wanted = withNewArbiter(fencing, nodes);
+  const added = wanted.devices.filter(({ id }) => !deviceOf(fencing, id));
+  const creations = added.map(
+    ({ id, params }) =>
+      `crm configure primitive ${id} stonith:fence_xcatha params ${pairsText({ ...own, ...params })} meta target-role=Stopped`,
+  );
+  const settings = wanted.devices.flatMap(({ id, params }) => {
+    const present = deviceOf(fencing, id)?.params ?? params;
+    const changed = Object.entries(params).filter(([name, value]) => present[name] !== value);
+    return changed.map(
+      ([name, value]) => `crm_resource --resource ${id} --set-parameter ${name} --parameter-value ${value}`,
+    );
+  });
+  const topology = nodes.map((node) => orderText(wanted, node)).join(' ');
+  const place =
+    fencing.levels.length > 0
+      ? `put ${arbiterId} in front of the devices of each fencing level (${topology})`
+      : `crm configure fencing_topology ${topology}`;
+  return [...creations, ...settings, place, ...added.map(({ id }) => `crm resource start ${id}`)];
+}
+
+/** The set-up adds SBD and the watchdog. Whether another device is enough on its own, only the administrator knows. */
+function levelAdvice(fencing: Fencing, node: string, device: Device): string {
+  const repair = 'run xcatha-setup again';
+  if (isSbd(device) || device.kind === 'watchdog') return repair;
+  const levels = levelsFor(fencing, node);
+  const last = levels.at(-1);
+  if (device.kind === 'kdump' || last?.by !== 'target' || last.devices.includes(watchdogId)) {
+    return `give it a level, after kdump and before the watchdog, then ${repair}`;
+  }
+  const level = `<fencing-level id="${device.id}-for-${node}" target="${node}" index="${last.index + 1}" devices="${arbiterId},${device.id}"/>`;
+  return `if it can fence ${node} on its own: cibadmin --create --scope fencing-topology --xml-text '${level}', then ${repair}`;
+}
+
+/** The addresses of --ping, as the arbiter takes them. */
+function pingParameter(cib: Cib): Device['params'] {
+  const resource = findResource(cib, pingId);
+  const addresses = resource && valuesOf(resource, 'instance_attributes').host_list;
+  return addresses ? { ping: addresses.trim().split(/\s+/).join(',') } : {};
+}
+
+/** A node's levels as crmsh writes them. */
+function orderText(fencing: Fencing, node: string): string {
+  return [`${node}:`, ...levelsFor(fencing, node).map(({ devices }) => devices.join(','))].join(' ');
+}
+
+function pairsText(values: Readonly<Record<string, string>>): string {
+  return Object.entries(values)
+    .map((pair) => pair.join('='))
+    .join(' ');
+}

@@ -1,0 +1,162 @@
+import { groupId, locationPrefix } from '../../cluster/configuration/model';
+import {
+  groupResources,
+  network,
+  resourceDefinitions,
+  services,
+  shareddata,
+} from '../../cluster/configuration/resources';
+import { bans, moveConstraints, registeredParameters } from '../../cluster/state/group';
+import { filesystemsOf } from '../../cluster/state/storage';
+import { type Cib, childrenOf, findConstraint, findResource } from '../../host/cluster/cib';
+import { wordsOf } from '../../ocf/parameters';
+import type { ServiceName } from '../../xcat/services/catalogue';
+import { askedServices } from '../../xcat/services/chosen';
+import { known, NotApplicable, seen } from '../fact';
+import { type Check, check, listText, ok, problem, together, type Verdict, warning } from '../finding';
+import { isCopiedBack, type Look, registeredCluster, theCluster, theSettings, theStorage } from '../site';
+import { deviceCheck } from './device';
+import { singleNodeWarning } from './nodes';
+import { missingBonds, operationProblems, orderOf } from './registration';
+
+const resourceNames = resourceDefinitions.map(({ name }) => name);
+
+/** The group as it is configured. */
+export const groupChecks: readonly Check[] = [
+  check('group-registered', 'the group is registered', (look) => {
+    const { cib } = theCluster(look);
+    if (registeredParameters(cib)) return ok(`${groupId}: ${membersOf(cib).join(', ')}`);
+    if (look.localSet === undefined) throw new NotApplicable('this node is not set up');
+    if (known(look.removing)) throw new NotApplicable('a removal has begun on this node');
+    if (isCopiedBack(look)) throw new NotApplicable('a removal has copied the data back to another node');
+    return problem(
+      `this node is set up, and the cluster has no group ${groupId}`,
+      'run xcatha-setup on the nodes that have not joined; the last one registers the group',
+    );
+  }),
+  check('group-order', 'the resources of the group are in their order', (look) => {
+    const expected = groupResources.map(({ name }) => name);
+    const own = membersOf(registeredCluster(look).cib).filter((id) => resourceNames.includes(id));
+    if (own.join() === expected.join()) return ok(own.join(', '));
+    const evidence = `${own.join(', ') || 'none of them'}, expected ${expected.join(', ')}`;
+    return problem(evidence, `each needs those before it: crm configure edit ${groupId}`);
+  }),
+  check('group-network', 'DNS and DHCP are a resource of their own, where the data is', (look) => {
+    const { cib } = registeredCluster(look);
+    const again = 'run xcatha-setup again, on any node: it changes that while all goes on';
+    if (!findResource(cib, network.name)) {
+      const evidence = `${services.name} runs them, as xcatha registered it before`;
+      return warning(evidence, `they wait for the database and xcatd, and are restarted with them: ${again}`);
+    }
+    const missing = missingBonds(cib, network.name, shareddata.name);
+    if (missing.length > 0) {
+      return problem(
+        `${missing.join(' and ')} of ${network.name} and ${shareddata.name}`,
+        `it may run where the data is not: ${again}`,
+      );
+    }
+    const shared = servicesOfBoth(cib);
+    if (shared.length === 0) return ok(`${network.name}, after and with ${shareddata.name}`);
+    const { except = '' } = services.preset;
+    return problem(
+      `${services.name} and ${network.name} both run ${listText(shared)}`,
+      `what one of them stops, the other misses: crm resource param ${services.name} set except ${except}`,
+    );
+  }),
+  check('group-parameters', 'the resources agree on the database', (look) => {
+    const given = registeredParameters(registeredCluster(look).cib) ?? {};
+    const said = groupResources.slice(1).map(({ name }) => `${name} ${given[name]?.database ?? 'sqlite'}`);
+    if (new Set(said.map((text) => text.split(' ')[1])).size === 1) return ok(said.join(', '));
+    return problem(`database is: ${said.join(', ')}`, 'crm resource param RESOURCE set database ENGINE');
+  }),
+  check('group-timeouts', 'operations have the time and the monitors that the agents advise', (look) => {
+    const problems = operationProblems(registeredCluster(look).cib);
+    if (problems.length === 0) return ok('timeouts and monitors as advised');
+    return warning(
+      problems.join('; '),
+      `an action that is cut off is a failure, and a stop that is, fences the node: crm configure edit ${problems[0]?.split(' ')[0]}`,
+    );
+  }),
+  check('group-storage', 'the group follows the resource that mounts its directory', (look) => {
+    const { cib } = registeredCluster(look);
+    const { directory } = theSettings(look);
+    const told = seen(look.storage)
+      ?.records.find((record) => record.after !== undefined)
+      ?.after?.replace(/:promoted$/, '');
+    const mounted = filesystemsOf(cib, directory);
+    if (told === undefined && mounted.length === 0) throw new NotApplicable('the cluster does not mount the directory');
+    if (mounted.some((ids) => ids.includes(groupId))) return ok('the resource is in the group');
+    const missing = missingBonds(cib, groupId);
+    if (missing.length === 0) return ok(`after and with ${orderOf(cib, groupId)?.attributes.first}`);
+    return problem(
+      `${missing.join(' and ')} of ${groupId} and ${told ?? mounted[0]?.[0]}`,
+      `the group may start where the data is not: run xcatha-setup again with --after ${told ?? mounted[0]?.[0]}`,
+    );
+  }),
+  deviceCheck,
+  check('group-nodes', 'the group may run on the nodes that are set up, at least two, and on no other', (look) => {
+    const { cib, clusterNodes } = registeredCluster(look);
+    const joined = theStorage(look).records.map(({ node }) => node);
+    const allowed = clusterNodes.filter((node) => !findConstraint(cib, `${locationPrefix}${node}`));
+    const strange = allowed.filter((node) => !joined.includes(node));
+    const { banned, left } = bansOf(look);
+    return together(
+      left.length < 2 && strange.length + banned.length === 0 ? singleNodeWarning(left) : ok(listText(left)),
+      strange.length === 0
+        ? ok('')
+        : problem(
+            `may run on ${listText(strange)}, where xcatha-setup has not run`,
+            'xcatd would come up there on tables of its own: run xcatha-setup there, or keep the group off with --nodes',
+          ),
+      banned.length === 0 ? ok('') : keptOffVerdict(look),
+    );
+  }),
+  check('group-constraints', 'no cli-ban or cli-prefer is left over', (look) => {
+    const left = moveConstraints(registeredCluster(look).cib);
+    if (left.length === 0) return ok('no such constraint');
+    const ids = left.map(({ id }) => id).join(', ');
+    const effect = /\bcli-prefer/.test(ids)
+      ? 'moves back to that node as soon as it can, a second outage after each failure there'
+      : 'cannot fail over to that node';
+    const clear = [...new Set(left.map(({ resource }) => `crm resource clear ${resource}`))].join(', ');
+    const advice = `left by a move; until it is cleared the management node ${effect}: ${clear}`;
+    return warning(ids, advice);
+  }),
+];
+
+/** The constraints that keep the group off a node that is set up, and the set-up nodes that are left. */
+function bansOf(look: Look) {
+  const { cib, clusterNodes } = registeredCluster(look);
+  const joined = theStorage(look).records.map(({ node }) => node);
+  const banned = bans(cib).filter(({ node }) => joined.includes(node));
+  const left = clusterNodes.filter((node) => joined.includes(node) && !banned.some((ban) => ban.node === node));
+  return { banned, left };
+}
+
+export function keptOffVerdict(look: Look): Verdict {
+  const { banned, left } = bansOf(look);
+  if (banned.length === 0) return ok('no such constraint');
+  const own = banned.filter(({ id }) => id.startsWith(locationPrefix)).map(({ node }) => node);
+  const remove = `unless it is wanted, crm configure delete ${banned.map(({ id }) => id).join(' ')}`;
+  const repair = own.length > 0 ? `run xcatha-setup on ${listText(own)} again` : remove;
+  return (left.length > 1 ? warning : problem)(
+    `kept off: ${banned.map(({ id, node }) => `${node} by ${id}`).join(', ')}`,
+    `the management node cannot fail over there: ${repair}`,
+  );
+}
+
+/** The services that both resources of the agent xcat-services are told to run. */
+function servicesOfBoth(cib: Cib): ServiceName[] {
+  const given = registeredParameters(cib) ?? {};
+  const [own = [], others = []] = [services, network].map(({ name }) => {
+    const { services: asked, except } = given[name] ?? {};
+    return askedServices({ services: wordsOf(asked), except: wordsOf(except) }).names;
+  });
+  return own.filter((name) => others.includes(name));
+}
+
+/** The ids of the group's members, in their order. */
+function membersOf(cib: Cib): string[] {
+  const group = findResource(cib, groupId);
+  return group ? childrenOf(group, 'primitive').map(({ attributes }) => attributes.id ?? '') : [];
+}

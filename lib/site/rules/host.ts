@@ -1,0 +1,106 @@
+import { bytesText } from '../../host/storage/directory';
+import { known, NotApplicable } from '../fact';
+import { databaseTool, requiredTools, type Tool, usefulTools } from '../facts/tools';
+import { type Check, check, listText, ok, problem, together, type Verdict, warning } from '../finding';
+import { type Look, theSettings } from '../site';
+
+/** systemd reads no changed units with less free in /run (its RELOAD_DISK_SPACE_MIN), and every start changes some. */
+const runBytes = 16 * 1024 * 1024;
+const lowBytes = 64 * 1024 * 1024;
+
+/** Runs of xcatha-setup on this node. */
+export type OwnRuns = Pick<Look, 'atWork' | 'unfinished' | 'removing'>;
+
+/** A run of xcatha-setup that is at work on this node, or that was interrupted. Throws where that cannot be seen. */
+export function unfinishedRun({ atWork, unfinished, removing }: OwnRuns): Verdict | undefined {
+  if (atWork !== undefined) {
+    return warning(`xcatha-setup is at work on this node (process ${atWork})`, 'wait for it, then look again');
+  }
+  if (known(removing)) {
+    return problem('a removal on this node was interrupted', 'run xcatha-setup remove again');
+  }
+  if (!known(unfinished)) return undefined;
+  const advice = 'run it again with the same options to continue, or take it back: xcatha-setup rollback';
+  return problem('a run of xcatha-setup on this node was interrupted', advice);
+}
+
+/** What every node of the cluster needs. */
+export const hostChecks: readonly Check[] = [
+  check(
+    'setup-finished',
+    'no run of xcatha-setup is unfinished',
+    (look) =>
+      unfinishedRun(look) ??
+      ok(look.localSet === undefined ? 'xcatha-setup has not run here' : `set up for data set ${look.localSet}`),
+  ),
+  check('agents-installed', 'the four agents are installed', ({ missingAgents }) =>
+    missingAgents.length === 0
+      ? ok('/usr/lib/ocf/resource.d/xcat')
+      : problem(
+          `not in /usr/lib/ocf/resource.d/xcat: ${missingAgents.join(', ')}`,
+          'install the same release of xcatha on both nodes',
+        ),
+  ),
+  check('tools-installed', 'the programs that xcatha calls are there', (look) => {
+    const installed = known(look.tools);
+    return together(
+      toolVerdict(installed, requiredTools, true),
+      toolVerdict(installed, usefulTools, false),
+      ...(look.settings ? [databaseToolVerdict(look)] : []),
+    );
+  }),
+  check('time-service', 'a time service runs', ({ time }) => {
+    const { service } = known(time);
+    if (service !== undefined) return ok(`unit ${service} runs`);
+    return warning(
+      'no time service runs (chrony, ntp, systemd-timesyncd)',
+      'start one and let it start at boot, on both nodes: certificates, make and logs depend on it',
+    );
+  }),
+  check('time-synchronised', 'the clock is synchronised', ({ time }) => {
+    const { synchronised } = known(time);
+    if (synchronised === undefined) throw new NotApplicable('timedatectl does not say whether the clock is kept');
+    if (synchronised) return ok('NTPSynchronized=yes');
+    return warning('the kernel says that the clock is not synchronised', 'look at the time service: chronyc tracking');
+  }),
+  check('room-here', 'the file systems of this node have free space', ({ room }) => {
+    const places = known(room);
+    const text = ({ path, freeBytes }: (typeof places)[number]) => `${path} has ${bytesText(freeBytes)} free`;
+    const run = places.find(({ path, freeBytes }) => path === '/run' && freeBytes < runBytes);
+    if (run) {
+      const need = bytesText(runBytes);
+      const advice = `the management node could not start here, systemd needs ${need}: look with du -x /run for what fills it`;
+      return problem(text(run), advice);
+    }
+    const low = places.filter(({ path, freeBytes }) => path !== '/run' && freeBytes < lowBytes);
+    if (low.length === 0) return ok(places.map(text).join(', '));
+    return warning(
+      low.map(text).join(', '),
+      'make room: logs, the cluster and the services of the management node write there',
+    );
+  }),
+  check('distribution-known', 'the distribution is one that xcatha knows', ({ assumptions }) =>
+    assumptions === undefined
+      ? ok('its units and directories are known')
+      : warning(assumptions, 'check that these are the units and directories of this node'),
+  ),
+];
+
+export function databaseToolVerdict(look: Look): Verdict {
+  const { database } = theSettings(look);
+  return toolVerdict(known(look.tools), [databaseTool(database)], database !== 'sqlite');
+}
+
+/** Judges some of the tools; where an agent needs them, a missing one is a problem. */
+export function toolVerdict(
+  installed: Readonly<Record<string, boolean>>,
+  tools: readonly Tool[],
+  needed: boolean,
+): Verdict {
+  const missing = tools.filter(({ names }) => !names.some((name) => installed[name]));
+  if (missing.length === 0)
+    return ok(tools.flatMap(({ names }) => names.find((name) => installed[name]) ?? []).join(', '));
+  const evidence = missing.map(({ names, purpose }) => `${names.join(' or ')} (for ${purpose})`);
+  const advice = `install ${listText(missing.map(({ from }) => from))}`;
+  return (needed ? problem : warning)(`not installed: ${evidence.join('; ')}`, advice);
+}

@@ -1,0 +1,49 @@
+import { addressesOfName, namesOfAddress } from '../../host/names/nameservice';
+import { sameIp } from '../../host/network/ipaddress';
+import { known, NotApplicable, seen } from '../fact';
+import { type Check, check, ok, problem, problems, together, warning } from '../finding';
+import { requireActive, theSettings } from '../site';
+import { hostnameProblem } from './agreement';
+
+/** Host names, and how they are resolved. */
+export const nameChecks: readonly Check[] = [
+  check(
+    'names-resolution',
+    'the virtual name leads to the virtual address, and the management node resolves names as it should',
+    (look) => {
+      const { ip, hostname } = theSettings(look);
+      const { hosts, lost, misread } = known(look.names);
+      const name = hostname ?? namesOfAddress(hosts, ip)[0];
+      if (name === undefined) {
+        return problem(`/etc/hosts has no name for ${ip}, and hostname is not set`, 'add the entry on both nodes');
+      }
+      const wrong = hostnameProblem(name, ip, seen(look.cluster)?.clusterNodes ?? [], hosts);
+      if (wrong !== undefined) return together(...problems([wrong]));
+      if (misread !== undefined) {
+        return warning(`/etc/hosts ${misread}, so the resolver misses entries`, 'save it as plain text with LF');
+      }
+      if (lost.length > 0) {
+        requireActive(look);
+        const advice = 'crm resource restart xcat-vip puts it right, in a quiet hour: it restarts what follows too';
+        return warning(lost.join('; '), advice);
+      }
+      const isThere = addressesOfName(hosts, name).some((address) => sameIp(address, ip));
+      if (isThere || look.role === 'active') return ok(`${ip} ${name}`);
+      return warning(`/etc/hosts has no ${name}`, `add it, on both nodes alike: ${ip} ${name}`);
+    },
+  ),
+  check('hostname', 'the management node has the virtual host name, the passive node its own', (look) => {
+    const { hostname: virtual, setHostname } = theSettings(look);
+    const { hostname, isFixed } = known(look.names);
+    if (!setHostname || virtual === undefined) throw new NotApplicable('the host name is not managed');
+    if (isFixed) throw new NotApplicable('the host name stays, since DRBD or LVM needs it');
+    const hasVirtualName = hostname.toLowerCase().split('.')[0] === virtual.toLowerCase().split('.')[0];
+    if (hasVirtualName === (look.role === 'active')) return ok(hostname);
+    return hasVirtualName
+      ? warning(
+          `this node is not the management node and has its host name, ${hostname}`,
+          `hostname "$(cat /etc/hostname)"`,
+        )
+      : warning(`the host name is ${hostname}, expected ${virtual}`, `hostname ${virtual}; find out who changed it`);
+  }),
+];

@@ -1,0 +1,159 @@
+import { corosyncNodes } from '../../host/corosync';
+import { addressesOfName } from '../../host/names/nameservice';
+import { sameNetwork } from '../../host/network/ipaddress';
+import type { NodeRecord } from '../../xcat/data/manifest';
+import { accountDifferences, type Difference, interfaceDifferences, namedInterfaces } from '../../xcat/differences';
+import { known, NotApplicable, seen } from '../fact';
+import type { Versions } from '../facts/versions';
+import { type Check, check, listText, ok, problem, problems, together, type Verdict, warning } from '../finding';
+import { type Look, requireActive, theCluster, theSettings, theStorage } from '../site';
+import { versionProblems } from './agreement';
+
+/** Compares what the nodes have recorded of themselves on the shared directory. */
+export const nodeChecks: readonly Check[] = [
+  check(
+    'nodes-agree',
+    'the nodes were set up for this data, and for the address, name and directory of the group',
+    (look) => {
+      // How the data is attached may be changed later, and each start follows the group.
+      const { ip, hostname, directory, database } = theSettings(look);
+      const wanted = { ip, hostname, directory, database };
+      const keys = Object.keys(wanted) as (keyof typeof wanted)[];
+      const verdicts = recordsOf(look).flatMap((record) => [
+        setVerdict(look, record),
+        ...keys
+          .filter((key) => wanted[key] !== undefined && record[key] !== wanted[key])
+          .map((key) =>
+            warning(
+              `${record.node}: ${key} ${record[key]}, the group has ${wanted[key]}`,
+              'correct the parameter (crm resource param); to change it for good, xcatha-setup remove on all nodes, then set them up anew',
+            ),
+          ),
+      ]);
+      return together(ok(`${ip} ${hostname ?? ''}`), ...verdicts);
+    },
+  ),
+  check('nodes-versions', 'the nodes have the same xCAT, distribution and database server', (look) =>
+    versionVerdict(look),
+  ),
+  check('nodes-subnet', "the nodes' own addresses lie in the network of the virtual address", (look) => {
+    const { ip, nic } = theSettings(look);
+    const held = known(look.addresses).filter((address) => address.ip !== ip);
+    const own = held.filter((address) => nic === undefined || address.nic === nic);
+    const fitting = own.find((address) => sameNetwork(address.ip, ip, address.prefix));
+    if (fitting) return ok(`${fitting.ip}/${fitting.prefix} on ${fitting.nic}`);
+    const has = own.map((address) => `${address.ip}/${address.prefix}`).join(', ') || 'no address';
+    return problem(
+      `${nic ?? 'this node'} has ${has}, and ${ip} is in none of its networks`,
+      'give it an address there',
+    );
+  }),
+  check('nodes-resolve', 'the names of all nodes are in /etc/hosts', (look) => {
+    const { clusterNodes } = theCluster(look);
+    const { hosts } = known(look.names);
+    // Debian's installer gives a host the address 127.0.1.1, at which no other one reaches it.
+    const isReached = (address: string) => !sameNetwork(address, '127.0.0.1', 8);
+    const missing = clusterNodes.filter((name) => !addressesOfName(hosts, name).some(isReached));
+    if (missing.length === 0) return ok(clusterNodes.join(', '));
+    const addresses = corosyncNodes(look.corosync ?? '');
+    const entries = missing.map(
+      (name) =>
+        `${addresses.find((node) => node.name?.toLowerCase() === name.toLowerCase())?.address ?? 'ADDRESS'} ${name}`,
+    );
+    return warning(
+      `/etc/hosts has no ${listText(missing)}`,
+      `when DNS moves, the nodes must find each other: add ${entries.join('; ')}`,
+    );
+  }),
+  check('nodes-accounts', 'the owners of shared files have the same numbers on all nodes', (look) => {
+    const { directory } = theSettings(look);
+    const nodes = ofAllNodes(look, ({ accounts }) => accounts && { accounts }, { accounts: known(look.accounts) });
+    const owners = known(look.owners);
+    nodes.sort((one, other) => Number(other.node === owners.from) - Number(one.node === owners.from));
+    const different = accountDifferences(owners, nodes, directory);
+    if (different.length === 0) return ok(`${owners.users.length + owners.groups.length} beside root`);
+    const commands = different.map(({ advice }) => advice).join('; ');
+    return warning(
+      different.map(({ text }) => text).join('; '),
+      `${commands}; then run xcatha-setup again where you did`,
+    );
+  }),
+  check('nodes-interfaces', "the interfaces that xCAT's tables name are there on all nodes", (look) => {
+    requireActive(look);
+    const { ip, hostname } = theSettings(look);
+    const { site, networks } = known(look.tables);
+    const own = known(look.addresses).filter((address) => address.ip !== ip);
+    const nodes = ofAllNodes(look, ({ addresses }) => addresses && { addresses }, { addresses: own });
+    const named = namedInterfaces(site, networks);
+    const different = interfaceDifferences(named, nodes, hostname);
+    if (different.length === 0) return ok(named.dhcp || named.networks.join(', ') || 'none is named');
+    // Of the networks' interfaces only Kea makes use.
+    const judge = ({ text }: Difference) => (text.startsWith('networks.') ? warning : problem);
+    return together(...different.map((one) => judge(one)(one.text, one.advice)));
+  }),
+];
+
+/** Whether a node was set up for the data set that is on the shared directory. */
+function setVerdict(look: Look, { node, set }: NodeRecord): Verdict {
+  if (set === theStorage(look).manifest?.set) return ok('');
+  return problem(
+    `${node} was set up for ${set}`,
+    'its start refuses this data (wrong-set): run xcatha-setup there again',
+  );
+}
+
+export function setsVerdict(look: Look): Verdict {
+  const verdicts = recordsOf(look).map((record) => setVerdict(look, record));
+  return together(ok(theStorage(look).manifest?.set ?? ''), ...verdicts);
+}
+
+/** Whether at least two nodes are set up. */
+export function joinedVerdict(look: Look): Verdict {
+  const joined = theCluster(look).clusterNodes.filter((name) => recordsOf(look).some(({ node }) => node === name));
+  return joined.length > 1 ? ok(listText(joined)) : singleNodeWarning(joined);
+}
+
+export function singleNodeWarning(joined: readonly string[]): Verdict {
+  return warning(
+    `set up: ${listText(joined)}`,
+    'with one node there is nothing to fail over to: run xcatha-setup on another',
+  );
+}
+
+/** Compares the versions of this node with those of the others: all of them, or `only` one. */
+export function versionVerdict(look: Look, only?: keyof Versions): Verdict {
+  const node = seen(look.cluster)?.node;
+  const records = recordsOf(look);
+  // The record of this node may be outdated.
+  const own = records.find((record) => record.node === node);
+  const here: Versions | undefined = own ? { ...own, ...seen(look.versions) } : seen(look.versions);
+  if (!here) throw new NotApplicable('this node has not recorded its versions');
+  const others = records.filter((record) => record.node !== node);
+  if (only && [here, ...others].every((one) => one[only] === undefined))
+    throw new NotApplicable('no node has recorded it');
+  const compared = (other: NodeRecord): Versions => (only ? { ...here, [only]: other[only] } : other);
+  const wrong = problems(others.flatMap((other) => versionProblems(here, compared(other), other.node))).map(
+    ({ evidence, advice }) => problem(evidence, `${advice}, then run xcatha-setup again on each`),
+  );
+  const versions = only ? [here[only]] : [here.xcatVersion, here.distribution, here.databaseVersion];
+  return together(ok(versions.filter(Boolean).join(', ')), ...wrong);
+}
+
+/** The records of those nodes that the cluster still has. */
+function recordsOf(look: Look): readonly NodeRecord[] {
+  const clusterNodes = seen(look.cluster)?.clusterNodes;
+  const records = theStorage(look).records.filter(({ node }) => clusterNodes?.includes(node) ?? true);
+  if (records.length === 0) throw new NotApplicable('no node has left its record on the shared directory');
+  return records;
+}
+
+/** What the other nodes recorded when they joined, and how it is on this one now, by name. @throws NotApplicable where no other has. */
+function ofAllNodes<T extends object>(look: Look, said: (record: NodeRecord) => T | undefined, here: T) {
+  const { node } = theCluster(look);
+  const others = recordsOf(look).flatMap((record) => {
+    const facts = record.node === node ? undefined : said(record);
+    return facts ? [{ ...facts, node: record.node }] : [];
+  });
+  if (others.length === 0) throw new NotApplicable('no other node has recorded it');
+  return [...others, { ...here, node }].sort((one, other) => one.node.localeCompare(other.node));
+}

@@ -1,0 +1,68 @@
+import { resourceDefinitions } from '../../cluster/configuration/resources';
+import {
+  type Cib,
+  childrenOf,
+  constraints,
+  descendants,
+  findResource,
+  isFalse,
+  settingsOf,
+  type XmlElement,
+} from '../../host/cluster/cib';
+import { durationMs } from '../../host/cluster/time';
+import type { AdvertisedAction } from '../../ocf/agent';
+
+// How the resources are registered: the time they have, and what they are tied to.
+
+/** Pacemaker's default timeout of an operation. */
+const usualTimeout = '20s';
+
+/** Where the registered operations have less time than the agents' meta-data advise, or a monitor is missing; one line each. */
+export function operationProblems(cib: Cib): string[] {
+  const defaults = childrenOf(cib.configuration, 'op_defaults').flatMap((set) => descendants(set, 'nvpair'));
+  const usual = defaults.find(({ attributes }) => attributes.name === 'timeout')?.attributes.value ?? usualTimeout;
+  return resourceDefinitions.flatMap(({ name, actions }) => {
+    const resource = findResource(cib, name);
+    if (!resource) return [];
+    const operations = childrenOf(resource, 'operations')
+      .flatMap((set) => childrenOf(set, 'op'))
+      .filter(({ attributes }) => !isFalse(attributes.enabled));
+    return actions.flatMap((action) => {
+      const isMonitor = action.name === 'monitor';
+      if (!isMonitor && action.name !== 'start' && action.name !== 'stop') return [];
+      const what = isMonitor ? `monitor of depth ${action.depth ?? 0}` : action.name;
+      const own = operations.filter((operation) => isThe(operation, action));
+      if (isMonitor && own.length === 0) return [`${name} has no ${what}`];
+      const timeouts = own.length === 0 ? [usual] : own.map(({ attributes }) => attributes.timeout ?? usual);
+      // 0, and what is no time, is no limit.
+      return timeouts
+        .filter((timeout) => (durationMs(timeout) || Number.POSITIVE_INFINITY) < action.timeout * 1000)
+        .map((timeout) => `${name} ${what} has ${timeout}, advised ${action.timeout}s`);
+    });
+  });
+}
+
+function isThe(operation: XmlElement, { name, depth = 0 }: AdvertisedAction): boolean {
+  if (operation.attributes.name !== name) return false;
+  const level = settingsOf(operation, 'instance_attributes').find((pair) => pair.attributes.name === 'OCF_CHECK_LEVEL');
+  return name !== 'monitor' || Number(level?.attributes.value ?? 0) === depth;
+}
+
+const always = /^\+?INFINITY$/;
+
+/** The mandatory order that lets a resource start after another one: `needed`, or whichever there is. */
+export function orderOf(cib: Cib, resource: string, needed?: string): XmlElement | undefined {
+  return constraints(cib).find(({ name, attributes }) => {
+    const { first, kind = 'Mandatory', score = 'INFINITY' } = attributes;
+    const isMandatory = kind === 'Mandatory' && always.test(score);
+    return name === 'rsc_order' && attributes.then === resource && first === (needed ?? first) && isMandatory;
+  });
+}
+
+/** What should bind a resource to the one that it needs, and does not. */
+export function missingBonds(cib: Cib, resource: string, needed?: string): string[] {
+  const isTogether = constraints(cib).some(({ name, attributes: { rsc, 'with-rsc': other, score = '' } }) => {
+    return name === 'rsc_colocation' && rsc === resource && other === (needed ?? other) && always.test(score);
+  });
+  return [...(orderOf(cib, resource, needed) ? [] : ['no order']), ...(isTogether ? [] : ['no colocation'])];
+}

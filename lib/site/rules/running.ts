@@ -1,0 +1,100 @@
+import { commandsFor } from '../../cluster/configuration/model';
+import { type DegradedResult, deferredResults } from '../../cluster/state/deferred-results';
+import { failCounts, isOver, operations } from '../../cluster/state/history';
+import { type FailedAction, failedText, isStarted } from '../../cluster/state/situation';
+import { ReturnCode } from '../../ocf/returncodes';
+import { NotApplicable } from '../fact';
+import type { Cluster } from '../facts/cluster';
+import { type Check, check, ok, problem, warning } from '../finding';
+import { isGroupInTransition, registeredCluster, theStorage } from '../site';
+
+/** What has failed of the group since the last cleanup, and which of its resources run degraded. */
+export function groupFailures({ cib, situation: { resources, failures } }: Cluster) {
+  const history = operations(cib);
+  const own = failures.filter((one) => resources.some(({ id }) => id === one.resource));
+  const isDegraded = ({ code }: FailedAction) => code === ReturnCode.degraded;
+  const said: DegradedResult[] = [
+    ...own.filter((one) => isDegraded(one) && !isOver(one, history)),
+    ...deferredResults(cib),
+  ];
+  return {
+    failed: own.filter((one) => !isDegraded(one)),
+    // One for each resource, where it runs: the cluster keeps the last result, also of a node that is no longer the management node.
+    degraded: resources.flatMap(
+      ({ id, nodes }) => said.find(({ resource, node }) => resource === id && nodes.includes(node)) ?? [],
+    ),
+  };
+}
+
+/** The group as it runs. */
+export const runningChecks: readonly Check[] = [
+  check('group-started', 'all resources are started on one node', (look) => {
+    const cluster = registeredCluster(look);
+    const { situation } = cluster;
+    if (situation.activeNode !== undefined) return ok(`on ${situation.activeNode}`);
+    const places = situation.resources.map(
+      ({ id, role, nodes }) => `${id} ${role}${nodes.length > 0 ? ` on ${nodes.join(' and ')}` : ''}`,
+    );
+    if (isGroupInTransition(cluster))
+      return warning(
+        places.join(', '),
+        'it is starting or stopping: look again in a minute; xcatha-setup status on that node shows what is being retried',
+      );
+    const missing = situation.resources.filter((resource) => !isStarted(resource)).map(({ id }) => id);
+    return problem(
+      places.join(', '),
+      `the management node is incomplete: crm_mon -1rf says why; ${commandsFor('crm resource cleanup', missing)} tries again`,
+    );
+  }),
+  check('group-failures', 'no action of a resource has failed', (look) => {
+    const cluster = registeredCluster(look);
+    const { failed } = groupFailures(cluster);
+    const isOwn = ({ resource }: { readonly resource: string }) =>
+      cluster.situation.resources.some(({ id }) => id === resource);
+    const counts = failCounts(cluster.cib).filter(isOwn);
+    if (failed.length === 0 && counts.length === 0) return ok('no failed action and no fail count');
+    const evidence = [
+      ...failed.map(failedText),
+      ...counts
+        .filter(({ resource, node }) => !failed.some((one) => one.resource === resource && one.node === node))
+        .map(({ resource, node, count }) => `${resource} has failed ${count} times on ${node}`),
+    ];
+    const advice = `docs/exit-reasons.md explains the id in brackets; after the repair: ${commandsFor(
+      'crm resource cleanup',
+      [...failed, ...counts].map(({ resource }) => resource),
+    )}`;
+    return warning(evidence.join('; '), advice);
+  }),
+  check('group-degraded', 'no resource reports that it is degraded', (look) => {
+    const said = groupFailures(registeredCluster(look)).degraded;
+    if (said.length === 0) return ok('no monitor reports it');
+    return warning(
+      said.map(({ resource, node, reason }) => `${resource} on ${node}: ${reason}`).join('; '),
+      'docs/exit-reasons.md explains the id in brackets',
+    );
+  }),
+  check('group-owner', 'the owner record names the node where the group runs', (look) => {
+    const cluster = registeredCluster(look);
+    const { situation } = cluster;
+    if (isGroupInTransition(cluster)) throw new NotApplicable('the group is starting or stopping');
+    const { owner } = theStorage(look);
+    const data = situation.resources.find(({ id }) => id === 'xcat-shareddata');
+    const [node] = data?.nodes ?? [];
+    if (node === undefined) {
+      if (owner?.state !== 'held') return ok('no owner, and the group does not run');
+      return warning(
+        `held by ${owner.node}, and the group does not run`,
+        'the next start takes it over, with fencing at once, without it after owner_timeout (30 s)',
+      );
+    }
+    if (situation.nodes.some(({ name, unclean }) => unclean && name === node)) {
+      throw new NotApplicable(`${node} has failed and is not yet fenced, see cluster-nodes`);
+    }
+    if (owner?.state === 'held' && owner.node === node) return ok(`held by ${node}`);
+    const seen = owner ? `${owner.state} by ${owner.node}` : 'missing';
+    return problem(
+      `the record is ${seen}, the group runs on ${node}`,
+      `find out who changed it, then crm resource restart xcat-shareddata; never start xCAT on ${owner?.node ?? 'the other node'} meanwhile`,
+    );
+  }),
+];

@@ -1,0 +1,56 @@
+import { packagesText } from '../../xcat/services/expected';
+import { known, NotApplicable } from '../fact';
+import { type Check, check, listText, ok, problem, warning } from '../finding';
+import { isActive, theSettings, theStorage } from '../site';
+
+/** The services of the management node: the cluster's alone to start and stop. */
+export const serviceChecks: readonly Check[] = [
+  check('services-at-boot', 'none of them starts at boot', (look) => {
+    if (look.role === 'plain') throw new NotApplicable('this node is not set up');
+    const units = known(look.units);
+    const enabled = units.filter((unit) => unit.enabled).map(({ unit }) => unit);
+    if (enabled.length === 0) return ok(units.map(({ unit }) => unit).join(', '));
+    return problem(
+      `enabled at boot: ${listText(enabled)}`,
+      `often by an upgrade; they would run beside the management node: systemctl disable ${enabled.join(' ')}`,
+    );
+  }),
+  check('services-running', 'all of them run on the management node, and none on the passive node', (look) => {
+    if (!isActive(look)) {
+      const units = known(look.units);
+      const running = units.filter((unit) => unit.running).map(({ unit }) => unit);
+      if (running.length === 0) return ok(`stopped: ${units.map(({ unit }) => unit).join(', ')}`);
+      return problem(
+        `run outside of the cluster: ${listText(running)}`,
+        `xcatd works here on tables of its own, DHCP and DNS answer wrongly: systemctl stop ${running.join(' ')}`,
+      );
+    }
+    const services = known(look.services);
+    if (services.length === 0) throw new NotApplicable('the agent xcat-services has started none yet');
+    const wrong = services.flatMap(({ problem: why }) => why ?? []);
+    if (wrong.length === 0) return ok(services.map(({ name }) => name).join(', '));
+    return problem(wrong.join('; '), 'docs/exit-reasons.md, xcat-services; systemctl status of the unit');
+  }),
+  check('services-installed', 'this node has the package of each service that the management node runs', (look) => {
+    theSettings(look);
+    const services = known(look.roleServices);
+    if (!services) throw new NotApplicable('the management node has not reported its services');
+    if (services.missing.length === 0) return ok(services.running.map(({ name }) => name).join(', '));
+    return problem(
+      `not installed: ${packagesText(services.missing)}`,
+      'install what is missing; to give a service up, add it to the parameter except of its resource',
+    );
+  }),
+  check('exports-fsid', 'NFS exports of the shared data have a file system id', (look) => {
+    theSettings(look);
+    const without = known(look.exportsWithoutFsid);
+    if (without === undefined) throw new NotApplicable('/etc/exports names no path of the shared data');
+    if (without.length === 0) return ok('each has fsid=');
+    const { type } = theStorage(look);
+    if (/^(ext[34]|xfs)$/.test(type)) return ok(`${type} has an id that is the same on both nodes`);
+    return warning(
+      `no fsid= in /etc/exports or /etc/exports.d: ${without.join(', ')}`,
+      'clients would lose their mounts at a move: give each path the same fsid= on both nodes',
+    );
+  }),
+];

@@ -1,0 +1,29 @@
+import { isDeviceTag, linkOfTag } from '../../cluster/configuration/device-tag';
+import { filesystemId } from '../../cluster/configuration/model';
+import { type Cib, findResource, valuesOf, type XmlElement } from '../../host/cluster/cib';
+import { shellWord } from '../../host/programs/shell-word';
+
+/** What is wrong with a Filesystem resource whose device is a tag, and the command that repairs it. Undefined for any other. */
+export function taggedDevice(resource: XmlElement): { readonly text: string; readonly command: string } | undefined {
+  const { id } = resource.attributes;
+  const { device = '' } = valuesOf(resource, 'instance_attributes');
+  if (!isDeviceTag(device)) return undefined;
+  const link = linkOfTag(device) ?? '/dev/disk/by-uuid/UUID';
+  // crm resource param would drop backslashes. crm_resource takes only ASCII, in any locale, unless CHARSET is set.
+  const charset = /[^\p{ASCII}]/u.test(link) ? 'CHARSET=UTF-8 ' : '';
+  return {
+    text: `${id} has device=${device}, which the Filesystem agent cannot mount`,
+    command: `${charset}crm_resource -r ${id} -p device -v ${shellWord(link)}`,
+  };
+}
+
+/**
+ * Why the set-up must not replace a tag while the management node runs nowhere. It needs the disk mounted by hand then, which Pacemaker
+ * does not know of: with the new device it would mount the disk on another node too.
+ */
+export function unsafeRepairProblem(cib: Cib, activeOn: string | undefined): string | undefined {
+  const resource = activeOn === undefined ? findResource(cib, filesystemId) : undefined;
+  const tagged = resource && taggedDevice(resource);
+  if (!tagged) return undefined;
+  return `${tagged.text}, and the management node does not run: unmount the disk wherever it was mounted by hand, then run ${tagged.command}`;
+}

@@ -1,0 +1,249 @@
+import { groupId, locationPrefix } from '../cluster/configuration/model';
+import { inspectDevices } from '../cluster/fencing/traits';
+import { stoppedOnPurpose } from '../cluster/state/group';
+import { operations } from '../cluster/state/history';
+import { isInTransition } from '../cluster/state/situation';
+import { localAccounts } from '../host/accounts';
+import { findConstraint } from '../host/cluster/cib';
+import { corosyncConf } from '../host/corosync';
+import { readLocalFile } from '../host/files/localfile';
+import { lockHolder } from '../host/lock';
+import { heldAddresses } from '../host/network/addresses';
+import { isInstalled } from '../host/programs/run';
+import type { Deadline } from '../ocf/deadline';
+import { assumptions } from '../xcat/assumptions';
+import { databaseInUse } from '../xcat/client';
+import { attachedSet } from '../xcat/data/attached';
+import { parseCfgloc } from '../xcat/data/cfgloc';
+import type { DatabaseEngine } from '../xcat/data/layout';
+import { localSet as readLocalSet } from '../xcat/data/manifest';
+import { missingOfXcat } from '../xcat/installation';
+import { type Answers, fact, known, NotApplicable, once, seen } from './fact';
+import { type Cluster, installedRelease, queryCluster } from './facts/cluster';
+import { clientsWithoutAccess, databaseAnswer, databaseFilesOutside, databaseMisfit } from './facts/database';
+import * as host from './facts/host';
+import { roleServiceFacts } from './facts/services';
+import { type Settings, settingsKnown } from './facts/settings';
+import { fileOwners, type StorageFacts, storageFacts } from './facts/shared';
+import { toolFacts } from './facts/tools';
+import { versionsHere } from './facts/versions';
+import { certificateFacts, cfglocText, requireXcatd, tableFacts } from './facts/xcat';
+import { Journal, lockFile } from './journal';
+import { knownProgress } from './removal-progress';
+import { orderOf } from './rules/registration';
+
+/**
+ * `active`: this node is the management node. `passive`: it is set up, and is not the management node. `plain`: it was never set up.
+ */
+export type Role = 'active' | 'passive' | 'plain';
+
+/**
+ * All that can be asked of the site, as this node sees it; no answer changes anything. A new question is a line in the list at the end.
+ * What it is wrapped in says where the answer is found, and so when there is none: its checks are skipped then.
+ *
+ * - `fact`: on this node; `once` for what cannot fail
+ * - `ofSetup`: the same, on a node that is set up
+ * - `ofXcat`: by xCAT's programs, or at its paths such as /install, which lead to the shared directory on the management node
+ * - `ofData`: in xCAT's data, which both nodes see on the shared directory
+ */
+export function siteQuestions(deadline: Deadline) {
+  /** Undefined: no cluster software on this node. */
+  const cluster = fact(() => (isInstalled('cibadmin') ? queryCluster({ deadline }) : undefined));
+  const ownSet = fact(readLocalSet);
+  /** The data set that this node belongs to. */
+  const localSet = once(async () => seen(await ownSet()));
+  /** From the cluster, or where none answers, from what was attached here since the boot. */
+  const role = once(async (): Promise<Role> => {
+    const here = seen(await cluster());
+    const resources = here?.situation.resources ?? [];
+    const isHere = resources.some(({ nodes }) => nodes.includes(here?.node ?? ''));
+    if (resources.length > 0 ? isHere : attachedSet() !== undefined) return 'active';
+    return (await localSet()) === undefined ? 'plain' : 'passive';
+  });
+  /** What the management node is set up with. Undefined where neither the cluster nor this node has any. */
+  const registered = once(async () => settingsKnown(seen(await cluster())?.cib));
+  /** The same, but undefined on a node that was never set up and that the group is kept off: it needs nothing of this. */
+  const settings = once(async () => {
+    const here = seen(await cluster());
+    const isBarred = here && findConstraint(here.cib, `${locationPrefix}${here.node}`) !== undefined;
+    return isBarred && (await role()) === 'plain' ? undefined : registered();
+  });
+  const addresses = fact(() => heldAddresses(deadline));
+  const storage = fact(async () => storageFacts(theSettings({ settings: await registered() }).directory, deadline));
+
+  const ofSetup = <T>(look: (settings: Settings) => T | Promise<T>) =>
+    fact(async () => look(theSettings({ settings: await settings() })));
+  /** While the storage hangs, one child waits for it and no second one. `directory`: the shared one, where xCAT's files are on it. */
+  const ofXcat = <T>(look: (database: DatabaseEngine, directory: string | undefined) => T | Promise<T>) =>
+    fact(async () => {
+      const own = await settings();
+      const facts = own && (await storage());
+      if (facts && 'why' in facts && (await role()) === 'active') throw new NotApplicable(storageSilent);
+      return look(own?.database ?? 'sqlite', facts && seen(facts)?.manifest ? own.directory : undefined);
+    });
+  /** Before the set-up the data is on the node's own disk. */
+  const ofData: typeof ofXcat = (look) =>
+    ofXcat(async (database, directory) => {
+      const own = await settings();
+      if (own) theStorage({ settings: own, storage: await storage(), cluster: await cluster(), role: await role() });
+      return look(database, directory);
+    });
+
+  return {
+    now: once(() => new Date()),
+    cluster,
+    localSet,
+    role,
+    registered,
+    settings,
+    storage,
+    /** What the fence agents and SBD's disks say of the cluster's devices. */
+    fenceTraits: fact(async () => {
+      const cib = seen(await cluster())?.cib;
+      return cib ? inspectDevices(cib) : {};
+    }),
+    /** corosync.conf; undefined where there is none. */
+    corosync: once(() => readLocalFile(corosyncConf)),
+    /** The process of xcatha-setup that changes this node just now. */
+    atWork: once(() => lockHolder(lockFile)),
+    /** Whether a run of it was interrupted. */
+    unfinished: fact(() => Journal.read()?.unfinished ?? false),
+    /** Whether a removal copies the data back, running or interrupted. */
+    removing: fact(async () => {
+      const set = known(await ownSet());
+      return set !== undefined && knownProgress(set) !== undefined;
+    }),
+    paths: ofSetup(host.pathFacts),
+    addresses,
+    /** The hardware address of another host that answers for the virtual address; undefined: none, or not looked for. */
+    otherHolder: ofSetup(async (own) =>
+      host.otherHolder(own, (await role()) === 'active', seen(await cluster())?.situation, deadline),
+    ),
+    /** The accounts that this node keeps itself. */
+    accounts: fact(localAccounts),
+    /** Whose files are in the shared data. */
+    owners: ofData((_, directory) => {
+      if (directory === undefined) throw new Error('there is no data set');
+      return fileOwners(directory, deadline);
+    }),
+    /** Files of this node that would bring the virtual address up at boot. */
+    persistent: ofSetup(({ ip }) => host.filesWithAddress(ip)),
+    names: fact(async () =>
+      host.nameFacts((await role()) === 'active' ? await settings() : undefined, seen(await addresses())),
+    ),
+    units: fact(async () => host.unitFacts((await settings())?.database ?? 'sqlite', deadline)),
+    services: fact(host.serviceFacts),
+    roleServices: ofXcat(async (_, directory) => roleServiceFacts(seen(await cluster()), directory, deadline)),
+    time: fact(() => host.timeFacts(deadline)),
+    room: fact(() => host.localRoom(deadline)),
+    tools: fact(toolFacts),
+    missingAgents: once(host.missingAgents),
+    /** What is assumed of this distribution; undefined of one that is known. */
+    assumptions: once(assumptions),
+    missingOfXcat: once(async () => missingOfXcat((await settings())?.directory ?? '/')),
+    versions: ofXcat((database) => versionsHere(database, deadline, undefined)),
+    cfgloc: ofData(async (_, directory) => parseCfgloc(await cfglocText(directory, deadline))),
+    databaseAnswer: ofXcat((database, directory) => databaseAnswer(database, directory, deadline)),
+    /** Clients of the database without access; looked for where its server runs. */
+    withoutAccess: ofXcat(async (database) =>
+      (await role()) === 'active' ? clientsWithoutAccess(database, deadline) : [],
+    ),
+    /** Why the database server of this node cannot work on the shared data; undefined: it can. */
+    databaseMisfit: ofData((database, directory) =>
+      directory === undefined ? undefined : databaseMisfit(database, directory, deadline),
+    ),
+    databaseFilesOutside: ofData(async (_, directory) =>
+      databaseFilesOutside(await settings(), directory, (await role()) === 'active', deadline),
+    ),
+    xcatd: ofXcat(() => {
+      requireXcatd();
+      return databaseInUse(deadline);
+    }),
+    tables: ofXcat(() => tableFacts(deadline)),
+    certificates: ofData((_, directory) => certificateFacts(directory, deadline)),
+    dumps: fact(host.dumpFiles),
+    exportsWithoutFsid: fact(async () => host.exportsWithoutFsid((await settings())?.attachments ?? [])),
+    pacemakerRelease: fact(() => installedRelease(deadline)),
+    clusterUnits: fact(() => host.clusterUnits(deadline)),
+  };
+}
+
+/** All that the checks judge by. */
+export type Look = Answers<ReturnType<typeof siteQuestions>>;
+
+// What checks presuppose. Each throws NotApplicable, with the reason, where there is no such thing on this node now.
+
+/** What the management node is set up with: not before the set-up. */
+export function theSettings({ settings }: { readonly settings: Settings | undefined }): Settings {
+  if (settings) return settings;
+  throw new NotApplicable('this node is not set up');
+}
+
+const storageSilent = 'the shared directory does not answer, see storage-answers';
+
+/** What is on the shared directory: not where it is mounted on the other node only, or does not answer, which has a check of its own. */
+export function theStorage(look: Pick<Look, 'settings' | 'storage' | 'cluster' | 'role'>): StorageFacts {
+  theSettings(look);
+  const storage = seen(look.storage);
+  if (!storage) throw new NotApplicable(storageSilent);
+  const cib = seen(look.cluster)?.cib;
+  const elsewhere = look.role !== 'active' && !storage.manifest && cib && orderOf(cib, groupId) !== undefined;
+  if (elsewhere) throw new NotApplicable('the cluster mounts it where the management node runs');
+  return storage;
+}
+
+/** The cluster: not where there is none, or where it does not answer, which has a check of its own. */
+export function theCluster({ cluster }: Look): Cluster {
+  if (!('known' in cluster)) throw new NotApplicable('the cluster does not answer, see cluster-running');
+  if (cluster.known) return cluster.known;
+  throw new NotApplicable('this node has no cluster software');
+}
+
+/** The cluster, with the group registered. */
+export function registeredCluster(look: Look): Cluster {
+  const cluster = theCluster(look);
+  if (cluster.situation.resources.length > 0) return cluster;
+  throw new NotApplicable('the group g-xcat is not registered');
+}
+
+/** Whether this node is the management node, with all that belongs to it, or the passive node: one that can become it. */
+export function isActive(look: Look): boolean {
+  if (look.role === 'active') {
+    const cluster = seen(look.cluster);
+    if (cluster && isGroupInTransition(cluster)) throw new NotApplicable('the group is starting or stopping');
+  } else if (look.role === 'plain') {
+    theSettings(look);
+    requireFinished(look);
+    registeredCluster(look);
+  }
+  return look.role === 'active';
+}
+
+export function requireActive(look: Look): void {
+  if (!isActive(look)) throw new NotApplicable('this node is not the management node');
+}
+
+/** Not in the middle of a set-up, which has a check of its own: what it is about to make is not there yet. */
+export function requireFinished({ unfinished }: Look): void {
+  if (seen(unfinished)) throw new NotApplicable('a run of xcatha-setup was interrupted, see setup-finished');
+}
+
+/** How long after a start or a probe the cluster may take to begin the next start, s. */
+const pauseSeconds = 10;
+
+/** Whether a resource of the group is just being started or stopped, or is about to. */
+export function isGroupInTransition({ cib, situation }: Cluster): boolean {
+  if (situation.resources.some(isInTransition)) return true;
+  const { resources, failures } = situation;
+  const isComplete = resources.every(({ role }) => role !== 'Stopped');
+  if (isComplete || failures.length > 0 || stoppedOnPurpose(cib).length > 0) return false;
+  const begun = operations(cib).filter(
+    ({ task, interval }) => task === 'start' || (task === 'monitor' && interval === 0),
+  );
+  return begun.some(({ ended }) => Date.now() / 1000 - ended < pauseSeconds);
+}
+
+/** Whether this node's data set was copied back to another node. */
+export function isCopiedBack({ storage, localSet }: Look): boolean {
+  return localSet !== undefined && seen(storage)?.copiedBack === localSet;
+}
