@@ -1,6 +1,6 @@
 import { lastFenced, stateIfKnown } from '../../host/fencing/node-state';
+import { requestFencing, withdrawFencingRequest } from '../../host/fencing/terminate';
 import { pacemakerRuns } from '../../host/pacemaker';
-import { failureText, run } from '../../host/programs/run';
 import { programOnStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
@@ -11,14 +11,15 @@ import { type OwnerRecord, recordPath, signPath } from './owner-record';
 import { flushReportsOf, reportsHanging } from './pendingwrites';
 
 // Taking the data over from an owner that has not released it, and may still have writes in its kernel (pendingwrites.ts). Only proof
-// counts: that node was fenced, has rebooted, or has reported a flush. Without proof it is fenced.
+// counts: that node was fenced, has rebooted, or has reported a flush. Without proof, Pacemaker is asked to fence it.
 
 const pauseMs = 500;
 /** How long a node whose storage hangs is given to flush, ms: pending writes arrive at once when the storage answers. */
 const hangingPatienceMs = 5000;
 /** The same for a node that says nothing, ms: it may be flushing, or just joining the cluster. */
 const silentPatienceMs = 20_000;
-const fencingLimitMs = 60_000;
+/** Reserved for the last query and the exit reason, ms. */
+const reportingMs = 5000;
 /** A sign of life this long after a fencing is from a later boot, s. Less may be a difference between the clocks. */
 const clockSlackSeconds = 60;
 
@@ -55,23 +56,37 @@ async function lastKnownAlive(directory: string, { node }: OwnerRecord, deadline
   return now - stamp + Math.max(claimed, sign - clockSlackSeconds);
 }
 
-/** Waits a short time for proof, then has the owner fenced. Returns the proof. @throws Failure `owned` where fencing fails; `storage-*`. */
+/**
+ * Waits for proof, and returns it. Otherwise the start requests fencing and fails: Pacemaker schedules nothing while an action is
+ * pending. It cannot be asked to fence a node that has left cleanly, so for that one the start waits as long as it can.
+ * @throws Failure `owned`, `storage-*`.
+ */
 export async function awaitRest(directory: string, owner: OwnerRecord, deadline: Deadline, log: Log): Promise<string> {
   const { node } = owner;
+  const refusal = (text: string) => new Failure('owned', `${node} may still write to the shared data${text}`);
   const whileHanging = deadline.within(hangingPatienceMs);
   const whileSilent = deadline.within(Math.min(silentPatienceMs, deadline.remaining() / 3));
-  for (;;) {
+  let wasAway = false;
+  do {
     const proof = await proofOfRest(directory, owner, deadline);
-    if (proof !== undefined) return proof;
-    if (whileSilent.passed() || (whileHanging.passed() && (await reportsHanging(node, deadline)))) break;
+    if (proof !== undefined) {
+      await withdrawFencingRequest();
+      return proof;
+    }
+    const state = await stateIfKnown(deadline);
+    const peer = state?.nodes.find(({ name }) => name === node);
+    // Pacemaker will fence it, or run the probe that reports its reboot.
+    if (peer?.unclean || (wasAway && peer?.isMember)) throw refusal('; it has just joined or left the cluster');
+    if (!peer?.isMember) {
+      wasAway = true;
+    } else if (whileSilent.passed() || (whileHanging.passed() && (await reportsHanging(node, deadline)))) {
+      if (state?.maintenanceMode || !(await requestFencing(peer.id, deadline))) break;
+      log.warning(`requested fencing of ${node}: it has neither released ${directory} nor flushed its writes`);
+      throw refusal('; Pacemaker has been asked to fence it before the next start');
+    }
     await deadline.sleep(pauseMs);
-  }
-  log.warning(`fencing ${node}: it has neither released ${directory} nor flushed its writes, which may still arrive`);
-  const result = await run('stonith_admin', ['--reboot', node], { deadline, timeoutMs: fencingLimitMs });
-  if (result.code === 0) return 'it has been fenced';
-  log.warning(failureText(result));
-  const advice = `switch it off, then stonith_admin --confirm ${node}`;
-  throw new Failure('owned', `${node} may still write to the shared data, and cannot be fenced: ${advice}`);
+  } while (deadline.remaining() > reportingMs);
+  throw refusal(`: repair its storage, or fence it with stonith_admin --reboot ${node}`);
 }
 
 /**

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { uptimeSeconds } from '../../host/clock';
+import { withdrawFencingRequest } from '../../host/fencing/terminate';
 import { withFields } from '../../host/files/json';
 import { attributeOf, deleteAttribute, setAttribute } from '../../host/node-attributes';
 import { run } from '../../host/programs/run';
@@ -78,7 +79,7 @@ export async function notePendingWrites(
   { device, hangs }: Omit<UnreleasedStop, 'at'>,
   log: Log,
 ): Promise<void> {
-  log.warning(`another node takes ${directory} over when this one has flushed its writes, or has been fenced`);
+  log.warning(`another node can take over ${directory} only after this one has flushed its writes, or has been fenced`);
   try {
     const earlier = pendingStop(directory);
     const stop: UnreleasedStop = {
@@ -102,7 +103,7 @@ export async function awaitOwnWrites(directory: string, node: string): Promise<v
   while (isLatest() && !(await flush(directory, stop))) await Deadline.in(pauseMs).sleep(pauseMs);
   if (!isLatest()) return;
   remember(nameFor('flushed', directory), stop.at);
-  await Promise.all([announceWrites(directory), deleteAttribute(hangingAttribute)]);
+  await Promise.all([announceWrites(directory), deleteAttribute(hangingAttribute), withdrawFencingRequest()]);
   await waitUntil(() => storeReport(directory, node).catch(() => false), Deadline.in(storingMs), pauseMs);
 }
 

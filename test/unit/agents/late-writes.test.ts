@@ -12,7 +12,6 @@ const data = {
 const parameters = { directory: '/shared', links: '/install' };
 const record = '/shared/.xcatha/owner.json';
 const held = { node: 'mn2', boot: 'b1', claim: 'c', since: 100, state: 'held', byCluster: true };
-const fencing = 'stonith_admin --reboot mn2';
 const claimAgeSeconds = 3600;
 
 /** What the cluster knows of mn2, whose record is still held. */
@@ -23,6 +22,9 @@ interface Peer {
   readonly history?: readonly { readonly secondsAgo: number; readonly action?: string; readonly status?: string }[];
   readonly failing?: readonly string[];
   readonly hasFencing?: boolean;
+  readonly maintenance?: boolean;
+  /** Whether it is online at each call of crm_mon; the last value stays. */
+  readonly online?: readonly boolean[];
 }
 
 async function takeOver(t: Test, peer: Peer) {
@@ -33,10 +35,12 @@ async function takeOver(t: Test, peer: Peer) {
   });
   // The clock of the file server is years behind.
   const stamps = `${1e9}\n${1e9 - claimAgeSeconds}\n`;
+  const online = [...(peer.online ?? [true])];
   const programs: Record<string, Program> = {
+    cibadmin: () => undefined,
     crm_mon: () =>
-      `<pacemaker-result><summary><cluster_options stonith-enabled="${hasFencing}"/></summary>
-      <nodes><node name="mn2" online="false" unclean="false"/></nodes></pacemaker-result>`,
+      `<pacemaker-result><summary><cluster_options stonith-enabled="${hasFencing}" maintenance-mode="${peer.maintenance}"/></summary>
+      <nodes><node name="mn2" id="2" online="${online.length > 1 ? online.shift() : online[0]}" unclean="false"/></nodes></pacemaker-result>`,
     attrd_updater: ([, name = '']) =>
       name in attributes ? `name="${name}" value="${attributes[name]}"` : { code: 105 },
     stonith_admin: ([verb]) =>
@@ -59,8 +63,19 @@ async function takeOver(t: Test, peer: Peer) {
   const mn1 = machine(t, { files, programs });
   mn1.systemd.begin('/usr/sbin/pacemakerd', 4_900_000);
   const outcome = await mn1.run(agent, 'start', { ...parameters, owner_timeout: '5s' });
-  return { ...outcome, fenced: mn1.changes().includes(fencing), owner: JSON.parse(readFileSync(record, 'utf8')).node };
+  const changes = mn1.changes();
+  t.notMatch(changes.join('\n'), /stonith_admin (?!--history)/, 'the agent itself fences no node');
+  return {
+    ...outcome,
+    requested: changes.some((change) =>
+      /^cibadmin --modify .*<node_state id="2">.* name="terminate" value="true"/.test(change),
+    ),
+    withdrawn: changes.some(isWithdrawal),
+    owner: JSON.parse(readFileSync(record, 'utf8')).node,
+  };
 }
+
+const isWithdrawal = (change: string) => /^cibadmin --delete.*xcatha-terminate/.test(change);
 
 const proofs: Readonly<Record<string, Peer>> = {
   'was fenced after its claim': { history: [{ secondsAgo: 2 }] },
@@ -76,12 +91,12 @@ const proofs: Readonly<Record<string, Peer>> = {
 
 for (const [what, peer] of Object.entries(proofs)) {
   test(`the data is taken over without fencing from a node that ${what}`, async (t) => {
-    t.match(await takeOver(t, peer), { code: 0, fenced: false, owner: 'mn1' });
+    t.match(await takeOver(t, peer), { code: 0, requested: false, owner: 'mn1' });
   });
 }
 
 const doubts: Readonly<Record<string, Peer>> = {
-  'has left the cluster, and its attributes with it': {},
+  'has stopped Pacemaker, which erases its attributes': {},
   'says that its storage hangs': { attributes: { 'xcatha-pending-writes': '1' } },
   'has restarted Pacemaker and flushed nothing': { attributes: { 'xcatha-flushed-shared': 'b1/0' } },
   'has flushed only before its claim': { attributes: { 'xcatha-flushed-shared': 'b1/50' } },
@@ -94,30 +109,45 @@ const doubts: Readonly<Record<string, Peer>> = {
     ],
   },
   'cannot be asked for its attributes': { failing: ['attrd_updater'] },
-  'is silent while crm_mon fails': { failing: ['crm_mon'] },
+  'has no fencing history that can be read': { failing: ['stonith_admin'] },
 };
 
 for (const [what, peer] of Object.entries(doubts)) {
-  test(`a node is fenced first that ${what}`, async (t) => {
-    t.match(await takeOver(t, peer), { code: 0, fenced: true, owner: 'mn1' });
+  test(`the data is not taken, and Pacemaker is asked to fence a node that ${what}`, async (t) => {
+    t.match(await takeOver(t, peer), { code: 1, reason: /^\[owned\].*asked to fence/, requested: true, owner: 'mn2' });
   });
 }
 
-test('where that fencing fails, the data is not taken', async (t) => {
-  t.match(await takeOver(t, { failing: ['stonith_admin'] }), {
-    code: 1,
-    reason: /^\[owned\].*--confirm mn2/,
-    owner: 'mn2',
+// Pacemaker ignores the request for an offline node, and would fence it when it joins again.
+const withoutRequest: Readonly<Record<string, readonly [Peer, RegExp]>> = {
+  'the node has left the cluster': [{ online: [false] }, /stonith_admin --reboot mn2$/],
+  'the node leaves meanwhile': [{ online: [true, true, false] }, /stonith_admin --reboot mn2$/],
+  'the node joins meanwhile': [{ online: [false, false, true] }, /has just joined or left/],
+  'crm_mon fails': [{ failing: ['crm_mon'] }, /stonith_admin --reboot mn2$/],
+  'the cluster is in maintenance mode': [{ maintenance: true }, /stonith_admin --reboot mn2$/],
+};
+
+for (const [what, [peer, reason]] of Object.entries(withoutRequest)) {
+  test(`the data is not taken, and no fencing is requested, when ${what}`, async (t) => {
+    t.match(await takeOver(t, peer), { code: 1, reason, requested: false, owner: 'mn2' });
   });
+}
+
+test('a request that cannot be written is reported', async (t) => {
+  t.match(await takeOver(t, { failing: ['cibadmin'] }), { code: 1, reason: /--reboot mn2$/, owner: 'mn2' });
+});
+
+test('the start that finds proof withdraws the request, so that the node is not fenced again', async (t) => {
+  t.match(await takeOver(t, { online: [false], history: [{ secondsAgo: 2 }] }), { code: 0, withdrawn: true });
 });
 
 test('without fencing a silent owner is replaced, unless it says that its storage hangs', async (t) => {
   await t.test('silent', async (t) => {
-    t.match(await takeOver(t, { hasFencing: false }), { code: 0, fenced: false, owner: 'mn1' });
+    t.match(await takeOver(t, { hasFencing: false }), { code: 0, requested: false, owner: 'mn1' });
   });
   await t.test('hanging', async (t) => {
     const peer = { hasFencing: false, attributes: { 'xcatha-pending-writes': '1' } };
-    t.match(await takeOver(t, peer), { code: 1, reason: /^\[owned\]/, fenced: false, owner: 'mn2' });
+    t.match(await takeOver(t, peer), { code: 1, reason: /^\[owned\]/, requested: false, owner: 'mn2' });
   });
 });
 
@@ -125,7 +155,7 @@ test('a stop that cannot release the record reports a flush only after one has s
   const told: string[] = [];
   const attrd_updater: Program = (args) => void (args.includes('--private') && told.push(args[3] ?? ''));
   const sync: Program = (args) => ({ code: args.length > 0 ? 1 : 0 });
-  const mn1 = machine(t, { files: data, programs: { attrd_updater, sync } });
+  const mn1 = machine(t, { files: data, programs: { attrd_updater, sync, cibadmin: () => undefined } });
   mn1.systemd.begin('/usr/sbin/pacemakerd', 4_900_000);
   await mn1.run(agent, 'start', parameters);
   writeFileSync('/proc/uptime', '2000.00 900.00\n');
@@ -136,8 +166,10 @@ test('a stop that cannot release the record reports a flush only after one has s
   t.strictSame(told, ['this-boot/0']);
 
   await awaitWritten(['/shared', 'mn1']);
+  const changes = mn1.changes();
+  t.ok(changes.some(isWithdrawal), 'a fencing that has failed so far is no longer needed');
   t.strictSame(
-    mn1.changes().filter((change) => change.startsWith('sync')),
+    changes.filter((change) => change.startsWith('sync')),
     ['sync --file-system /shared', 'sync'],
     'an error from the file system proves nothing',
   );
