@@ -39,61 +39,80 @@ const causeSeconds = 30;
 /** Why a group that is well leaves a node, by what is noticed of that. */
 const departures: Partial<Record<Notice['what'], string>> = {
   standby: 'was put in standby',
-  leaving: 'was shut down cleanly, or its cluster software was',
-  unreachable: 'did not reach the network',
+  leaving: 'was shut down cleanly, or Pacemaker was stopped there',
+  unreachable: 'could not reach the network',
 };
 
 /**
- * Reads from the cluster's history how the management node came to the node where it is active: what has failed, was fenced or was
- * asked for before it started there. Undefined where the cluster remembers no start.
+ * How the management node came to the node where it is active, as far as there is evidence: what failed, was fenced or was requested
+ * between its previous start and this one. `members`: the resources of the group, a site's own too. Undefined where no start is on record.
  */
 export function lastMove(
   history: readonly Operated[],
   fencing: readonly FencingEvent[],
   active: string,
   notices: readonly Notice[] = [],
+  members: readonly string[] = [],
 ): LastMove | undefined {
   const start = groupStarts(history, active)[0];
   if (start?.code !== 0) return undefined;
   const { since: at, exact = false } = start;
+  const own = history.filter(({ resource }) => members.includes(resource) || gains.some(([id]) => id === resource));
+  const is = (one: Operated, task: string, resource: string) => one.task === task && one.resource === resource;
   // The log has a gap before that, in which the group may have been anywhere.
   const began = notices.findLast((one) => one.what === 'began' && one.at <= at && one.at >= at - windowSeconds);
-  const before = (time: number) => time <= at && time >= (began?.at ?? at - windowSeconds);
-  const failures = history.filter((one) => one.resource.startsWith('xcat-') && hasFailed(one) && before(one.since));
-  const isStop = (one: Operated, resource: string) => one.resource === resource && one.task === 'stop';
-  // Where a start broke off half-way, or was cleaned up after that, it has not been.
+  const previous = latest(own.filter((one) => is(one, 'start', first) && one.code === 0 && one.ended < at));
+  const isRecent = (time: number) => time <= at && time >= (began?.at ?? at - windowSeconds);
+  const before = (time: number) => isRecent(time) && time >= (previous?.since ?? 0);
+  const failures = own.filter((one) => hasFailed(one) && before(one.since));
+  // A node on which the group started only in part was never the active one.
   const wasThere = (node: string) => {
-    const ends = history.filter((one) => one.resource === last && one.node === node);
-    return ends.length === 0 || ends.some((one) => isStop(one, last) && before(one.since));
+    const ends = own.filter((one) => one.resource === last && one.node === node);
+    return ends.length === 0 || ends.some((one) => one.task === 'stop' && isRecent(one.since));
   };
   const move = (from: string | undefined, why: string, beginning: readonly Moment[]): LastMove => {
     const begun = beginning.length > 0 ? beginning : [{ event: 'begun', at, exact }];
     return { at, from, to: active, why, course: [...begun, ...gainsOf(history, active, at)] };
   };
-  const stop = latest(history.filter((one) => isStop(one, first) && before(one.since) && wasThere(one.node)));
-  const here = latest(failures.filter(({ node, task }) => node === active && task !== 'start'));
+  // After a longer pause the group may have run on a node whose history is gone.
+  const mayCount = ({ node, ended }: Operated) => node !== active || ended >= at - pauseSeconds;
+  const stop = latest(
+    own.filter((one) => is(one, 'stop', first) && before(one.since) && wasThere(one.node) && mayCount(one)),
+  );
+  const here = latest(failures.filter((one) => one.node === active && one.task !== 'start' && mayCount(one)));
   // What was stopped or has failed after a fencing shows that the group ran again meanwhile.
-  const since = Math.max(at - fencingSeconds, stop?.since ?? 0, here?.since ?? 0);
-  const fenced = fencing.find(({ target, status, at: text }) => {
+  const since = Math.max(at - fencingSeconds, previous?.since ?? 0, stop?.since ?? 0, here?.since ?? 0);
+  const fenced = [...fencing, ...loggedFencing(notices)].find(({ target, status, at: text }) => {
     const ended = secondsOf(text);
     // A node of which something is known since had come back before: the start did not take anything over from it.
     const isBack = history.some((one) => one.node === target && one.since > ended && one.since <= at);
     return target !== active && status === 'success' && ended <= at && ended >= since && !isBack;
   });
-  if (fenced) return move(fenced.target, ...fencingStory(fenced, failures, notices));
+  if (fenced) return move(fenced.target, ...fencingStory(fenced, own.filter(hasFailed), notices));
   // What failed here after the stop there had come here before: it was restarted since.
   const restarted = here !== undefined && here.since > (stop?.since ?? 0);
   const elsewhere = latest(failures.filter(({ node }) => node !== active));
   // It was to leave, and came back since it could not start there.
   const cameBack = stop?.node === active && elsewhere !== undefined && elsewhere.since > stop.since;
   if (stop && !restarted && !cameBack) {
-    const [why, beginning] = departureStory(stop, active, history, failures, notices);
+    const [why, beginning] = departureStory(stop, active, own, failures, notices);
     return move(stop.node, stop.node === active ? `restarted in place: ${why}` : why, beginning);
   }
   if (here) return move(active, `restarted in place: ${failureText(here)}`, [failed(here)]);
   if (elsewhere) return move(undefined, failureText(elsewhere), [failed(elsewhere)]);
-  const when = began ? ` after Pacemaker had come up on this node (${localTime(began.at)})` : '';
-  return move(undefined, `it was started${when}; the cluster remembers nothing before that`, []);
+  const gap = began ? `before Pacemaker started on this node (${localTime(began.at)})` : 'that led to this start';
+  return move(undefined, `cause unknown: nothing is on record ${gap}`, []);
+}
+
+/** The newest first. The log keeps what `stonith_admin --cleanup --history` removes. */
+function loggedFencing(notices: readonly Notice[]): FencingEvent[] {
+  return notices
+    .toReversed()
+    .flatMap(({ what, subject: target, at, details: [action = '', by = '', client = ''] = [] }) =>
+      what === 'fenced' && action !== 'on'
+        ? [{ target, action, status: 'success', by, client, at: localTime(at) }]
+        : [],
+    );
 }
 
 /** A probe may find that it does not run (7); 190 is "degraded". */
@@ -115,15 +134,11 @@ function fencingStory(
   const at = logged?.at ?? whole;
   const isShortlyBefore = (time: number) => time <= at && time >= at - fencingSeconds;
   const lost = notices.findLast((one) => one.what === 'lost' && one.subject === target && isShortlyBefore(one.at));
-  const failure = latest(
-    failures.filter((one) => one.node === target && one.task === 'stop' && isShortlyBefore(one.ended)),
-  );
-  // One whose stop has failed is lost as well, by the fencing.
-  const ownReason = failure
-    ? failureText(failure)
-    : lost
-      ? 'the cluster had lost it (power, network, or the whole host)'
-      : 'the cluster had lost it, or a stop had failed there';
+  const isCause = ({ node, task, reason }: Operated) =>
+    (node === target && task === 'stop') || reason.startsWith(`[owned] ${target} may still write`);
+  const failure = latest(failures.filter((one) => isCause(one) && isShortlyBefore(one.ended)));
+  // A node that is fenced for a failure is lost as well, by the fencing.
+  const ownReason = failure ? failureText(failure) : lost ? 'the cluster had lost it' : 'cause unknown';
   const why = client === 'pacemaker-controld' ? ownReason : `${client} asked for it`;
   const beginning = failure ? [failed(failure)] : lost ? [{ event: 'lost', at: lost.at, exact: lost.exact }] : [];
   return [
@@ -147,27 +162,23 @@ function departureStory(
   const request = notices.findLast((one) => isCause(one.at) && requestText(one, stop.node, to) !== undefined);
   const stopped = momentOf('stopped', stop);
   if (failure && !(request && request.at > failure.ended)) return [failureText(failure), [failed(failure), stopped]];
-  const unknown =
-    stop.node === to
-      ? 'by hand, or for a change of its configuration'
-      : 'it was stopped there cleanly: moved by an administrator, its node shut down or put in standby, or after a failure that has been cleaned up since';
   return [
-    (request && requestText(request, stop.node, to)) ?? unknown,
+    (request && requestText(request, stop.node, to)) ?? `cause unknown: it was stopped cleanly on ${stop.node}`,
     [momentOf('asked', { ...asked, ended: asked.since }), stopped],
   ];
 }
 
 /** The stop with which the departure began that ended with this one: they follow one another, with no start between them. */
 function firstOf(history: readonly Operated[], next: Operated): Operated {
-  // Fencing devices and storage stop and start beside the management node.
-  const own = history.filter(({ resource, node }) => node === next.node && gains.some(([id]) => id === resource));
+  const own = history.filter(({ node }) => node === next.node);
   const before = latest(own.filter(({ task, since }) => since < next.since && (task === 'stop' || task === 'start')));
   return before?.task === 'stop' && next.since - before.ended < causeSeconds ? firstOf(history, before) : next;
 }
 
 /** How a notice explains a move; undefined where it does not. */
 function requestText({ what, subject }: Notice, from: string, to: string): string | undefined {
-  if (what === 'constraint') return `moved by an administrator (${subject})`;
+  const leadsAway = (subject.startsWith('cli-prefer-') && from !== to) || subject.endsWith(`-on-${from}`);
+  if (what === 'constraint') return leadsAway ? `moved by an administrator (${subject})` : undefined;
   if (what === 'joined') return subject === to ? `${to} had just come back` : undefined;
   return subject === from && departures[what] ? `${from} ${departures[what]}` : undefined;
 }

@@ -5,7 +5,7 @@ import { fencingGap, type Gap } from '../../cluster/fencing/gaps';
 import { type MoveConstraint, moveConstraints } from '../../cluster/state/group';
 import { failCounts, groupStarts, latest, type Operated, operations } from '../../cluster/state/history';
 import { clusterLog, emptyLog, wholeHistory } from '../../cluster/state/log';
-import { type FencingEvent, failedText, isInTransition, type NodeStatus } from '../../cluster/state/situation';
+import { failedText, isInTransition, type NodeStatus } from '../../cluster/state/situation';
 import { fencingState } from '../../host/cluster/cib';
 import { localTime, localTimeOf } from '../../host/cluster/time';
 import { readFencing } from '../../host/fencing/topology';
@@ -24,7 +24,7 @@ import { type LastMove, lastMove } from './lastmove';
 /** No status takes longer than this, ms. */
 const statusMs = 45_000;
 
-/** `running`: all resources are started on one node. `partly`: some are. `unknown`: no cluster answers. */
+/** `running`: all resources are started on one node. `partly`: some are. `unknown`: no cluster answers, or their node awaits fencing. */
 export type GroupState = 'running' | 'partly' | 'stopped' | 'unregistered' | 'unknown';
 
 /** All that the status shows. */
@@ -76,19 +76,33 @@ export function reportOf(found: StatusFacts) {
   const activeNode = situation?.activeNode;
   // Also where not all resources are started.
   const place = activeNode ?? members[0]?.node;
+  const isLost = situation?.nodes.some(({ name, unclean }) => name === place && unclean);
+  const isLeaving = isLost || members.some((member) => isStopped(member, place, history));
   const fencing = situation?.fencing ?? [];
-  const isOfNode = ({ target }: FencingEvent) => situation?.nodes.some(({ name }) => name === target) ?? false;
+  const isNode = (node: string) => situation?.nodes.some(({ name }) => name === node);
   const starts = members.flatMap(({ since }) => since ?? []);
-  const state = groupStateOf(facts);
+  const state = isLost ? 'unknown' : groupStateOf(facts);
+  const noAnswer = 'known' in cluster ? (facts ? undefined : 'no cluster software on this node') : cluster.why;
   const { failed = [], degraded = [] } = facts ? groupFailures(facts) : {};
   const { running, missing = [] } = seen(found.roleServices) ?? {};
-  const move = place === undefined ? undefined : lastMove(history, fencing.filter(isOfNode), place, log.notices);
+  const ids = members.map(({ id }) => id);
+  const notices = log.notices.filter(({ what, subject }) => what !== 'fenced' || isNode(subject));
+  const move =
+    place === undefined || isLeaving
+      ? undefined
+      : lastMove(
+          history,
+          fencing.filter(({ target }) => isNode(target)),
+          place,
+          notices,
+          ids,
+        );
   return {
     /** This node, by its name in the cluster. */
     thisNode: facts?.node,
     state,
-    /** Why the cluster cannot be asked, where it cannot. */
-    clusterProblem: 'known' in cluster ? (facts ? undefined : 'no cluster software on this node') : cluster.why,
+    /** Why the state is unknown, where it is. */
+    clusterProblem: isLost ? `it ran on ${place}, which has failed and is not yet fenced` : noAnswer,
     activeNode,
     /** When it came there: the first resource was started, in seconds since 1970. What was restarted since shows in the resources. */
     since: state === 'running' && starts.length > 0 ? Math.min(...starts) : undefined,
@@ -120,6 +134,20 @@ export function reportOf(found: StatusFacts) {
       ...(facts ? notesOf(facts, found).map((note) => inShell(note)) : []),
     ],
   };
+}
+
+/** Whether a resource is stopping, or has stopped since the group came to that node. */
+function isStopped(
+  { id, role }: { readonly id: string; readonly role: string },
+  node: string | undefined,
+  history: readonly Operated[],
+): boolean {
+  const arrival = node === undefined ? undefined : groupStarts(history, node)[0];
+  const isStop = (one: Operated) => one.resource === id && one.node === node && one.task === 'stop';
+  return (
+    role === 'Stopping' ||
+    (role === 'Stopped' && history.some((one) => isStop(one) && one.since > (arrival?.since ?? 0)))
+  );
 }
 
 /** Pacemaker keeps one failed result per resource and node, and "degraded" overwrites it. The log still has what the fail count stands for. */

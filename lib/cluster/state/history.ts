@@ -110,10 +110,15 @@ export function latest(operations: readonly Operated[]): Operated | undefined {
  */
 export function groupStarts(history: readonly Operated[], node: string): Operated[] {
   const found: Operated[] = [];
+  // A node that was fenced has no stop on record, but the group has started elsewhere since.
+  const isStartElsewhere = (one: Operated) => one.node !== node && one.task === 'start' && one.code === 0;
+  const left =
+    latest(history.filter((one) => isStartElsewhere(one) && groupResources.some(({ name }) => name === one.resource)))
+      ?.since ?? 0;
   for (const { name } of [...groupResources].reverse()) {
     const own = history.filter((one) => one.resource === name && one.node === node);
     const next = found[0]?.since ?? Number.POSITIVE_INFINITY;
-    const start = latest(own.filter(({ task, since }) => task === 'start' && since <= next));
+    const start = latest(own.filter(({ task, since }) => task === 'start' && since >= left && since <= next));
     if (start && !own.some(({ task, since }) => task === 'stop' && since > start.since)) found.unshift(start);
   }
   return found;

@@ -18,6 +18,8 @@ export interface Notice {
   readonly what: 'began' | 'joined' | 'lost' | 'fenced' | 'leaving' | 'standby' | 'unreachable' | 'constraint';
   /** The node; for a constraint, its id; empty for `began`. */
   readonly subject: string;
+  /** For `fenced`: the action, the node that did it, and who asked for it. */
+  readonly details?: readonly string[];
 }
 
 /**
@@ -91,7 +93,7 @@ const notices: readonly (readonly [Notice['what'], RegExp])[] = [
   ['began', /^Pacemaker controller successfully started()/],
   ['joined', /^Node (\S+) state is now member/],
   ['lost', /^Node (\S+) state is now lost/],
-  ['fenced', /^Peer (\S+) was terminated/],
+  ['fenced', /^Peer (\S+) was terminated \((\w+)\) by (.+?) on behalf of ([^.@: ]+)/],
   ['leaving', /^Setting shutdown\[(\S+)\].*: .* -> [1-9]/],
   ['standby', /^Setting standby\[(\S+)\].*: .* -> (?:on|true)\b/],
   // pingd: in sets that an older version has registered, or a site itself.
@@ -114,8 +116,9 @@ export function parseLog(text: string, names: ReadonlyMap<string, string>, now: 
     // Each daemon logs who has joined.
     if (daemon !== 'controld' && /^Node /.test(said)) continue;
     for (const [what, pattern] of notices) {
-      const subject = pattern.exec(said)?.[1];
-      if (subject !== undefined) found.push({ at, exact, what, subject: names.get(subject) ?? subject });
+      const [, subject, ...details] = pattern.exec(said) ?? [];
+      if (subject !== undefined)
+        found.push({ at, exact, what, subject: names.get(subject) ?? subject, ...(details.length > 0 && { details }) });
     }
   }
   return { operations: replay.done.reverse(), notices: found };

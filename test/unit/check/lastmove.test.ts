@@ -30,7 +30,7 @@ test('a node was fenced: as recorded', async (t) => {
   t.match(move, {
     from: 'mn2',
     to: 'mn1',
-    why: /^mn2 was fenced \(reboot by mn1, 2026-11-\d\d \d\d:\d\d:25\): the cluster/,
+    why: /^mn2 was fenced \(reboot by mn1, 2026-11-\d\d \d\d:\d\d:25\): cause unknown$/,
   });
 });
 
@@ -43,7 +43,7 @@ test('an administrator had it fenced, or it was long ago, or failed', async (t) 
 
 test('a node was fenced, and the group has been moved twice since: the last move is none of the fencing', async (t) => {
   const history = [operated('mn2', 'stop', at + 118), operated('mn1', 'start', at + 120)];
-  t.match(lastMove(history, [fenced], 'mn1'), { at: at + 120, from: 'mn2', why: /stopped there cleanly/ });
+  t.match(lastMove(history, [fenced], 'mn1'), { at: at + 120, from: 'mn2', why: /^cause unknown: .*stopped cleanly/ });
   const failedHere = operated('mn1', 'monitor', at + 60, { resource: 'xcat-db', code: 1 });
   t.match(lastMove([failedHere, operated('mn1', 'start', at + 70)], [fenced], 'mn1'), {
     from: 'mn1',
@@ -56,7 +56,7 @@ test('a node that was back before the start did not lose the group to it', async
   const probe = operated('mn2', 'monitor', at + 88, { code: 7 });
   t.match(lastMove([probe, operated('mn1', 'start', at + 90)], [fenced], 'mn1'), {
     from: undefined,
-    why: /remembers nothing before/,
+    why: /^cause unknown/,
   });
 });
 
@@ -76,7 +76,7 @@ test('a parameter was changed since: the cluster writes a reload down as a start
   const since = [member('xcat-shareddata', at + 1), member('xcat-db', at + 2), member('xcat-services', at + 4)];
   const history = [operated('mn2', 'stop', at - 10), operated('mn1', 'start', at + 500), ...since];
   const told = lastMove(history, [], 'mn1');
-  t.match(told, { at: at + 1, from: 'mn2', to: 'mn1', why: /stopped there cleanly/ });
+  t.match(told, { at: at + 1, from: 'mn2', to: 'mn1', why: /^cause unknown: .*stopped cleanly/ });
   t.equal(courseText(told), 'asked 0 → stopped 1 → data 12 → database 13 → DNS 15 → xcatd 15 → address ?');
   const logged = operated('mn1', 'start', at);
   t.match(lastMove([...history, logged], [], 'mn1'), { at, from: 'mn2' }, 'the log knows the true start');
@@ -85,7 +85,7 @@ test('a parameter was changed since: the cluster writes a reload down as a start
 
 test('it was stopped cleanly on the other node', async (t) => {
   const history = [operated('mn2', 'stop', at - 10), operated('mn1', 'start', at)];
-  t.match(lastMove(history, [], 'mn1'), { at, from: 'mn2', to: 'mn1', why: /stopped there cleanly/ });
+  t.match(lastMove(history, [], 'mn1'), { at, from: 'mn2', to: 'mn1', why: /^cause unknown: .*stopped cleanly/ });
   t.equal(lastMove([operated('mn2', 'stop', at - 4000), operated('mn1', 'start', at)], [], 'mn1')?.from, undefined);
   t.equal(lastMove([operated('mn2', 'stop', at + 5), operated('mn1', 'start', at)], [], 'mn1')?.from, undefined);
 });
@@ -101,7 +101,7 @@ test('it was to move, a start failed there, and it came back', async (t) => {
     why: 'start of xcat-db failed on mn2: no room [db-disk-full]',
   });
   const cleaned = lastMove([...back, last('monitor', at + 60)], [], 'mn1');
-  t.match(cleaned, { from: undefined, why: /remembers nothing before/ }, 'when that has been cleaned up');
+  t.match(cleaned, { from: undefined, why: /^cause unknown/ }, 'when that has been cleaned up');
   t.match(lastMove([...back, last('stop', at - 12)], [], 'mn1'), { from: 'mn2', why: /cleanly/ }, 'it was there');
 });
 
@@ -134,7 +134,7 @@ test('it was restarted in place, shortly after a move', async (t) => {
 });
 
 test('nothing is remembered', async (t) => {
-  t.match(lastMove([operated('mn1', 'start', at)], [], 'mn1'), { from: undefined, why: /remembers nothing/ });
+  t.match(lastMove([operated('mn1', 'start', at)], [], 'mn1'), { from: undefined, why: /^cause unknown/ });
   t.equal(lastMove([], [], 'mn1'), undefined);
   t.equal(lastMove([operated('mn1', 'start', at, { code: 1 })], [], 'mn1'), undefined);
 });
@@ -176,7 +176,7 @@ test('why and what took how long, by the log of a day', async (t) => {
       '12:47:10',
       'mn1',
       undefined,
-      /remembers nothing before/,
+      /^cause unknown/,
       'begun 0.0 → address 1.2 → data 3.3 → database 4.0 → DNS 13.7 → xcatd 13.7',
     ],
     [
@@ -218,7 +218,7 @@ test('why and what took how long, by the log of a day', async (t) => {
       '12:56:00',
       'mn1',
       'mn2',
-      /^mn2 was fenced .*: the cluster had lost it \(/,
+      /^mn2 was fenced .*: the cluster had lost it$/,
       'lost 0.0 → fenced 1.4 → address 2.7 → data 4.5 → database 4.9 → DNS 15.1 → xcatd 15.1',
     ],
   ];
@@ -243,7 +243,7 @@ test('a member that was restarted since: nobody remembers when it was up first',
 
 test('an administrator restarts it in place', async (t) => {
   const history = [operated('mn1', 'start', at + 2), operated('mn1', 'stop', at)];
-  t.match(lastMove(history, [], 'mn1'), { from: 'mn1', why: /^restarted in place: by hand/ });
+  t.match(lastMove(history, [], 'mn1'), { from: 'mn1', why: /^restarted in place: cause unknown/ });
 });
 
 test('both hosts lost their power: what the log has from before that is not the cause', async (t) => {
@@ -253,8 +253,65 @@ test('both hosts lost their power: what the log has from before that is not the 
   const earlier = [operated('mn2', 'stop', at - 140), operated('mn1', 'monitor', at - 80, { code: 1 })];
   t.match(lastMove([...earlier, operated('mn1', 'start', at)], [], 'mn1', notices), {
     from: undefined,
-    why: /^it was started after Pacemaker had come up on this node \(2026-11-25 04:06:20\)/,
+    why: /^cause unknown: .*Pacemaker started on this node \(2026-11-25 04:06:20\)/,
   });
   const since = [operated('mn2', 'stop', at + 60), operated('mn1', 'start', at + 62)];
   t.equal(lastMove([...earlier, ...since], [], 'mn1', notices)?.from, 'mn2', 'a later move is told as ever');
+});
+
+test("the failure of a site's own group member is a cause, that of an unrelated resource is none", async (t) => {
+  const failure = operated('mn2', 'monitor', at - 60, { resource: 'ldap', interval: 10_000, code: 7 });
+  const slowStop = operated('mn2', 'stop', at - 58, { resource: 'ldap', ended: at - 11 });
+  const history = [failure, slowStop, operated('mn2', 'stop', at - 10), operated('mn1', 'start', at)];
+  t.equal(lastMove(history, [], 'mn1', [], ['ldap'])?.why, 'monitor of ldap failed on mn2: return code 7');
+  t.equal(lastMove(history, [], 'mn1')?.why, 'cause unknown: it was stopped cleanly on mn2');
+});
+
+test('only a constraint that leads away from the node explains a move', async (t) => {
+  const why = (subject: string, from: string) =>
+    lastMove([operated(from, 'stop', at - 10), operated('mn1', 'start', at)], [], 'mn1', [
+      { what: 'constraint', subject, at: at - 11, exact: true },
+    ])?.why;
+  t.match(why('cli-ban-g-xcat-on-mn2', 'mn2'), /^moved by an administrator/);
+  t.match(why('cli-ban-g-xcat-on-mn3', 'mn2'), /^cause unknown/);
+  t.match(why('cli-prefer-g-xcat', 'mn1'), /^restarted in place: cause unknown/);
+});
+
+test('after the fencing history is cleaned up, the log still has the fencing', async (t) => {
+  t.match(toldAt('12:56:00', 'mn1'), {
+    from: 'mn2',
+    why: 'mn2 was fenced (reboot by mn1, 2026-12-17 12:54:41): the cluster had lost it',
+  });
+});
+
+test('without any record of the fencing, the move before it is not given as the cause', async (t) => {
+  const left = [operated('mn1', 'monitor', at - 205, { code: 1 }), operated('mn1', 'stop', at - 200)];
+  const start = operated('mn1', 'start', at);
+  t.match(lastMove([...left, start], [], 'mn1'), { from: undefined, why: /^cause unknown/ });
+  const quick = [operated('mn1', 'stop', at - 30), operated('mn2', 'start', at - 28), start];
+  t.match(lastMove(quick, [], 'mn1'), { from: undefined, why: /^cause unknown/ });
+});
+
+test('a node that was fenced for its unflushed writes was not lost first', async (t) => {
+  const reason = '[owned] mn2 may still write to the shared data; Pacemaker has been asked to fence it';
+  const request = operated('mn1', 'start', at - 20, { resource: 'xcat-shareddata', code: 1, reason });
+  const lost = { what: 'lost', subject: 'mn2', at: at - 3, exact: true } as const;
+  const stop = operated('mn1', 'stop', at - 18, { resource: 'xcat-shareddata' });
+  const move = lastMove(
+    [request, stop, operated('mn1', 'start', at)],
+    [{ ...fenced, client: 'pacemaker-controld' }],
+    'mn1',
+    [lost],
+  );
+  t.match(move?.why, /^mn2 was fenced .*may still write/);
+});
+
+test('during a takeover, the starts from an earlier time on that node do not count', async (t) => {
+  const earlier = [
+    operated('mn1', 'start', at - 700),
+    operated('mn1', 'start', at - 695, { resource: 'xcat-services' }),
+  ];
+  const between = [operated('mn2', 'start', at - 400), operated('mn2', 'stop', at - 5)];
+  t.equal(lastMove([...earlier, ...between], [], 'mn1'), undefined);
+  t.match(lastMove([...earlier, ...between, operated('mn1', 'start', at)], [], 'mn1'), { at, from: 'mn2' });
 });

@@ -218,3 +218,18 @@ test('a degraded result that a monitor has published in a node attribute counts 
   t.equal(statusCode(active), 1);
   t.same((await report({}, on('mn1'))).degraded, []);
 });
+
+test('while the group is leaving a node, the move that brought it there is not shown', async (t) => {
+  const cluster = await clusterOf();
+  const edited = async (from: RegExp, to: string) => {
+    const situation = await parseSituation(recorded('crm_mon-fenced.xml').replace(from, to));
+    return report({ cluster: { known: { ...cluster, situation } } });
+  };
+  const stopping = await edited(/(id="xcat-services"[^>]*) role="Started"/, '$1 role="Stopping"');
+  t.equal(stopping.lastMove, undefined);
+  t.ok((await edited(/(id="xcat-services"[^>]*) role="Started"/, '$1 role="Starting"')).lastMove, 'it is arriving');
+  const lost = await edited(/(<node name="mn1"[^>]*) unclean="false"/, '$1 unclean="true"');
+  t.equal(lost.lastMove, undefined);
+  t.equal(statusCode(lost), 2);
+  t.match(describeStatus(lost, plain, now), /is unknown: it ran on mn1, which has failed and is not yet fenced\n/);
+});
