@@ -11,7 +11,7 @@ const parameters = {
   ip: {
     type: 'string',
     required: true,
-    shortdesc: 'address of the management node',
+    shortdesc: 'virtual IP address',
     longdesc: 'The virtual address of the management node: the parameter ip of xcat-vip.',
     check: ipProblem,
   },
@@ -19,14 +19,14 @@ const parameters = {
     type: 'string',
     shortdesc: 'network interface',
     longdesc:
-      'Interface that carries the address, where it has the same name on all nodes. Unset: the interface whose network holds the address.',
+      'Interface for the virtual address, if it has the same name on all nodes. Default: the interface whose network contains the address.',
     check: interfaceProblem,
   },
   ping: {
     type: 'list',
     shortdesc: 'addresses that a node with a working network can reach',
     longdesc:
-      'Addresses such as that of the gateway. A node that reaches none of them counts as cut off, like one without link. Unset: only the link is checked.',
+      'Addresses such as that of the gateway. A node that reaches none of them counts as isolated, like one without a link. Default: only the link is checked.',
     check: (text) =>
       wordsOf(text)
         .map(ipProblem)
@@ -35,21 +35,21 @@ const parameters = {
   tie_delay: {
     type: 'duration',
     default: '10s',
-    shortdesc: 'head start of the management node',
+    shortdesc: 'delay before fencing a running active node',
     longdesc:
-      'How long a node waits before it fences a management node that is alive. It must be longer than any fencing delay (pcmk_delay_max) plus the time that the device takes to cut the power. Above 25s, raise pcmk_off_timeout to twice this value plus 40s. xcatha-setup raises both where the devices have delays.',
+      'How long a node waits before it fences an active node that still answers. It must be longer than any fencing delay (pcmk_delay_max) plus the time that the device takes to cut the power. Above 25s, raise pcmk_off_timeout to twice this value plus 40s. xcatha-setup raises both where the devices have delays.',
   },
 } as const satisfies ParameterTable;
 
 export const definition: FenceAgentDefinition<typeof parameters> = {
   name: 'fence_xcatha',
-  shortdesc: 'Decides which node may fence the other when they lose each other',
-  longdesc: `Fences no node itself. As the first device of a fencing level it decides whether the next device may act. A node that does not
-reach the network may not fence: it would power off a healthy node. Where two nodes have only lost each other, the management node
-fences first, unless it has just failed to stop. A management node that has crashed is fenced at once.
+  shortdesc: 'Decides which node may fence the other when they lose contact',
+  longdesc: `Fences no node itself. As the first device of a fencing level it decides whether the next device may act. A node that cannot
+reach the network may not fence: it would power off a healthy node. If two nodes have only lost contact with each other, the active node
+fences first, unless a stop has just failed there. An active node that has crashed is fenced immediately.
 
 It always refuses when the target has no fencing level, when one of its levels has no device after fence_xcatha, and when the CIB cannot
-be read: its consent would then count as the fencing itself. Running xcatha-setup again repairs the levels.
+be read: Pacemaker would otherwise take its success for a completed fencing. Running xcatha-setup again repairs the levels.
 
 Register it with pcmk_off_retries=1, so that a refusal is not retried. With several devices in a level, Pacemaker reboots a node by "off"
 and then "on"; a node that is to stay off needs pcmk_reboot_action=off on the device that cuts its power, and pcmk_on_action=monitor
@@ -103,7 +103,7 @@ export async function reasonAgainst(
   // A node that is still in the partition is fenced because a stop failed there.
   if (await isMember()) return undefined;
   if (await isDoomed()) {
-    log.info('this node is to be fenced itself: the other one fences first');
+    log.info('this node is scheduled to be fenced: waiting for the other node to fence first');
     if (await waitUntil(isMember, deadline.within(2 * patience.tie), 500)) return rejoined;
   }
   const reason = await whyCutOff();
@@ -114,7 +114,7 @@ export async function reasonAgainst(
     if (await waitUntil(isMember, deadline.within(patience.rejoin), 500)) return rejoined;
   }
   if (!(await isServedElsewhere())) return undefined;
-  log.info('the management node is alive and fences first');
+  log.info('the active node still answers: waiting for it to fence first');
   return (await waitUntil(isMember, deadline.within(patience.tie), 500)) ? rejoined : undefined;
 }
 

@@ -44,7 +44,7 @@ const parameters = {
     uniqueGroup: 'directory',
     shortdesc: 'shared directory',
     longdesc:
-      'The directory that holds the xCAT data, on storage that both nodes reach. It is mounted before this resource starts, by another resource or at boot.',
+      'The directory that holds the xCAT data, on storage that both nodes can access. It must be mounted before this resource starts, by another resource or at boot.',
     check: absolutePathProblem,
   },
   database: {
@@ -52,13 +52,13 @@ const parameters = {
     default: 'sqlite',
     oneOf: databaseEngines,
     shortdesc: 'database engine of xCAT',
-    longdesc: `xCAT's database: ${databaseEngines.join(', ')}. It decides which database directories belong to the shared set.`,
+    longdesc: `xCAT's database: ${databaseEngines.join(', ')}. It determines which database directories belong to the data set.`,
   },
   links: {
     type: 'list',
-    shortdesc: 'local paths on the shared directory',
+    shortdesc: 'paths to attach to the shared directory',
     longdesc:
-      "Local paths on the shared directory, separated by commas or blanks. Unset: /install, /etc/xcat, /root/.xcat, /tftpboot and the database's directories on this distribution (such as /var/lib/pgsql, or /var/lib/mysql and on Debian and Ubuntu /etc/mysql). The data of /install is in DIRECTORY/install, and so on.",
+      "Local paths whose data is on the shared directory, separated by commas or spaces. Default: /install, /etc/xcat, /root/.xcat, /tftpboot and the database's directories on this distribution (such as /var/lib/pgsql, or /var/lib/mysql and on Debian and Ubuntu /etc/mysql). The data of /install is in DIRECTORY/install, and so on.",
     check: absolutePathListProblem,
   },
   attach: {
@@ -74,9 +74,9 @@ const parameters = {
     default: '30s',
     reloadable: true,
     check: ownerTimeoutProblem,
-    shortdesc: 'when an inactive owner may be replaced',
+    shortdesc: 'heartbeat timeout of another owner',
     longdesc:
-      "How long the record of another owner on the shared directory must have been unchanged, by this node's own clock, before start may replace it. Where fencing is enabled, start does not wait for that: it requires that the other node has been fenced, has rebooted or has flushed its writes, and otherwise has it fenced. Without fencing it waits; if the record changes meanwhile, start goes on waiting while it has time. Set 30s or more: the monitor renews the record every 10 s, and busy storage may take another 15 s.",
+      "Without fencing: how long the heartbeat of another owner must stay unchanged, by this node's clock, before start takes the data over. With fencing, start requires instead that the other node has been fenced, has rebooted or has flushed its writes; otherwise it asks Pacemaker to fence that node, and fails. Set 30s or more: the monitor writes the heartbeat every 10 s, and busy storage may take another 15 s.",
   },
 } as const satisfies ParameterTable;
 
@@ -84,8 +84,8 @@ export const definition: AgentDefinition<typeof parameters> = {
   name: 'xcat-shareddata',
   shortdesc: 'xCAT data on a shared directory',
   longdesc: `Attaches the directories of xCAT (/install, /etc/xcat, /root/.xcat, /tftpboot) on this node to their data on a shared
-directory, all of them or none, after it has recorded this node as the owner there, so that two nodes never both use the data.
-Stop detaches them and restores what was on the local disk, even when the storage does not answer.`,
+directory, either all or none. It first records this node as the owner there, so that two nodes never use the data at the same time.
+Stop detaches them and restores the local directories, even when the storage does not respond.`,
   parameters,
   actions: [
     { name: 'start', timeout: 90 },
@@ -105,7 +105,7 @@ export const agent: Agent<typeof parameters> = { definition, actions: { start, s
 /** A path cannot lead to a directory inside itself. */
 function validate({ directory, links }: Values): string | undefined {
   const inside = links?.find((path) => `${trimSlash(directory)}/`.startsWith(`${trimSlash(path)}/`));
-  return inside && `parameter directory="${directory}": lies inside ${inside}, which is to lead to it`;
+  return inside && `parameter directory="${directory}": is inside ${inside}, one of the paths to attach`;
 }
 
 /** With a shorter time, a live owner may look dead between two of its monitors (every 10 s). */
@@ -113,14 +113,14 @@ const shortOwnerTimeoutMs = 30_000;
 
 function ownerTimeoutProblem(text: string): string | undefined {
   if ((parseDuration(text) ?? 0) >= 1000) return undefined;
-  return 'must be 1s or more: else start would take the data from a live owner';
+  return 'must be 1s or more, or start could take the data from a running owner';
 }
 
 async function start(values: Values, context: ActionContext): Promise<void> {
   const { deadline, log } = context;
   if (values.owner_timeout < shortOwnerTimeoutMs) {
     log.warning(
-      `owner_timeout is ${values.owner_timeout / 1000} s: a live owner renews its record every 10 s only (the monitor), and busy storage may take another 15 s: set 30 s or more`,
+      `owner_timeout is ${values.owner_timeout / 1000} s: an owner writes its heartbeat only every 10 s, and busy storage may take another 15 s: set 30 s or more`,
     );
   }
   const directory = trimSlash(values.directory);
@@ -198,7 +198,7 @@ async function requireSet(
 ): Promise<void> {
   const manifest = await readManifest(directory, deadline, node);
   if (!manifest) {
-    const advice = 'is it mounted? Has xcatha-setup put the data there, and come to its end?';
+    const advice = 'is it mounted? Did xcatha-setup finish?';
     throw new Failure('no-manifest', `${directory} holds no xCAT data set (no .xcatha/manifest.json); ${advice}`);
   }
   const expected = localSet();
@@ -365,7 +365,7 @@ async function pathsOutcome({ directory, attachments }: AttachedSet, depth: numb
     throw new Failure('path-detached', `no longer attached to ${directory}: ${paths}`);
   }
   const degraded = (reason: string): Outcome => ({ code: ReturnCode.degraded, id: 'path-replaced', reason });
-  const what = `replaced by newer content on this node's own disk`;
+  const what = `replaced by newer content on the local disk`;
   if (replacements.some(({ size }) => size === 'much')) {
     // The advice first: the cluster keeps 128 characters.
     return degraded(`copy ${paths} to ${directory}, then move it away: ${what}, too much for a restart to copy`);
@@ -374,7 +374,7 @@ async function pathsOutcome({ directory, attachments }: AttachedSet, depth: numb
   if (depth > 0 || replacements.some(({ isGrowing }) => isGrowing)) {
     return degraded(`${paths}: ${what}; a restart copies it into the shared data when it has not changed for 30 s`);
   }
-  const text = `${paths}: newer content on this node's own disk; this restart copies it into the shared data`;
+  const text = `${paths}: newer content on the local disk; this restart copies it into the shared data`;
   throw new Failure('path-replaced', text);
 }
 

@@ -8,11 +8,11 @@ import { painted, print, standardTerminal, type Terminal } from './terminal';
 
 const exitCodes = `
 Exit codes: 0 the management node runs; 1 it runs, and something is degraded, has failed or keeps it from failing over; 2 it does
-not run, or no cluster answers here; 3 nothing was looked at (not root, or wrong options).`;
+not run, or no cluster answers here; 3 nothing was checked (not root, or wrong options).`;
 
 /** Adds `status`: where the management node runs, since when, and how it is. */
 export function addStatusCommand(program: Command): void {
-  const description = 'show which node is the management node, since when and why, and what is degraded';
+  const description = 'show the active node, since when and why, and what is degraded';
   addLookingCommand(program, 'status', description, exitCodes, async ({ json }) => {
     const report = reportOf(await statusFacts());
     const terminal = standardTerminal(process.stdout, process.env);
@@ -88,7 +88,7 @@ function fencingLine({ at, target, action, status }: StatusReport['fencing'][num
 
 function serviceLines({ services, activeNode, thisNode }: StatusReport, terminal: Terminal): string[] {
   if (services.length === 0) {
-    return activeNode !== undefined && activeNode !== thisNode ? [`on ${activeNode}: ask there`] : [];
+    return activeNode !== undefined && activeNode !== thisNode ? [`run this command on ${activeNode} to see them`] : [];
   }
   return services.map(({ name, units, problem }) => {
     const how = problem === undefined ? painted(terminal, 'green', 'runs') : painted(terminal, 'red', problem);
@@ -99,7 +99,7 @@ function serviceLines({ services, activeNode, thisNode }: StatusReport, terminal
 function dataLines({ directory, owner, storageProblem, activeNode }: StatusReport, terminal: Terminal): string[] {
   if (directory === undefined) return [];
   if (storageProblem !== undefined) return [painted(terminal, 'red', storageProblem)];
-  const text = owner ? `${owner.state} by ${owner.node}` : 'no owner record in sight';
+  const text = owner ? `${owner.state} by ${owner.node}` : 'no owner record found';
   const isRight =
     activeNode === undefined || owner === undefined || (owner.state === 'held' && owner.node === activeNode);
   return [

@@ -207,7 +207,7 @@ function notesOf(cluster: Cluster, found: StatusFacts): string[] {
   return [
     ...[...groupObstacles(cluster), ...fencingGaps(cluster, found)].map(({ text, advice }) => `${text}: ${advice}`),
     ...(hasGivenUp
-      ? [`${commandsFor('crm resource cleanup', ids)} lets the cluster try again where it has given up`]
+      ? [`${commandsFor('crm resource cleanup', ids)} clears the fail counts, so that the cluster tries again`]
       : []),
     ...moveConstraints(cluster.cib).map((constraint) => moveText(constraint, cluster)),
     ...(next?.fit.length === 0 ? [`the management node cannot fail over: ${next.why}`] : []),

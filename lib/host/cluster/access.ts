@@ -49,7 +49,7 @@ export function toolFailure(program: string, result: CommandResult): Failure {
 
 /** A node alone gets no quorum, and Pacemaker would stop what runs. */
 export const startAdvice =
-  'systemctl start corosync pacemaker; if the management node still runs here, only after another node is back';
+  'systemctl start corosync pacemaker; if the management node still runs here, wait until another node is back';
 
 /** Reads the configuration. @throws Failure `missing-program` (5), `cluster-down` when the cluster does not answer. */
 export async function queryCib(access: ClusterAccess = {}): Promise<Cib> {

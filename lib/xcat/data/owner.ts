@@ -77,7 +77,7 @@ export async function takeOwnership(
   const written = await readOwner(directory, deadline);
   if (written?.claim !== record.claim) {
     const who = written?.node ?? 'another node';
-    throw new Failure('owned', `${who} became the owner of ${directory} in the same moment`);
+    throw new Failure('owned', `${who} became the owner of ${directory} at the same time`);
   }
 }
 
@@ -107,7 +107,7 @@ async function awaitEnd(
   if (!last || isFree(last, me)) return last;
   await requireRestAfterSilence(directory, last, areBothResources(last), deadline, log);
   log.warning(
-    `taking ${directory} over from ${last.node}: its sequence number stood still for ${ownerTimeoutMs / 1000} s`,
+    `taking ${directory} over from ${last.node}: its heartbeat has not changed for ${ownerTimeoutMs / 1000} s`,
   );
   return last;
 }
@@ -144,9 +144,11 @@ async function waitForSilence(
   };
   const seconds = ownerTimeoutMs / 1000;
   if (ownerTimeoutMs > deadline.remaining()) {
-    throw refuse(first, `and the start timeout is too short to watch it for the owner_timeout of ${seconds} s`);
+    throw refuse(first, `and the start timeout is shorter than the owner_timeout of ${seconds} s`);
   }
-  log.info(`${directory} is owned by ${first.node}, which is not known to be dead: watching it for ${seconds} s`);
+  log.info(
+    `${directory} is owned by ${first.node}, which may still be running: watching its heartbeat for ${seconds} s`,
+  );
   const pauseMs = Math.min(1000, ownerTimeoutMs / 5);
   let owner = first;
   let sequence = await readSequence(first);
@@ -160,7 +162,7 @@ async function waitForSilence(
     const next = await readSequence(now);
     if (now.claim === owner.claim && next === sequence) continue;
     if (!me.byCluster) throw refuse(now, 'which is alive');
-    if (owner === first) log.info(`${now.node} is alive, and may be letting go of ${directory}: watching it on`);
+    if (owner === first) log.info(`${now.node} is alive, and may be about to release ${directory}: still waiting`);
     [owner, sequence, silence] = [now, next, Deadline.in(ownerTimeoutMs)];
   }
   return owner;
@@ -193,7 +195,7 @@ function isHeldBy(record: OwnerRecord | undefined, me: Claimant): boolean {
 
 function lost(directory: string, me: Claimant, record: OwnerRecord | undefined): Failure {
   const found = record ? `${record.state} by node ${record.node}` : 'gone';
-  const sign = isHeldBy(record, me) ? ', but its sign of life there was removed' : `, expected held by ${me.node}`;
+  const sign = isHeldBy(record, me) ? ', but its heartbeat file was removed' : `, expected held by ${me.node}`;
   return new Failure('owner-lost', `the owner record of ${directory} is ${found}${sign}`);
 }
 

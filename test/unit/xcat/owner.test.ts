@@ -64,7 +64,7 @@ test("taken after the owner has been silent for its timeout, by this node's own 
   await take(800);
   t.equal(clock.now(), 800);
   t.equal(read().node, 'mn1');
-  t.match(log.lines.at(-1), /^warning: taking .* over from mn2: its sequence number stood still for 0.8 s$/);
+  t.match(log.lines.at(-1), /^warning: taking .* over from mn2: its heartbeat has not changed for 0.8 s$/);
 });
 
 test('refused, naming the owner, while it is alive', async (t) => {
@@ -111,7 +111,7 @@ test('no watch is begun that the start has no time for', async (t) => {
   const { take, read } = scene(t, other);
   const failure = await failureFrom(() => take(30_000));
   t.equal(failure.id, 'owned');
-  t.match(failure.message, /mn2, and the start timeout is too short to watch it for the owner_timeout of 30 s/);
+  t.match(failure.message, /mn2, and the start timeout is shorter than the owner_timeout of 30 s/);
   t.equal(read().node, 'mn2');
 });
 
@@ -150,7 +150,7 @@ test('a record that somebody else changed is found by who reads it', async (t) =
   t.match((await failureFrom(required)).message, /is gone/);
   write({ ...me, claim: 'c', state: 'held' });
   rmSync(join(shared, '.xcatha', 'owner.alive.mn1'));
-  t.match((await failureFrom(renew)).message, /is held by node mn1, but its sign of life there was removed/);
+  t.match((await failureFrom(renew)).message, /is held by node mn1, but its heartbeat file was removed/);
 });
 
 test('what is not ours, or not ours any more, is not renewed', async (t) => {
