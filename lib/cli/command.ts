@@ -86,7 +86,7 @@ export function addLookingCommand(
 async function asRoot(name: string, work: () => Promise<number>): Promise<number> {
   const say = (text: string) => process.stderr.write(`xcatha-setup: ${text}\n`);
   if (process.getuid?.() !== 0) {
-    say(`${name} reads what only root may see (the cluster, the shared directory, xCAT's certificate): run it as root`);
+    say(`${name} needs access to the cluster, the shared directory and xCAT's certificate: run it as root`);
     return notLooked;
   }
   try {

@@ -15,19 +15,19 @@ const program = 'xcatha-failover';
 
 const examples = `
 Examples:
-  This node becomes the management node:
+  Make this node the active node:
     xcatha-failover --activate
-  The other node becomes the management node, before this one is repaired:
+  Move the management node to the other node, for example before maintenance:
     xcatha-failover --deactivate
-  No Pacemaker runs, and mn1, which was the management node, has no power any more:
+  Take over without Pacemaker, after the active node mn1 has been powered off:
     xcatha-failover --activate --owner-is-off mn1
-  See what would be done, and do nothing:
+  Show the plan without changing anything:
     xcatha-failover --deactivate --dry-run
 
-Where Pacemaker runs, it moves the group, and the constraint is cleared when the services answer on the other node. Where none runs,
-the four resource agents are started in order or stopped in reverse, with the parameters of the set-up.
+If Pacemaker is running, it moves the group, and the move constraint is cleared once the services are up on the target node. Without
+Pacemaker, the resources are started in order or stopped in reverse order, with the parameters of the set-up.
 
-Exit codes: 0 done, or nothing to do; 1 it did not come about, and the reason says where the management node is; 2 refused,
+Exit codes: 0 done, or nothing to do; 1 the move failed (the message names the active node); 2 refused,
 nothing was changed.`;
 
 /** The program xcatha-failover. Returns its exit code. */
@@ -37,7 +37,7 @@ export function runFailover(args: readonly string[]): Promise<number> {
 
 /** Its command line. */
 export function failoverCommand(): Command {
-  const description = 'Makes this node the xCAT management node, or gives that role to the other node.';
+  const description = 'Moves the xCAT management node to this node, or away from it.';
   const command = newProgram(program, '-a|-d [options]', description, examples);
   return addOptions(command, 'failover').action(async (texts: OptionTexts) => {
     process.exitCode = await failOver(texts);
@@ -51,14 +51,14 @@ async function failOver(texts: OptionTexts): Promise<number> {
     const direction = directionOf(options);
     for (const { option, problem } of textProblems(options)) throw refusal(`${flagsOf(option)}: ${problem}`);
     if (options.ownerIsOff !== undefined && direction === 'deactivate') {
-      throw refusal('--owner-is-off goes with --activate: it says whose data may be taken');
+      throw refusal('--owner-is-off can only be used with --activate');
     }
     await alone(async () => {
       const way = await planFailover(direction, options);
       for (const problem of disagreements(options, way.parameters))
-        throw refusal(`${problem}: leave it out, or correct it`);
+        throw refusal(`${problem}: omit the option, or correct it`);
       if (options.ownerIsOff !== undefined && pacemakerRuns()) {
-        warn(program, '--owner-is-off has no effect while Pacemaker runs: the cluster goes by its own fencing');
+        warn(program, '--owner-is-off has no effect while Pacemaker runs: the cluster relies on fencing');
       }
       if (options.dryRun || way.plan.length === 0) {
         print(`${[...way.plan, ...(way.plan.length > 0 ? [] : [`nothing to do: ${way.standing}`])].join('\n')}\n`);

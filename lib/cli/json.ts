@@ -61,7 +61,7 @@ export class JsonReporter implements Reporter {
 
   undoing(title: string): void {
     this.takenBack.push(title);
-    this.log(`taking back: ${title}`);
+    this.log(`rolling back: ${title}`);
   }
 
   say(remark: string): void {
@@ -107,7 +107,7 @@ export function planAsJson({ context, checked, warnings }: Prepared): string {
 
 /** The same where xCAT is to be installed first: the rest is not known before. */
 export function installAsJson(install: PlanLine): string {
-  const warnings = ['what follows depends on that xCAT'];
+  const warnings = ['the remaining steps are planned after xCAT is installed'];
   return text({ node: null, mode: null, changes: true, warnings, steps: [planned(install)], takes: null });
 }
 

@@ -59,7 +59,7 @@ export class ProgressReporter implements Reporter {
 
   undoing(title: string): void {
     this.stopClock();
-    this.line(`taking back: ${title}`);
+    this.line(`rolling back: ${title}`);
   }
 
   warn(text: string): void {

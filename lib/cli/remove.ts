@@ -29,7 +29,7 @@ export function addRemoveCommands(program: Command): void {
       .action((flags: Options) => guarded(() => run(flags)));
   };
   add('rollback', 'roll back an interrupted run', undo);
-  add('remove', 'remove the set-up: the data is copied back to the disk of the management node', remove);
+  add('remove', 'remove the set-up: the data is copied back to the local disk of the active node', remove);
 }
 
 async function undo({ dryRun, yes, json }: Options, stop: AbortSignal): Promise<void> {
@@ -39,15 +39,15 @@ async function undo({ dryRun, yes, json }: Options, stop: AbortSignal): Promise<
   // The document is that of a removal that has no steps of its own.
   if (json) return tellAtEnd([], rollBack, (reporter, error) => removalAsJson(null, reporter, error));
   if (!unfinished) return print(plan);
-  if (!yes) await consent(plan, 'Take it back?', stop);
+  if (!yes) await consent(plan, 'Roll it back?', stop);
   const reporter = newReporter();
   await rollBack(reporter);
-  reporter.line('the unfinished run has been taken back');
+  reporter.line('the interrupted run has been rolled back');
 }
 
 /** The steps of an interrupted run that will be rolled back, as text. */
 function unfinishedText(steps: readonly string[] | undefined): string {
-  if (!steps) return 'nothing to do: no run is unfinished\n';
+  if (!steps) return 'nothing to do: there is no interrupted run\n';
   return `a run of the set-up was interrupted, to be rolled back: ${steps.join(', ')}\n`;
 }
 
@@ -71,7 +71,7 @@ async function removeForPeople(yes: boolean | undefined, stop: AbortSignal): Pro
   const unfinished = unfinishedSteps();
   const reporter = newReporter();
   if (unfinished) {
-    if (!yes) await consent(unfinishedText(unfinished), 'Take it back?', stop);
+    if (!yes) await consent(unfinishedText(unfinished), 'Roll it back?', stop);
     await rollBack(reporter);
   }
   const context = await prepareRemoval(warningLog);
@@ -81,10 +81,10 @@ async function removeForPeople(yes: boolean | undefined, stop: AbortSignal): Pro
     return;
   }
   const checked = await checkPlan(removalPlan, context);
-  if (!yes) await consent(describePlan(linesOf(checked, context)), 'Do what is marked [to do]?', stop);
-  reporter.line(`${context.node} leaves the management node`);
+  if (!yes) await consent(describePlan(linesOf(checked, context)), 'Run the steps marked [to do]?', stop);
+  reporter.line(`removing the set-up from ${context.node}`);
   await performRemoval(checked, context, reporter, stop);
-  reporter.line('done; on the other node, if it is set up too: xcatha-setup remove');
+  reporter.line('done; if the other node is still set up, run xcatha-setup remove there too');
 }
 
 async function removeForMachines(stop: AbortSignal): Promise<void> {

@@ -24,19 +24,19 @@ export async function guarded(work: () => Promise<void>): Promise<void> {
 function standOf(error: unknown): readonly string[] {
   if (error instanceof Interrupted) {
     const { doneSteps } = error;
-    const advice = 'run the same command again to continue, or take it back with xcatha-setup rollback';
+    const advice = 'run the same command again to continue, or undo it with xcatha-setup rollback';
     return [`done so far: ${doneSteps.join(', ') || 'nothing'}`, ...(doneSteps.length > 0 ? [advice] : [])];
   }
   if (!(error instanceof SetupFailure)) return [];
   if (error.leftovers.length > 0) {
-    return [...error.leftovers, 'repair the cause, then take back the rest with xcatha-setup rollback'];
+    return [...error.leftovers, 'fix the cause, then undo the rest with xcatha-setup rollback'];
   }
-  return ['what was done has been taken back; repair the cause and run the same command again'];
+  return ['the run has been rolled back; fix the cause and run the same command again'];
 }
 
 /** Changes this node, as root, until `stop` is raised; nobody else does meanwhile. @throws Refusal. */
 export function changeNode(work: (stop: AbortSignal) => Promise<void>): Promise<void> {
-  if (process.getuid?.() !== 0) throw new Refusal(['it changes the host and the cluster: run it as root']);
+  if (process.getuid?.() !== 0) throw new Refusal(['this command changes the host and the cluster: run it as root']);
   const stop = interruption();
   return alone(() => work(stop));
 }
@@ -51,7 +51,7 @@ export function interruption(program = 'xcatha-setup'): AbortSignal {
   const controller = new AbortController();
   const stop = (signal: string) => {
     if (!controller.signal.aborted)
-      process.stderr.write(`\n${program}: ${signal}: the step under way is ended first\n`);
+      process.stderr.write(`\n${program}: ${signal}: stopping after the current step has finished or been undone\n`);
     controller.abort();
   };
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => stop(signal));

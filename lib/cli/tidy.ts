@@ -17,6 +17,6 @@ export async function runTidy(): Promise<number> {
     attachments.map((attachment) => ({ ...attachment, by: attach })),
     { ...noLog, warning: say },
   );
-  for (const problem of problems) say(`not put back: ${problem}`);
+  for (const problem of problems) say(`not restored: ${problem}`);
   return problems.length === 0 ? 0 : 1;
 }

@@ -79,11 +79,11 @@ async function move(found: Found, own: OwnConstraint, targets: readonly string[]
       throw error;
     }
   };
-  await stage(1, `the cluster is asked to take ${groupId} ${own.way} ${own.node}`, () => ask(own));
+  await stage(1, `the cluster is asked to move ${groupId} ${own.way} ${own.node}`, () => ask(own));
   try {
     try {
       await requireOnlyMove(own);
-      return await stage(2, `${targets.join(' or ')} takes it over`, async () => {
+      return await stage(2, `${targets.join(' or ')} takes over`, async () => {
         const now = await settled(stop);
         if (now.activeNode !== undefined && targets.includes(now.activeNode)) return now;
         throw await failed(found, now, own, targets);
@@ -94,7 +94,7 @@ async function move(found: Found, own: OwnConstraint, targets: readonly string[]
     }
   } catch (error) {
     if (!(error instanceof Failure) || error.id !== 'failover-failed') throw error;
-    show.say('the cluster puts it where it can run');
+    show.say('waiting for the cluster to start the group where it can run');
     throw new Failure('failover-failed', `${error.message}; ${standingText(own.node, await settled(stop))}`);
   }
 }
@@ -106,7 +106,7 @@ async function settled(stop: AbortSignal): Promise<Situation> {
   for (;;) {
     const rests = await clusterAtRest(deadline.remaining(), stop);
     if (stop.aborted) {
-      throw new Failure('failover-interrupted', 'interrupted; the cluster finishes what it has begun: see crm_mon -1');
+      throw new Failure('failover-interrupted', 'interrupted; the cluster finishes its transition: see crm_mon -1');
     }
     try {
       const now = await clusterSituation();
@@ -129,9 +129,9 @@ async function failed(before: Found, now: Situation, own: OwnConstraint, targets
     .filter((one) => resourceDefinitions.some(({ name }) => name === one.resource) && !isOld(one))
     .map(failedText);
   if (!moveConstraints(await queryCib()).some((constraint) => isSameMove(constraint, own))) {
-    why.push('somebody has cleared the constraint meanwhile, or moves the group elsewhere');
+    why.push('the move constraint was cleared or replaced by someone else');
   }
-  const reasons = why.length > 0 ? why.join('; ') : 'crm_mon -1 shows what the cluster waits for';
+  const reasons = why.length > 0 ? why.join('; ') : 'crm_mon -1 shows what the cluster is waiting for';
   return new Failure('failover-failed', `${targets.join(' or ')} did not become the management node: ${reasons}`);
 }
 

@@ -51,14 +51,14 @@ async function requireNoOwner({ node, parameters }: AgentSetting, ownerOff: stri
   if (!(await readManifest(directory, deadline))) {
     throw new Failure(
       'not-mounted-here',
-      `${directory} holds no data set: mount the shared storage, but only if the other node is switched off for certain, or has unmounted it; then run this again`,
+      `${directory} holds no data set: mount the shared storage, but only if you are sure that the other node is powered off or has unmounted it; then run this again`,
     );
   }
   const owner = await readOwner(directory, deadline);
   if (owner?.state !== 'held' || owner.node === claimantFor(node).node || owner.node === ownerOff) return;
   throw new Failure(
     'owner-held',
-    `${directory} is owned by ${owner.node}, and without Pacemaker it is unknown whether that node still uses it: if the cluster runs there, start it here too (systemctl start corosync pacemaker) and run this again; else run xcatha-failover --deactivate on ${owner.node}, or, where that is switched off for certain, add --owner-is-off ${owner.node} here`,
+    `${directory} is owned by ${owner.node}, and without Pacemaker it is unknown whether that node still uses it: if the cluster is running there, start it here too (systemctl start corosync pacemaker) and run this again; otherwise run xcatha-failover --deactivate on ${owner.node}, or, if you are sure that it is powered off, add --owner-is-off ${owner.node} here`,
   );
 }
 
@@ -83,7 +83,7 @@ async function actOnAll(
 ): Promise<void> {
   for (const [index, definition] of resources.entries()) {
     if (index > 0 && stop.aborted) {
-      const advice = 'run it again to continue, or the opposite command to go back';
+      const advice = 'run it again to continue, or the opposite command to undo it';
       throw new Failure('failover-interrupted', `interrupted: ${advice}`);
     }
     show.begin(index + 1, resources.length, `${action} of ${definition.name}`);
@@ -94,7 +94,7 @@ async function actOnAll(
       show.end('failed', '');
       const left = action === 'start' && (await takeBack(resources.slice(0, index + 1), record, show));
       if (!left) throw error;
-      throw new Failure('agent-failed', `${messageOf(error)}; not stopped again: ${left}`);
+      throw new Failure('agent-failed', `${messageOf(error)}; the rollback failed too: ${left}`);
     }
   }
 }

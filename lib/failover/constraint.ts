@@ -102,7 +102,7 @@ export function isAlreadyThere(node: string, resources: readonly ResourceStatus[
   const ids = missing.map(({ id }) => id);
   const cleanup = inShell(commandsFor('crm resource cleanup', ids));
   const advice = `wait until the cluster is done (crm_resource --wait), or see why with crm_mon -1, and then ${cleanup}`;
-  return new Failure('already-there', `${node} has ${groupId} already, but ${what}: ${advice}`);
+  return new Failure('already-there', `${node} already has ${groupId}, but ${what}: ${advice}`);
 }
 
 /** Two moves can begin in the same instant. Then both are given up, since the cluster cannot do both. @throws Failure `failover-failed`. */
@@ -131,7 +131,7 @@ export async function clear(own: OwnConstraint): Promise<void> {
     if (left) throw new Error(`${left.id} is still there`);
     forget(note);
   } catch (error) {
-    const advice = `until "${clearCommand(own).join(' ')}" has been done, ${groupId} cannot fail over`;
+    const advice = `${groupId} cannot fail over until you run "${clearCommand(own).join(' ')}"`;
     throw new Failure('constraint-stays', `the move constraint was not cleared (${messageOf(error)}): ${advice}`);
   }
 }

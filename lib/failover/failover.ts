@@ -35,7 +35,7 @@ export async function planFailover(direction: Direction, options: FailoverOption
 /** Keeps a second failover off this node while `work` runs. @throws Failure `locked`, `not-root` (4). */
 export async function alone<T>(work: () => Promise<T>): Promise<T> {
   if (process.getuid?.() !== 0) {
-    throw new Failure('not-root', 'it moves the management node: run it as root', ReturnCode.permission);
+    throw new Failure('not-root', 'this command moves the management node: run it as root', ReturnCode.permission);
   }
   const release = takeLock(lockFile);
   shieldCommands();
@@ -61,7 +61,7 @@ export function disagreements(texts: GroupOptionTexts, parameters: FailoverPlan[
     givenParameters(definition, options).flatMap(({ name, value }) => {
       const set = parameters[definition.name]?.[name] ?? definition.parameters[name]?.default;
       if (set === undefined || plain(name, set) === plain(name, value)) return [];
-      return [`${value} was given, and the management node has ${name} ${set}`];
+      return [`${value} was given, but the management node has ${name} ${set}`];
     }),
   );
   return [...new Set(found)];

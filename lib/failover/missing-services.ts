@@ -46,7 +46,7 @@ export async function missingHere(parameters: FailoverPlan['parameters'], deadli
 /** @throws Failure `target-incomplete` unless `missing` is empty. */
 export function refuseMissing(node: string, missing: readonly Expected[]): void {
   if (missing.length === 0) return;
-  const advice = 'install what is missing there, or add --force to move without it';
+  const advice = 'install the missing packages there, or add --force to move anyway';
   throw new Failure('target-incomplete', `${node} lacks ${packagesText(missing)}: ${advice}`);
 }
 

@@ -70,7 +70,7 @@ export function mountsPlan(tree: string, mounts: readonly Mount[] = readMounts()
 }
 
 export function leftOutText(mount: Mount): string {
-  return `leave out ${mountText(mount)}: a pseudo file system is mounted there`;
+  return `skip ${mountText(mount)}: a pseudo file system is mounted there`;
 }
 
 /** Where the copies of a node grow until they are complete. Another node's are no beginning of them: files of one size and time differ. */
@@ -87,7 +87,7 @@ export async function endOrphanCopies(directory: string): Promise<void> {
   const orphans = () => findProcesses((words) => words.startsWith('rsync ') && words.includes(place));
   for (const pid of orphans()) killProcess(pid);
   if (await waitUntil(() => orphans().length === 0, Deadline.in(smallMs))) return;
-  throw new Failure('copy-stays', `a copy from an earlier run does not end (process ${orphans().join(', ')})`);
+  throw new Failure('copy-stays', `rsync from an earlier run cannot be killed (process ${orphans().join(', ')})`);
 }
 
 /** Copies a local directory below an incoming place; one that this node does not have becomes an empty one. @throws as mirrorTree. */
@@ -155,7 +155,7 @@ export async function mirrorTree(
     stop,
   });
   const different = compare.stdout.trim().split('\n')[0];
-  if (different) throw new Error(`the copy of ${from} differs (${different}): does something still write there?`);
+  if (different) throw new Error(`the copy of ${from} differs (${different}): is something still writing to it?`);
 }
 
 /** Progress from the last line of rsync's `--info=progress2` in a piece of its output: amount, speed, remaining time. */

@@ -44,7 +44,7 @@ export class Hold {
     await deadline.sleep(settleMs);
     await requireOwnership(this.directory, this.me, deadline).catch((error: unknown) => {
       if (!(error instanceof Failure) || error.id !== 'owner-lost') throw error;
-      const why = 'a set-up on another node began at the same time and goes first';
+      const why = 'a set-up on another node started at the same time and took the shared directory first';
       throw new Failure('owned', `${why}: ${error.message}`);
     });
     this.timer = setInterval(() => {

@@ -56,9 +56,9 @@ export function startedForOldSetup(context: RemovalContext): string[] {
 export function checkOldTables(context: RemovalContext): Finding {
   const { attributes, moved } = oldMemos(context);
   const changed = attributes?.changed ?? [];
-  if (changed.length === 0 && !moved) return Finding.unneeded('nothing in its own tables was changed');
+  if (changed.length === 0 && !moved) return Finding.unneeded('its local tables were not changed');
   return Finding.todo(
-    ...(moved ? [`${cfglocFile} and ${moved.engine} as before`] : []),
+    ...(moved ? [`restore ${cfglocFile} and ${moved.engine}`] : []),
     ...changed.map(({ attribute, found }) => `${attribute}=${found || '(empty)'}`),
   );
 }
@@ -83,7 +83,7 @@ async function restoreOldDatabase(known: OldDatabase, progress: (text: string) =
   const deadline = Deadline.in(limitMs);
   if (known.hosts) await provisionFor(engine)?.close(server, known.hosts, deadline);
   if (known.created) {
-    progress(`taking the database out of ${engine}`);
+    progress(`dropping the database from ${engine}`);
     await provisionFor(engine)?.withdraw(server, deadline);
   }
   if (!server.ran) await stopUnit(server.unit, deadline, limitMs / 10);

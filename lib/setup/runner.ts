@@ -72,7 +72,7 @@ export async function performPlan(
   await journal.complete().catch((error: unknown) => {
     // No rollback for that: the set-up itself is complete.
     throw new Error(
-      `all is done, but cannot be noted: ${messageOf(error)}; repair that, and run the same command again`,
+      `all steps finished, but the journal cannot be written: ${messageOf(error)}; fix that and run the same command again`,
     );
   });
 }
@@ -86,8 +86,8 @@ export async function performRemoval(
 ): Promise<void> {
   const perform = (step: RemovalStep, running: Running) => step.run({ ...running, context });
   await runInOrder(checked, context, reporter, stop, perform, async (step, error) => {
-    if (!step || stop.aborted) return new Error('interrupted: run it again to go on');
-    const advice = 'repair the cause and run it again: it goes on there';
+    if (!step || stop.aborted) return new Error('interrupted: run the command again to continue');
+    const advice = 'fix the cause and run the command again to continue from this step';
     return new Error(`failed at: ${step.title(context)}: ${messageOf(error)}; ${advice}`);
   });
 }
@@ -141,7 +141,7 @@ export async function undoSteps(steps: readonly Step[], journal: Journal, report
       if (memo !== undefined) await step.undo?.({ ...voiceOf(reporter), memo });
       await journal.drop(step.id);
     } catch (error) {
-      leftovers.push(`not taken back: ${step.name}: ${messageOf(error)}`);
+      leftovers.push(`not rolled back: ${step.name}: ${messageOf(error)}`);
     }
   }
   return leftovers;

@@ -37,8 +37,8 @@ export async function alone<T>(work: () => Promise<T>): Promise<T> {
     release = takeLock(lockFile);
   } catch (error) {
     const runs = error instanceof Failure && error.id === 'locked';
-    if (runs) throw new Refusal([`another xcatha-setup runs: ${error.message}; wait for it to end`]);
-    throw new Refusal([`cannot write ${lockFile}: ${messageOf(error)}; make room there or make it writable`]);
+    if (runs) throw new Refusal([`another xcatha-setup is running: ${error.message}; wait for it to finish`]);
+    throw new Refusal([`cannot write ${lockFile}: ${messageOf(error)}; free some space there or make it writable`]);
   }
   shieldCommands();
   try {
@@ -70,7 +70,9 @@ export async function installMissingXcat(
   } catch (error) {
     reporter.end(stop.aborted ? 'stopped' : 'failed', stop.aborted ? '' : messageOf(error));
     if (stop.aborted) throw new Interrupted([]);
-    throw new Error(`xCAT was not installed: ${messageOf(error)}; what came of it stays, nothing else was changed`);
+    throw new Error(
+      `xCAT was not installed: ${messageOf(error)}; a partial installation may remain, nothing else was changed`,
+    );
   }
 }
 
@@ -78,12 +80,12 @@ export async function installMissingXcat(
 export async function prepare(options: SetupOptions, log: Log): Promise<Prepared> {
   const earlier = journalHere();
   if (earlier?.unfinished && essenceOf(earlier.options) !== essenceOf(options)) {
-    const advice = `run it again with those, or take it back first: xcatha-setup rollback`;
+    const advice = 'run it again with those options, or undo it first with xcatha-setup rollback';
     throw new Refusal([`an earlier run with other options (${essenceOf(earlier.options)}) was interrupted: ${advice}`]);
   }
   const context = await lookAround(options, earlier, log);
   if (context.mode === 'create' && !context.manifest && !isInstalled('rsync')) {
-    throw new Refusal(["rsync is not installed, and xCAT's data is copied with it: install the package rsync"]);
+    throw new Refusal(["rsync is not installed, but is needed to copy xCAT's data: install the package rsync"]);
   }
   const checked = await checkPlan(plan, context);
   return { context, checked, warnings: warningsOf(context) };
@@ -103,7 +105,7 @@ function journalHere(): Journal | undefined {
     throw new Refusal([messageOf(error)]);
   }
   if (!journal || !hasFormerSteps(journal)) return journal;
-  throw new Refusal(['an earlier version of xcatha was interrupted in its set-up: take that back with that version']);
+  throw new Refusal(['a set-up by an earlier version of xcatha was interrupted: roll it back with that version']);
 }
 
 /**
@@ -124,42 +126,40 @@ function warningsOf(context: SetupContext): string[] {
   const { origin, unusedNodes } = context;
   const warnings: string[] = [];
   if (takesEmptyXcat(context)) {
-    const advice = 'if your nodes are defined on another host, begin there';
-    warnings.push(
-      `the xCAT of ${context.node} has no node defined, and becomes that of the management node: ${advice}`,
-    );
+    const advice = 'if your nodes are defined on another host, run xcatha-setup there first';
+    warnings.push(`xCAT on ${context.node} has no nodes defined, and its data will become the shared data: ${advice}`);
   }
   const elsewhere = context.inventory ? leftElsewhere(context.inventory.places) : [];
   if (elsewhere.length > 0) {
-    const advice = 'mount the same there on the other node, or bring the content to where the link is';
-    warnings.push(`${elsewhere.join(', ')}: that is not copied, and the other node does not have it: ${advice}`);
+    const advice = 'mount the same storage on the other node, or replace the link with its content';
+    warnings.push(`${elsewhere.join(', ')}: this is not copied, so the other node will not have it: ${advice}`);
   }
   const unsuited = fileSystemProblem(fileSystem, database);
   if (unsuited) warnings.push(`${directory}: ${unsuited.problem}: ${fileSystemAdvice}`);
   if (context.inventory && lacksAttributes(fileSystem))
     warnings.push(
-      `${directory} is on ${fileSystem}, where neither ACLs are kept nor the capabilities of programs in the images of stateless nodes: use other storage if yours need them`,
+      `${directory} is on ${fileSystem}, which does not preserve ACLs or file capabilities: use other storage if your stateless node images need them`,
     );
   if (ownFileSystem) warnings.push(`${directory} is on ${ownFileSystem}: is the shared storage mounted?`);
   if (maskDoubt) warnings.push(maskDoubt);
   if (context.releaseWarning) warnings.push(context.releaseWarning);
   if (!options.fencing)
-    warnings.push('without fencing two nodes may write the same data: xCAT does not notice, and it is lost');
+    warnings.push('without fencing, two nodes may write the shared data at the same time and silently corrupt it');
   const hosts = readHosts();
   const [otherName] = namesOfAddress(hosts, address.ip);
   if (addressesOfName(hosts, hostname).length === 0)
     warnings.push(
       otherName === undefined
         ? `/etc/hosts has no ${hostname}: add the line "${address.ip} ${hostname}" on both nodes`
-        : `/etc/hosts calls ${address.ip} ${otherName}, not ${hostname}: is that name right? Then correct the line on both nodes`,
+        : `/etc/hosts maps ${address.ip} to ${otherName}, not ${hostname}: correct --hostname, or that line on both nodes`,
     );
   if (origin?.nodes !== undefined && unusedNodes !== undefined && unusedNodes > origin.nodes)
     warnings.push(
-      `this node's xCAT knows ${unusedNodes} nodes, that on ${directory} ${origin.nodes}: its own stays on this node's disk, unused`,
+      `the local xCAT defines ${unusedNodes} nodes, the data on ${directory} only ${origin.nodes}: the local data stays on this node's disk, unused`,
     );
   warnings.push(...context.fencingWarnings);
   const foreign = nameSettings(address, undefined, true).find((one) => one.keeper !== undefined && !isInPlace(one));
-  if (foreign) warnings.push(`${lossText(foreign)}; else the management node is shown as degraded`);
+  if (foreign) warnings.push(`${lossText(foreign)}; otherwise the management node is shown as degraded`);
   warnings.push(...differenceWarnings(context));
   const assumed = assumptions();
   if (assumed) warnings.push(assumed);
@@ -192,6 +192,6 @@ export async function rollBack(reporter: Reporter): Promise<boolean> {
   const journal = journalHere();
   if (!journal?.unfinished) return false;
   const leftovers = await undoSteps(plan, journal, reporter);
-  if (leftovers.length > 0) throw new SetupFailure('not everything could be taken back', leftovers);
+  if (leftovers.length > 0) throw new SetupFailure('the rollback is incomplete', leftovers);
   return true;
 }

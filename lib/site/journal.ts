@@ -64,7 +64,7 @@ export class Journal {
     } catch {
       // Reported below: writes are whole, so this is none of ours.
     }
-    throw new Error(`${path} is not a journal that this version of xcatha-setup understands; move it away`);
+    throw new Error(`${path} is not a journal that this version of xcatha-setup can read; move it away`);
   }
 
   /** Begins a new run in memory, after an `earlier` complete one if there was; it reaches the disk with the first step. */

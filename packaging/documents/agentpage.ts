@@ -20,7 +20,7 @@ export function agentPage(definition: AgentDefinition, reasons: string): Page {
     '.SH ACTIONS',
     ...definition.actions.flatMap(actionEntry),
     '.SH EXIT REASONS',
-    'The line that an action leaves when it does not succeed ends in one of these ids. The numbers are return codes.',
+    'The exit reason of a failed action contains one of these ids. The numbers are OCF return codes.',
     ...[definition.name, 'All agents'].flatMap((heading) => exitReasons(reasons, heading)),
   ];
   return { name, section: 7, lines };
@@ -47,7 +47,7 @@ function parameterEntry(name: string, parameter: Parameter): string[] {
     parameter.type,
     parameter.default === undefined ? undefined : `default ${parameter.default}`,
     parameter.oneOf ? `one of ${parameter.oneOf.join(', ')}` : undefined,
-    parameter.reloadable ? 'changes without a restart' : undefined,
+    parameter.reloadable ? 'reloadable' : undefined,
   ];
   const text = flowing(parameter.longdesc);
   return entry(`${bold(name)} (${plain(facts.filter((fact) => fact !== undefined).join('; '))})`, text);

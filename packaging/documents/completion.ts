@@ -26,7 +26,7 @@ export function completion(command: Command): string {
   const name = command.name();
   const commands = command.commands.map((one) => one.name());
   const cases = command.commands.map((one) => `    ${one.name()})\n${casesOf(one, '      ')}\n      ;;`);
-  return `# bash completion for ${name}: made from its command line, do not edit
+  return `# bash completion for ${name}: generated from its options, do not edit
 _${name.replace(/-/g, '_')}() {
   local current=\${COMP_WORDS[COMP_CWORD]} previous=\${COMP_WORDS[COMP_CWORD-1]} words= word command=
   for word in "\${COMP_WORDS[@]:1:COMP_CWORD-1}"; do

@@ -5,12 +5,12 @@ import { bold, entry, italic, type Page, plain } from './roff';
 
 /** What the options of the command line do not say of the file. */
 const introduction = [
-  `Options of xcatha-setup that are the same at every run may stand in ${configFile}, or in a file that --config names.`,
+  `Options of xcatha-setup can be set in ${configFile}, or in the file given with --config.`,
   'Each line is "key = value"; keys are the long options without their hyphens, and options without a value take yes or no.',
-  'A # begins a comment; single or double quotes hold a value with a # in it. Letter case does not count in keys, yes and no.',
-  'The command line wins. check and status read the file only when --config names it.',
-  `It is UTF-8, or UTF-16 with a byte order mark, has any kind of line end, and is at most ${sizeLimit.text} in size.`,
-  'The file has to belong to root and must not be writable by others; with a password in it, it should not be readable either.',
+  'A # starts a comment; quote a value that contains one. Keys and the values yes and no are case-insensitive.',
+  'The command line takes precedence. check and status read a file only if it is given with --config.',
+  `The file must be UTF-8, or UTF-16 with a byte order mark, and at most ${sizeLimit.text}. Any line endings are accepted.`,
+  'It must be owned by root and not be writable by group or others. If it contains a password, only root should be able to read it.',
 ];
 
 /** An example of the file: every key, commented out, with what the help says of it. */

@@ -18,7 +18,7 @@ export function wizard(templates: string): string {
   const options = places as unknown as GroupOptions;
   const model = buildModel(options, { storage: { id: place(storage), promoted: false } });
   const lines = [
-    '# Made from the command line of xcatha-setup and the tables of its agents: do not edit.',
+    '# Generated from the options of xcatha-setup and the parameters of the agents: do not edit.',
     'version: 2.2',
     'category: Server',
     'shortdesc: xCAT management node',
@@ -37,8 +37,8 @@ export function wizard(templates: string): string {
   return `${lines.join('\n')}\n`;
 }
 
-const longdesc = `Registers the group ${groupId}, which keeps an xCAT management node alive on two nodes. xcatha-setup, run on each of them, does this
-and all that comes before it; use this where the nodes have been prepared, and the registration is yours.`;
+const longdesc = `Registers the group ${groupId}, which keeps an xCAT management node alive on two nodes. xcatha-setup normally prepares the nodes
+and registers the group; use this wizard if the nodes are already prepared and you want to register it yourself.`;
 
 function place(name: string): string {
   return `{{${name}}}`;

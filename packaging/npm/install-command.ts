@@ -17,12 +17,12 @@ const description = `Copies the agents, commands, systemd units and manual pages
 /** Runs xcatha-install for the package's tree at `source`. Returns the exit code. */
 export function runInstall(source: string, args: readonly string[]): Promise<number> {
   const program = newProgram('xcatha-install', '[options]', description, '\nExit codes: 0 done, 1 failed, 2 refused.')
-    .option('--remove', 'remove them again; refused on a node that is set up')
+    .option('--remove', 'remove the installed files; refused on a node that is set up')
     .option(
       '--interpreter <path>',
       'the Node that runs the agents (default: /usr/bin/node, /usr/local/bin/node or this one)',
     )
-    .option('--root <directory>', 'work below this directory instead of /')
+    .option('--root <directory>', 'install under this directory instead of /')
     .action(async (flags: Flags) => {
       try {
         process.stdout.write(`${await apply(source, flags)}\n`);
@@ -40,7 +40,8 @@ async function apply(source: string, { remove, interpreter, root }: Flags): Prom
   process.umask(0o022);
   const installation = new Installation(source, resolve(root ?? '/'));
   const usr = resolve(root ?? '/', 'usr');
-  if (remove) return installation.remove() ? `removed xcatha from ${usr}` : `xcatha-install has put nothing in ${usr}`;
+  if (remove)
+    return installation.remove() ? `removed xcatha from ${usr}` : `xcatha-install has installed nothing in ${usr}`;
   const node = chooseInterpreter(interpreter);
   await installation.install(node);
   return `installed xcatha ${release} in ${usr}; the agents run with ${node}`;

@@ -57,7 +57,7 @@ export class Installation {
     if (existsSync(join(this.root, 'var/lib/xcatha/set.json'))) {
       throw new Refusal(
         'this node is set up, and the cluster would fence it if it could not stop its resources: run xcatha-setup remove first ' +
-          '(or, if this node is in no cluster any more, move /var/lib/xcatha/set.json away)',
+          '(or, if this node is no longer in a cluster, move /var/lib/xcatha/set.json away)',
       );
     }
     for (const path of [...this.installedPaths(), contentsPath]) this.delete(path);
@@ -79,7 +79,9 @@ export class Installation {
       // rpm would create its database where there is none.
       if (!existsSync(join(this.root, 'var/lib', manager))) continue;
       if (spawnSync(manager, args, { stdio: 'ignore' }).status !== 0) continue;
-      throw new Refusal(`${program} belongs to a package of ${manager}: upgrade or remove that package instead`);
+      throw new Refusal(
+        `${program} belongs to a package installed with ${manager}: upgrade or remove that package instead`,
+      );
     }
   }
 

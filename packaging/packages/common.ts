@@ -19,9 +19,9 @@ export interface Facts {
   readonly cpuCheck: string;
 }
 
-const description = `Two hosts share one xCAT management node: its address and name, its data, its database, xcatd, DNS, DHCP and consoles. xcatha has the
-resource agents with which Pacemaker moves it from one host to the other, xcatha-setup, which prepares the hosts and registers it,
-and xcatha-failover. Nothing is started by the package, and what runs goes on while it is upgraded.`;
+const description = `xcatha makes an xCAT management node highly available on two hosts: its virtual IP address and host name, data,
+database, xcatd, DNS, DHCP and consoles. The package contains the Pacemaker resource agents, xcatha-setup, which prepares the hosts and
+registers the resources, and xcatha-failover. Installing it starts no services, and upgrading it does not interrupt them.`;
 
 /** Reads them from package.json and the documents. Throws when the changelog does not begin with this version. */
 export function readFacts(top: string): Facts {
@@ -84,7 +84,7 @@ export const recommended: Readonly<Record<'deb' | 'rpm', string>> = { deb: 'crms
  */
 export const refusalToGo = `  if [ -e /var/lib/xcatha/set.json ]; then
     echo "xcatha: this node is set up: without the agents the cluster could not stop the management node and would fence it" >&2
-    echo "xcatha: run xcatha-setup remove first (or, if this node is in no cluster any more, move /var/lib/xcatha/set.json away)" >&2
+    echo "xcatha: run xcatha-setup remove first (or, if this node is no longer in a cluster, move /var/lib/xcatha/set.json away)" >&2
     exit 1
   fi`;
 

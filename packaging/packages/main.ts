@@ -10,7 +10,7 @@ import { makeRpm } from './rpm';
  */
 function main([kind, runtime, stage = '', target = '']: readonly string[]): void {
   if ((kind !== 'deb' && kind !== 'rpm') || (runtime !== 'bun' && runtime !== 'node')) {
-    throw new Error('which package? deb|rpm bun|node STAGE TARGET');
+    throw new Error('usage: deb|rpm bun|node STAGE TARGET');
   }
   const facts = readFacts('.');
   packManuals(stage);

@@ -22,7 +22,7 @@ export function makeRpm(facts: Facts, runtime: Runtime, stage: string, target: s
   const [made] = readdirSync(join(top, 'RPMS'), { recursive: true, encoding: 'utf8' }).filter((name) =>
     name.endsWith('.rpm'),
   );
-  if (!made) throw new Error(`rpmbuild has left no package in ${top}`);
+  if (!made) throw new Error(`rpmbuild produced no package in ${top}`);
   const file = join(target, made.split('/').at(-1) ?? made);
   renameSync(join(top, 'RPMS', made), file);
   return file;

@@ -31,7 +31,7 @@ export async function meetAccount(t: Test, site: Site): Promise<void> {
   await node.run(['systemctl', 'start', server.unit]);
   await node.run([...client, make]);
   const [theirs, before] = [await asked(), await wholePicture(node)];
-  await t.rejects(site.setUp('mn1'), /has xCAT's database or its account already/);
+  await t.rejects(site.setUp('mn1'), /already has xCAT's database or account/);
   t.equal(await asked(), theirs, 'the account is still theirs, and there is no database');
   t.strictSame(difference(before, await wholePicture(node)), [], 'the node is what it was');
   await node.run([...client, drop]);
@@ -53,7 +53,7 @@ export async function meetHungServer(t: Test, site: Site): Promise<void> {
     await node.run(['pkill', '-INT', '-x', 'xcatha-setup']);
   };
   const interrupting = interrupt();
-  await t.rejects(site.setUp('mn1'), /done so far: [\s\S]*take it back with xcatha-setup rollback/);
+  await t.rejects(site.setUp('mn1'), /done so far: [\s\S]*undo it with xcatha-setup rollback/);
   await interrupting;
   const ms = performance.now() - interrupted;
   t.ok(interrupted > 0 && ms < 100_000, `${Math.round(ms / 1000)} s after it was asked to stop`);
@@ -72,10 +72,7 @@ export async function meetFailedCopy(t: Test, site: Site): Promise<void> {
   const rsync = '/usr/local/sbin/rsync';
   const failing = `#!/bin/sh\ntest "$1" = --version && exec /usr/bin/rsync --version\nrm ${rsync}; echo no way >&2; exit 12\n`;
   await node.writeFile(rsync, failing, 0o755);
-  await t.rejects(
-    node.run(site.setupCommand, { timeoutMs: 300_000 }),
-    /no way[\s\S]*what was done has been taken back/,
-  );
+  await t.rejects(node.run(site.setupCommand, { timeoutMs: 300_000 }), /no way[\s\S]*the run has been rolled back/);
   t.strictSame(difference(before, await wholePicture(node)), [], 'the node is what it was, at the next boot too');
   t.equal((await node.run(['systemctl', 'is-enabled', unit])).trim(), 'enabled');
 }

@@ -137,7 +137,7 @@ test('killed when the address was there: a look tells what would be taken back, 
   t.match(await node.run([...rollback, '--dry-run']), /^a run of .* to be rolled back: .*the virtual address.*\n$/);
   // script(1) gives it a terminal.
   const asked = ['script', '--quiet', '--return', '--command', rollback.join(' '), '/dev/null'];
-  t.match(await node.exec(asked, { input: 'n\n' }), { code: 2, stdout: /Take it back\? \[y\/N\][\s\S]*not confirmed/ });
+  t.match(await node.exec(asked, { input: 'n\n' }), { code: 2, stdout: /Roll it back\? \[y\/N\][\s\S]*not confirmed/ });
   t.equal(await wholePicture(node), killed);
   t.match(JSON.parse(await node.run([...rollback, '--dry-run', '--json'])), { changes: true, takesBack: [/./] });
   t.match(JSON.parse(await node.run([...rollback, '--json'])), { changed: true, error: null, takenBack: [/./] });
@@ -159,7 +159,7 @@ test('a power cut when the data was copied: xCAT is up after the boot, and what 
   await node.boot();
   await site.lab.cluster.waitQuorate();
   t.equal(await site.xcat(node, 'tabdump', 'site'), before, 'as it was');
-  await isRefused(t, site.setupCommand, /xCAT runs on mn1 again since its data was copied: .*rollback/, 2);
+  await isRefused(t, site.setupCommand, /xCAT has been started on mn1 since its data was copied: .*rollback/, 2);
   await node.run(['xcatha-setup', 'rollback']);
   t.equal((await node.exec(['test', '-e', `${site.directory}/etc/xcat`])).code, 1, 'the copy is put aside');
   t.match(await site.xcat(node, 'lsxcatd', '-d'), /dbengine=SQLite/);
@@ -181,7 +181,10 @@ test('the plan for machines', async (t) => {
 test('begun on the host without the data: it is told, and the host that has the data does not join', async (t) => {
   const wrong = site.lab.node('mn2');
   const told = JSON.parse(await wrong.run([...site.setupCommand, '--dry-run', '--json']));
-  t.match(told, { takes: { nodes: 0 }, warnings: [/^the xCAT of mn2 has no node defined, .* begin there$/] });
+  t.match(told, {
+    takes: { nodes: 0 },
+    warnings: [/^xCAT on mn2 has no nodes defined, .* run xcatha-setup there first$/],
+  });
   // script(1) gives it a terminal.
   const command = ['script', '--quiet', '--return', '--command', site.setupCommand.join(' '), '/dev/null'];
   const asked = await wrong.exec(command, { input: 'n\n', timeoutMs: 120_000 });
@@ -189,7 +192,7 @@ test('begun on the host without the data: it is told, and the host that has the 
   t.match(await wrong.exec(site.setupCommand, { timeoutMs: 180_000 }), {
     code: 0,
     stdout: /waits for: mn1; .*\n.*if you already did, it used a different directory/,
-    stderr: /has no node defined/,
+    stderr: /has no nodes defined/,
   });
   await isRefused(t, site.setupCommand, /knows 1 node, .* mn2, none: .*remove on mn2\), .*--give-up-own-data/, 2);
   const joining = await node.exec([...site.setupCommand, '--give-up-own-data', '--dry-run']);

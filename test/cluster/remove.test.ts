@@ -104,7 +104,7 @@ test('set up again, the other node may only leave the set that it was in, and is
   const full = await mn2.exec(site.setupCommand);
   t.match(full, {
     code: 2,
-    stderr: /install, .*: the copy of a data set that xcatha-setup remove has copied back from/,
+    stderr: /install, .*: left over from a data set that xcatha-setup remove copied back/,
   });
   await mn2.run(['sh', '-c', 'mkdir /shared/old && mv "$1"/* /shared/old', 'sh', site.directory]);
   await site.setUp('mn2');

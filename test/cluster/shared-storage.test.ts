@@ -26,8 +26,8 @@ test('the set-up shows what is mounted below the data, and does not copy pseudo 
   await first.writeFile(`${image}/etc/motd`, 'image\n');
   await leaveMounts(first);
   const plan = await first.run([...site.setupCommand, '--dry-run'], limit);
-  t.match(plan, `leave out ${image}/proc (proc)`);
-  t.match(plan, `leave out ${image}/dev (`);
+  t.match(plan, `skip ${image}/proc (proc)`);
+  t.match(plan, `skip ${image}/dev (`);
   for (const { name } of site.lab.nodes) await site.setUp(name);
   active = await site.waitActive(undefined, limit.timeoutMs);
   const copied = await active.run(['find', `${directory}${image}`, '-mindepth', '1', '-printf', '%P\n']);

@@ -80,7 +80,7 @@ test('no room is left in the memory under /run', async (t) => {
   const refused = await node.exec(['xcatha-setup', 'rollback']);
   t.match(refused, {
     code: 2,
-    stderr: /^xcatha-setup: cannot write \/run\/xcatha-setup\.lock: ENOSPC.*; make room there/,
+    stderr: /^xcatha-setup: cannot write \/run\/xcatha-setup\.lock: ENOSPC.*; free some space there/,
   });
   t.equal(
     await node.run(['find', '/run', '-maxdepth', '1', '-name', 'xcatha-setup.lock*']),

@@ -54,11 +54,7 @@ export async function runAgent(
   await waitUntil(() => others().length === 0, Deadline.in(limitMs));
   const result = await run(agentFile(definition), [action], { env, timeoutMs: limitMs + graceMs });
   if (result.missing) {
-    throw new Failure(
-      'agent-failed',
-      `${agentFile(definition)} is not there: install xcatha again`,
-      ReturnCode.installed,
-    );
+    throw new Failure('agent-failed', `${agentFile(definition)} is missing: reinstall xcatha`, ReturnCode.installed);
   }
   const code = result.code as ReturnCode | undefined;
   const fine: readonly (ReturnCode | undefined)[] =

@@ -47,7 +47,7 @@ export function editDevices(wanted: readonly Device[], cib: Cib, edits: Edits): 
     const element = findResource(cib, present.id);
     if (!device || !element) continue;
     for (const [name, value] of Object.entries(device.params).filter(([name]) => !(name in present.params))) {
-      edits.changes.push(`set ${device.id} ${name}=${value}, since it is asked for "off" behind the arbiter`);
+      edits.changes.push(`set ${device.id} ${name}=${value}, because it receives "off" after the arbiter`);
       edits.merges.push(pairXml(element, 'instance_attributes', addedId(device.id, name), name, value));
     }
     if (device.providesUnfencing && !present.providesUnfencing) {

@@ -44,7 +44,7 @@ async function withTraits(fence: FenceRequest): Promise<FenceRequest> {
   const { node, agent, params } = fence;
   const traits = await inspectDevice(fence);
   if (traits === undefined) {
-    const advice = 'install it (fence-agents), or correct its name: stonith_admin --list-installed has them all';
+    const advice = 'install it (fence-agents), or correct its name (see stonith_admin --list-installed)';
     throw new Failure('fence-unknown', `--fence ${node}=${agent}: this node has no fence agent ${agent}: ${advice}`);
   }
   if (agent === 'fence_sbd' && traits.msgwaitMs === undefined) {

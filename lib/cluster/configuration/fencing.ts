@@ -62,7 +62,7 @@ export function exposedSecrets(text: string): string[] {
     .filter(([key, value]) => secretKey.test(key) && !value.startsWith('@/'))
     .map(
       ([key]) =>
-        `--fence ${parsed.node}: other users may see ${key}: put it into a file for root alone and write ${key}=@/path/of/the/file`,
+        `--fence ${parsed.node}: other users may see ${key}: put it in a file that only root can read, and write ${key}=@/path/of/the/file`,
     );
 }
 
@@ -70,7 +70,7 @@ export function exposedSecrets(text: string): string[] {
 export function strippedValues({ node, params }: FenceRequest): string[] {
   return Object.entries(params).flatMap(([key, value]) => {
     const quoted = /^".*"$/s.test(value.trimEnd()) ? ['is enclosed in double quotes'] : [];
-    const found = [...quoted, ...(value === value.trimEnd() ? [] : ['ends in a blank'])].join(' and ');
+    const found = [...quoted, ...(value === value.trimEnd() ? [] : ['ends in a space'])].join(' and ');
     return found ? [`--fence ${node}: ${key} ${found}, which the stock fence agents strip before they use it`] : [];
   });
 }
@@ -93,7 +93,7 @@ function parseFence(text: string): FenceRequest | string {
     }
     if (Object.hasOwn(params, key)) return `has ${key} twice`;
     if (passwordKey.test(key) && !value.startsWith('@/')) {
-      return `has a secret in ${key}, for everybody to see: put it into a file for root alone and write ${key}=@/path/of/the/file`;
+      return `has a secret in ${key}, where other users can see it: put it in a file that only root can read, and write ${key}=@/path/of/the/file`;
     }
     params[key] = value;
   }
@@ -112,7 +112,7 @@ export function secondDeviceProblem(texts: readonly string[]): string | undefine
   const twice = nodes.find((node, index) => nodes.indexOf(node) !== index);
   return twice === undefined
     ? undefined
-    : `names two devices for ${twice}: a second level is configured in the cluster itself`;
+    : `names two devices for ${twice}: configure a second fencing level with crm or pcs`;
 }
 
 function secretFrom(file: string): string {
@@ -137,7 +137,7 @@ export function sbdFence(read: (file: string) => string | undefined = readTextFi
   if (file === undefined) throw new Failure('fence-unknown', `--sbd: there is no ${sbdFiles.join(' and no ')}: ${way}`);
   const devices = sbdDisks(read);
   if (devices.length > 0) return { node: everyNode, agent: 'fence_sbd', params: { devices: devices.join(',') } };
-  const diskless = 'two nodes that fence themselves by their watchdogs alone need a third vote, a quorum device';
+  const diskless = 'diskless SBD on two nodes needs a quorum device';
   throw new Failure('fence-unknown', `--sbd: ${file} names no disk (SBD_DEVICE), and ${diskless}: ${way}`);
 }
 

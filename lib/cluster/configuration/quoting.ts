@@ -16,7 +16,7 @@ export function whyUnstorable(value: string): string | undefined {
   // Pacemaker 2.1 stops escaping at the first character that is not ASCII, and cuts the value off when it reads it again.
   if (/[^\0-\x7f].*[<&"]/s.test(value))
     return 'has <, & or " after a character that is not ASCII, which Pacemaker cannot store';
-  return value.toLowerCase() === '#default' ? 'is "#default", which Pacemaker takes for no value' : undefined;
+  return value.toLowerCase() === '#default' ? 'is "#default", which Pacemaker treats as unset' : undefined;
 }
 
 /** What crmsh cannot load besides: it turns non-ASCII characters into character references, and does not escape backslashes. */

@@ -20,7 +20,7 @@ export function readStorage(text: string): Storage {
   const [, id, role] = /^([A-Za-z_][\w.-]*)(:promoted)?$/.exec(text) ?? [];
   if (id === undefined) throw refuse('must be the id of a resource, or id:promoted for a promotable clone');
   const isOurs = id === 'g-xcat' || resourceDefinitions.some(({ name }) => name === id);
-  if (isOurs) throw refuse('is a part of the group itself');
+  if (isOurs) throw refuse('is part of the group itself');
   return { id, promoted: role !== undefined };
 }
 
@@ -52,13 +52,12 @@ export function fileSystemProblems({ device, fstype, mountOptions, after }: File
     );
   }
   if (mountOptions !== undefined && !/^[^\s"']+$/.test(mountOptions)) {
-    problems.push('--mount-options must be options of mount, separated by commas');
+    problems.push('--mount-options must be mount options, separated by commas');
   }
   if ((device === undefined) !== (fstype === undefined)) problems.push('--device and --fstype go together: give both');
-  if (mountOptions !== undefined && device === undefined)
-    problems.push('--mount-options is of no use without --device');
+  if (mountOptions !== undefined && device === undefined) problems.push('--mount-options requires --device');
   if (device !== undefined && after !== undefined) {
-    problems.push('--device and --after contradict each other: the one registers the storage, the other names it');
+    problems.push('--device and --after contradict each other: --after is for an existing storage resource');
   }
   return problems;
 }

@@ -38,7 +38,7 @@ export function upgradeTemplate(
     if (uses(text, tag.replace(/^\S+ |\}\}$/g, ''))) continue;
     blocksOf(current(), tag).forEach((block, nth) => {
       const at = lines.findIndex((line) => line.trim() === places[nth]);
-      const advice = 'copy it from the template that comes with xcatha';
+      const advice = 'copy it from the template shipped with xcatha';
       // The order of statements matters to pcs and in XML, but not to crm.
       if (at < 0 && format !== 'crm')
         throw new Failure('bad-template', `${file} lacks ${tag}: ${advice}`, ReturnCode.arguments);

@@ -30,16 +30,16 @@ const limitMs = 15_000;
 /** Checks that no other host has the virtual address, by ARP and not by ping alone. Changes nothing. */
 export const vipFree: Step = {
   id: 'vip-free',
-  name: 'the look for other hosts at the virtual address',
+  name: 'the duplicate address check',
   title: ({ address }) => `virtual address ${address.ip} is not in use`,
 
   async check({ address, activeOn, owner, node, registered }) {
-    if (activeOn !== undefined) return Finding.done(`it is the cluster's own, active on ${activeOn}`);
+    if (activeOn !== undefined) return Finding.done(`it is managed by the cluster, active on ${activeOn}`);
     const other = await otherHostAnswering(address.ip, address.nic, Deadline.in(limitMs));
     if (other === undefined) return Finding.done('no host answers for it');
     if (owner?.state === 'held' && owner.node !== node && !registered) {
       return Finding.impossible(
-        `${address.ip} is in use by ${owner.node}, where xcatha-setup is at work or was killed: let it finish there`,
+        `${address.ip} is in use by ${owner.node}, where xcatha-setup is running or was killed: let it finish there`,
       );
     }
     const who = other === 'unknown' ? 'another host' : `the host with hardware address ${other}`;
@@ -64,7 +64,7 @@ interface VipMemo {
 export const vip: Step<VipMemo> = {
   id: 'vip',
   name: 'the virtual address',
-  title: ({ address, hostname }) => `${address.ip} and the host name ${hostname} are here, for the time of the set-up`,
+  title: ({ address, hostname }) => `${address.ip} and the host name ${hostname} are temporarily on this node`,
 
   async check(context) {
     if (!needsActivation(context)) return Finding.unneeded('nothing on this node needs it now');
@@ -108,11 +108,11 @@ function settingNow(context: SetupContext): AgentSetting {
 /** Whatever xCAT is told from now on is written into the copy: this node's own xCAT stays as it was. */
 export const links: Step<{ readonly database: DatabaseEngine; readonly setting: AgentSetting }> = {
   id: 'links',
-  name: 'xCAT on the copy',
-  title: ({ directory }) => `xCAT works on ${directory}, for the time of the set-up`,
+  name: 'xCAT on the shared directory',
+  title: ({ directory }) => `xCAT temporarily runs on ${directory}`,
 
   async check(context) {
-    if (!needsActivation(context)) return Finding.unneeded('the cluster attaches it where the management node runs');
+    if (!needsActivation(context)) return Finding.unneeded('the cluster attaches it on the active node');
     return Finding.todo(agentCommand(shareddata, 'start'), 'start xcatd and its database');
   },
 
@@ -140,13 +140,13 @@ export const links: Step<{ readonly database: DatabaseEngine; readonly setting: 
  */
 export const deactivate: Step = {
   id: 'deactivate',
-  name: 'the end of the activation',
-  title: ({ node }) => `${node} is no management node until the cluster makes it one`,
+  name: 'the deactivation',
+  title: ({ node }) => `${node} is passive until the cluster starts the resources`,
 
   async check(context) {
     const { mode, journal } = context;
     if (isActiveHere(context)) return Finding.unneeded('the cluster runs the management node here');
-    if (mode === 'join') return Finding.unneeded('a node that joins was not activated');
+    if (mode === 'join') return Finding.unneeded('a joining node is not activated');
     if (journal.isDone('deactivate')) return Finding.done('deactivated by an earlier run');
     return Finding.todo('stop xcatd and its database', agentCommand(shareddata, 'stop'), agentCommand(xcatVip, 'stop'));
   },
@@ -169,12 +169,12 @@ export const deactivate: Step = {
  */
 export const removeLeftovers: RemovalStep = {
   id: 'role-over',
-  title: ({ node }) => `nothing of the management node is left on ${node}`,
+  title: ({ node }) => `leftovers of the management node are removed from ${node}`,
 
   async check(context) {
     const left = await leftHere(context);
     const owned = ownedUnitsNow().map((unit) => `${unit} is controlled by the cluster`);
-    if (left.length + owned.length === 0) return Finding.done('no path, name, address or unit');
+    if (left.length + owned.length === 0) return Finding.done('none found');
     const commands = left.length === 0 ? [] : stops.map((definition) => agentCommand(definition, 'stop'));
     return Finding.todo(...left, ...owned, ...commands);
   },
@@ -183,19 +183,19 @@ export const removeLeftovers: RemovalStep = {
     // Where the cluster has just stopped the management node here, little is left to do.
     const needed = (await leftHere(context)).length > 0 ? stops : [];
     for (const definition of needed) {
-      progress(`stop of ${definition.name}`);
+      progress(`stopping ${definition.name}`);
       await runAgent(definition, 'stop', settingOf(context));
     }
     await releaseUnits(ownedUnitsNow(), Deadline.in(limitMs));
     const left = await leftHere(context);
     const lasting = left.filter((text) => !text.endsWith(waits));
-    if (lasting.length > 0) throw new Error(`still there: ${lasting.join('; ')}`);
+    if (lasting.length > 0) throw new Error(`not removed: ${lasting.join('; ')}`);
     // Something has taken its place meanwhile, such as the upgrade of a package.
-    for (const text of left) warn(`${text}, but its place is taken: move away the one that is not needed`);
+    for (const text of left) warn(`${text}, but its original path is in use: move away the one that is not needed`);
   },
 };
 
-const waits = ' waits to come back';
+const waits = ' has not been restored';
 const stops = [...resourceDefinitions].reverse();
 /** Files that the management node has lines in, and the agents' notes about files of this host that they have put aside. */
 const nameFiles = ['/etc/hosts', '/etc/resolv.conf', '/etc/nsswitch.conf'];
@@ -207,10 +207,10 @@ async function leftHere({ attachments, ip }: RemovalContext): Promise<string[]> 
   const aside = attachments.map(({ path }) => asidePath(path)).filter((path) => existsSync(path));
   const edited = nameFiles.filter((path) => hasBlocks(readLocalFile(path) ?? ''));
   return [
-    ...attached.map(({ path, source }) => `${path} leads to ${source}`),
+    ...attached.map(({ path, source }) => `${path} is attached to ${source}`),
     ...aside.map((path) => `${path}${waits}`),
-    ...edited.map((path) => `${path} has lines of the management node`),
-    ...notes.filter((path) => existsSync(path)).map((path) => `${path} is there`),
+    ...edited.map((path) => `${path} has lines added by xcatha`),
+    ...notes.filter((path) => existsSync(path)).map((path) => `${path} exists`),
     ...addresses.filter((held) => sameIp(held.ip, ip)).map(({ nic }) => `${ip} is on ${nic}`),
   ];
 }

@@ -47,10 +47,10 @@ export const attributes: Step = {
     const wrong = context.inventory && (await wrongAttributes(ip, Deadline.in(lookMs)).catch(() => undefined));
     if (wrong === undefined) {
       return Finding.todo(
-        `where they are not: chdef -t site master=${ip} nameservers=${ip}; chdef -t network -o NAME tftpserver=${ip}`,
+        `if needed: chdef -t site master=${ip} nameservers=${ip}; chdef -t network -o NAME tftpserver=${ip}`,
       );
     }
-    return wrong.length === 0 ? Finding.done(`all name ${ip}`) : Finding.todo(...wrong.map(described));
+    return wrong.length === 0 ? Finding.done(`all are set to ${ip}`) : Finding.todo(...wrong.map(described));
   },
 
   async run({ context, progress, warn }) {
@@ -61,7 +61,7 @@ export const attributes: Step = {
     await renewDiscovery(warn);
     await reportBootFiles(context.address.ip, warn);
     const still = await wrongAttributes(context.address.ip);
-    if (still.length > 0) throw new Error(`xCAT has not taken: ${still.map(described).join('; ')}`);
+    if (still.length > 0) throw new Error(`xCAT did not apply: ${still.map(described).join('; ')}`);
   },
 };
 
@@ -71,7 +71,7 @@ async function renewDiscovery(warn: (text: string) => void): Promise<void> {
   const names = namesIn(discovery);
   for (const name of names.filter((each) => each.startsWith(kernel))) {
     const command = ['mknb', name.slice(kernel.length), '-c'];
-    const advice = `run ${command.join(' ')} on the management node, or new nodes will try to reach a former address`;
+    const advice = `run ${command.join(' ')} on the management node, or new nodes will try to reach the old address`;
     await make(command, Deadline.in(limitMs)).catch((error: unknown) => warn(`${messageOf(error)}; ${advice}`));
   }
 }
@@ -90,7 +90,7 @@ async function reportBootFiles(ip: string, warn: (text: string) => void): Promis
   const found = (await run('grep', args, { timeoutMs: limitMs })).stdout.split('\n').filter(Boolean);
   if (found.length === 0) return;
   warn(
-    `nodes boot or install from files that name this host itself, such as ${found[0]} (${found.length} in all): give these nodes an xcatmaster where they have none, and run nodeset again for them before the management node moves`,
+    `boot or install files contain this host's own address, such as ${found[0]} (${found.length} in total): before the first failover, set xcatmaster for those nodes if it is empty, and run nodeset for them again`,
   );
 }
 
@@ -133,19 +133,17 @@ function described(wrong: WrongAttribute): string {
 /** Makes xCAT use this node's own data and address again, wherever the virtual address was set. */
 export const ownXcat: RemovalStep = {
   id: 'own-xcat',
-  title: ({ node, ip }) => `xCAT is on ${node} under its own address, not ${ip}`,
+  title: ({ node, ip }) => `xCAT uses the address of ${node} instead of ${ip}`,
 
   async check(context) {
     if (!context.takesData) return checkOldTables(context);
     const own = await ownAddress(context);
     if (own === undefined) {
-      return Finding.impossible(
-        `${context.node} has no address of its own in the network of ${context.ip}: give it one`,
-      );
+      return Finding.impossible(`${context.node} has no address of its own in the network of ${context.ip}: add one`);
     }
     const { database } = context;
     const reached = [
-      `let xCAT into ${database} at localhost, no longer at ${context.ip}`,
+      `grant xCAT access to ${database} at localhost instead of ${context.ip}`,
       `${cfglocFile}: host=localhost`,
     ];
     return Finding.todo(

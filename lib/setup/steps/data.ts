@@ -107,11 +107,10 @@ export const data: Step<DataMemo> = {
     if (shortage) return Finding.impossible(shortage);
     const flags = flagsFor(directory).map((flag) => (flag.includes(' ') ? `'${flag}'` : flag));
     return Finding.todo(
-      `take the xCAT of ${node}: ${inventoryText(context.inventory)}`,
+      `use the xCAT data of ${node}: ${inventoryText(context.inventory)}`,
       `stop xCAT's services`,
       ...attachments.map(
-        ({ path, source }) =>
-          `rsync ${flags.join(' ')} ${path}/ ${source}/ (by way of ${incomingPlace(directory, node)})`,
+        ({ path, source }) => `rsync ${flags.join(' ')} ${path}/ ${source}/ (via ${incomingPlace(directory, node)})`,
       ),
       ...attachments.flatMap(({ path }) => mountsPlan(path)),
       `${bytesText(size.bytes)} in ${size.inodes} files; write ${directory}/.xcatha/manifest.json`,
@@ -133,7 +132,7 @@ export const data: Step<DataMemo> = {
     // The bulk of it, while xCAT still serves: what changes meanwhile is copied again.
     if (memo.moved.length === 0) {
       await copyAhead('/install', incoming, {
-        progress: (text) => progress(`copying /install beforehand: ${text}`),
+        progress: (text) => progress(`pre-copying /install: ${text}`),
         stop,
       });
     }
@@ -152,7 +151,7 @@ export const data: Step<DataMemo> = {
     }
     const paths = attachments.map((attachment) => attachment.path);
     await removeIncoming(paths, incoming);
-    progress('noting whose files there are');
+    progress('recording file owners');
     await writeOrigin(directory, await originOf(work), Deadline.in(smallMs));
     await flushStorage(directory);
     hold.require();
@@ -169,7 +168,7 @@ export const data: Step<DataMemo> = {
     const { directory, node, running, moved } = memo;
     const incoming = incomingPlace(directory, node);
     const busy = attachmentsOf(directory, moved).find((attachment) => attachmentState(attachment) === 'attached');
-    if (busy) throw new Error(`${busy.path} still leads there`);
+    if (busy) throw new Error(`${busy.path} is still attached to the shared directory`);
     await endOrphanCopies(directory);
     if (memo.testedUnit !== undefined) await stopTestedServer(memo.testedUnit);
     for (const unit of running) {
@@ -186,7 +185,7 @@ export const data: Step<DataMemo> = {
       await removeEmptyParents(path, directory);
     }
     if (!(await treeThere(directory, incoming))) return;
-    warn(`what was copied is kept in ${incoming} for the next attempt; remove it if there is none`);
+    warn(`the copied data is kept in ${incoming} for the next attempt; remove it if you do not plan one`);
   },
 };
 
@@ -194,8 +193,8 @@ export const data: Step<DataMemo> = {
 function checkCopy({ node, attachments }: SetupContext): Finding {
   const runsOnOwnData = unitProcesses(xcatdUnit).length > 0 && notAttached(attachments).length > 0;
   if (!runsOnOwnData) return Finding.done('copied by an earlier run');
-  const advice = 'take that copy back (xcatha-setup rollback), and begin anew';
-  return Finding.impossible(`xCAT runs on ${node} again since its data was copied: ${advice}`);
+  const advice = 'run xcatha-setup rollback, then start again';
+  return Finding.impossible(`xCAT has been started on ${node} since its data was copied: ${advice}`);
 }
 
 export function manifestOf({ set, database, versions, attachments }: SetupContext): Manifest {
@@ -244,7 +243,7 @@ function attachProblem(attachment: Attachment, mode: AttachMode): string | undef
   const { path } = attachment;
   // Only the administrator knows which of them is the data.
   if (existsSync(asidePath(path)) && attachmentState(attachment) === 'detached' && existsSync(path)) {
-    return `${path} and ${asidePath(path)} are both there: move away the one that is not needed`;
+    return `${path} and ${asidePath(path)} both exist: move away the one that is not needed`;
   }
   return obstacleAt(attachment, mode);
 }
@@ -261,8 +260,8 @@ function obstacleAt(attachment: Attachment, mode: AttachMode): string | undefine
 /** Another node is copying, or was killed while it did. */
 function ownerProblem({ owner, node, directory }: SetupContext): string | undefined {
   if (!owner || owner.state === 'released' || owner.node === node) return undefined;
-  const advice = `let it finish there, or run it there again; if ${owner.node} is gone for good, remove ${directory}/.xcatha`;
-  return `xcatha-setup is at work on ${directory} on node ${owner.node}, or was killed there: ${advice}`;
+  const advice = `let it finish there, or run it there again; if ${owner.node} is permanently lost, remove ${directory}/.xcatha`;
+  return `xcatha-setup is running on node ${owner.node} with ${directory}, or was killed there: ${advice}`;
 }
 
 /** Data in the places of ours that no manifest vouches for and this set-up has not put there. */
@@ -282,14 +281,14 @@ async function strangeData({ directory, attachments, journal }: SetupContext): P
     taken.push(...(await knownDirectories(directory, Deadline.in(smallMs))).map((path) => `${directory}${path}`));
   if (taken.length === 0) return undefined;
   if (live.length > 0) {
-    const leads = live.map(({ path, source }) => `${path} leads to ${source}`).join(', ');
-    return `${leads}: that is the data that xCAT works on, shared by other means; give another, empty directory, into which it is copied`;
+    const leads = live.map(({ path, source }) => `${path} points to ${source}`).join(', ');
+    return `${leads}: this is xCAT's live data, shared without xcatha; give a different, empty directory to copy it to`;
   }
   if (isFormer) {
-    const advice = 'give an empty directory, or remove it when all is well where the data is now';
-    return `${taken.join(', ')}: the copy of a data set that xcatha-setup remove has copied back from here: ${advice}`;
+    const advice = 'give an empty directory, or delete this copy once you have verified the local data';
+    return `${taken.join(', ')}: left over from a data set that xcatha-setup remove copied back to a local disk: ${advice}`;
   }
-  return `${taken.join(', ')}: there already, but not put there by xcatha-setup (no .xcatha/manifest.json): move it away, or give an empty directory`;
+  return `${taken.join(', ')}: already exists, but was not created by xcatha-setup (no .xcatha/manifest.json): move it away, or give an empty directory`;
 }
 
 const nothing: TreeSize = { bytes: 0, inodes: 0 };
@@ -315,10 +314,10 @@ async function roomProblem({ directory, node }: SetupContext, size: TreeSize): P
   const there = await treeSize(incomingPlace(directory, node), deadline).catch(() => nothing);
   const needed = size.bytes + Math.ceil(size.bytes / 20) + reserveBytes - there.bytes;
   if (free.bytes < needed) {
-    return `${directory} has ${bytesText(free.bytes)} free, xCAT's data needs ${bytesText(needed)}: make room or give a larger one`;
+    return `${directory} has ${bytesText(free.bytes)} free, xCAT's data needs ${bytesText(needed)}: free some space or use a larger file system`;
   }
   if (free.inodes !== undefined && free.inodes < size.inodes - there.inodes) {
-    return `${directory} has room for ${free.inodes} files, xCAT's data has ${size.inodes}: make room or give a larger one`;
+    return `${directory} has room for ${free.inodes} files, xCAT's data has ${size.inodes}: free some space or use a larger file system`;
   }
   return undefined;
 }
@@ -334,16 +333,16 @@ export const copyBack: RemovalStep = {
 
   async check(context) {
     const { takesData, manifest, directory, attachments, set } = context;
-    if (context.isElsewhere) return Finding.unneeded('it was copied back to the node that had it last');
-    if (!manifest && knownProgress(set)) return Finding.done('all of it has been copied');
+    if (context.isElsewhere) return Finding.unneeded('it was copied back to the last active node');
+    if (!manifest && knownProgress(set)) return Finding.done('all data has been copied');
     if (!manifest) {
       const doubt =
-        'if that is only not mounted, mount it and begin again: else xCAT goes on with its tables from before the set-up';
-      return Finding.unneeded(`${directory} holds no data of this node any more; ${doubt}`);
+        'if it is just not mounted, mount it and start again, or xCAT will use its tables from before the set-up';
+      return Finding.unneeded(`${directory} no longer holds this node's data set; ${doubt}`);
     }
-    if (!takesData) return Finding.unneeded('it is copied back to the node that had it last');
+    if (!takesData) return Finding.unneeded('it is copied back to the last active node');
     const left = pathsLeft(context);
-    if (left.length === 0) return Finding.done('all of it has been copied');
+    if (left.length === 0) return Finding.done('all data has been copied');
     const room = await localRoomProblem(context, left);
     if (room) return Finding.impossible(room);
     return Finding.todo(
@@ -351,8 +350,8 @@ export const copyBack: RemovalStep = {
         .filter(({ path }) => left.includes(path))
         .map(({ path, source }) => {
           const now = hasOwnFileSystem({ path, source })
-            ? `what differs there now goes to ${join(path, keptIn(path, set))}`
-            : `what is there now becomes ${former(path)}`;
+            ? `replaced files are saved in ${join(path, keptIn(path, set))}`
+            : `the current directory is renamed to ${former(path)}`;
           return `rsync ${source}/ ${path}/ (${now})`;
         }),
       ...attachments.flatMap(({ path, source }) =>
@@ -369,7 +368,7 @@ export const copyBack: RemovalStep = {
     const claim = (await readOwner(directory, Deadline.in(smallMs)))?.claim ?? '';
     let copied = await writeCopyProgress({ ...known, claim });
     const attached = attachments.find((attachment) => attachmentState(attachment) === 'attached');
-    if (attached) throw new Error(`${attached.path} still leads to ${attached.source}`);
+    if (attached) throw new Error(`${attached.path} is still attached to ${attached.source}`);
     // No node takes this data over any more.
     await removeRecord(reserveDirectory(directory));
     for (const { path, source } of attachments) {
@@ -428,7 +427,7 @@ async function localRoomProblem({ attachments }: RemovalContext, left: readonly 
     needed.set(disk, sum);
     const { bytes } = await freeRoom(dirname(path), deadline);
     if (bytes < sum) {
-      return `${dirname(path)} has ${bytesText(bytes)} free, xCAT's data needs ${bytesText(sum)}: make room`;
+      return `${dirname(path)} has ${bytesText(bytes)} free, xCAT's data needs ${bytesText(sum)}: free some space`;
     }
   }
   for (const { path, source } of toCopy.filter((one) => hasOwnFileSystem(one))) {
@@ -436,7 +435,7 @@ async function localRoomProblem({ attachments }: RemovalContext, left: readonly 
     if (size === undefined) continue;
     const { bytes } = await treeSize(source, deadline);
     if (bytes > size) {
-      return `the file system that this node has for ${path} has ${bytesText(size)}, the data needs ${bytesText(bytes)}: enlarge it`;
+      return `the local file system for ${path} holds ${bytesText(size)}, the data needs ${bytesText(bytes)}: enlarge it`;
     }
   }
   return undefined;

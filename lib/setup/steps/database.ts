@@ -42,24 +42,24 @@ export const database: Step<DatabaseMemo> = {
       const outside = context.isNew ? await outsideFilesProblem(context) : undefined;
       return outside === undefined ? checkAccess(context) : Finding.impossible(outside);
     }
-    if (context.journal.isDone('database') || !needsActivation(context)) return Finding.done('there by an earlier run');
+    if (context.journal.isDone('database') || !needsActivation(context)) return Finding.done('done by an earlier run');
     const refusal = context.journal.entry('database') ? undefined : await databaseProblem(context);
     if (refusal !== undefined) return Finding.impossible(refusal);
     const clients = await clientAddresses();
     if (context.engine !== context.database) {
       return Finding.todo(
         ...provisionOf(context).plan(wantedOf(context, clients)),
-        'make the tables there; systemctl stop xcatd; write the rows of SQLite into them and count them',
-        `${cfglocFile} names it; systemctl start xcatd`,
+        'create the tables; systemctl stop xcatd; copy the rows from SQLite and verify the row counts',
+        `update ${cfglocFile}; systemctl start xcatd`,
         `takes ${duration}`,
       );
     }
     if (context.database === 'sqlite') return Finding.done('/etc/xcat/*.sqlite');
     const { ip } = context.address;
     const isReached = locationNow().host === ip && (await withoutAccess(context, clients)).length === 0;
-    if (isReached) return Finding.done(`${cfglocFile} names ${ip}`);
+    if (isReached) return Finding.done(`${cfglocFile} has host=${ip}`);
     return Finding.todo(
-      `let ${context.database} listen at ${ip}, and let xCAT in from ${[ip, ...clients].join(', ')}`,
+      `make ${context.database} listen on ${ip}, and grant xCAT access from ${[ip, ...clients].join(', ')}`,
       `${cfglocFile}: host=${ip}; restart xcatd`,
     );
   },
@@ -74,7 +74,7 @@ export const database: Step<DatabaseMemo> = {
     // Of a run that was killed: the tables have moved when cfgloc says so, which is written last.
     const isThere = locationNow().engine === context.database;
     await putCfgloc(await (isThere ? leadToAddress : moveTables)(work, known, deadline));
-    progress('starting xcatd on it');
+    progress('starting xcatd');
     await startXcatd(context.database);
   },
 };
@@ -88,11 +88,11 @@ async function moveTables(
   const provision = provisionOf(context);
   const wanted = wantedOf(context, await clientAddresses());
   const names = await tableNames(deadline);
-  progress(`starting ${context.database}; all of it takes ${duration}`);
+  progress(`starting ${context.database}; the migration takes ${duration}`);
   await provision.start(known.server, deadline);
   if (!known.created && (await provision.exists(deadline))) {
     throw new Error(
-      `${context.database} has xCAT's database or its account already: drop them, or let xCAT use them first`,
+      `${context.database} already has xCAT's database or account: drop them, or switch xCAT to them first`,
     );
   }
   await note({ ...known, created: true });
@@ -118,7 +118,7 @@ async function leadToAddress(
   const wanted = { ...wantedOf(context, clients), password: parseConnection(cfgloc).password };
   await stopXcatd();
   await note({ ...known, hosts: known.hosts ?? (await provision.hosts(deadline)) });
-  progress(`letting ${context.database} be reached at ${wanted.address}`);
+  progress(`making ${context.database} listen on ${wanted.address}`);
   await provision.open(wanted, known.server, deadline);
   await provision.admit(wanted, deadline);
   return withHost(cfgloc, wanted.address);
@@ -135,7 +135,7 @@ export async function useLocalhost(
   const text = readLocalFile(cfglocFile);
   const provision = provisionFor(database);
   if (text === undefined || provision === undefined || parseCfgloc(text).host !== ip) return;
-  progress(`letting xCAT into ${database} at localhost`);
+  progress(`granting xCAT access to ${database} at localhost`);
   const deadline = Deadline.in(limitMs / 3);
   const { password } = parseConnection(text);
   // Service nodes keep their access.
@@ -166,7 +166,7 @@ async function checkAccess(context: SetupContext): Promise<Finding> {
   if (context.database === 'sqlite' || !isActiveHere(context)) return Finding.unneeded('they are in the shared data');
   const missing = await withoutAccess(context, await clientAddresses());
   if (missing.length === 0) return Finding.done('all nodes and service nodes have access');
-  return Finding.todo(`let xCAT into ${context.database} from ${missing.join(', ')}`);
+  return Finding.todo(`grant xCAT access to ${context.database} from ${missing.join(', ')}`);
 }
 
 /** Access stays even if the rest of this run fails: it is not rolled back. */

@@ -33,7 +33,7 @@ interface JoinMemo {
 /** Records this node as one of the set's nodes, on the shared directory and on its own disk. */
 export const join: Step<JoinMemo> = {
   id: 'join',
-  name: 'the joining',
+  name: 'the node record',
   title: ({ node, set, mode }) => `${node} has joined ${mode === 'create' ? 'the new data set' : `data set ${set}`}`,
 
   async check(context) {
@@ -43,7 +43,7 @@ export const join: Step<JoinMemo> = {
     const owned = mode === 'join' && !registered && isKnown && owner.state === 'held' && owner.node !== node;
     if (owned && !(await clusterVouches(owner.node, 'dead', Deadline.in(limitMs)))) {
       return Finding.impossible(
-        `xcatha-setup is still at work on ${owner.node}, or was killed there: let it finish there first; if that host is lost, try again when the cluster has fenced it`,
+        `xcatha-setup is still running on ${owner.node}, or was killed there: let it finish there first; if that host is lost, try again when the cluster has fenced it`,
       );
     }
     const { joined: _when, ...found } = records.find((record) => record.node === node) ?? {};
@@ -65,7 +65,7 @@ export const join: Step<JoinMemo> = {
     const record = { ...recordOf(context), joined: Math.floor(Date.now() / 1000) };
     await writeNodeRecord(context.directory, record, Deadline.in(limitMs));
     if (!(await readNodeRecord(context.directory, context.node, Deadline.in(limitMs))))
-      throw new Error(`${path} does not read back`);
+      throw new Error(`${path} cannot be read after it was written`);
     // At boot it starts together with Pacemaker.
     await startTrigger(retryTimer, Deadline.in(limitMs));
   },
@@ -102,7 +102,7 @@ export const leave: RemovalStep = {
     await removeRecord(nodeRecordPath(directory, node));
     if (takesData && manifest && (await treeThere(directory, manifestPath(directory)))) {
       await moveTree(manifestPath(directory), copiedBackPath(directory));
-      say(`${directory} still has its copy of the data: remove it when all is well here`);
+      say(`${directory} still has its copy of the data: delete it once you have verified xCAT on this node`);
     }
     if (takesData) await hold.release();
     await stopTrigger(retryTimer, Deadline.in(limitMs));

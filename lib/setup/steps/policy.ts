@@ -23,8 +23,8 @@ export const policy: Step<{ readonly directory: string }> = {
     if (context.journal.isDone('policy')) return Finding.done('trusted by an earlier run');
     const names = namesOf(context);
     return Finding.todo(
-      ...names.map((name) => `chdef -t policy -o 1.x name=${name} rule=trusted, unless there`),
-      "save for the other nodes: names from /etc/hosts, and root's ssh key that compute nodes accept",
+      ...names.map((name) => `chdef -t policy -o 1.x name=${name} rule=trusted, if missing`),
+      "save /etc/hosts entries and root's ssh key for the other nodes",
     );
   },
 
@@ -75,7 +75,7 @@ async function trust(context: SetupContext, progress: (text: string) => void): P
     await addTrust(rule, deadline);
   }
   const left = untrusted(await readTable('policy', deadline), names);
-  if (left.length > 0) throw new Error(`xCAT has no policy rule for ${left.join(', ')} after it was told to`);
+  if (left.length > 0) throw new Error(`xCAT has no policy rule for ${left.join(', ')} although chdef succeeded`);
 }
 
 /** The cluster's names of all nodes, this node's own host name where it is another one, and the management node's. */

@@ -51,8 +51,8 @@ export const register: Step<RegisterMemo> = {
     const isThere = registeredParameters(await queryCib({ deadline: Deadline.in(limitMs) })) !== undefined;
     if (memo === undefined && !isThere) await note({ made: true });
     const result = await registerGroup(requestOf(context), { deadline: Deadline.in(limitMs) });
-    for (const kept of result.plan.kept) say(`kept as it is: ${kept}`);
-    if (result.backup) say(`the cluster's configuration as it was: ${result.backup}`);
+    for (const kept of result.plan.kept) say(`left unchanged: ${kept}`);
+    if (result.backup) say(`backup of the previous CIB: ${result.backup}`);
   },
 
   async undo({ progress }) {
@@ -112,11 +112,10 @@ function requestOf(context: SetupContext): RegistrationRequest {
 /** Stops the group and removes it from the cluster. */
 export const removeGroup: RemovalStep = {
   id: 'unregister',
-  title: () => 'the group g-xcat is stopped and out of the cluster',
+  title: () => 'the group g-xcat is stopped and removed from the cluster',
 
   async check({ replacedBy }) {
-    if (replacedBy !== undefined)
-      return Finding.unneeded(`the group, if there is one, works on data set ${replacedBy}`);
+    if (replacedBy !== undefined) return Finding.unneeded(`the group, if it exists, uses data set ${replacedBy}`);
     const cib = await queryCib({ deadline: Deadline.in(lookMs) });
     const problem = foreignResourcesProblem(cib);
     if (problem !== undefined) return Finding.impossible(problem);
@@ -134,7 +133,7 @@ export const removeGroup: RemovalStep = {
     }
     progress('stopping g-xcat');
     const { removed, backup } = await unregister({ stopBy: Deadline.in(stopMs) });
-    say(`taken out of the cluster: ${removed.join(', ')}; its configuration as it was: ${backup ?? 'unchanged'}`);
+    say(`removed from the cluster: ${removed.join(', ')}; backup of the previous CIB: ${backup ?? 'none needed'}`);
   },
 };
 

@@ -79,7 +79,7 @@ export const services: Step<ServicesMemo> = {
     return Finding.todo(
       ...[...running].reverse().map((unit) => `systemctl stop ${unit}`),
       ...enabled.map((unit) => `systemctl disable ${unit}`),
-      ...(keeps ? ['keep the configuration of DNS, DHCP and consoles as it is on this node'] : []),
+      ...(keeps ? ["back up this node's DNS, DHCP and console configuration"] : []),
       ...(isOutdated ? ['update the systemd drop-ins of an earlier release'] : []),
     );
   },
@@ -139,12 +139,12 @@ export const ownFiles: RemovalStep = {
   title: ({ node }) => `DNS, DHCP and consoles of ${node} are configured as before the set-up`,
 
   async check({ takesData }) {
-    if (takesData) return Finding.unneeded('xCAT goes on here with what it has made');
-    if (!areFilesKept()) return Finding.unneeded('nothing was kept of them at the set-up');
+    if (takesData) return Finding.unneeded('xCAT stays on this node and keeps its configuration');
+    if (!areFilesKept()) return Finding.unneeded('the set-up made no backup of them');
     const changed = changedSinceKept();
     return changed.length === 0
-      ? Finding.done('no file has changed since')
-      : Finding.todo(...changed.map((path) => `${path} as before`));
+      ? Finding.done('no file has changed since the set-up')
+      : Finding.todo(...changed.map((path) => `restore ${path}`));
   },
 
   run: () => restoreKeptFiles(),
@@ -157,14 +157,14 @@ export const ownFiles: RemovalStep = {
  */
 export const ownServices: RemovalStep = {
   id: 'own-services',
-  title: ({ node }) => `DNS, DHCP and consoles serve under the own address of ${node}`,
+  title: ({ node }) => `DNS, DHCP and consoles use the address of ${node}`,
 
   async check({ takesData }) {
-    if (!takesData) return Finding.unneeded('xCAT does not go on here');
+    if (!takesData) return Finding.unneeded('xCAT does not stay on this node');
     return Finding.todo(
-      "keep the names in /etc/hosts and root's ssh key that compute nodes let in",
-      'makehosts, makedns, makedhcp -n and -a, makeconservercf or makegocons, for what the management node runs',
-      'let that run on here, and start at boot',
+      'keep the /etc/hosts entries and the root ssh key that compute nodes accept',
+      'makehosts, makedns, makedhcp -n and -a, makeconservercf or makegocons, for the services in use',
+      'start those services and enable them at boot',
     );
   },
 
@@ -177,7 +177,7 @@ export const ownServices: RemovalStep = {
       done.catch((error: unknown) => warn(`${what}: ${messageOf(error)}`));
     const keepKeys = async () => {
       for (const path of await keepRootKeys(roleState, log))
-        say(`root's ssh key is the one that compute nodes let in; this node's former one is ${path}`);
+        say(`root's ssh key is the one that compute nodes accept; this node's previous key is saved as ${path}`);
     };
     await tryOrWarn("root's ssh key", keepKeys());
     const site = await readSite(deadline);
@@ -189,8 +189,8 @@ export const ownServices: RemovalStep = {
       if (told === undefined && !ranBefore(service, context)) continue;
       progress(`configuring and starting ${service.name}`);
       const commands = (catalogue[service.name].making?.before ?? []).map((words) => words.join(' '));
-      const again = commands.length === 0 ? '' : ` (when that is mended, run ${commands.join(' and ')})`;
-      await tryOrWarn(`${service.name} may lack some of what xCAT knows${again}`, goOn(service, site, work, deadline));
+      const again = commands.length === 0 ? '' : ` (after fixing that, run ${commands.join(' and ')})`;
+      await tryOrWarn(`${service.name} may not be fully configured${again}`, goOn(service, site, work, deadline));
     }
   },
 };
@@ -203,7 +203,7 @@ export const ownUnits: RemovalStep = {
   async check(context) {
     const { enabled, running, idle } = unitsBefore(context);
     const lingering = idle.filter(runs);
-    if (enabled.length + running.length + lingering.length === 0) return Finding.unneeded('none did');
+    if (enabled.length + running.length + lingering.length === 0) return Finding.unneeded('none to restore');
     const atBoot = await enabledAmong(enabled);
     const commands = [
       ...enabled.filter((unit) => !atBoot.includes(unit)).map((unit) => `systemctl enable ${unit}`),
@@ -251,7 +251,7 @@ function ranBefore({ name, units }: Chosen, context: RemovalContext): boolean {
 async function goOn(service: PlainService, site: Site, { say }: Running, deadline: Deadline): Promise<void> {
   for (const unit of service.units) {
     const settings = catalogue[service.name].settings?.[unit];
-    if (settings) say(`${unit} works for xCAT by ${await configureUnit(unit, settings, deadline)}`);
+    if (settings) say(`${unit} is configured for xCAT in ${await configureUnit(unit, settings, deadline)}`);
   }
   const running = await startService(service, site, 'renewed', { deadline, log: noLog, retries: 1, retryDelayMs: 0 });
   await enableAtBoot(running?.units ?? [], deadline);

@@ -22,7 +22,7 @@ function runAsNobody(...args: string[]) {
 
 test('check and status refuse without root, in one line', async (t) => {
   for (const name of ['check', 'status']) {
-    const stderr = `xcatha-setup: ${name} reads what only root may see (the cluster, the shared directory, xCAT's certificate): run it as root\n`;
+    const stderr = `xcatha-setup: ${name} needs access to the cluster, the shared directory and xCAT's certificate: run it as root\n`;
     t.same(runAsNobody(name), { status: 3, stdout: '', stderr });
     t.same(runAsNobody(name, '--json'), { status: 3, stdout: '', stderr });
   }

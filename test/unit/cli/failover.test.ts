@@ -21,7 +21,7 @@ test('wrong words get exit code 2 and one clear line each', async (t) => {
     ],
     [
       ['-d', '--owner-is-off', 'mn1'],
-      'xcatha-failover: --owner-is-off goes with --activate: it says whose data may be taken [bad-option]\n',
+      'xcatha-failover: --owner-is-off can only be used with --activate [bad-option]\n',
     ],
   ];
   for (const [args, line] of cases) t.same(runFailover(...args), { status: 2, stdout: '', stderr: line });

@@ -76,7 +76,7 @@ test('what is wrong with a value, by the name of its flag', async (t) => {
     [{ database: 'oracle' }, /^-t, --database oracle: must be one of /],
     [{ attach: 'glue' }, /^--attach glue: must be one of symlink, bind$/],
     [{ after: 'a b' }, /^--after a b: must be the id of a resource/],
-    [{ after: 'g-xcat' }, /^--after g-xcat: is a part of the group itself$/],
+    [{ after: 'g-xcat' }, /^--after g-xcat: is part of the group itself$/],
     [{ notOn: 'mn3,-x' }, /^--not-on mn3,-x: must be names of cluster nodes/],
     [{ templates: '/nonexistent' }, /^cannot read the template \/nonexistent\/group\.crm: there is no such file$/],
   ];

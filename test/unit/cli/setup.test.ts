@@ -73,7 +73,7 @@ const wrongWords: readonly (readonly [words: readonly string[], why: RegExp])[] 
   [['--device', 'sdz', '--fstype', 'xfs'], /--device must be a block device/],
   [['--device', '/dev/sdz', '--fstype', 'gfs2'], /--fstype gfs2 is mounted on all nodes by a clone/],
   [['--device', '/dev/sdz', '--fstype', 'xfs', '--after', 'fence-mn1'], /contradict each other/],
-  [['--mount-options', 'noatime'], /is of no use without --device/],
+  [['--mount-options', 'noatime'], /requires --device/],
   [['--templates', 'mine'], /--templates "mine" must be an absolute path/],
   [['--config', '/nowhere.conf'], /there is no file \/nowhere\.conf/],
   [['surplus'], /there is no command/],

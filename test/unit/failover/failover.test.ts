@@ -24,10 +24,10 @@ test('the same in other words agrees, and so does what is left out', async (t) =
 
 test('what differs from the set-up is told once', async (t) => {
   t.same(disagreements({ ip: '10.88.0.9' }, parameters), [
-    '10.88.0.9 was given, and the management node has ip 10.88.0.100',
+    '10.88.0.9 was given, but the management node has ip 10.88.0.100',
   ]);
   t.same(disagreements({ database: 'postgresql' }, { 'xcat-db': {} }), [
-    'postgresql was given, and the management node has database sqlite',
+    'postgresql was given, but the management node has database sqlite',
   ]);
 });
 

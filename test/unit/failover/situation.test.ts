@@ -158,7 +158,7 @@ test('a node that has the group, though not whole, cannot be asked to have it', 
   t.equal(isAsWanted(found, 'activate'), false);
   const { id, message } = await failureFrom(() => destinations(found, 'activate'));
   t.equal(id, 'already-there');
-  t.match(message, /^mn1 has g-xcat already, but xcat-services is Stopped there: wait .* crm resource cleanup g-xcat/);
+  t.match(message, /^mn1 already has g-xcat, but xcat-services is Stopped there: wait .* crm resource cleanup g-xcat/);
   t.same(destinations(found, 'deactivate'), ['mn2']);
   const failing = (text: string) => text.replace(/(id="xcat-services"[^>]*) failed="false"/, '$1 failed="true"');
   const failed = await situation({ status: failing });

@@ -67,8 +67,8 @@ test("a Debian package's files are neither replaced nor removed", async (t) => {
   outputFileSync(join(top, 'root/var/lib/dpkg/status'), status);
   outputFileSync(join(top, 'root/var/lib/dpkg/info/xcatha.list'), `/usr/${programPath}\n`);
   t.equal(installation.state(), 'foreign');
-  await t.rejects(installation.install('/usr/bin/node'), /belongs to a package of dpkg/);
-  t.throws(() => installation.remove(), /belongs to a package of dpkg/);
+  await t.rejects(installation.install('/usr/bin/node'), /belongs to a package installed with dpkg/);
+  t.throws(() => installation.remove(), /belongs to a package installed with dpkg/);
   t.equal(readFileSync(usr(programPath), 'utf8'), 'executable');
 });
 

@@ -71,7 +71,7 @@ test('each bad text is told in one sentence that names the option', async (t) =>
     ],
     [
       { ...good, fences: ['mn1=fence_x:password=open'] },
-      '--fence "mn1=fence_x" has a secret in password, for everybody to see: put it into a file for root alone and write password=@/path/of/the/file',
+      '--fence "mn1=fence_x" has a secret in password, where other users can see it: put it in a file that only root can read, and write password=@/path/of/the/file',
     ],
     [
       { ...good, fences: ['mn1=fence_x'], fencing: false },

@@ -62,11 +62,11 @@ test('of a move of the tables that was killed, cfgloc says how far it came', asy
   const context = sampleContext(path, { journal, database: 'postgresql' });
   t.match(await step?.check(context), {
     state: 'todo',
-    plan: [/./, /./, /./, /./, /count them/, /cfgloc names it/, /takes/],
+    plan: [/./, /./, /./, /./, /verify the row counts/, /update .*cfgloc/, /takes/],
   });
   t.match(await step?.check({ ...context, engine: 'postgresql' }), {
     state: 'todo',
-    plan: [/listen at 10\.88\.0\.100/, /cfgloc: host=10\.88\.0\.100/],
+    plan: [/listen on 10\.88\.0\.100/, /cfgloc: host=10\.88\.0\.100/],
   });
   await journal.finish('database');
   t.match(await step?.check(context), { state: 'done' });

@@ -111,7 +111,7 @@ test('all is done, and only the journal cannot say so: nothing is taken back', a
   };
   await t.rejects(
     performPlan(checked, context, reporter, never),
-    /^all is done, but cannot be noted: .*run the same command again$/,
+    /^all steps finished, but the journal cannot be written: .*run the same command again$/,
   );
   t.same(events, ['run vip']);
 });
@@ -132,7 +132,7 @@ test('what cannot be taken back is told and stays in the journal, the rest is ta
   });
   const checked = await checkPlan([fakeStep('vip', events), stuck, broken], context);
   const failure = await performPlan(checked, context, recordingReporter(), never).catch((error: unknown) => error);
-  t.match(failure, { leftovers: ['not taken back: the attributes: no way'] });
+  t.match(failure, { leftovers: ['not rolled back: the attributes: no way'] });
   t.ok(events.includes('undo vip {"id":"vip"}'));
   t.same(
     Journal.read(path)?.entries.map((entry) => entry.step),
@@ -213,7 +213,7 @@ test('a removal takes nothing back: it stops at what fails, and the next one goe
   });
   const parts = [part('group'), part('copy'), part('leave')];
   const first = performRemoval(await checkPlan(parts, context), context, recordingReporter(), never);
-  await t.rejects(first, { message: /^failed at: copy is so: disk full; repair the cause and run it again/ });
+  await t.rejects(first, { message: /^failed at: copy is so: disk full; fix the cause and run the command again/ });
   t.same([...isDone], ['group']);
   disk = 'free';
   const reporter = recordingReporter();
@@ -223,5 +223,5 @@ test('a removal takes nothing back: it stops at what fails, and the next one goe
     ['end already by an earlier run', 'end passed', 'end passed'],
   );
   const stopped = performRemoval(await checkPlan(parts, context), context, reporter, AbortSignal.abort());
-  await t.rejects(stopped, { message: 'interrupted: run it again to go on' });
+  await t.rejects(stopped, { message: 'interrupted: run the command again to continue' });
 });

@@ -55,6 +55,6 @@ test('a removal understands the journal of a set-up by an earlier version', asyn
   const ownXcat = removalPlan.find(({ id }) => id === 'own-xcat');
   t.same(await ownXcat?.check(context), {
     state: 'todo',
-    plan: ['/etc/xcat/cfgloc and mariadb as before', 'master=10.88.0.1'],
+    plan: ['restore /etc/xcat/cfgloc and mariadb', 'master=10.88.0.1'],
   });
 });

@@ -79,7 +79,7 @@ test('a password is taken as it was saved, refused where the CIB would alter it,
   for (const content of [Buffer.from('Grüße1', 'latin1'), 'Sec\tret', 'Sec\x1bret', 'Secrüt&1', '#Default']) {
     t.throws(() => read(content), { code: 2, message: /^(?!.*Sec)/ }, JSON.stringify(String(content)));
   }
-  t.match(strippedValues(read('Secret1 \n')), [/^--fence mn1: password ends in a blank, which/]);
+  t.match(strippedValues(read('Secret1 \n')), [/^--fence mn1: password ends in a space, which/]);
   t.match(strippedValues(read('"Secret1"\n')), [/^--fence mn1: password is enclosed in double quotes, which/]);
   t.same(strippedValues(read(' "Secret1\n')), []);
 });
