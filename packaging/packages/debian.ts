@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
-import { chmodSync, lstatSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { chmodSync, lstatSync, outputFileSync, readFileSync, writeFileSync } from 'fs-extra';
 import { wrapped } from '../documents/roff';
 import { dependencies, type Facts, filesBelow, packed, type Runtime, recommended, refusalToGo, tool } from './common';
 
@@ -17,8 +17,7 @@ export function makeDeb(facts: Facts, runtime: Runtime, stage: string, target: s
   writeFileSync(join(documents, 'copyright'), copyrightFile(facts));
   writeFileSync(join(documents, 'changelog.gz'), packed(facts.changelog));
   const control = join(stage, 'DEBIAN');
-  mkdirSync(control, { recursive: true });
-  writeFileSync(join(control, 'md5sums'), sumsOf(stage));
+  outputFileSync(join(control, 'md5sums'), sumsOf(stage));
   writeFileSync(join(control, 'prerm'), removalScript);
   chmodSync(join(control, 'prerm'), 0o755);
   if (runtime === 'bun') {

@@ -1,13 +1,12 @@
-import { lstatSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { basename, join, resolve } from 'node:path';
+import { emptyDirSync, lstatSync, renameSync, writeFileSync } from 'fs-extra';
 import { wrapped } from '../documents/roff';
 import { allBelow, dependencies, type Facts, type Runtime, recommended, refusalToGo, tool } from './common';
 
 /** Makes the package of the tree at `stage`; returns its path. */
 export function makeRpm(facts: Facts, runtime: Runtime, stage: string, target: string): string {
   const top = resolve(stage, '..', 'rpmbuild');
-  rmSync(top, { recursive: true, force: true });
-  mkdirSync(top, { recursive: true });
+  emptyDirSync(top);
   const files = allBelow(stage).map((name): PackagedFile => {
     if (lstatSync(join(stage, name)).isDirectory()) return { path: `/${name}`, kind: 'directory' };
     return { path: `/${name}`, kind: name.startsWith('usr/share/doc/') ? 'document' : 'file' };
@@ -19,11 +18,9 @@ export function makeRpm(facts: Facts, runtime: Runtime, stage: string, target: s
     ['-bb', '--define', `_topdir ${top}`, '--define', '_binary_payload w3.gzdio', spec],
     'rpm or rpm-build',
   );
-  const [made] = readdirSync(join(top, 'RPMS'), { recursive: true, encoding: 'utf8' }).filter((name) =>
-    name.endsWith('.rpm'),
-  );
+  const made = allBelow(join(top, 'RPMS')).find((name) => name.endsWith('.rpm'));
   if (!made) throw new Error(`rpmbuild produced no package in ${top}`);
-  const file = join(target, made.split('/').at(-1) ?? made);
+  const file = join(target, basename(made));
   renameSync(join(top, 'RPMS', made), file);
   return file;
 }

@@ -31,6 +31,7 @@ const rooms: Readonly<Record<string, Room>> = {
   'lib/cluster/state': { ours: ['lib/cluster/configuration', 'lib/host', 'lib/ocf'] },
   'lib/cluster/change': {
     ours: ['lib/cluster/configuration', 'lib/cluster/fencing', 'lib/cluster/state', 'lib/host', 'lib/ocf'],
+    packages: ['fs-extra'],
   },
   'lib/setup': { ours: ['lib/cluster', 'lib/database', 'lib/host', 'lib/ocf', 'lib/xcat'] },
   'lib/check': { ours: ['lib/cluster', 'lib/database', 'lib/host', 'lib/ocf', 'lib/setup', 'lib/xcat'] },

@@ -1,6 +1,6 @@
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { ensureDirSync, mkdtempSync, outputFileSync, removeSync } from 'fs-extra';
 import { type ClusterAccess, runTool, runToolOk } from '../../host/cluster/access';
 import { writeDurably } from '../../host/files/atomicfile';
 import { redact } from '../../host/programs/redact';
@@ -30,7 +30,7 @@ export async function draftPatch(
   const directory = mkdtempSync(join(tmpdir(), 'xcatha-'));
   const writeFile = (name: string, text: string) => {
     const path = join(directory, name);
-    writeDurably(path, text, 0o600);
+    outputFileSync(path, text, { mode: 0o600 });
     return path;
   };
   try {
@@ -44,7 +44,7 @@ export async function draftPatch(
     if (result.code === 1 && result.stdout.includes('<diff')) return result.stdout;
     throw new Failure('cluster-refused', failureText(result));
   } finally {
-    rmSync(directory, { recursive: true, force: true });
+    removeSync(directory);
   }
 }
 
@@ -77,7 +77,7 @@ export async function applyPatch(patch: string, access: ClusterAccess): Promise<
 
 /** Keeps the configuration as it was, in a file for root alone, and returns its path. Throws system errors. */
 export function backUp(before: string, directory: string): string {
-  mkdirSync(directory, { recursive: true, mode: 0o700 });
+  ensureDirSync(directory, 0o700);
   const path = join(directory, `cib-${new Date().toISOString().replace(/[:.]/g, '-')}.xml`);
   writeDurably(path, before, 0o600);
   return path;
