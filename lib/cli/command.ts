@@ -62,6 +62,14 @@ export function addOptions(command: Command, name: CommandName): Command {
   return command;
 }
 
+/** Adds a subcommand with its options. Usage errors refer to the subcommand's own help. */
+export function addSubcommand(program: Command, name: CommandName, description: string): Command {
+  const help = `${program.name()} ${name}`;
+  return addOptions(program.command(name), name)
+    .description(description)
+    .configureOutput({ outputError: (text, write) => write(complaint(text, program.name(), help)) });
+}
+
 /** Adds a command to xcatha-setup that only looks, as root: `work` returns its exit code. */
 export function addLookingCommand(
   program: Command,
@@ -70,13 +78,8 @@ export function addLookingCommand(
   exitCodes: string,
   work: (flags: Options) => Promise<number>,
 ): void {
-  addOptions(program.command(name), name)
-    .description(description)
+  addSubcommand(program, name, description)
     .addHelpText('after', exitCodes)
-    .allowExcessArguments(false)
-    .configureOutput({
-      outputError: (text, write) => write(complaint(text, program.name(), `${program.name()} ${name}`)),
-    })
     .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : notLooked))
     .action(async (flags: Options) => {
       process.exitCode = await asRoot(name, () => work(flags));
@@ -84,15 +87,15 @@ export function addLookingCommand(
 }
 
 async function asRoot(name: string, work: () => Promise<number>): Promise<number> {
-  const say = (text: string) => process.stderr.write(`xcatha-setup: ${text}\n`);
-  if (process.getuid?.() !== 0) {
-    say(`${name} needs access to the cluster, the shared directory and xCAT's certificate: run it as root`);
-    return notLooked;
-  }
   try {
+    if (process.getuid?.() !== 0) {
+      throw new Error(
+        `${name} needs access to the cluster, the shared directory and xCAT's certificate: run it as root`,
+      );
+    }
     return await work();
   } catch (error) {
-    say(messageOf(error));
+    process.stderr.write(`xcatha-setup: ${messageOf(error)}\n`);
     return notLooked;
   }
 }

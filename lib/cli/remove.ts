@@ -5,7 +5,7 @@ import { prepareRemoval } from '../setup/removal';
 import { checkPlan, performRemoval } from '../setup/runner';
 import { closeFinishedRun, rollBack, unfinishedSteps } from '../setup/setup';
 import type { Reporter } from '../site/reporter';
-import { addOptions, complaint } from './command';
+import { addSubcommand } from './command';
 import { removalAsJson, removalPlanAsJson, tellAtEnd } from './json';
 import { changeNode, consent, describePlan, guarded, linesOf, newReporter, warningLog } from './session';
 import { print } from './terminal';
@@ -22,11 +22,7 @@ export function addRemoveCommands(program: Command): void {
         await closeFinishedRun();
         await work({ ...program.opts<Options>(), ...flags }, stop);
       });
-    addOptions(program.command(name).description(about), name)
-      .configureOutput({
-        outputError: (text, write) => write(complaint(text, program.name(), `${program.name()} ${name}`)),
-      })
-      .action((flags: Options) => guarded(() => run(flags)));
+    addSubcommand(program, name, about).action((flags: Options) => guarded(() => run(flags)));
   };
   add('rollback', 'roll back an interrupted run', undo);
   add('remove', 'remove the set-up: the data is copied back to the local disk of the active node', remove);

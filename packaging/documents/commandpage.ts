@@ -14,15 +14,11 @@ export function commandPage(command: Command): Page {
     '.SH DESCRIPTION',
     plain(command.description()),
     '.SH OPTIONS',
-    ...visible(command).flatMap(optionEntry),
+    ...command.options.flatMap(optionEntry),
     ...(command.commands.length > 0 ? ['.SH COMMANDS', ...command.commands.flatMap(subcommand)] : []),
     ...sectionsOf(textAfterOptions(command)),
   ];
   return { name, section: 8, lines };
-}
-
-function visible(command: Command): readonly Option[] {
-  return command.options.filter((option) => !option.hidden);
 }
 
 function optionEntry(option: Option): string[] {
@@ -38,11 +34,10 @@ function choices({ argChoices, defaultValue, negate }: Option): string {
 }
 
 function subcommand(command: Command): string[] {
-  const options = visible(command);
   return [
     `.SS ${command.name()}`,
     plain(sentence(command.description())),
-    ...options.flatMap(optionEntry),
+    ...command.options.flatMap(optionEntry),
     ...sectionsOf(textAfterOptions(command)).flatMap((line) => {
       const title = /^\.SH (.*)$/.exec(line)?.[1];
       return title === undefined ? [line] : ['.PP', bold(title)];

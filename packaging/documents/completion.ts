@@ -44,7 +44,7 @@ complete -F _${name.replace(/-/g, '_')} ${name}
 }
 
 function casesOf(command: Command, indent: string, commands: readonly string[] = []): string {
-  const options = command.options.filter((option) => !option.hidden);
+  const { options } = command;
   const behind = options.flatMap((option) => offerBehind(option, indent));
   const all = [...commands, ...options.flatMap(({ short, long }) => [short ?? [], long ?? []].flat()), '--help'];
   return [`${indent}case $previous in`, ...behind, `${indent}*) words="${all.join(' ')}" ;;`, `${indent}esac`].join(

@@ -1,4 +1,4 @@
-import { lstatSync, mkdirSync, readFileSync, readlinkSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { filesBelow, packed, readFacts } from './common';
 import { makeDeb } from './debian';
@@ -19,12 +19,11 @@ function main([kind, runtime, stage = '', target = '']: readonly string[]): void
   process.stdout.write(`${file}\n`);
 }
 
-/** Packs the manual pages as distributions have them; a link follows its page. */
+/** Compresses the manual pages, as distributions expect. */
 function packManuals(top: string): void {
   for (const name of filesBelow(top).filter((path) => path.startsWith('usr/share/man/') && !path.endsWith('.gz'))) {
     const path = join(top, name);
-    if (lstatSync(path).isSymbolicLink()) symlinkSync(`${readlinkSync(path)}.gz`, `${path}.gz`);
-    else writeFileSync(`${path}.gz`, packed(readFileSync(path)));
+    writeFileSync(`${path}.gz`, packed(readFileSync(path)));
     rmSync(path);
   }
 }
