@@ -25,6 +25,9 @@ export interface Reply {
 /** How long xcatd has for its answer once it is reached (ms). */
 export const answerMs = 5000;
 
+/** The patience for a question whose answer a test asserts (ms). The default of one second is for polling. */
+export const generousMs = 60_000;
+
 /** What xCAT's policy lets everybody ask, without a certificate; the answer names the database engine (`dbengine=`). */
 const openRequest = '<xcatrequest><command>lsxcatd</command><arg>-d</arg></xcatrequest>\n';
 

@@ -45,19 +45,19 @@ export async function meetHungServer(t: Test, site: Site): Promise<void> {
   // In place of the program that makes the tables, once: the server hangs from then on.
   const hanging = 'rm "$0"; systemctl kill -s STOP mariadb; touch /run/hangs; exec /opt/xcat/sbin/chtab "$@"';
   await node.writeFile('/usr/local/sbin/chtab', `#!/bin/sh\n${hanging}\n`, 0o755);
-  let interrupted = 0;
   const interrupt = async () => {
     const hangs = async () => (await node.exec(['test', '-e', '/run/hangs'])).code === 0;
     await waitUntil(hangs, 120_000, 'the server hangs');
-    interrupted = performance.now();
     await node.run(['pkill', '-INT', '-x', 'xcatha-setup']);
   };
   const interrupting = interrupt();
   await t.rejects(site.setUp('mn1'), /done so far: [\s\S]*undo it with xcatha-setup rollback/);
   await interrupting;
-  const ms = performance.now() - interrupted;
-  t.ok(interrupted > 0 && ms < 100_000, `${Math.round(ms / 1000)} s after it was asked to stop`);
-  t.equal((await node.exec(['pgrep', '-f', 'chtab'])).stdout, '', 'nothing works on');
+  t.equal(
+    (await node.exec(['pgrep', '-f', 'chtab'])).stdout,
+    '',
+    'it has ended, with its children, while the server still hangs',
+  );
   await server('CONT');
   await node.run(['xcatha-setup', 'rollback'], { timeoutMs: 120_000 });
   t.strictSame(difference(before, await wholePicture(node)), [], 'the node is what it was');

@@ -2,6 +2,7 @@ import { setTimeout as setFileTimeout, type Test, test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { checkStories, isFresh } from './check';
+import { generousMs } from './client';
 import { serviceUnits } from './names';
 import { Roles } from './roles';
 import { members, Site } from './site';
@@ -42,7 +43,7 @@ test('--deactivate gives it to the other node, --activate takes it back', async 
   t.match(given.stdout, new RegExp(story));
   t.match(given.stdout, new RegExp(`done: ${active.name} is the management node, ${home.name} is not`));
   t.same(await moveConstraints(), [], 'no constraint is left');
-  t.equal(await site.client.xcatAnswers(), true, 'xCAT answers as soon as it has ended');
+  t.equal(await site.client.xcatAnswers(generousMs), true, 'xCAT answers as soon as it has ended');
   const taken = await failover(home, '-a', '-p', site.directory, '-i', 'eth0', '-v', site.lab.vip);
   t.equal(taken.code, 0, taken.stderr);
   active = await site.waitActive(home.name, 1000);
@@ -58,7 +59,7 @@ test('from a node that is degraded: done means that the services answer, not tha
     /"xcat-services_monitor_60000"[^>]* rc-code="190"/.test(await home.run(['cibadmin', '-Q']));
   await waitUntil(degraded, 120_000, 'the deep monitor has said it');
   const taken = await failover(site.other(home), '-a');
-  t.equal(await site.client.xcatAnswers(), true, 'xCAT answers as soon as it has ended');
+  t.equal(await site.client.xcatAnswers(generousMs), true, 'xCAT answers as soon as it has ended');
   t.equal(taken.code, 0, taken.stderr);
   active = await site.waitActive(site.other(home).name, 1000);
 });

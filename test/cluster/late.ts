@@ -1,6 +1,7 @@
 import type { Test } from 'tap';
 import type { LabNode } from '../lab';
-import { waitUntil } from '../lab/processes';
+import { waitFor } from '../lab/processes';
+import { generousMs } from './client';
 import type { Site } from './site';
 
 // What DNS and DHCP learn in the last moment before the management node dies, each in one of the ways in which they learn: the next one
@@ -26,7 +27,7 @@ def ask(kind, more=b''):
         answer = client.recv(2048)
         if answer[4:8] == number: return answer
     raise TimeoutError
-for attempt in range(5):
+for attempt in range(10):
     try:
         offer = ask(1)
         options, at, server = offer[240:], 0, b''
@@ -73,16 +74,14 @@ export async function learnLate(site: Site, active: LabNode): Promise<Late> {
   await active.run(['nsupdate', '-k', '/etc/xcat/ddns.key', '/root/update']);
   return {
     async isKnown(t, next) {
-      t.equal(await site.client.resolve(`late.${domain}`), '10.88.0.99', 'a dynamic update of DNS');
-      t.equal(await site.client.resolve(`cn7.${domain}`), '10.88.0.17', 'a node of makedns');
+      t.equal(await site.client.resolve(`late.${domain}`, generousMs), '10.88.0.99', 'a dynamic update of DNS');
+      t.equal(await site.client.resolve(`cn7.${domain}`, generousMs), '10.88.0.17', 'a node of makedns');
       t.match(await next.readFile('/etc/hosts'), /^10\.88\.0\.17 cn7 /m, 'a node of makehosts');
-      let answer = '';
-      const isHost = async () => {
-        answer = await site.xcat(next, 'makedhcp', '-q', 'cn7');
-        return answer.includes('10.88.0.17');
-      };
-      await waitUntil(isHost, 10_000, 'DHCP knows cn7').catch(() => undefined);
-      t.match(answer, '10.88.0.17', 'a node of makedhcp');
+      const query = () => site.xcat(next, 'makedhcp', '-q', 'cn7');
+      await t.resolves(
+        waitFor(query, (answer) => answer.includes('10.88.0.17'), 'DHCP knows cn7'),
+        'a node of makedhcp',
+      );
       t.not(await askForAddress(site, second), lease, 'an address that was given away is given to nobody else');
       t.equal(await askForAddress(site, first), lease, 'but to who had it');
     },

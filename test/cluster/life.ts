@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { type Test, test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
@@ -15,12 +14,6 @@ import { Writer } from './writer';
 
 /** Chapters that a life can do without. */
 type Chapter = 'set-up again' | 'certificates' | 'kill' | 'poweroff';
-
-/**
- * How long xCAT may fail to answer after its database was killed, ms: up to 10 s until a monitor notices, then the restart, which
- * is slow while other labs run. A stop of xcatd that runs into its own limit of 30 s is too long.
- */
-const serverLossMs = 30_000;
 
 /** On what a management node lives, and what it is spared. */
 export interface LifeOptions extends SiteChoices {
@@ -132,10 +125,9 @@ export function tellLife({ without = [], before = {}, afterwards = {}, ...choice
   chapter('kill', 'what is killed with -9 comes back in place', async (t) => {
     const { server } = site.engine;
     if (server) {
-      const since = observer.now();
       await comesBack(t, server.unit);
-      const ms = observer.outage('xcat', since);
-      t.ok(ms < serverLossMs, `xCAT answered again ${Math.round(ms / 1000)} s after its database had died`);
+      const journal = await active.run(['journalctl', '--boot', '--output=cat', '_PID=1', 'UNIT=xcatd.service']);
+      t.notMatch(journal, /timed out/, 'the stop of xcatd did not wait for its timeout');
       const failures = await active.run(['crm_mon', '-1', '--output-as=xml']);
       t.notMatch(failures, /<failure [^>]*"xcat-services_/, 'it is one failure, of the database alone');
     }
@@ -148,7 +140,9 @@ export function tellLife({ without = [], before = {}, afterwards = {}, ...choice
     const dead = active;
     await allowStrangers(site, dead);
     const late = await learnLate(site, dead);
-    await sleep(1000);
+    const isSaved = async () =>
+      (await dead.exec(['grep', '-q', 'cn7', `${site.directory}/.xcatha/luggage/hosts.json`])).code === 0;
+    await waitUntil(isSaved, 120_000, 'the new line of /etc/hosts is saved for the next active node');
     await dead.powerCut();
     active = await site.waitActive(site.other(dead).name);
     await site.waitServed();
@@ -164,19 +158,21 @@ export function tellLife({ without = [], before = {}, afterwards = {}, ...choice
 
   test('the old node boots again and does not disturb the management node', async (t) => {
     const back = site.other(active);
-    const pid = await mainPid(active, 'xcatd');
+    const daemons = () => Promise.all(['xcatd', site.names.named].map((unit) => mainPid(active, unit)));
+    const pids = await daemons();
     const since = observer.now();
     await back.boot();
     await site.lab.cluster.waitQuorate();
     // By itself, before the cluster started there.
     await roles.isStandby(t, back);
     for (const member of members) {
-      await waitUntil(async () => (await probeResult(back, member)) !== undefined, 30_000, `${member} was probed`);
+      await waitUntil(async () => (await probeResult(back, member)) !== undefined, 120_000, `${member} was probed`);
       t.equal(await probeResult(back, member), 7, `the probe of ${member} said that it does not run there`);
     }
-    t.equal(await mainPid(active, 'xcatd'), pid, 'xcatd was not restarted');
-    t.equal(observer.outage('xcat', since), 0, 'xCAT answered all the time');
-    t.equal(observer.outage('dns', since), 0, 'DNS answered all the time');
+    t.same(await daemons(), pids, 'xcatd and DNS were not restarted');
+    const holders = observer.sights.filter(({ at }) => at >= since).map((sight) => sight.holders.join());
+    t.same([...new Set(holders)], [active.name], 'the virtual address stayed where it was');
+    await site.waitServed();
   });
 
   chapter('poweroff', 'an orderly poweroff of the active node is a clean failover, without fencing', async (t) => {

@@ -1,6 +1,7 @@
 import { setTimeout as setFileTimeout, type Test, test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
+import { generousMs } from './client';
 import { engineNames } from './engine';
 import { check } from './findings';
 import { namesOf } from './names';
@@ -77,7 +78,7 @@ test("a reboot during an administrator's makedns -n: Pacemaker stops the service
   const stopping = [...journal.matchAll(/^Stopping (\S+)\.service/gm)].map(([, unit = '']) => unit);
   t.strictSame(stopping.filter((unit) => order.includes(unit)).slice(-order.length), order);
   await settled();
-  t.equal(await site.client.resolve(site.fullName), site.lab.vip);
+  t.equal(await site.client.resolve(site.fullName, generousMs), site.lab.vip);
 });
 
 test('a reboot while xcatd starts: the start gives up, and the node is not barred afterwards', async (t) => {
@@ -143,7 +144,7 @@ test('packages are removed on the passive node: a planned move is refused, a for
   t.match(forced.stdout, /last move: .*\n.* xcatd \d/);
   t.notMatch(forced.stdout, /DNS \d/);
   t.match(forced.stdout, /degraded: .*bind9/);
-  t.equal(await site.client.xcatAnswers(), true);
+  t.equal(await site.client.xcatAnswers(generousMs), true);
   t.equal((await next.exec(['systemctl', 'is-active', 'apache2'])).code, 0, 'the other services run');
   for (const node of [active, next]) {
     t.match(await status(node), { code: 1, degraded: [/\[service-missing\] .*bind9.*isc-dhcp-server/] }, node.name);

@@ -13,12 +13,12 @@ export async function seeConflicts(t: Test, site: Site): Promise<void> {
   const sees = async (part: 'holders' | 'attached' | 'writing', begin: string, end: string) => {
     const since = observer.now();
     await standby.run(['sh', '-ec', begin]);
-    await waitUntil(() => observer.conflicts(since).length > 0, 5000, `both are among ${part}`);
+    await waitUntil(() => observer.conflicts(since).length > 0, 120_000, `both are among ${part}`);
     await standby.run(['sh', '-ec', end]);
     t.match(observer.conflicts(since)[0], { [part]: ['mn1', 'mn2'] }, part);
   };
   const file = `${site.directory}/opened`;
-  const writes = `sleep 60 >>${file} 2>/dev/null & echo $! >/run/writer`;
+  const writes = `sleep 600 >>${file} 2>/dev/null & echo $! >/run/writer`;
   await sees('holders', `ip address add ${site.lab.vip}/32 dev lo`, `ip address delete ${site.lab.vip}/32 dev lo`);
   await sees('attached', `mount --bind ${site.directory}/install /install`, 'umount /install');
   const link = `mv /install /own; ln -s ${site.directory}/install /install`;

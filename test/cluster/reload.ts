@@ -20,7 +20,7 @@ export async function tellReload(t: Test, site: Site, active: LabNode): Promise<
   for (const [resource, parameter, value, tool] of reloadable) {
     await set(active, tool, resource, parameter, value);
     const told = async () => (await operations(active, from)).includes(`reload-agent ${resource}`);
-    await waitUntil(told, 30_000, `${resource} was told of ${parameter}`);
+    await waitUntil(told, 120_000, `${resource} was told of ${parameter}`);
   }
   await settled(active);
   const reloads = reloadable.map(([resource]) => `reload-agent ${resource}`);

@@ -1,6 +1,7 @@
 import type { Test } from 'tap';
 import type { LabNode } from '../lab';
-import { waitUntil } from '../lab/processes';
+import { waitFor } from '../lab/processes';
+import { generousMs } from './client';
 import { directoriesPicture, keysPicture, namesPicture } from './picture';
 import type { Site } from './site';
 
@@ -44,11 +45,11 @@ export class Roles {
     t.match(answer, new RegExp(`This is a Management Node[\\s\\S]*dbengine=${engine.word}`), 'xcatd answers');
     t.match(await site.xcat(node, 'tabdump', 'site'), new RegExp(`"master","${site.lab.vip}"`), 'and reads its tables');
     t.equal(
-      await site.client.resolve(`cn1.${site.lab.domain}`),
+      await site.client.resolve(`cn1.${site.lab.domain}`, generousMs),
       '10.88.0.11',
       'a compute node resolves through the address',
     );
-    const kept = await site.client.resolve(`${keptName.host}.${site.lab.domain}`);
+    const kept = await site.client.resolve(`${keptName.host}.${site.lab.domain}`, generousMs);
     t.equal(kept, keptName.address, 'so does a name that stands in no table');
     await site.letsRootIn(t, node);
     await this.dhcpKnows(t, node, 'cn1', '10.88.0.11');
@@ -69,14 +70,11 @@ export class Roles {
 
   /** Asked more than once: xCAT's question to a busy dhcpd may stay without an answer, and says nothing of that. */
   private async dhcpKnows(t: Test, node: LabNode, host: string, address: string): Promise<void> {
-    let answer = '';
-    const isKnown = async () => {
-      answer = await this.site.xcat(node, 'makedhcp', '-q', host);
-      return answer.includes(address);
-    };
-    await waitUntil(isKnown, 10_000, `DHCP knows ${host}`).catch(() => undefined);
-    const { stdout: leases } = await node.exec(['grep', '-rA9', '^host', '/var/lib/dhcp', '/var/lib/dhcpd']);
-    t.ok(answer.includes(address), 'DHCP knows its host', { answer, leases });
+    const query = () => this.site.xcat(node, 'makedhcp', '-q', host);
+    await t.resolves(
+      waitFor(query, (answer) => answer.includes(address), `DHCP knows ${host}`),
+      'DHCP knows its host',
+    );
   }
 
   /** Nothing of the role is on this node, and all of its own is back, byte for byte. */

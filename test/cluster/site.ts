@@ -167,7 +167,7 @@ export class Site {
   }
 
   /** Waits until the whole management node is started (on that node, if told) and returns the node. */
-  async waitActive(node?: string, timeoutMs = 120_000): Promise<LabNode> {
+  async waitActive(node?: string, timeoutMs = 240_000): Promise<LabNode> {
     const on = await this.lab.cluster.waitActive('xcat-services', { ...(node && { node }), timeoutMs });
     await this.lab.cluster.waitActive('xcat-network', { node: on, timeoutMs });
     return this.lab.node(on);
@@ -250,7 +250,7 @@ export class Site {
   }
 
   /** Waits until both a name and xCAT are served through the virtual address. */
-  async waitServed(timeoutMs = 120_000): Promise<void> {
+  async waitServed(timeoutMs = 240_000): Promise<void> {
     const served = async () =>
       (await this.client.resolve(this.fullName)) === this.lab.vip && (await this.client.xcatAnswers());
     await waitUntil(served, timeoutMs, `${this.lab.vip} serves DNS and xCAT`);

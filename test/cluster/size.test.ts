@@ -56,7 +56,7 @@ async function knowsAll(t: Test): Promise<void> {
   t.equal(new Set(leases.match(/^host n\d+ /gm)).size, count, 'DHCP has each');
   for (const node of ['n1', `n${count}`]) {
     const isKnown = async () => (await site.xcat(active, 'makedhcp', '-q', node)).includes('10.89.');
-    await waitUntil(isKnown, 10_000, `DHCP knows ${node}`);
+    await waitUntil(isKnown, 120_000, `DHCP knows ${node}`);
   }
   const names = await active.readFile('/etc/hosts');
   t.equal(new Set(names.match(/^10\.89\.\S+ n\d+ /gm)).size, count, 'and so has /etc/hosts');

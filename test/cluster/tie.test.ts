@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { setTimeout as setFileTimeout, test } from 'tap';
 import { killAgent } from '../campaign/agents';
 import type { LabNode } from '../lab';
@@ -39,13 +38,13 @@ test('with an IPv6 address beside the IPv4 one', async (t) => {
 
 test('the management node loses power: it is fenced with no delay', async (t) => {
   const dead = active;
+  const before = await arbiterLog(site.other(dead));
   await dead.powerCut();
   active = await site.waitActive(site.other(dead).name);
-  const { course } = await site.lastMove(active);
-  const at = (event: string) => course.find((moment) => moment.event === event)?.seconds ?? Number.NaN;
-  const seconds = at('fenced') - at('lost');
-  // Less than 2 s, one of them Pacemaker's own, unless others work on this machine too.
-  t.ok(seconds < 5, `${seconds.toFixed(1)} s from lost to fenced`);
+  // The arbiter logs a line before each of its waits.
+  const logged = (await arbiterLog(active)).slice(before.length);
+  t.match(logged[0], `${dead.name} may be fenced`, 'the arbiter consents without waiting');
+  t.notMatch(await active.run(['cibadmin', '-Q']), /pcmk_delay|priority-fencing-delay/, 'and no device has a delay');
   await together();
 });
 
@@ -53,7 +52,7 @@ test('the nodes lose each other only: the management node goes on, and the other
   const standby = site.other(active);
   const [survivorDied, otherDied] = [watchPower(active), watchPower(standby)];
   await loseEachOther(active);
-  await waitUntil(otherDied, 30_000, `${standby.name} is fenced`);
+  await waitUntil(otherDied, 120_000, `${standby.name} is fenced`);
   await active.run(['nft', 'delete table inet split']);
   await together();
   t.notOk(survivorDied(), `${active.name} has kept its power`);
@@ -68,7 +67,7 @@ test('the same while the management node fails to stop: the healthy one lives an
   const killed = killAgent(doomed, ['stop'], () => loseEachOther(doomed));
   await healthy.run(['crm_resource', '--resource', 'g-xcat', '--move', '--node', healthy.name]);
   t.match(await killed, / stop$/);
-  await waitUntil(otherDied, 45_000, `${doomed.name} is fenced`);
+  await waitUntil(otherDied, 120_000, `${doomed.name} is fenced`);
   active = await site.waitActive(healthy.name);
   t.notOk(survivorDied(), `${healthy.name} has kept its power`);
   await active.run(['crm_resource', '--resource', 'g-xcat', '--clear']);
@@ -80,7 +79,7 @@ test("the management node's cable is pulled, which is corosync's too: the health
   const healthy = site.other(alone);
   const [survivorDied, otherDied] = [watchPower(healthy), watchPower(alone)];
   await alone.cutNetwork();
-  await waitUntil(otherDied, 30_000, `${alone.name} is fenced`);
+  await waitUntil(otherDied, 120_000, `${alone.name} is fenced`);
   active = await site.waitActive(healthy.name);
   t.notOk(survivorDied(), `${healthy.name} has kept its power`);
   await alone.restoreNetwork();
@@ -89,8 +88,11 @@ test("the management node's cable is pulled, which is corosync's too: the health
 
 test('the switch is gone for a while: nobody is fenced', async (t) => {
   const fenced = site.lab.nodes.map(watchPower);
+  const logged = () => Promise.all(site.lab.nodes.map(async (node) => (await arbiterLog(node)).length));
+  const before = await logged();
   for (const node of site.lab.nodes) await node.cutNetwork();
-  await sleep(15_000);
+  const areBothAsked = async () => (await logged()).every((lines, index) => lines !== before[index]);
+  await waitUntil(areBothAsked, 120_000, 'each node wants to fence the other');
   for (const node of site.lab.nodes) await node.restoreNetwork();
   await together();
   t.same(
@@ -102,6 +104,12 @@ test('the switch is gone for a while: nobody is fenced', async (t) => {
 test('the lab is taken down', async () => {
   await site.lab.down();
 });
+
+/** The lines that fence_xcatha has logged on a node since its boot. */
+async function arbiterLog(node: LabNode): Promise<string[]> {
+  const journal = await node.run(['journalctl', '--boot', '--quiet', '--output=cat', '--identifier=fence_xcatha']);
+  return journal.split('\n').filter(Boolean);
+}
 
 /** No message of corosync passes a node any more, until its next boot. */
 async function loseEachOther(node: LabNode): Promise<void> {

@@ -1,6 +1,7 @@
 import { type Test, test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
+import { generousMs } from './client';
 import { problemsOf } from './findings';
 import { Observer } from './observer';
 import { members, Site, type SiteChoices } from './site';
@@ -82,10 +83,9 @@ export function tellWeek(choices: SiteChoices): void {
   test('Friday: xcatd is restarted by hand, again and again', async (t) => {
     for (let time = 0; time < 2; time++) {
       await active.run(['systemctl', 'restart', 'xcatd'], limit);
-      await new Promise((resolve) => setTimeout(resolve, 7000));
+      await site.waitServed();
     }
     t.equal((await site.waitActive()).name, active.name, 'the management node stays');
-    await site.waitServed();
     await isWhole(t);
   });
 
@@ -118,7 +118,7 @@ export function tellWeek(choices: SiteChoices): void {
     const table = await site.xcat(active, 'tabdump', 'nodelist');
     const defined = [...table.matchAll(/^"([^"]+)"/gm)].map(([, name]) => name ?? '');
     t.same([...defined].sort(), [...names].sort(), `xCAT knows all of ${names.length} nodes`);
-    t.equal(await site.client.resolve(`w77.${site.lab.domain}`), addresses.get('w77'), 'DNS knows them');
+    t.equal(await site.client.resolve(`w77.${site.lab.domain}`, generousMs), addresses.get('w77'), 'DNS knows them');
     const counts = await active.run(['cibadmin', '-Q', '-o', 'status']);
     const failed = members.filter((member) => counts.includes(`name="fail-count-${member}`));
     t.same(failed, [], 'nothing has failed');

@@ -46,7 +46,7 @@ const daemons: readonly Daemon[] = [
 ];
 setFileTimeout(600_000);
 
-test('Debian 13: two nodes with quorum and fencing', { timeout: 400_000 }, async (t) => {
+test('Debian 13: two nodes with quorum and fencing', async (t) => {
   lab = await Lab.up({ name: 'debian13-selftest', profile: 'debian13', log: (line) => t.comment(line) });
   const versions = await lab.node('mn1').run(['sh', '-c', '. /etc/os-release; echo $VERSION_ID; pacemakerd --version']);
   t.match(versions, /^13\nPacemaker 3\.0\./);
@@ -60,7 +60,7 @@ test('Debian 13: two nodes with quorum and fencing', { timeout: 400_000 }, async
   ]);
 });
 
-test('each server starts by its name and serves', { timeout: 120_000 }, async (t) => {
+test('each server starts by its name and serves', async (t) => {
   for (const daemon of daemons) await checkDaemon(t, lab.node('mn1'), daemon);
 });
 

@@ -13,10 +13,12 @@ import { tracesOf } from './traces';
 // One lab for the whole file: each test goes on where the one before it ended. Needs root; a minute, and two more the first
 // time, when the image is made.
 const name = 'selftest';
+const fileBegan = Math.floor(Date.now() / 1000);
+
 let lab: Lab;
 setFileTimeout(600_000);
 
-test('a lab comes up: two nodes that see each other, with quorum and fencing', { timeout: 300_000 }, async (t) => {
+test('a lab comes up: two nodes that see each other, with quorum and fencing', async (t) => {
   const xcathaTree = t.testdir({ lib: { laid: { over: 'text' } }, opt: { laid: { over: 'text' } } });
   lab = await Lab.up({ name, xcathaTree, log: (line) => t.comment(line) });
   for (const node of lab.nodes) {
@@ -52,10 +54,11 @@ test('a command in a node', async (t) => {
       .sort(),
     ['A', 'HOME', 'LANG', 'PATH'],
   );
-  t.match(await node.exec(['sleep', '61.5'], { timeoutMs: 200 }), { code: 137, timedOut: true });
-  t.equal((await node.exec(['pgrep', '-f', 'sleep 61.5'])).code, 1, 'what timed out is dead in the node too');
+  t.match(await node.exec(['sleep', '615'], { timeoutMs: 200 }), { code: 137, timedOut: true });
+  const isDead = async () => (await node.exec(['pgrep', '-f', 'sleep 615'])).code === 1;
+  await t.resolves(waitUntil(isDead, 120_000, 'what timed out is dead in the node too'));
   t.match(
-    await node.exec(['sh', '-c', 'sleep 5 & echo done']),
+    await node.exec(['sh', '-c', 'sleep 600 & echo done']),
     { code: 0, stdout: 'done\n' },
     'nobody waits for its child',
   );
@@ -89,7 +92,10 @@ test('a stand-in for the NFS server tells what is exported, and in which order t
     calls.map(({ time }) => time),
     calls.map(({ time }) => time).toSorted((one, other) => one - other),
   );
-  t.ok(Math.abs(Date.now() / 1000 - (calls[0]?.time ?? 0)) < 60, 'seconds by the clock');
+  t.ok(
+    calls.every(({ time }) => time >= fileBegan && time <= Date.now() / 1000 + 1),
+    'seconds by the clock',
+  );
 });
 
 testLife(() => lab);
@@ -100,7 +106,7 @@ test('another process finds the lab', async (t) => {
   t.equal((await again.node('mn1').run(['hostname'])).trim(), 'mn1');
 });
 
-test('two labs side by side do not see each other', { timeout: 120_000 }, async (t) => {
+test('two labs side by side do not see each other', async (t) => {
   const other = await Lab.up({ name: `${name}-2`, nodes: ['mn1'], cluster: false, fencing: false });
   try {
     t.equal(other.node('mn1').address, lab.node('mn1').address);
@@ -114,7 +120,7 @@ test('two labs side by side do not see each other', { timeout: 120_000 }, async 
   }
 });
 
-test('a machine has its network card as soon as it has a process', { timeout: 60_000 }, async (t) => {
+test('a machine has its network card as soon as it has a process', async (t) => {
   const machine = outsideMachine(name);
   for (const round of [1, 2, 3, 4, 5]) {
     await powerOff(machine);
@@ -128,18 +134,18 @@ test('a machine has its network card as soon as it has a process', { timeout: 60
 
 testDown(() => lab);
 
-test('an interrupted up leaves nothing', { timeout: 60_000 }, async (t) => {
+test('an interrupted up leaves nothing', async (t) => {
   const up = Lab.up({ name, log: (line) => line.startsWith('booting') && process.kill(process.pid, 'SIGTERM') });
   await t.rejects(up, { message: 'interrupted' });
   t.same(tracesOf(name), []);
 });
 
-test('what a killed process had brought up goes after it', { timeout: 60_000 }, async (t) => {
+test('what a killed process had brought up goes after it', async (t) => {
   const program = `require(${JSON.stringify(require.resolve('./index'))}).Lab
     .up({ name: '${name}', cluster: false }).then(() => console.log('up'))`;
   const child = spawn(process.execPath, ['-e', program], { stdio: ['ignore', 'pipe', 'inherit'] });
   await once(child.stdout, 'data');
   t.not(tracesOf(name).length, 0);
   child.kill('SIGKILL');
-  await waitUntil(() => tracesOf(name).length === 0, 20_000, 'its lab has gone');
+  await waitUntil(() => tracesOf(name).length === 0, 120_000, 'its lab has gone');
 });

@@ -16,13 +16,11 @@ const twoDummiesOnMn1 = `<configuration>
  * goes on where the one before it ended.
  */
 export function testLife(lab: () => Lab): void {
-  test('power cut: the survivor fences through the device and takes the resources over', {
-    timeout: 120_000,
-  }, async (t) => {
+  test('power cut: the survivor fences through the device and takes the resources over', async (t) => {
     await lab().cluster.load(twoDummiesOnMn1);
     await lab().cluster.waitActive('d2', { node: 'mn1' });
     await lab().node('mn1').writeFile('/root/kept', 'on disk\n');
-    const dying = lab().node('mn1').exec(['sleep', '60']);
+    const dying = lab().node('mn1').exec(['sleep', '600']);
     await lab().node('mn1').powerCut();
     t.match(await dying, { code: 137, timedOut: false }, 'a command ends with its node');
     t.notOk(lab().node('mn1').hasPower());
@@ -45,14 +43,14 @@ export function testLife(lab: () => Lab): void {
     );
   });
 
-  test('it boots again with its disk, and joins', { timeout: 120_000 }, async (t) => {
+  test('it boots again with its disk, and joins', async (t) => {
     await lab().node('mn1').boot();
     t.equal(await lab().node('mn1').readFile('/root/kept'), 'on disk\n');
     await lab().cluster.waitQuorate();
     t.equal(await lab().cluster.waitActive('d2', { node: 'mn1' }), 'mn1');
   });
 
-  test('a pulled cable: one node dies of it, one lives, and the cable stays out', { timeout: 120_000 }, async (t) => {
+  test('a pulled cable: one node dies of it, one lives, and the cable stays out', async (t) => {
     const cut = lab().node('mn2');
     await cut.cutNetwork();
     await t.rejects(lab().outside.run(['ping', '-c', '1', '-W', '1', cut.address]), 'it cannot be reached');
@@ -70,7 +68,7 @@ export function testLife(lab: () => Lab): void {
     await lab().outside.run(['ping', '-c', '1', '-W', '2', cut.address]);
   });
 
-  test('poweroff and reboot from inside', { timeout: 120_000 }, async (t) => {
+  test('poweroff and reboot from inside', async (t) => {
     const node = lab().node('mn2');
     const bootId = () => node.readFile('/proc/sys/kernel/random/boot_id');
     const before = await bootId();
@@ -89,7 +87,7 @@ export function testLife(lab: () => Lab): void {
 
 /** The end of a lab. */
 export function testDown(lab: () => Lab): void {
-  test('down leaves nothing', { timeout: 60_000 }, async (t) => {
+  test('down leaves nothing', async (t) => {
     t.not(tracesOf(lab().name).length, 0, 'there are traces to look for');
     await lab().down();
     t.same(tracesOf(lab().name), []);

@@ -78,7 +78,7 @@ const daemons: readonly Daemon[] = [
   { unit: 'mariadb', ask: ['mariadb', '-Ne', 'select @@datadir'], answer: /^\/var\/lib\/mysql\/$/m },
 ];
 
-test('two nodes that look like RHEL 9, with quorum and fencing, without crmsh', { timeout: 400_000 }, async (t) => {
+test('two nodes that look like RHEL 9, with quorum and fencing, without crmsh', async (t) => {
   lab = await Lab.up({ name: 'rhel9-selftest', profile: 'rhel9', log: (line) => t.comment(line) });
   const release = await lab.node('mn1').readFile('/etc/os-release');
   for (const line of ['ID="rocky"', 'VERSION_ID="9.5"', 'ID_LIKE="rhel centos fedora"']) t.match(release, line);
@@ -112,11 +112,11 @@ test('the servers wait to be started, none at boot', async (t) => {
   t.equal(failed, '', 'nothing has failed');
 });
 
-test('each server starts by its name and serves', { timeout: 120_000 }, async (t) => {
+test('each server starts by its name and serves', async (t) => {
   for (const daemon of daemons) await checkDaemon(t, lab.node('mn1'), daemon);
 });
 
-test('each server runs under its own account, on its own files', { timeout: 60_000 }, async (t) => {
+test('each server runs under its own account, on its own files', async (t) => {
   const node = lab.node('mn1');
   await node.run(['systemctl', 'start', ...daemons.map(({ unit }) => unit)]);
   const processes = await node.run(['ps', '-e', '-o', 'user:20,args', '--no-headers']);

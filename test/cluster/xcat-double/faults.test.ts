@@ -16,7 +16,7 @@ const cannotOpen = [
   'Verify that the xcatd daemon is running and that your SSL setup is correct.',
 ];
 
-test('a management node', { timeout: 300_000 }, async (t) => {
+test('a management node', async (t) => {
   ({ lab, node } = await bringUpRecordedNode('double-faults', t));
   await node.writeFile('/etc/xcat-double.conf', 'pauses=0\n');
   // Without pauses it is started more often than systemd lets a unit be.
@@ -127,7 +127,7 @@ test('started without /etc/xCATMN: works, but is no management node', async (t) 
   await node.run(['systemctl', 'stop', 'xcatd']);
 });
 
-test('somebody else on port 3001: the start fails', { timeout: 30_000 }, async (t) => {
+test('somebody else on port 3001: the start fails', async (t) => {
   const program = "import socket, time; s = socket.create_server(('0.0.0.0', 3001)); time.sleep(60)";
   const other = node.exec(['timeout', '20', 'python3', '-c', program]);
   await node.run(['bash', '-c', 'until : < /dev/tcp/127.0.0.1/3001; do sleep .1; done']);
@@ -139,7 +139,7 @@ test('somebody else on port 3001: the start fails', { timeout: 30_000 }, async (
   await node.run(['systemctl', 'start', 'xcatd']);
 });
 
-test('site.master is an address that is not here', { timeout: 60_000 }, async (t) => {
+test('site.master is an address that is not here', async (t) => {
   await xcat(node, ['chdef', '-t', 'site', `master=${lab.vip}`, `nameservers=${lab.vip}`]);
   const dns = await xcat(node, ['timeout', '6', 'makedns', '-n']);
   t.equal(dns.code, 124, 'makedns hangs');
@@ -153,7 +153,7 @@ test('site.master is an address that is not here', { timeout: 60_000 }, async (t
   t.equal((await node.exec(['pgrep', '-f', '^xcatd SSL: makedns'])).code, 1, 'a lost client takes its command with it');
 });
 
-test('with the address here, everything points to it', { timeout: 60_000 }, async (t) => {
+test('with the address here, everything points to it', async (t) => {
   await node.run(['ip', 'address', 'add', `${lab.vip}/24`, 'dev', 'eth0', 'label', 'eth0:0']);
   t.match(await xcat(node, ['makedns', '-n']), { code: 0, stdout: /DNS setup is completed\n$/ });
   t.equal(await node.run(['dig', '+short', `@${lab.vip}`, 'xcatmn.xl.test']), `${lab.vip}\n`);
@@ -162,7 +162,7 @@ test('with the address here, everything points to it', { timeout: 60_000 }, asyn
   t.equal((await xcat(node, ['makeconservercf'])).code, 0);
 });
 
-test('a node that /etc/hosts does not know is lost in silence', { timeout: 60_000 }, async (t) => {
+test('a node that /etc/hosts does not know is lost in silence', async (t) => {
   await xcat(node, ['mkdef', '-t', 'node', 'cn9', 'groups=all', 'ip=10.88.0.19', 'mac=52:54:00:00:00:19']);
   await replay(t, node, [quiet('makedhcp -a'), quiet('makedhcp -q cn9')]);
   t.equal((await xcat(node, ['makedns', '-n'])).code, 0);
@@ -171,7 +171,7 @@ test('a node that /etc/hosts does not know is lost in silence', { timeout: 60_00
   t.match(await xcat(node, ['makedhcp', '-q', 'cn9']), { stdout: /ip-address = 10\.88\.0\.19/ });
 });
 
-test('named cannot start: makedns ends there, with 1 and no reason', { timeout: 60_000 }, async (t) => {
+test('named cannot start: makedns ends there, with 1 and no reason', async (t) => {
   await node.run(['systemctl', 'stop', 'named']);
   await node.run(['systemctl', 'mask', '--runtime', 'named']);
   t.match(await xcat(node, ['makedns', '-n']), { code: 1, stdout: /Restarting bind9\n$/, stderr: '' });
@@ -180,7 +180,7 @@ test('named cannot start: makedns ends there, with 1 and no reason', { timeout: 
   t.equal((await node.exec(['systemctl', 'is-active', 'named'])).stdout, 'active\n');
 });
 
-test('the lab goes', { timeout: 60_000 }, () => lab.down());
+test('the lab goes', () => lab.down());
 
 async function journal(): Promise<string> {
   return node.run(['journalctl', '-u', 'xcatd', '--no-pager', '-n', '60']);

@@ -20,7 +20,7 @@ const makeFromNothing = (file: string) => ({
 });
 const cn1IsKnown = quiet('makedhcp -q cn1', 'cn1: ip-address = 10.88.0.11, hardware-address = 52:54:00:00:00:11');
 
-test('a management node on Debian 12, where Kea is not the default', { timeout: 300_000 }, async (t) => {
+test('a management node on Debian 12, where Kea is not the default', async (t) => {
   ({ lab, node } = await bringUpRecordedNode('double-kea', t));
   await node.writeFile('/etc/xcat-double.conf', 'pauses=0\n');
   await defineNode(t, node, 'cn1', 11);
@@ -105,4 +105,4 @@ test('back to auto: ISC dhcpd on this distribution', async (t) => {
   t.equal(await offeredAddress(lab.outside, '52:54:00:00:00:11'), '10.88.0.11');
 });
 
-test('the lab goes', { timeout: 60_000 }, () => lab.down());
+test('the lab goes', () => lab.down());

@@ -15,7 +15,7 @@ let node: LabNode;
 
 const header = quiet('tabdump -w key==master site', '#key,value,comments,disable', '"master","10.88.0.1",,');
 
-test('mysqlsetup works', { timeout: 300_000 }, async (t) => {
+test('mysqlsetup works', async (t) => {
   ({ lab, node } = await bringUpRecordedNode('double-mariadb', t));
   await node.writeFile('/etc/xcat-double.conf', 'pauses=0\n');
   await node.writeFile('/root/hosts.my', '10.88.0.1\n10.88.0.2\n');
@@ -32,7 +32,7 @@ test('mysqlsetup works', { timeout: 300_000 }, async (t) => {
   t.match(await grants('%'), /^GRANT USAGE ON [^\n]*\n$/, 'from elsewhere it may log in, and no more');
 });
 
-test('the database stopped, and started again: xcatd recovers by itself', { timeout: 60_000 }, async (t) => {
+test('the database stopped, and started again: xcatd recovers by itself', async (t) => {
   const daemon = await node.run(['pgrep', '-f', '^xcatd: ']);
   await node.run(['systemctl', 'stop', 'mariadb']);
   await replay(t, node, [...denied, chtabWithout(mariadbRefuses), bypassWithout(mariadbRefuses)]);
@@ -41,7 +41,7 @@ test('the database stopped, and started again: xcatd recovers by itself', { time
   t.equal(await node.run(['pgrep', '-f', '^xcatd: ']), daemon, 'the same processes');
 });
 
-test('the database hangs: so do all commands, until it goes on', { timeout: 60_000 }, async (t) => {
+test('the database hangs: so do all commands, until it goes on', async (t) => {
   await node.run(['pkill', '-STOP', '-x', 'mariadbd']);
   const cut = failing('timeout 2 lsxcatd -d', 124, [], []);
   await replay(t, node, [cut, failing('timeout 2 chtab key=foo site.value=1', 124, [], [])]);
@@ -50,25 +50,25 @@ test('the database hangs: so do all commands, until it goes on', { timeout: 60_0
   await replay(t, node, [header]);
 });
 
-test('started with the database down: waits, and comes up soon after it', { timeout: 90_000 }, async (t) => {
+test('started with the database down: waits, and comes up soon after it', async (t) => {
   await node.run(['systemctl', 'stop', 'xcatd', 'mariadb']);
   await node.run(['systemctl', 'start', '--no-block', 'xcatd']);
   const waits = /waiting the database to be initialized/;
-  await waitUntil(async () => waits.test(await journal()), 20_000, 'it says that it waits');
+  await waitUntil(async () => waits.test(await journal()), 120_000, 'it says that it waits');
   t.equal(await state('xcatd'), 'activating');
   await node.run(['systemctl', 'start', 'mariadb']);
-  await waitUntil(async () => (await state('xcatd')) === 'active', 20_000, 'it is up');
+  await waitUntil(async () => (await state('xcatd')) === 'active', 120_000, 'it is up');
   await replay(t, node, [header]);
 });
 
-test('a wrong password: the start blocks', { timeout: 60_000 }, async (t) => {
+test('a wrong password: the start blocks', async (t) => {
   await node.run(['systemctl', 'stop', 'xcatd']);
   await node.run(['sed', '-i', `s/${recordedPassword}/wrong/`, '/etc/xcat/cfgloc']);
   await replay(t, node, [failing('timeout 3 systemctl start xcatd', 124, [], [])]);
   t.equal(await state('xcatd'), 'activating');
 });
 
-test('the lab goes', { timeout: 60_000 }, () => lab.down());
+test('the lab goes', () => lab.down());
 
 async function state(unit: string): Promise<string> {
   return (await node.exec(['systemctl', 'is-active', unit])).stdout.trim();

@@ -8,14 +8,14 @@ import { replay } from './support';
 setFileTimeout(600_000);
 let lab: Lab;
 
-test('two fresh nodes', { timeout: 300_000 }, async (t) => {
+test('two fresh nodes', async (t) => {
   const { xcatTree } = builtTrees({});
   if (!xcatTree) throw new Error('the xCAT double is not built: make xcat-double');
   lab = await Lab.up({ name: 'double-move', xcatTree, cluster: false, fencing: false, log: (line) => t.comment(line) });
   for (const node of lab.nodes) await node.writeFile('/etc/xcat-double.conf', 'pauses=0\n');
 });
 
-test('PostgreSQL under the virtual address', { timeout: 120_000 }, async (t) => {
+test('PostgreSQL under the virtual address', async (t) => {
   const node = lab.node('mn1');
   await move(node, 'postgresql');
   await replay(t, node, [
@@ -34,7 +34,7 @@ test('PostgreSQL under the virtual address', { timeout: 120_000 }, async (t) => 
   await checkWithoutAddress(t, node);
 });
 
-test('MariaDB under the virtual address', { timeout: 120_000 }, async (t) => {
+test('MariaDB under the virtual address', async (t) => {
   const node = lab.node('mn2');
   await move(node, 'mariadb');
   await replay(t, node, [quiet('lsxcatd -d', ...lsxcatd('mysql', 'xcatadmin'))]);
@@ -42,7 +42,7 @@ test('MariaDB under the virtual address', { timeout: 120_000 }, async (t) => {
   await checkWithoutAddress(t, node);
 });
 
-test('the lab goes', { timeout: 60_000 }, () => lab.down());
+test('the lab goes', () => lab.down());
 
 function move(node: LabNode, engine: ServerEngine): Promise<void> {
   return moveToDatabaseServer(node, engine, { vip: lab.vip, addresses: lab.nodes.map(({ address }) => address) });

@@ -14,7 +14,7 @@ let node: LabNode;
 
 const header = quiet('tabdump -w key==master site', '#key,value,comments,disable', '"master","10.88.0.1",,');
 
-test('pgsqlsetup as shipped finds no PostgreSQL, and leaves xcatd stopped', { timeout: 300_000 }, async (t) => {
+test('pgsqlsetup as shipped finds no PostgreSQL, and leaves xcatd stopped', async (t) => {
   ({ lab, node } = await bringUpRecordedNode('double-postgresql', t));
   await node.writeFile('/etc/xcat-double.conf', 'pauses=0\n');
   await replay(t, node, asShipped);
@@ -47,7 +47,7 @@ test('past that the schema is closed: it says that all is well, and xcatd cannot
   ]);
 });
 
-test('the database given to xcatadm and the dump restored: it works', { timeout: 60_000 }, async (t) => {
+test('the database given to xcatadm and the dump restored: it works', async (t) => {
   await node.run(['systemctl', 'stop', 'xcatd']);
   await sql('ALTER DATABASE xcatdb OWNER TO xcatadm');
   const env = { XCATBYPASS: '1', XCATCFG: (await node.readFile('/etc/xcat/cfgloc')).trim() };
@@ -58,7 +58,7 @@ test('the database given to xcatadm and the dump restored: it works', { timeout:
   t.match(await sql('SELECT count(*) FROM pg_stat_activity WHERE datname = $$xcatdb$$'), /^1$/m, 'DB Access holds on');
 });
 
-test('the database stopped, and started again: xcatd recovers by itself', { timeout: 60_000 }, async (t) => {
+test('the database stopped, and started again: xcatd recovers by itself', async (t) => {
   const daemon = await node.run(['pgrep', '-f', '^xcatd: ']);
   await node.run(['systemctl', 'stop', 'postgresql@15-main']);
   await replay(t, node, [...denied, chtabWithout(postgresqlRefuses), bypassWithout(postgresqlRefuses)]);
@@ -67,16 +67,16 @@ test('the database stopped, and started again: xcatd recovers by itself', { time
   t.equal(await node.run(['pgrep', '-f', '^xcatd: ']), daemon, 'the same processes');
 });
 
-test('the database killed: denied, until the umbrella unit has brought it back', { timeout: 60_000 }, async (t) => {
+test('the database killed: denied, until the umbrella unit has brought it back', async (t) => {
   await node.run(['bash', '-c', 'kill -9 $(head -1 /var/lib/postgresql/15/main/postmaster.pid)']);
-  await waitUntil(async () => (await state('postgresql@15-main')) === 'failed', 10_000, 'the instance has failed');
+  await waitUntil(async () => (await state('postgresql@15-main')) === 'failed', 120_000, 'the instance has failed');
   t.equal(await state('postgresql'), 'active');
   await replay(t, node, denied.slice(0, 2));
   await node.run(['systemctl', 'start', 'postgresql']);
   await replay(t, node, [header]);
 });
 
-test('the database hangs: so do all commands, until it goes on', { timeout: 60_000 }, async (t) => {
+test('the database hangs: so do all commands, until it goes on', async (t) => {
   await node.run(['pkill', '-STOP', '-u', 'postgres']);
   const cut = failing('timeout 2 lsxcatd -d', 124, [], []);
   await replay(t, node, [cut, failing('timeout 2 tabdump site', 124, [], [])]);
@@ -85,28 +85,28 @@ test('the database hangs: so do all commands, until it goes on', { timeout: 60_0
   await replay(t, node, [header]);
 });
 
-test('"DB Access" killed: requests connect by themselves', { timeout: 60_000 }, async (t) => {
+test('"DB Access" killed: requests connect by themselves', async (t) => {
   await node.run(['pkill', '-KILL', '-f', '^xcatd: DB Access$']);
   await replay(t, node, [header]);
   await node.run(['systemctl', 'stop', 'postgresql@15-main']);
   await replay(t, node, denied.slice(0, 2));
 });
 
-test('started with the database down: waits, and comes up soon after it', { timeout: 90_000 }, async (t) => {
+test('started with the database down: waits, and comes up soon after it', async (t) => {
   await node.run(['rm', '/etc/xcat-double.conf']);
   await node.run(['systemctl', 'stop', 'xcatd']);
   await node.run(['systemctl', 'start', '--no-block', 'xcatd']);
   const waits = /Can not open basic site table for configuration, waiting the database to be initialized/;
-  await waitUntil(async () => waits.test(await journal()), 20_000, 'it says that it waits');
+  await waitUntil(async () => waits.test(await journal()), 120_000, 'it says that it waits');
   t.equal(await state('xcatd'), 'activating');
   const began = Date.now();
   await node.run(['systemctl', 'start', 'postgresql']);
-  await waitUntil(async () => (await state('xcatd')) === 'active', 20_000, 'it is up');
+  await waitUntil(async () => (await state('xcatd')) === 'active', 120_000, 'it is up');
   t.comment(`up ${Date.now() - began} ms after the database was started, the real one 3.3 s`);
   await replay(t, node, [header]);
 });
 
-test('a wrong password: the start blocks', { timeout: 60_000 }, async (t) => {
+test('a wrong password: the start blocks', async (t) => {
   await node.writeFile('/etc/xcat-double.conf', 'pauses=0\n');
   await node.run(['systemctl', 'stop', 'xcatd']);
   await node.run(['cp', '-p', '/etc/xcat/cfgloc', '/etc/xcat/cfgloc.right']);
@@ -118,7 +118,7 @@ test('a wrong password: the start blocks', { timeout: 60_000 }, async (t) => {
   await node.run(['mv', '/etc/xcat/cfgloc.right', '/etc/xcat/cfgloc']);
 });
 
-test('without cfgloc the tables of old are back', { timeout: 60_000 }, async (t) => {
+test('without cfgloc the tables of old are back', async (t) => {
   await node.run(['mv', '/etc/xcat/cfgloc', '/etc/xcat/cfgloc.pg']);
   await node.run(['systemctl', 'start', 'xcatd']);
   const marker = 'tabdump -w key==marker site';
@@ -129,7 +129,7 @@ test('without cfgloc the tables of old are back', { timeout: 60_000 }, async (t)
   ]);
 });
 
-test('the lab goes', { timeout: 60_000 }, () => lab.down());
+test('the lab goes', () => lab.down());
 
 async function state(unit: string): Promise<string> {
   return (await node.exec(['systemctl', 'is-active', unit])).stdout.trim();

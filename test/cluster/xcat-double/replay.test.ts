@@ -12,7 +12,7 @@ setFileTimeout(600_000);
 let lab: Lab;
 let node: LabNode;
 
-test('a fresh management node', { timeout: 300_000 }, async (t) => {
+test('a fresh management node', async (t) => {
   ({ lab, node } = await bringUpRecordedNode('double-replay', t));
   await replay(t, node, reading);
 });
@@ -33,15 +33,15 @@ test('the certificate bears the name of the node', async (t) => {
   t.match(await node.readFile('/etc/xcat/cert/server-cert.pem'), /Subject: CN=xn1$/m);
 });
 
-test('objects and rows are written', { timeout: 60_000 }, (t) => replay(t, node, writing));
+test('objects and rows are written', (t) => replay(t, node, writing));
 
-test('DNS, DHCP and consoles are served by the real servers', { timeout: 60_000 }, (t) => replay(t, node, services));
+test('DNS, DHCP and consoles are served by the real servers', (t) => replay(t, node, services));
 
-test('strangers and dead places', { timeout: 60_000 }, (t) => replay(t, node, strangers));
+test('strangers and dead places', (t) => replay(t, node, strangers));
 
-test('XCATBYPASS runs in the client', { timeout: 60_000 }, (t) => replay(t, node, bypassing));
+test('XCATBYPASS runs in the client', (t) => replay(t, node, bypassing));
 
-test('a dump brings everything back', { timeout: 120_000 }, async (t) => {
+test('a dump brings everything back', async (t) => {
   await node.writeFile('/etc/xcat-double.conf', 'pauses=0\n');
   await replay(t, node, [
     {
@@ -69,7 +69,7 @@ test('a dump brings everything back', { timeout: 120_000 }, async (t) => {
   t.equal((await node.run(['ls', '/root/dump'])).trim().split('\n').length, 71);
 });
 
-test('while xcatd is down', { timeout: 120_000 }, async (t) => {
+test('while xcatd is down', async (t) => {
   await node.run(['systemctl', 'stop', 'xcatd']);
   await replay(t, node, down);
   const restored = await xcat(node, ['restorexCATdb', '-p', '/root/dump']);
@@ -78,4 +78,4 @@ test('while xcatd is down', { timeout: 120_000 }, async (t) => {
   t.equal(restored.stderr.match(/^Error running tabrestore/gm)?.length, 71);
 });
 
-test('the lab goes', { timeout: 60_000 }, () => lab.down());
+test('the lab goes', () => lab.down());

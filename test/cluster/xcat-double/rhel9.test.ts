@@ -10,7 +10,7 @@ setFileTimeout(600_000);
 let lab: Lab;
 let node: LabNode;
 
-test('xcatconfig enables what it finds under the names there', { timeout: 300_000 }, async (t) => {
+test('xcatconfig enables what it finds under the names there', async (t) => {
   ({ lab, node } = await bringUpRecordedNode('double-rhel9', t, 'rhel9'));
   await node.writeFile('/etc/xcat-double.conf', 'pauses=0\n');
   await replay(t, node, [
@@ -74,7 +74,7 @@ test('makedhcp: interfaces in /etc/sysconfig/dhcpd, leases in /var/lib/dhcpd, un
 test('makeconservercf: the unit conserver serves the consoles of /etc/conserver.cf', async (t) => {
   await replay(t, node, [quiet('makeconservercf'), quiet('systemctl is-active conserver', 'active')]);
   const held = async () => (await node.run(['ss', '-Hltnp', 'sport = :782'])).includes('"conserver"');
-  await waitUntil(held, 15_000, 'conserver holds its port');
+  await waitUntil(held, 120_000, 'conserver holds its port');
 });
 
 test('goconserver running: makeconservercf is refused; stopped: conserver takes over', async (t) => {
@@ -100,4 +100,4 @@ test('goconserver running: makeconservercf is refused; stopped: conserver takes 
   ]);
 });
 
-test('the lab goes', { timeout: 60_000 }, () => lab.down());
+test('the lab goes', () => lab.down());
