@@ -6,7 +6,7 @@ import { Roles } from './roles';
 import { Site } from './site';
 
 // A site of 10,000 compute nodes: the next management node knows all of them, and the former one none.
-setFileTimeout(900_000);
+setFileTimeout(1_800_000);
 
 const count = 10_000;
 

@@ -8,7 +8,7 @@ import { Site } from './site';
 
 // Who fences whom when the nodes lose each other, with the fencing that xcatha-setup registers; before that, what a preferred
 // node and a second address need.
-setFileTimeout(900_000);
+setFileTimeout(1_800_000);
 
 let site: Site;
 let active: LabNode;

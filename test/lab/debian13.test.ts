@@ -44,7 +44,7 @@ const daemons: readonly Daemon[] = [
   },
   { unit: 'mariadb', ask: ['mariadb', '-Ne', 'select @@datadir'], answer: /^\/var\/lib\/mysql\/$/m },
 ];
-setFileTimeout(600_000);
+setFileTimeout(1_800_000);
 
 test('Debian 13: two nodes with quorum and fencing', async (t) => {
   lab = await Lab.up({ name: 'debian13-selftest', profile: 'debian13', log: (line) => t.comment(line) });

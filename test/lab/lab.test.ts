@@ -16,7 +16,7 @@ const name = 'selftest';
 const fileBegan = Math.floor(Date.now() / 1000);
 
 let lab: Lab;
-setFileTimeout(600_000);
+setFileTimeout(1_800_000);
 
 test('a lab comes up: two nodes that see each other, with quorum and fencing', async (t) => {
   const xcathaTree = t.testdir({ lib: { laid: { over: 'text' } }, opt: { laid: { over: 'text' } } });

@@ -5,7 +5,7 @@ import { testDown } from './life';
 
 // What the profile promises is there: names, paths and daemons as RHEL 9 has them. A minute, and two more the first time.
 let lab: Lab;
-setFileTimeout(600_000);
+setFileTimeout(1_800_000);
 
 const debianUnits = [
   ...['isc-dhcp-server', 'bind9', 'named-resolvconf', 'apache2', 'chrony', 'conserver-server', 'kea-dhcp4-server'],

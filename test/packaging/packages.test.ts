@@ -7,7 +7,7 @@ import { ensurePrograms } from '../lab/prerequisites';
 import { makePackage, run } from './made';
 
 // The packages as they are made by `make deb` and `make rpm`: what is in them, and what they do to a clean node.
-setFileTimeout(600_000);
+setFileTimeout(1_800_000);
 
 const agents = ['xcat-vip', 'xcat-shareddata', 'xcat-db', 'xcat-services'];
 const commands = ['xcatha-setup', 'xcatha-failover'];

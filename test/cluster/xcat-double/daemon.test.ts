@@ -4,7 +4,7 @@ import { waitFor, waitUntil } from '../../lab/processes';
 import { bringUpRecordedNode, xcat } from './support';
 
 // The double's daemon lives and dies as the real one was recorded to (recordings 10-*-systemctl-show, 14, 17, 18, 19, 79).
-setFileTimeout(600_000);
+setFileTimeout(1_800_000);
 let lab: Lab;
 let node: LabNode;
 

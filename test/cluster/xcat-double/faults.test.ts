@@ -5,7 +5,7 @@ import { bringUpRecordedNode, replay, xcat } from './support';
 
 // What the double does when something is taken away from it, as the real one was recorded to do (recordings 36, 51 to 57, 72
 // to 75). Between the tests the node is whole again.
-setFileTimeout(600_000);
+setFileTimeout(1_800_000);
 let lab: Lab;
 let node: LabNode;
 

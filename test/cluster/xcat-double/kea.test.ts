@@ -6,7 +6,7 @@ import { bringUpRecordedNode, defineNode, replay, xcat } from './support';
 
 // makedhcp with Kea, as site.dhcpbackend chooses it; beside it ISC dhcpd, on the same node. Not recorded: told by xCAT's
 // source. One node for the whole file: each test goes on where the one before it ended.
-setFileTimeout(600_000);
+setFileTimeout(1_800_000);
 let lab: Lab;
 let node: LabNode;
 

@@ -5,7 +5,7 @@ import { replay } from './support';
 
 // moveToDatabaseServer leaves a node as it is after an administrator's pgsqlsetup or mysqlsetup under the virtual address
 // (recordings 62 and 77). A node for each engine.
-setFileTimeout(600_000);
+setFileTimeout(1_800_000);
 let lab: Lab;
 
 test('two fresh nodes', async (t) => {

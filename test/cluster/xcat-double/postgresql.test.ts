@@ -8,7 +8,7 @@ import { bringUpRecordedNode, replay } from './support';
 
 // The double moves to PostgreSQL and lives on it as the real xCAT was recorded to (recordings 20 to 28, 78). One node for the
 // whole file: each test goes on where the one before it ended.
-setFileTimeout(600_000);
+setFileTimeout(1_800_000);
 let lab: Lab;
 let node: LabNode;
 

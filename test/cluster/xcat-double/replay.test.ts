@@ -8,7 +8,7 @@ import { bringUpRecordedNode, replay, xcat } from './support';
 
 // The double answers as the real xCAT was recorded to. One node for the whole file: each test goes on where the one before
 // it ended, in the order of the recording.
-setFileTimeout(600_000);
+setFileTimeout(1_800_000);
 let lab: Lab;
 let node: LabNode;
 

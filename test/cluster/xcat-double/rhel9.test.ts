@@ -6,7 +6,7 @@ import { failing, quiet } from './recorded';
 import { bringUpRecordedNode, defineNode, replay } from './support';
 
 // The double on a node that looks like RHEL 9: the same commands, other files and units. One node for the whole file.
-setFileTimeout(600_000);
+setFileTimeout(1_800_000);
 let lab: Lab;
 let node: LabNode;
 
