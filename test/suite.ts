@@ -1,0 +1,105 @@
+import { readdirSync } from 'node:fs';
+
+// Which test files exist, which of them `make test` runs, and in what order. A file is named like `cluster/failover`.
+
+/** The directories of each phase. */
+const phases: Readonly<Record<string, readonly string[]>> = {
+  unit: ['unit'],
+  lab: ['lab', 'packaging'],
+  conformance: ['conformance', 'sweep'],
+  cluster: ['cluster'],
+};
+
+/** Files that need another distribution than Debian 12. A new machine takes minutes to build the image of each. */
+export const otherDistributions: readonly string[] = [
+  'lab/debian13',
+  'conformance/cluster-debian13',
+  'conformance/contract-debian13',
+  'cluster/life-debian13',
+  'cluster/records',
+  'cluster/pcs-move',
+  'lab/rhel9',
+  'cluster/life-rhel9',
+  'cluster/xcat-double/rhel9',
+];
+
+/** The files that only `make test-all` runs. */
+export const extended: readonly string[] = [
+  ...otherDistributions,
+  // Variations of what other files cover.
+  'sweep/setup',
+  'conformance/vip-addresses',
+  'cluster/size',
+  'cluster/life-sqlite',
+  'cluster/life-mariadb',
+  // The lab and the stand-in for xCAT themselves, except for the comparison with recordings of the real xCAT.
+  'lab/lab',
+  ...['daemon', 'faults', 'move', 'kea', 'mariadb', 'postgresql'].map((name) => `cluster/xcat-double/${name}`),
+  // These need the git history and the npm registry.
+  'cluster/upgrade/from-3e3a6b7',
+  'cluster/upgrade/from-4ca9e03',
+  'cluster/npm',
+];
+
+/** These start first, after the unit tests, so that no long file runs alone at the end. */
+const longestFirst: readonly string[] = [
+  'conformance/services',
+  'cluster/comeback',
+  'cluster/shared-storage',
+  'cluster/life-mariadb',
+  'cluster/life-rhel9',
+  'cluster/life-debian13',
+  'cluster/outages',
+  'cluster/life-postgresql',
+  'cluster/life-sqlite',
+  'cluster/failover',
+  'conformance/db-postgresql',
+  'conformance/db-mariadb',
+  'sweep/bounded',
+  'conformance/storagefaults',
+  'cluster/network',
+  'cluster/week',
+  'conformance/cluster-debian12',
+  'conformance/cluster-debian13',
+  'cluster/refusals',
+  'cluster/tie',
+  'packaging/packages',
+];
+
+export function isUnit(file: string): boolean {
+  return file.startsWith('unit/');
+}
+
+/** The test files below `root`. */
+export function findFiles(root: string): string[] {
+  const suffix = '.test.ts';
+  return readdirSync(root, { recursive: true, encoding: 'utf8' })
+    .filter((file) => file.endsWith(suffix))
+    .map((file) => file.slice(0, -suffix.length))
+    .sort();
+}
+
+/**
+ * The files to run, in order, and those left out. Each of `names` is a phase, a directory or a file; none means all files. Extended
+ * files run only with `all`, or when they are named. Throws for a name that matches nothing.
+ */
+export function selectFiles(
+  existing: readonly string[],
+  names: readonly string[],
+  all: boolean,
+): { files: string[]; leftOut: string[] } {
+  const matching = (name: string) => {
+    const paths = phases[name] ?? [name];
+    const found = existing.filter((file) => paths.some((path) => file === path || file.startsWith(`${path}/`)));
+    if (found.length === 0) throw new Error(`"${name}" is no phase, directory or test file (such as cluster/tie)`);
+    return found;
+  };
+  const chosen = names.length === 0 ? existing : [...new Set(names.flatMap(matching))];
+  const leftOut = all ? [] : chosen.filter((file) => extended.includes(file) && !names.includes(file));
+  const rank = (file: string) => {
+    if (isUnit(file)) return -1;
+    return longestFirst.includes(file) ? longestFirst.indexOf(file) : longestFirst.length;
+  };
+  const files = chosen.filter((file) => !leftOut.includes(file)).sort((one, other) => rank(one) - rank(other));
+  return { files, leftOut };
+}
