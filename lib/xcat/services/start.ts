@@ -121,14 +121,15 @@ async function bringUp(
   const unmade = making && (await configure(making, site, basis, deadline));
   const reason = unmade ?? idle?.();
   if (reason) return reason;
+  // Before the server itself: Kea sends the name of a lease to its DDNS server only once, by UDP.
+  if (!making)
+    for (const other of beside?.() ?? []) if (service.units.includes(other)) await startUnit(other, deadline);
   if (unitProcesses(unit).length === 0) await startUnit(unit, deadline);
   // A service that ran before the virtual address was added may not listen on it.
   else if (!making && !inKernel && (await askService(service.name, site, deadline, answerLimitMs))) {
     await restartUnit(unit, deadline);
   }
   for (const command of making?.after ?? []) await make(command, deadline);
-  if (!making)
-    for (const other of beside?.() ?? []) if (service.units.includes(other)) await startUnit(other, deadline);
   await finish?.(deadline, site);
   await requireVisible(service, site, deadline);
   return undefined;
