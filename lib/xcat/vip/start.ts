@@ -6,6 +6,7 @@ import { claimAddress, placeFor } from '../../host/network/claim';
 import { kernelNic, linkState } from '../../host/network/interfaces';
 import { announceInBackground } from '../../host/network/neighbours';
 import type { ActionContext } from '../../ocf/agent';
+import { waitUntil } from '../../ocf/deadline';
 import { Failure, messageOf } from '../../ocf/failure';
 import { attachedSet } from '../data/attached';
 import { localSet } from '../data/manifest';
@@ -30,11 +31,19 @@ export async function planAddress(ip: string, options: Options, context: ActionC
   const nic = options.nic === undefined ? undefined : await kernelNic(options.nic, context.deadline);
   const address = placeFor(ip, nic, options.cidr_netmask, await heldAddresses(context.deadline));
   const hostname = options.set_hostname ? hostnameOf(ip, options.hostname) : undefined;
-  if (options.check_link && linkState(address.nic) !== 'up')
-    throw new Failure('link-down', `interface ${address.nic} has no link; check its cable and switch`);
+  if (options.check_link) await awaitLink(address.nic, context);
   const state = { address, asked: options.nic, hostname, nameserver: options.set_nameserver };
   vipState.remember(context.instance, state);
   return state;
+}
+
+/** A failed start bans this node, so a short outage is waited out. The last seconds are left for the rest of the start. */
+async function awaitLink(nic: string, { deadline, log }: ActionContext): Promise<void> {
+  const hasLink = (): boolean => linkState(nic) === 'up';
+  if (hasLink()) return;
+  log.warning(`waiting for a link on ${nic}`);
+  if (await waitUntil(hasLink, deadline.keeping(10_000))) return;
+  throw new Failure('link-down', `interface ${nic} has no link; check its cable and switch`);
 }
 
 /** Before the shared data is attached, a running xcatd works on this node's own data and must not answer at the address. */
