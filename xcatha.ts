@@ -100,7 +100,11 @@ async function runInternal([role, ...args]: readonly string[]): Promise<number> 
   if (role === 'written') return (await import('./agents/xcat-shareddata.js')).awaitWritten(args);
   if (role === 'carry') return (await import('./lib/xcat/services/save-state.js')).saveChanges();
   if (role === 'tidy') return (await import('./lib/cli/tidy.js')).runTidy();
-  if (role === 'retry') return (await import('./lib/cli/retry.js')).runRetry();
+  if (role === 'retry') {
+    const { retryFailedResources } = await import('./lib/failover/retry.js');
+    await retryFailedResources((line) => write(1, `${line}\n`));
+    return 0;
+  }
   return 2;
 }
 

@@ -45,6 +45,13 @@
         <nvpair id="{{id}}" name="{{name}}" value="{{value}}"/>
 {{/each}}
       </instance_attributes>
+{{#if meta}}
+      <meta_attributes id="{{metaSet}}">
+{{#each meta}}
+        <nvpair id="{{id}}" name="{{name}}" value="{{value}}"/>
+{{/each}}
+      </meta_attributes>
+{{/if}}
       <operations>
 {{#each operations}}
         <op id="{{id}}" name="{{name}}" interval="{{interval}}" timeout="{{timeout}}"/>

@@ -21,6 +21,12 @@ export function addStatusCommand(program: Command): void {
   });
 }
 
+const retryTexts = {
+  on: 'on: clears transient failures while a resource is stopped',
+  off: 'off (g-xcat has the meta attribute xcatha-retry=false)',
+  inactive: 'xcatha-retry.timer does not run on this node',
+} as const;
+
 const labelWidth = 17;
 /** Of the fencing that the cluster remembers. */
 const shownEvents = 3;
@@ -36,6 +42,7 @@ export function describeStatus(report: StatusReport, terminal: Terminal, now: Da
     ['resources', members.map(resourceLine)],
     ['services', serviceLines(report, terminal)],
     ['data', dataLines(report, terminal)],
+    ['retry timer', report.retry ? [retryTexts[report.retry]] : []],
     ['last move', move ? moveLines(move) : []],
     ['fenced', fencing.slice(0, shownEvents).map(fencingLine)],
     ['degraded', yellow(degraded)],

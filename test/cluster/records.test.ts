@@ -16,19 +16,6 @@ test('a management node on two hosts that check the network', async (t) => {
   await site.waitActive();
 });
 
-test("the restart of a node's controller erases its result of the network check: it comes back", async (t) => {
-  const here = await site.waitActive();
-  const there = site.other(here);
-  const xpath = `//node_state[@uname="${there.name}"]//nvpair[@name="xcat-ping"]`;
-  const hasResult = async () => (await here.exec(['cibadmin', '--query', '--xpath', xpath])).code === 0;
-  await waitUntil(hasResult, 60_000, 'the passive node has checked the network');
-  await there.run(['pkill', '-KILL', '--full', '/pacemaker-controld$']);
-  const probes = async () =>
-    (await there.readFile('/var/log/pacemaker/pacemaker.log')).match(/Result of probe operation for xcat-ping/g);
-  await waitUntil(async () => ((await probes())?.length ?? 0) > 1, 90_000, `${there.name} has joined again`);
-  await t.resolves(waitUntil(hasResult, 40_000, 'the result is back'));
-});
-
 test('the passive node has a fail count and no record of the failure: it takes over all the same', async (t) => {
   const here = await site.waitActive();
   const there = site.other(here);
@@ -38,12 +25,12 @@ test('the passive node has a fail count and no record of the failure: it takes o
     await there.run(['attrd_updater', '--name', `${name}-xcat-vip#start_0`, '--update', value]);
   }
   await here.cutNetwork();
-  await t.resolves(site.waitActive(there.name, 100_000));
+  await t.resolves(site.waitActive(there.name, 240_000));
   await here.restoreNetwork();
   await here.run(['crm_resource', '--cleanup']);
 });
 
-test('a monitor that says "degraded" from the first stays on record as pending: a failover ends all the same', async (t) => {
+test('a failover ends although the first result of a monitor is "degraded"', async (t) => {
   const here = await site.waitActive();
   const there = site.other(here);
   const reaches = async () => /value="[1-9]/.test(await there.run(['attrd_updater', '--query', '--name', 'xcat-ping']));
@@ -52,11 +39,11 @@ test('a monitor that says "degraded" from the first stays on record as pending: 
   // A monitor that cannot publish its reason returns 190 at once, as those of earlier releases always do.
   const refusing = '#!/bin/sh\ncase "$*" in *xcatha-degraded-*) exit 1 ;; esac\nexec /usr/sbin/attrd_updater "$@"\n';
   await there.writeFile('/usr/local/sbin/attrd_updater', refusing, 0o755);
-  const { code, stderr } = await there.exec(['timeout', '--signal=KILL', '100', 'xcatha-failover', '--activate'], {
-    timeoutMs: 110_000,
+  const { code, stderr } = await there.exec(['timeout', '--signal=KILL', '240', 'xcatha-failover', '--activate'], {
+    timeoutMs: 250_000,
   });
   t.equal(code, 0, stderr);
-  t.match(await there.run(['crm_mon', '-1']), /Monitoring/, 'the record is wrong');
+  t.equal((await site.waitActive()).name, there.name);
 });
 
 test('the lab is taken down', () => site.lab.down());

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
-import { mayPass, needHand } from '../../lib/cluster/change/retry';
+import { isTransient, permanentFailures } from '../../lib/failover/permanent-failures';
 import { sourceTree } from './support';
 
 function textOf(file: string): string {
@@ -60,10 +60,10 @@ test('what is tried again by itself is so in the documents as in the program', a
   for (const row of rows) {
     const [, id = '', codes, , , again] = row.split('|').map((cell) => cell.trim().replaceAll('`', ''));
     marked.add(id);
-    t.equal(again, codes === '190' ? '–' : mayPass(`[${id}] and more`) ? 'yes' : 'no', id);
+    t.equal(again, codes === '190' ? '–' : isTransient(`[${id}] and more`) ? 'yes' : 'no', id);
   }
   t.same(
-    needHand.filter((id) => !marked.has(id)),
+    permanentFailures.filter((id) => !marked.has(id)),
     [],
     'ids that no agent has',
   );

@@ -2,13 +2,14 @@ import { commandsFor } from '../../cluster/configuration/model';
 import { network } from '../../cluster/configuration/resources';
 import { inShell } from '../../cluster/configuration/shell';
 import { fencingGap, type Gap } from '../../cluster/fencing/gaps';
-import { type MoveConstraint, moveConstraints } from '../../cluster/state/group';
+import { type MoveConstraint, moveConstraints, retriedResources } from '../../cluster/state/group';
 import { failCounts, groupStarts, latest, type Operated, operations } from '../../cluster/state/history';
 import { clusterLog, emptyLog, wholeHistory } from '../../cluster/state/log';
 import { failedText, isInTransition, type NodeStatus } from '../../cluster/state/situation';
 import { fencingState } from '../../host/cluster/cib';
 import { localTime, localTimeOf } from '../../host/cluster/time';
 import { readFencing } from '../../host/fencing/topology';
+import { isTriggerActive } from '../../host/programs/units';
 import { Deadline } from '../../ocf/deadline';
 import { ReturnCode } from '../../ocf/returncodes';
 import { answersTo, fact, once, seen } from '../../site/fact';
@@ -52,6 +53,7 @@ export async function statusFacts() {
     },
     /** What an agent on this node is retrying. */
     retrying: fact(retryUnderWay),
+    isRetryTimerActive: fact(() => isTriggerActive('xcatha-retry.timer', Deadline.in(statusMs))),
     /** What this node has logged of the cluster. */
     log: once(async () => {
       const cib = seen(await cluster())?.cib;
@@ -117,6 +119,7 @@ export function reportOf(found: StatusFacts) {
     /** Why the shared directory cannot be looked at, where it cannot. */
     storageProblem: settings && !('known' in storage) ? storage.why : undefined,
     lastMove: move && running && !running.some(({ name }) => name === 'named') ? withoutDns(move) : move,
+    retry: facts && members.length > 0 ? retryState(facts, found) : undefined,
     /** What the cluster remembers of fencing, the newest first. */
     fencing,
     /** Resources that run and report that they are degraded. */
@@ -134,6 +137,12 @@ export function reportOf(found: StatusFacts) {
       ...(facts ? notesOf(facts, found).map((note) => inShell(note)) : []),
     ],
   };
+}
+
+/** Whether xcatha-retry.timer clears transient failures. `inactive`: it is not turned off, but does not run on this node. */
+function retryState({ cib }: Cluster, { isRetryTimerActive }: StatusFacts): 'on' | 'off' | 'inactive' {
+  if (retriedResources(cib).length === 0) return 'off';
+  return seen(isRetryTimerActive) ? 'on' : 'inactive';
 }
 
 /** Whether a resource is stopping, or has stopped since the group came to that node. */

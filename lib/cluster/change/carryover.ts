@@ -22,6 +22,7 @@ import {
   type Constraint,
   type FenceDevice,
   failureMeta,
+  filesystemId,
   groupId,
   locationPrefix,
   type NetworkResource,
@@ -65,6 +66,10 @@ export function carryOver(model: ClusterModel, cib: Cib): CarriedOver {
   const resources = model.resources.map((resource) => keepResource(resource, findResource(cib, resource.id), notes));
   const network = keepNetwork(model.network, meta, cib, notes);
   const filesystem = model.filesystem && keepFilesystem(model.filesystem, cib, notes);
+  // Once registered, its meta attributes belong to the administrator.
+  const filesystemMeta = findResource(cib, filesystemId)
+    ? { ...model.filesystemMeta, settings: [] }
+    : model.filesystemMeta;
   keepConstraint(model.order, orderText, cib, notes);
   keepConstraint(model.colocation, colocationText, cib, notes);
   keepLocations(model.locations, cib, notes);
@@ -78,7 +83,18 @@ export function carryOver(model: ClusterModel, cib: Cib): CarriedOver {
   }
   const connectivity = model.connectivity && keepConnectivity(withSiteAttribute(model.connectivity, cib), cib, notes);
   const properties = keepProperties(model.properties, cib, notes);
-  const merged = { ...model, meta, resources, network, filesystem, fences, arbiter, connectivity, properties };
+  const merged = {
+    ...model,
+    meta,
+    resources,
+    network,
+    filesystem,
+    filesystemMeta,
+    fences,
+    arbiter,
+    connectivity,
+    properties,
+  };
   return { model: merged, isNew: group === undefined, ...notes };
 }
 

@@ -84,6 +84,7 @@ export interface ClusterModel {
   readonly network: NetworkResource;
   /** What mounts the shared directory, where that is registered with the group. */
   readonly filesystem: Resource | undefined;
+  readonly filesystemMeta: SettingSet;
   /** The group starts after the storage, */
   readonly order: Constraint | undefined;
   /** and runs where that is. */
@@ -128,6 +129,9 @@ export function commandsFor(command: string, resources: readonly string[], end =
 export const failureMeta = { 'failure-timeout': '1h', 'migration-threshold': '3' };
 const groupMeta = { ...failureMeta, 'resource-stickiness': '100' };
 
+/** A meta attribute. `false` on the group turns xcatha-retry.timer off; `true` on fs-xcat says that the set-up registered that resource. */
+export const retryAttribute = 'xcatha-retry';
+
 /** The cluster properties that --tune-cluster sets. They affect every resource of the cluster. */
 export const tuningProperties = {
   // By default Pacemaker runs one action at a time on a busy node, so each first monitor delays the next start.
@@ -153,6 +157,10 @@ export function buildModel(options: GroupOptions, surroundings: Surroundings = {
     meta: settingSet(`${groupId}-meta_attributes`, groupMeta),
     network: buildNetwork(options),
     filesystem: filesystem && buildFilesystem(filesystem, options.directory),
+    filesystemMeta: settingSet(`${filesystemId}-meta_attributes`, {
+      'failure-timeout': failureMeta['failure-timeout'],
+      [retryAttribute]: 'true',
+    }),
     order: storage && {
       id: orderId,
       first: storage.id,

@@ -140,7 +140,9 @@ export function scopeOf(model: ClusterModel, format: Format): Scope {
         stopsLast: network.stopsLast.id,
       },
     ],
-    filesystems: model.filesystem ? [resourceScope(model.filesystem)] : [],
+    filesystems: model.filesystem
+      ? [{ ...resourceScope(model.filesystem), metaSet: model.filesystemMeta.id, meta: model.filesystemMeta.settings }]
+      : [],
     orders: order ? [{ id: order.id, first: order.first, firstAction: order['first-action'], next: order.next }] : [],
     colocations: colocation ? [colocationScope(colocation)] : [],
     locations: (model.locations ?? []).map(({ id, rsc, node }) => ({ id, resource: rsc, node })),

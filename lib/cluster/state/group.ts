@@ -3,12 +3,14 @@ import {
   constraints,
   descendants,
   findResource,
+  isFalse,
   isStoppedByRole,
+  isTrue,
   valuesOf,
   type XmlElement,
 } from '../../host/cluster/cib';
 import { secondsOf } from '../../host/cluster/time';
-import { groupId } from '../configuration/model';
+import { filesystemId, groupId, retryAttribute } from '../configuration/model';
 import { resourceDefinitions } from '../configuration/resources';
 import { inShell } from '../configuration/shell';
 
@@ -32,6 +34,16 @@ export function stoppedOnPurpose(cib: Cib): string[] {
     const element = findResource(cib, id);
     return element && isStoppedByRole(element);
   });
+}
+
+/** The resources whose fail counts xcatha-retry.timer may clear, in start order. None where it is turned off. */
+export function retriedResources(cib: Cib): string[] {
+  const setting = (id: string): string | undefined => {
+    const element = findResource(cib, id);
+    return element && valuesOf(element, 'meta_attributes')[retryAttribute];
+  };
+  if (isFalse(setting(groupId))) return [];
+  return [...(isTrue(setting(filesystemId)) ? [filesystemId] : []), ...resourceDefinitions.map(({ name }) => name)];
 }
 
 /** A constraint that a move of the group or of one of its resources has set (cli-prefer, cli-ban), whichever tool made it. */

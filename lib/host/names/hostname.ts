@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { hostname as kernelHostname } from 'node:os';
-import { Deadline } from '../../ocf/deadline';
+import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { withFields } from '../files/json';
 import { readLocalFile } from '../files/localfile';
@@ -63,26 +63,6 @@ export async function setTemporaryHostname(name: string, deadline: Deadline): Pr
   if (current === name) return;
   remember(memory, { own: saved?.given === current ? saved.own : current, given: name } satisfies SavedHostname);
   await setHostname(name, deadline);
-}
-
-/** The virtual host name, where this node should have it and has its own one again. */
-function lostHostname(): string | undefined {
-  const saved = savedHostname();
-  return saved && currentHostname() === saved.own && !isHostnameFixed() ? saved.given : undefined;
-}
-
-/**
- * Gives a management node the virtual host name again when something has set the node's own one, as NetworkManager does at each change of an
- * address. Returns the name if it was set. @throws Failure `hostname`.
- */
-export async function renewHostname(): Promise<string | undefined> {
-  if (lostHostname() === undefined) return undefined;
-  const deadline = Deadline.in(turnLimitMs);
-  return changingNames(deadline, async () => {
-    const name = lostHostname();
-    if (name !== undefined) await setHostname(name, deadline);
-    return name;
-  });
 }
 
 /**

@@ -12,7 +12,13 @@ const coloured: Terminal = { ...plain, interactive: true, colour: true };
 const now = new Date('2026-11-25T04:10:00Z');
 
 async function report(changes: Partial<Look> = {}, edits: Edits = {}, retrying?: string): Promise<StatusReport> {
-  return reportOf({ ...(await goodLook({}, edits)), ...changes, log: emptyLog, retrying: { known: retrying } });
+  return reportOf({
+    ...(await goodLook({}, edits)),
+    ...changes,
+    log: emptyLog,
+    retrying: { known: retrying },
+    isRetryTimerActive: { known: true },
+  });
 }
 
 /** The recorded cluster after mn2 was fenced: mn1 has the group. */
@@ -59,8 +65,12 @@ test('a failure that "degraded" has overwritten in the CIB is shown from the log
     { ...result, code: 1, reason: '[service-down] xcatd' },
   ];
   const failuresWith = async (edits: Edits) =>
-    reportOf({ ...(await goodLook({}, edits)), log: { ...emptyLog, operations }, retrying: { known: undefined } })
-      .failures;
+    reportOf({
+      ...(await goodLook({}, edits)),
+      log: { ...emptyLog, operations },
+      retrying: { known: undefined },
+      isRetryTimerActive: { known: true },
+    }).failures;
   const place = '<nvpair id="status-1-.feature-set"';
   const count = '<nvpair id="q" name="fail-count-xcat-services#monitor_20000" value="1"/>';
   t.match(await failuresWith({ cib: (text) => text.replace(place, count + place) }), [

@@ -74,7 +74,12 @@ async function checkNames(): Promise<string[]> {
 async function statusKeys(): Promise<string[]> {
   const situation = await parseSituation(recorded('crm_mon-fenced.xml'));
   const look = await goodLook({ cluster: { known: { ...(await clusterOf()), node: 'mn1', situation } } });
-  return jsonKeys('status', statusAsJson(reportOf({ ...look, log: emptyLog, retrying: { known: undefined } })));
+  return jsonKeys(
+    'status',
+    statusAsJson(
+      reportOf({ ...look, log: emptyLog, retrying: { known: undefined }, isRetryTimerActive: { known: true } }),
+    ),
+  );
 }
 
 function setupNames(): string[] {
