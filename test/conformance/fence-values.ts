@@ -81,5 +81,6 @@ async function installAgent(node: LabNode, name: string, on: string) {
   const parameters = Array.from({ length: perLoad }, (_, at) => parameter(at)).join('');
   const actions = `<action name="on" ${on}/><action name="off"/><action name="monitor"/>`;
   const metadata = `<resource-agent name="${name}"><longdesc/><parameters>${parameters}</parameters><actions>${actions}</actions></resource-agent>`;
-  await node.writeFile(`/usr/sbin/${name}`, `#!/bin/sh\necho '${metadata}'\n`, 0o755);
+  // Pacemaker writes the action to standard input, and fails if the agent has already exited.
+  await node.writeFile(`/usr/sbin/${name}`, `#!/bin/sh\n[ $# -gt 0 ] || cat >/dev/null\necho '${metadata}'\n`, 0o755);
 }
