@@ -19,14 +19,14 @@ const parameters = {
     type: 'list',
     reloadable: true,
     shortdesc: 'services of the management node',
-    longdesc: `Services to run, separated by commas or blanks: ${serviceNames.join(', ')} (one console server). Unset: those of them that this node has; of two console servers the one in use; nfs where /etc/exports names a path of the shared data. xcatd is one of them, named or not. Where a service that the management node has been running is not installed, the others start, and monitor reports "degraded". dhcpd is ISC dhcpd or Kea, as site.dhcpbackend and the distribution say. tftp is not: xcatd runs its own.`,
+    longdesc: `Services to run, separated by commas or spaces: ${serviceNames.join(', ')} (only one console server). By default: all that are installed, the console server in use, and nfs if /etc/exports names a shared path. xcatd need not be listed. If a service that ran on the previous active node is not installed, the others start and the resource is degraded. dhcpd means ISC dhcpd or Kea, according to site.dhcpbackend and the distribution. tftp is not listed, because xcatd runs its own server.`,
     check: servicesProblem,
   },
   except: {
     type: 'list',
     reloadable: true,
     shortdesc: 'services that another resource runs',
-    longdesc: `Services to leave to another resource, or to give up: names, or words that stand for several: network (${networkServices}: what needs neither xcatd nor its database) and consoles. The management node has two resources of this agent: xcat-services with except=network, and xcat-network with except=xcatd,consoles.`,
+    longdesc: `Services to leave to another resource, or to give up: service names, or the groups network (${networkServices}) and consoles. The management node has two resources of this agent: xcat-services with except=network, and xcat-network with except=xcatd,consoles.`,
     check: exceptProblem,
   },
   critical: {
@@ -35,31 +35,31 @@ const parameters = {
     reloadable: true,
     shortdesc: 'services whose loss is a failure',
     longdesc:
-      'Services whose loss makes monitor fail. The loss of any other makes it report "degraded", which changes nothing in the cluster.',
+      'Services whose loss is a monitor failure. The loss of any other only makes the resource degraded, and causes no recovery.',
     check: serviceListProblem,
   },
   retries: {
     type: 'integer',
     default: '5',
     reloadable: true,
-    shortdesc: 'tries for each service',
-    longdesc: 'How often starting or stopping a service is tried before it counts as [Failed].',
+    shortdesc: 'attempts for each service',
+    longdesc: 'Number of attempts to start or stop a service before it counts as [Failed].',
   },
   retry_delay: {
     type: 'duration',
     default: '3s',
     reloadable: true,
-    shortdesc: 'time between tries',
-    longdesc: 'Time between two tries, for example 3s.',
+    shortdesc: 'delay between attempts',
+    longdesc: 'Delay between two attempts, for example 3s.',
   },
   regenerate: {
     type: 'string',
     default: 'auto',
     oneOf: ['auto', 'always', 'never'],
     reloadable: true,
-    shortdesc: "whether the services' configuration is made again",
+    shortdesc: 'when to regenerate configuration',
     longdesc:
-      'Whether start makes the configuration of DNS, DHCP and the console server again from the tables of xCAT (makehosts, makedns -n, makedhcp -n and -a, makeconservercf or makegocons). auto: only what is not in the shared data, such as at the first start, or for another DHCP server or distribution; the time of a takeover does not grow with the number of nodes then. always: all of it, at each start. never: nothing.',
+      'Whether a start regenerates the configuration of DNS, DHCP and the console server from the xCAT tables (makehosts, makedns -n, makedhcp -n and -a, makeconservercf or makegocons). auto: only if the shared data has none that fits, as at the first start or with another DHCP server or distribution, so that a failover does not slow down with the number of compute nodes. always: at every start. never: not at all.',
   },
   database: {
     type: 'string',
@@ -73,11 +73,11 @@ const parameters = {
 export const definition: AgentDefinition<typeof parameters> = {
   name: 'xcat-services',
   shortdesc: 'xcatd, DNS, DHCP and console services of an xCAT management node',
-  longdesc: `Runs the services of an xCAT management node: ${networkServices}, which need only the data and the address;
-xcatd, and the console server behind it. The data of DNS, DHCP and consoles (zones, leases, hosts, configuration) is on the
-shared directory, so that the next management node answers as the previous one did; where none fits, it is made from xCAT's
-tables. A start ends when each service answers. The names in /etc/hosts of the management node and root's ssh key that compute
-nodes accept move with it. Stop ends the services, proves that none is left, and gives the node its own names and keys back.`,
+  longdesc: `Runs the services of an xCAT management node: xcatd, the console server, and those that need only the shared data
+and the address (${networkServices}). Zones, leases and configuration are kept in the shared directory, so that the next
+active node gives the same answers; what does not fit a node is regenerated from xCAT's tables. A start completes when every
+service answers. The compute nodes' entries in /etc/hosts and root's ssh key move with the resource. A stop verifies that no
+service is left running, and restores the node's own entries and key.`,
   parameters,
   actions: [
     { name: 'start', timeout: 1800 },

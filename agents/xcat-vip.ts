@@ -84,7 +84,8 @@ that program to do so, on both nodes, or set this to false.`,
     default: 'true',
     reloadable: true,
     shortdesc: 'a link that is down is a failure',
-    longdesc: 'Whether monitor reports an interface without link as a failure, so that the management node moves.',
+    longdesc:
+      'Whether an interface without link is a failure, so that the group moves. A start waits for the link until 10 s before its timeout.',
   },
   cut_connections: {
     type: 'boolean',
@@ -101,7 +102,7 @@ export const definition: AgentDefinition<typeof parameters> = {
   shortdesc: 'Virtual address and host name of an xCAT management node',
   longdesc: `Brings up the virtual IP address of an xCAT management node, refusing when another host answers for it, announces it,
 and gives this node the management node's host name and name resolution: an entry in /etc/hosts, the address as first
-nameserver, host names looked up in files first. Stop restores exactly what was there before.`,
+nameserver, host names looked up in files first. Stop undoes these changes.`,
   parameters,
   actions: [
     { name: 'start', timeout: 30 },
