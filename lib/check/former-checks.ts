@@ -5,16 +5,16 @@ import { readFencing } from '../host/fencing/topology';
 import { addressesOfName } from '../host/names/nameservice';
 import { sameIp } from '../host/network/ipaddress';
 import { known, NotApplicable } from '../site/fact';
-import { type Check, ok, problem, together, type Verdict, warning } from '../site/finding';
-import { groupObstacles, nodeObstacle } from '../site/rules/readiness';
-import { isActive, type Look, registeredCluster, theCluster, theSettings, theStorage } from '../site/site';
+import { type Finding, ok, problem, together } from '../site/finding';
+import { groupObstacles, nodeFinding } from '../site/rules/readiness';
+import { type Check, isActive, type Look, registeredCluster, theCluster, theSettings, theStorage } from '../site/site';
 
 /*
  * Checks of earlier releases that are now part of a wider one. Each is judged on its own subject, by today's rules: mostly by showing its
  * successor only the facts that belong to that subject. lib/cli/aliases.ts gives them their ids.
  */
 
-export type FormerCheck = (look: Look, successor: Check['judge']) => Verdict;
+export type FormerCheck = (look: Look, successor: Check['judge']) => Finding;
 
 /** The half of a check that applies to the passive node. */
 export const onPassiveNode: FormerCheck = (look, successor) => {
@@ -25,7 +25,7 @@ export const onPassiveNode: FormerCheck = (look, successor) => {
 export const quorum: FormerCheck = (look) => {
   const cluster = theCluster(look);
   const obstacle = groupObstacles(cluster).find(({ id }) => id === 'no-quorum');
-  if (obstacle) return problem(obstacle.text, obstacle.advice);
+  if (obstacle) return obstacle;
   if (cluster.cib.configuration.parent?.attributes['have-quorum'] !== '0') return ok('quorate');
   return problem('no quorum, which no-quorum-policy ignores', 'bring the other nodes back: corosync-quorumtool');
 };
@@ -36,18 +36,14 @@ export const maintenance: FormerCheck = (look) => {
   const mode = theCluster(look).situation.maintenanceMode
     ? groupObstacles(theCluster(look)).filter(({ id }) => id === 'group-unmanaged')
     : [];
-  return together(
-    ok('neither the cluster nor a node is in maintenance'),
-    ...mode.map(({ text, advice }) => warning(text, advice)),
-    ...nodesIn('maintenance', look),
-  );
+  return together(ok('neither the cluster nor a node is in maintenance'), ...mode, ...nodesIn('maintenance', look));
 };
 
-function nodesIn(mode: 'standby' | 'maintenance', look: Look): Verdict[] {
+function nodesIn(mode: 'standby' | 'maintenance', look: Look): Finding[] {
   return theCluster(look).situation.nodes.flatMap((node) => {
     const inModeOnly: NodeStatus = { ...node, online: true, unclean: false, standby: mode === 'standby' };
-    const obstacle = node[mode] && nodeObstacle(inModeOnly);
-    return obstacle ? [warning(`${node.name} ${obstacle.text}`, obstacle.advice)] : [];
+    const obstacle = node[mode] && nodeFinding(node.name, inModeOnly);
+    return obstacle ? [obstacle] : [];
   });
 }
 
@@ -63,10 +59,10 @@ export const groupManaged: FormerCheck = (look) => {
     ...one,
     managed: (one.managed || situation.maintenanceMode) && ![groupId, one.id].some(isSetUnmanaged),
   }));
-  const verdicts = groupObstacles({ cib, situation: { ...situation, maintenanceMode: false, resources } })
-    .filter(({ id }) => id !== 'no-quorum')
-    .map(({ id, text, advice }) => (id === 'group-stopped' ? problem : warning)(text, advice));
-  return together(ok('nothing is stopped or unmanaged'), ...verdicts);
+  const findings = groupObstacles({ cib, situation: { ...situation, maintenanceMode: false, resources } }).filter(
+    ({ id }) => id !== 'no-quorum',
+  );
+  return together(ok('nothing is stopped or unmanaged'), ...findings);
 };
 
 export const fencingDevices: FormerCheck = (look, successor) => {
@@ -85,8 +81,8 @@ function withSituation(look: Look, changes: Partial<Situation>): Look {
 
 export const storageWritable: FormerCheck = (look, successor) => {
   const storage = theStorage(look);
-  const verdict = successor({ ...look, storage: { known: { ...storage, mode: 0o755 } } });
-  return storage.writable ? ok('writable for root') : verdict;
+  const finding = successor({ ...look, storage: { known: { ...storage, mode: 0o755 } } });
+  return storage.writable ? ok('writable for root') : finding;
 };
 
 export const dataPaths: FormerCheck = (look, successor) => {
@@ -98,10 +94,10 @@ export const dataPaths: FormerCheck = (look, successor) => {
 export const hostsEntry: FormerCheck = (look, successor) => {
   const { ip, hostname } = theSettings(look);
   const names = known(look.names);
-  const verdict = successor({ ...look, names: { known: { ...names, lost: [] } } });
+  const finding = successor({ ...look, names: { known: { ...names, lost: [] } } });
   const isMissing = hostname !== undefined && !addressesOfName(names.hosts, hostname).some((one) => sameIp(one, ip));
-  if (verdict.state === 'ok' && isMissing) throw new NotApplicable('on the management node, see names-resolution');
-  return verdict;
+  if (finding.severity === 'ok' && isMissing) throw new NotApplicable('on the management node, see names-resolution');
+  return finding;
 };
 
 export const cfglocEngine: FormerCheck = (look, successor) => {

@@ -1,8 +1,7 @@
-import { inShell, shellAmong } from '../cluster/configuration/shell';
 import { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
-import { answersTo, NotApplicable, seen } from '../site/fact';
-import type { Check, State, Verdict } from '../site/finding';
+import { answersTo, NotApplicable } from '../site/fact';
+import type { Finding, Severity } from '../site/finding';
 import { certificateChecks } from '../site/rules/certificates';
 import { clusterChecks } from '../site/rules/cluster';
 import { dataChecks } from '../site/rules/data';
@@ -17,7 +16,7 @@ import { runningChecks } from '../site/rules/running';
 import { serviceChecks } from '../site/rules/services';
 import { storageChecks } from '../site/rules/storage';
 import { xcatChecks } from '../site/rules/xcat';
-import { type Look, siteQuestions } from '../site/site';
+import { type Check, type Look, siteQuestions } from '../site/site';
 
 /** All checks by group, with what the group is about, in the order in which they are shown. */
 export const groups: Readonly<Record<string, readonly [about: string, checks: readonly Check[]]>> = {
@@ -27,8 +26,8 @@ export const groups: Readonly<Record<string, readonly [about: string, checks: re
   group: ['the group g-xcat', [...groupChecks, ...runningChecks]],
   storage: ['the shared directory', storageChecks],
   data: ["xCAT's data", dataChecks],
-  nodes: ['the nodes compared', nodeChecks],
-  network: ['the virtual address', networkChecks],
+  nodes: ['differences between the nodes', nodeChecks],
+  network: ['the virtual IP address', networkChecks],
   names: ['names', nameChecks],
   database: ['the database', databaseChecks],
   xcat: ['xCAT', xcatChecks],
@@ -37,7 +36,7 @@ export const groups: Readonly<Record<string, readonly [about: string, checks: re
 };
 
 /** What came of one check. */
-export interface Result extends Verdict {
+export interface Result extends Finding {
   readonly id: string;
   readonly group: string;
   readonly title: string;
@@ -51,16 +50,11 @@ export function lookAtSite(): Promise<Look> {
   return answersTo(siteQuestions(Deadline.in(lookMs)));
 }
 
-/** Every check's verdict on what was gathered, in the order of the table. Never throws. */
+/** Every check's finding on what was gathered, in the order of the table. Never throws. */
 export function inspect(look: Look): Result[] {
-  return Object.entries(groups).flatMap(([group, [, checks]]) => checks.map((check) => resultOf(check, group, look)));
-}
-
-/** The result of one check, with its advice in the words of this node's cluster shell. Never throws. */
-export function resultOf(check: Check, group: string, look: Look): Result {
-  const verdict = verdictOf(check, look);
-  const advice = inShell(verdict.advice, shellAmong(seen(look.tools) ?? {}));
-  return { id: check.id, group, title: check.title, ...verdict, advice };
+  return Object.entries(groups).flatMap(([group, [, checks]]) =>
+    checks.map(({ id, title, judge }) => ({ ...findingOf(judge, look), id, group, title })),
+  );
 }
 
 export function checkNamed(id: string): Check {
@@ -71,17 +65,17 @@ export function checkNamed(id: string): Check {
   return found;
 }
 
-/** The verdict of one check, whatever it throws. */
-export function verdictOf({ judge }: Check, look: Look): Verdict {
+/** The finding of one check, whatever it throws. */
+export function findingOf(judge: Check['judge'], look: Look): Finding {
   try {
     return judge(look);
   } catch (error) {
-    return { state: error instanceof NotApplicable ? 'skipped' : 'unknown', evidence: messageOf(error), advice: '' };
+    return { severity: error instanceof NotApplicable ? 'skipped' : 'unknown', evidence: messageOf(error) };
   }
 }
 
-/** Exit code of a run, by the worst state: 0 all is well, 1 something is wrong or could not be found out, 2 a problem. */
-export function severityOf(found: readonly State[]): 0 | 1 | 2 {
+/** Exit code of a run, by the worst severity: 0 ok, 1 warning or unknown, 2 problem. */
+export function exitCodeOf(found: readonly Severity[]): 0 | 1 | 2 {
   if (found.includes('problem')) return 2;
   return found.includes('warning') || found.includes('unknown') ? 1 : 0;
 }

@@ -1,29 +1,39 @@
 import type { Command } from 'commander';
-import { groups, inspect, lookAtSite, type Result, severityOf } from '../check/inspect';
-import { type State, states } from '../site/finding';
+import { exitCodeOf, groups, inspect, lookAtSite, type Result } from '../check/inspect';
+import { remedyText, shellHere } from '../cluster/remedy';
+import { seen } from '../site/fact';
+import { type Finding, type Severity, severities } from '../site/finding';
 import type { Look } from '../site/site';
 import { checkAliases } from './aliases';
 import { addLookingCommand } from './command';
 import { painted, print, standardTerminal, type Terminal } from './terminal';
 
 const exitCodes = `
-Exit codes: 0 all is well (what does not apply to this node is skipped); 1 a warning, or something that could not be found out;
+Exit codes: 0 all checks passed or do not apply to this node; 1 a warning, or a check with an unknown result;
 2 a problem; 3 nothing was checked (not root, or wrong options). docs/checks.md explains every check.`;
 
-/** Adds `check`, which holds this node and the pair against every requirement and changes nothing. */
+/** Adds `check`, which tests this node and the pair against every rule and changes nothing. */
 export function addCheckCommand(program: Command): void {
-  const description = 'check this node, the cluster and the data against every requirement, changing nothing';
+  const description = 'check this node, the cluster and the shared data; changes nothing';
   addLookingCommand(program, 'check', description, exitCodes, async ({ json, all, verbose }) => {
     const look = await lookAtSite();
     const results = inspect(look);
     const terminal = standardTerminal(process.stdout, process.env);
     const shown = verbose ? 'evidence' : all ? 'all' : 'found';
-    print(json ? resultsAsJson(results, look) : describeResults(results, terminal, shown));
-    return severityOf(results.map(({ state }) => state));
+    print(json ? resultsAsJson(results, look) : describeResults(rendered(results, look), terminal, shown));
+    return exitCodeOf(results.map(({ severity }) => severity));
   });
 }
 
-const marks: Readonly<Record<State, readonly [string, 'green' | 'yellow' | 'red' | 'dim']>> = {
+/** Findings as they are printed, with each remedy in the commands of this node's cluster shell. */
+export function rendered<T extends Finding>(findings: readonly T[], { tools }: Look) {
+  const shell = shellHere((name) => seen(tools)?.[name]);
+  return findings.map((one) => ({ ...one, state: one.severity, advice: remedyText(one.remedy ?? '', shell) }));
+}
+
+type Row = ReturnType<typeof rendered<Result>>[number];
+
+const marks: Readonly<Record<Severity, readonly [string, 'green' | 'yellow' | 'red' | 'dim']>> = {
   ok: ['ok', 'green'],
   skipped: ['skipped', 'dim'],
   unknown: ['unknown', 'yellow'],
@@ -38,7 +48,7 @@ const idWidth = 22;
 export type Shown = 'found' | 'all' | 'evidence';
 
 /** The results for people, by group, with evidence and advice where something is wrong, and one line of counts. */
-export function describeResults(results: readonly Result[], terminal: Terminal, shown: Shown): string {
+export function describeResults(results: readonly Row[], terminal: Terminal, shown: Shown): string {
   const lines = Object.entries(groups).flatMap(([group, [heading]]) => {
     const own = results.filter((result) => result.group === group && (shown !== 'found' || hasFound(result)));
     if (own.length === 0) return [];
@@ -47,11 +57,11 @@ export function describeResults(results: readonly Result[], terminal: Terminal, 
   return `${[...lines, ...(lines.length > 0 ? [''] : []), summary(results, terminal)].join('\n')}\n`;
 }
 
-function hasFound({ state }: Result): boolean {
-  return state !== 'ok' && state !== 'skipped';
+function hasFound({ state, advice }: Row): boolean {
+  return (state !== 'ok' && state !== 'skipped') || advice !== '';
 }
 
-function resultLines(result: Result, terminal: Terminal, shown: Shown): string[] {
+function resultLines(result: Row, terminal: Terminal, shown: Shown): string[] {
   const { id, title, state, evidence, advice } = result;
   const [word, colour] = marks[state];
   const line = `  ${painted(terminal, colour, word.padEnd(8))} ${id.padEnd(idWidth)} ${title}`;
@@ -63,8 +73,8 @@ function resultLines(result: Result, terminal: Terminal, shown: Shown): string[]
   ];
 }
 
-function summary(results: readonly Result[], terminal: Terminal): string {
-  const counts = [...states].reverse().flatMap((state) => {
+function summary(results: readonly Row[], terminal: Terminal): string {
+  const counts = [...severities].reverse().flatMap((state) => {
     const count = results.filter((result) => result.state === state).length;
     const [word, colour] = marks[state];
     return count === 0 ? [] : [painted(terminal, colour, `${count} ${word}`)];
@@ -74,6 +84,7 @@ function summary(results: readonly Result[], terminal: Terminal): string {
 
 /** The results for machines: a JSON array whose members and their order of keys stay as they are. Aliases come last. */
 export function resultsAsJson(results: readonly Result[], look: Look): string {
-  const rows = results.map(({ id, group, state, evidence, advice }) => ({ id, group, state, evidence, advice }));
-  return `${JSON.stringify([...rows, ...checkAliases(look)], null, 2)}\n`;
+  const all: (Omit<Result, 'title'> & { replacedBy?: readonly string[] })[] = [...results, ...checkAliases(look)];
+  const keys = ['id', 'group', 'state', 'evidence', 'advice', 'replacedBy'];
+  return `${JSON.stringify(rendered(all, look), keys, 2)}\n`;
 }

@@ -1,14 +1,14 @@
 import type { Command } from 'commander';
 import { groupId } from '../cluster/configuration/model';
-import { inShell, shellHere } from '../cluster/configuration/shell';
+import { type Remedy, remedyText } from '../cluster/remedy';
 import { type OptionTexts, readOptions, type SetupOptions } from '../setup/options';
 import { Refusal, XcatMissing } from '../setup/refusal';
 import { hasWork, performPlan } from '../setup/runner';
 import { installMissingXcat, installTitle, installWords, type Prepared, prepare, takesEmptyXcat } from '../setup/setup';
-import { handOver } from '../setup/shareddirectory';
 import { Finding } from '../setup/step';
 import { notJoined, outdatedText } from '../setup/steps/register';
 import type { Reporter } from '../site/reporter';
+import { handOver } from '../site/rules/mounts';
 import { addCheckCommand } from './check';
 import { addOptions, complaint, newProgram, runProgram } from './command';
 import { addConfigFile } from './configfile';
@@ -164,14 +164,13 @@ function nextSteps({ context }: Prepared): string {
   if (isLate && activeOn !== node) {
     return `\nnow run xcatha-setup on ${activeOn} again, with the same options as before: until then ${node} may have no access to the database, and xCAT does not trust it\n`;
   }
-  const shell = shellHere();
-  const next = [
-    ['crm status', 'show the active node; the first start takes about a minute'],
-    [`crm resource move ${groupId} force`, 'move the management node to the other node'],
+  const next: [Remedy, string][] = [
+    [{ status: true }, 'show the active node; the first start takes about a minute'],
+    [{ move: groupId }, 'move the management node to the other node'],
     // pcs does that itself from 0.11 on.
-    [`crm resource clear ${groupId}`, 'after the move: allow failover again'],
+    [{ clear: groupId }, 'after the move: allow failover again'],
     ['lsxcatd -a', 'on the active node: check that xCAT responds'],
   ];
-  const lines = next.map(([command = '', what]) => `  ${inShell(command, shell).padEnd(36)}${what}\n`);
+  const lines = next.map(([command, what]) => `  ${remedyText(command).padEnd(36)}${what}\n`);
   return `\nNext:\n${lines.join('')}`;
 }

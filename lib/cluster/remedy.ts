@@ -35,7 +35,9 @@ interface Arguments {
 export type Action = { [Name in keyof Arguments]: Pick<Arguments, Name> }[keyof Arguments];
 
 /** What to do about a finding: an action, a manual step or explanation, or a sequence of these. */
-export type Remedy = Action | string | readonly Remedy[];
+export type Remedy = Part | readonly Part[];
+
+type Part = Action | string;
 
 const commands: { [Name in keyof Arguments]: (given: Arguments[Name]) => [crm: string, pcs: string] } = {
   status: () => ['status', 'status'],
@@ -83,11 +85,11 @@ const commands: { [Name in keyof Arguments]: (given: Arguments[Name]) => [crm: s
 
 /** Builds a remedy from a template, and keeps its actions as data: remedy`fix the cause, then ${{ cleanup: id }}`. */
 export function remedy(texts: TemplateStringsArray, ...parts: readonly Remedy[]): Remedy {
-  return texts.flatMap((text, at) => [text, parts[at] ?? '']).filter((part) => part !== '');
+  return texts.flatMap((text, at) => [text, parts[at] ?? ''].flat()).filter((part) => part !== '');
 }
 
 export function joined(remedies: readonly Remedy[], separator: string): Remedy {
-  return remedies.flatMap((one, at) => (at === 0 ? [one] : [separator, one]));
+  return remedies.flatMap((one, at) => (at === 0 ? [one] : [separator, one]).flat());
 }
 
 /** A remedy as text, with its actions as commands of one shell. */

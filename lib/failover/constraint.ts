@@ -1,5 +1,5 @@
-import { commandsFor, groupId } from '../cluster/configuration/model';
-import { inShell } from '../cluster/configuration/shell';
+import { cleanupOf, groupId } from '../cluster/configuration/model';
+import { remedyText } from '../cluster/remedy';
 import { isSameMove, type MoveConstraint, moveConstraints, otherMoveText } from '../cluster/state/group';
 import { isStarted, type ResourceStatus } from '../cluster/state/situation';
 import { type ClusterAccess, queryCib, runTool, runToolOk, toolFailure } from '../host/cluster/access';
@@ -100,7 +100,7 @@ export function isAlreadyThere(node: string, resources: readonly ResourceStatus[
   const how = missing.map(({ id, role, failed }) => (failed ? `${id} has failed` : `${id} is ${role}`));
   const what = how.length > 0 ? `${how.join(', ')} there` : 'a resource is not started there yet';
   const ids = missing.map(({ id }) => id);
-  const cleanup = inShell(commandsFor('crm resource cleanup', ids));
+  const cleanup = remedyText(cleanupOf(ids));
   const advice = `wait until the cluster is done (crm_resource --wait), or see why with crm_mon -1, and then ${cleanup}`;
   return new Failure('already-there', `${node} already has ${groupId}, but ${what}: ${advice}`);
 }

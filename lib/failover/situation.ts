@@ -1,11 +1,12 @@
 import { groupId } from '../cluster/configuration/model';
-import { inShell } from '../cluster/configuration/shell';
 import { type MoveConstraint, registeredParameters } from '../cluster/state/group';
 import { queryCib } from '../host/cluster/access';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
-import { type Cluster, queryCluster } from '../site/facts/cluster';
+import { type Cluster, requiredCluster } from '../site/facts/cluster';
+import { findingText } from '../site/finding';
 import { groupObstacles, successors, unfitness } from '../site/rules/readiness';
+import { siteQuestions } from '../site/site';
 import { isAlreadyThere, type Moves, requireNoOtherMove, sortedConstraints } from './constraint';
 import type { Direction } from './plan';
 
@@ -16,7 +17,7 @@ export interface Found extends Cluster, Moves {
 
 /** Looks at the cluster. @throws Failure `cluster-down`, `cluster-refused`, `not-set-up` when the group is not registered. */
 export async function lookAround(deadline: Deadline): Promise<Found> {
-  const cluster = await queryCluster({ deadline });
+  const cluster = requiredCluster(await siteQuestions(deadline).cluster());
   const parameters = registeredParameters(cluster.cib);
   if (!parameters) {
     throw new Failure('not-set-up', `the cluster has no group ${groupId}: run xcatha-setup on both nodes first`);
@@ -46,19 +47,16 @@ export function destinations(found: Found, direction: Direction): readonly strin
   const { node, situation } = found;
   const [obstacle] = groupObstacles(found);
   if (obstacle) {
-    throw new Failure(
-      obstacle.id satisfies 'no-quorum' | 'group-unmanaged' | 'group-stopped',
-      `${obstacle.text}: ${inShell(obstacle.advice)}`,
-    );
+    throw new Failure(obstacle.id satisfies 'no-quorum' | 'group-unmanaged' | 'group-stopped', findingText(obstacle));
   }
   if (direction === 'deactivate') {
     const { fit, why } = successors(found, node);
     if (fit.length > 0) return fit;
-    throw new Failure('no-other-node', `no other node can become the management node: ${inShell(why)}`);
+    throw new Failure('no-other-node', `no other node can become the management node: ${findingText(why)}`);
   }
   const why = unfitness(found, node);
   if (why !== undefined)
-    throw new Failure('node-unfit', `${node} cannot become the management node: it ${inShell(why)}`);
+    throw new Failure('node-unfit', `${node} cannot become the management node: ${findingText(why)}`);
   // Where the group is, it cannot be moved to, whole or not: the cluster answers that it exists already.
   const places = new Set(situation.resources.flatMap(({ nodes }) => nodes));
   if (places.size === 1 && places.has(node)) throw isAlreadyThere(node, situation.resources);

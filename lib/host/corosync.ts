@@ -67,19 +67,25 @@ export function keepsQuorumAlone(text: string): boolean {
   );
 }
 
-/** Pacemaker calls a node without a name there by its host name, which changes with the role. @throws Failure `nodes-unnamed`. */
-export function requireNodeNames(text: string): void {
+/** Pacemaker calls a node that has no name in corosync.conf by its host name, which changes at a failover. */
+export function missingNodeNames(text: string): { readonly evidence: string; readonly remedy: string } | undefined {
   const nodes = corosyncNodes(text);
   const unnamed = nodes
-    .filter((node) => node.name === undefined)
-    .map((node) => node.address ?? 'one without ring0_addr');
-  if (nodes.length > 0 && unnamed.length === 0) return;
-  const which =
-    nodes.length === 0
-      ? `${corosyncConf} has no nodelist`
-      : `the nodelist of ${corosyncConf} gives no name to ${unnamed.join(', ')}`;
-  throw new Failure(
-    'nodes-unnamed',
-    `${which}: Pacemaker would call the nodes by their host names, which change with the role; add "name: NODE" to each node there, on all nodes, and restart the cluster`,
-  );
+    .filter(({ name }) => name === undefined)
+    .map(({ address }) => address ?? 'one without ring0_addr');
+  if (nodes.length > 0 && unnamed.length === 0) return undefined;
+  return {
+    evidence:
+      nodes.length === 0
+        ? `${corosyncConf} has no nodelist`
+        : `the nodelist of ${corosyncConf} gives no name to ${unnamed.join(', ')}`,
+    remedy:
+      'Pacemaker would use host names, which change at a failover; add "name: NODE" to each node there, on all nodes, and restart the cluster',
+  };
+}
+
+/** @throws Failure `nodes-unnamed`. */
+export function requireNodeNames(text: string): void {
+  const missing = missingNodeNames(text);
+  if (missing) throw new Failure('nodes-unnamed', `${missing.evidence}: ${missing.remedy}`);
 }

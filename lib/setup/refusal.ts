@@ -1,7 +1,13 @@
+import { type Finding, findingText } from '../site/finding';
+
 /** The set-up cannot begin: nothing was changed. Each problem is one sentence that says what is wrong and what to do. */
 export class Refusal extends Error {
-  constructor(readonly problems: readonly string[]) {
+  readonly problems: readonly string[];
+
+  constructor(reasons: readonly (Finding | string)[]) {
+    const problems = reasons.map((reason) => (typeof reason === 'string' ? reason : findingText(reason)));
     super(problems.join('; '));
+    this.problems = problems;
     this.name = 'Refusal';
   }
 }

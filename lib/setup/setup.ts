@@ -9,12 +9,10 @@ import { Failure, messageOf } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 import { Journal, lockFile } from '../site/journal';
 import type { Reporter } from '../site/reporter';
-import { differenceWarnings } from '../site/rules/agreement';
 import { assumptions } from '../xcat/assumptions';
 import { installXcat, notInstalled } from '../xcat/installation';
 import { lookAround } from './lookaround';
 import { essenceOf, type SetupOptions } from './options';
-import { leftElsewhere } from './ownxcat';
 import { plan } from './plan';
 import { Interrupted, Refusal, SetupFailure } from './refusal';
 import { type Checked, checkPlan, undoSteps } from './runner';
@@ -122,17 +120,12 @@ function hasFormerSteps({ entries, mode }: Journal): boolean {
 }
 
 function warningsOf(context: SetupContext): string[] {
-  const { ownFileSystem, fileSystem, directory, database, options, address, maskDoubt, hostname } = context;
+  const { ownFileSystem, fileSystem, directory, database, options, address, hostname } = context;
   const { origin, unusedNodes } = context;
   const warnings: string[] = [];
   if (takesEmptyXcat(context)) {
     const advice = 'if your nodes are defined on another host, run xcatha-setup there first';
     warnings.push(`xCAT on ${context.node} has no nodes defined, and its data will become the shared data: ${advice}`);
-  }
-  const elsewhere = context.inventory ? leftElsewhere(context.inventory.places) : [];
-  if (elsewhere.length > 0) {
-    const advice = 'mount the same storage on the other node, or replace the link with its content';
-    warnings.push(`${elsewhere.join(', ')}: this is not copied, so the other node will not have it: ${advice}`);
   }
   const unsuited = fileSystemProblem(fileSystem, database);
   if (unsuited) warnings.push(`${directory}: ${unsuited.problem}: ${fileSystemAdvice}`);
@@ -141,8 +134,6 @@ function warningsOf(context: SetupContext): string[] {
       `${directory} is on ${fileSystem}, which does not preserve ACLs or file capabilities: use other storage if your stateless node images need them`,
     );
   if (ownFileSystem) warnings.push(`${directory} is on ${ownFileSystem}: is the shared storage mounted?`);
-  if (maskDoubt) warnings.push(maskDoubt);
-  if (context.releaseWarning) warnings.push(context.releaseWarning);
   if (!options.fencing)
     warnings.push('without fencing, two nodes may write the shared data at the same time and silently corrupt it');
   const hosts = readHosts();
@@ -157,10 +148,9 @@ function warningsOf(context: SetupContext): string[] {
     warnings.push(
       `the local xCAT defines ${unusedNodes} nodes, the data on ${directory} only ${origin.nodes}: the local data stays on this node's disk, unused`,
     );
-  warnings.push(...context.fencingWarnings);
+  warnings.push(...context.warnings);
   const foreign = nameSettings(address, undefined, true).find((one) => one.keeper !== undefined && !isInPlace(one));
   if (foreign) warnings.push(`${lossText(foreign)}; otherwise the management node is shown as degraded`);
-  warnings.push(...differenceWarnings(context));
   const assumed = assumptions();
   if (assumed) warnings.push(assumed);
   return warnings;

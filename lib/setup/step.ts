@@ -1,6 +1,7 @@
 import type { Accounts } from '../host/accounts';
 import type { HeldAddress } from '../host/network/addresses';
 import type { AttachMode, Attachment } from '../host/storage/attachment';
+import type { Inventory } from '../site/facts/own-xcat';
 import type { Versions } from '../site/facts/versions';
 import type { Journal, Mode, StepId } from '../site/journal';
 import type { Reporter } from '../site/reporter';
@@ -10,7 +11,6 @@ import type { Manifest, NodeRecord, Origin, OwnAddress } from '../xcat/data/mani
 import type { OwnerRecord } from '../xcat/data/owner';
 import type { Hold } from './hold';
 import type { SetupOptions } from './options';
-import type { Inventory } from './ownxcat';
 
 /** What a step found when it looked. */
 export type Finding =
@@ -64,15 +64,14 @@ export interface SetupContext extends NodeContext, Settled {
   readonly registeredAttach?: AttachMode | undefined;
   /** The node on which the group's virtual address is active. */
   readonly activeOn: string | undefined;
-  /** What does not work with the cluster's release of Pacemaker. */
-  readonly releaseWarning?: string | undefined;
+  /** The cluster has diskless SBD turned on. */
+  readonly hasWatchdog?: boolean;
   /** The registration would add xcat-network or the arbiter. */
   readonly addsLaterResources: boolean;
-  /** Where a device of --fence will not have the effect that the administrator expects. */
-  readonly fencingWarnings: readonly string[];
-  /** The virtual address in its place on this node, and what may be wrong with it though it can be put there. */
+  /** What the rules have found that does not stop the set-up. */
+  readonly warnings: readonly string[];
+  /** The virtual address in its place on this node. */
   readonly address: HeldAddress;
-  readonly maskDoubt: string | undefined;
   /** What is on the shared directory. */
   readonly manifest: Manifest | undefined;
   /** What the set was made of; undefined where an older xcatha has made it. */

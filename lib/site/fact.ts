@@ -5,14 +5,22 @@ export class NotApplicable extends Error {}
 
 /**
  * Something that was looked for, or why it could not be seen. `applies` is false where there is nothing to look for on this node now;
- * `id` is that of the Failure, if it was one.
+ * `failure` is the error, if it was a Failure.
  */
-export type Fact<T> = { readonly known: T } | { readonly why: string; readonly applies?: false; readonly id?: string };
+export type Fact<T> =
+  | { readonly known: T }
+  | { readonly why: string; readonly applies?: false; readonly failure?: Failure };
 
 /** The fact, where it is one. @throws NotApplicable or Error saying why it is not known: the check is skipped, or unknown. */
 export function known<T>(fact: Fact<T>): T {
   if ('known' in fact) return fact.known;
   throw fact.applies === false ? new NotApplicable(fact.why) : new Error(fact.why);
+}
+
+/** The same for a command that cannot go on without it. @throws the Failure that kept it from being known; else as `known`. */
+export function required<T>(fact: Fact<T>): T {
+  if ('why' in fact && fact.failure) throw fact.failure;
+  return known(fact);
 }
 
 /** The fact, where it is known and there is one. */
@@ -38,7 +46,7 @@ export function fact<T>(look: () => T | Promise<T>): () => Promise<Fact<T>> {
       return {
         why: messageOf(error),
         ...(error instanceof NotApplicable && { applies: false }),
-        ...(error instanceof Failure && { id: error.id }),
+        ...(error instanceof Failure && { failure: error }),
       };
     }
   });

@@ -1,67 +1,58 @@
-import type { Look } from './site';
-
-/** One requirement. `judge` looks at facts alone; it may throw: NotApplicable, or anything else for "cannot be known". */
-export interface Check {
-  /** Stable: scripts and docs/checks.md refer to it. */
-  readonly id: string;
-  /** What is true when the check passes. */
-  readonly title: string;
-  readonly judge: (look: Look) => Verdict;
-}
-
-export function check(id: string, title: string, judge: Check['judge']): Check {
-  return { id, title, judge };
-}
+import { type ClusterShell, joined, type Remedy, remedyText } from '../cluster/remedy';
 
 /**
- * How a requirement stands, the worst last. `skipped`: it does not apply to this node now. `unknown`: it could not be found out.
- * `warning`: the management node runs, but may fail later, or on the other node. `problem`: it does not run, or will not fail over, or
- * data is at risk.
+ * From best to worst. `skipped`: the rule does not apply to this node now. `unknown`: its facts are not available. `warning`: the
+ * management node runs, but may fail later or on the other node. `problem`: it is down, cannot fail over, or data is at risk.
  */
-export const states = ['ok', 'skipped', 'unknown', 'warning', 'problem'] as const;
+export const severities = ['ok', 'skipped', 'unknown', 'warning', 'problem'] as const;
 
-export type State = (typeof states)[number];
+export type Severity = (typeof severities)[number];
 
-/** How one requirement stands, what was found, and what to do about it (empty when there is nothing to do). */
-export interface Verdict {
-  readonly state: State;
+/** The result of a rule. The set-up and failover refuse because of it; `check` and `status` print it. */
+export interface Finding {
+  /** That of the check that reports it, or of the failover's refusal. */
+  readonly id?: string;
+  readonly severity: Severity;
+  /** The values that were seen. */
   readonly evidence: string;
-  readonly advice: string;
+  readonly remedy?: Remedy;
 }
 
-export function ok(evidence: string): Verdict {
-  return { state: 'ok', evidence, advice: '' };
+export function ok(evidence: string): Finding {
+  return { severity: 'ok', evidence };
 }
 
-export function warning(evidence: string, advice: string): Verdict {
-  return { state: 'warning', evidence, advice };
+export function warning(evidence: string, remedy: Remedy): Finding {
+  return { severity: 'warning', evidence, remedy };
 }
 
-export function problem(evidence: string, advice: string): Verdict {
-  return { state: 'problem', evidence, advice };
+export function problem(evidence: string, remedy: Remedy): Finding {
+  return { severity: 'problem', evidence, remedy };
 }
 
-/** The set-up's own judgement: sentences that say what is wrong and, behind the first colon, what to do. */
-export function problems(sentences: readonly string[]): Verdict[] {
-  return sentences.map((sentence) => {
-    const colon = sentence.indexOf(': ');
-    return problem(sentence.slice(0, colon), sentence.slice(colon + 2));
-  });
+export function isProblem(finding: Finding | undefined): finding is Finding {
+  return finding?.severity === 'problem';
 }
 
-/** One verdict of several: the worst state, with all that is not well; where all is, with all that was seen. */
-export function together(...verdicts: readonly Verdict[]): Verdict {
-  const wrong = verdicts.filter(({ state }) => state !== 'ok');
-  const told = wrong.length > 0 ? wrong : verdicts;
-  const all = (texts: readonly string[]) => [...new Set(texts.filter((text) => text !== ''))].join('; ');
+/** Merges findings: the worst severity, with the evidence and remedies of those that are not ok. If all are, with all evidence. */
+export function together(...findings: readonly (Finding | undefined)[]): Finding {
+  const all = findings.filter((one) => one !== undefined);
+  const wrong = all.filter(({ severity }) => severity !== 'ok');
+  const shown = wrong.length > 0 ? wrong : all;
+  const remedies = new Map(shown.flatMap(({ remedy }) => (remedy ? [[JSON.stringify(remedy), remedy] as const] : [])));
   return {
-    state: states.findLast((state) => told.some((one) => one.state === state)) ?? 'ok',
-    evidence: all(told.map(({ evidence }) => evidence)),
-    advice: all(told.map(({ advice }) => advice)),
+    severity: severities.findLast((severity) => shown.some((one) => one.severity === severity)) ?? 'ok',
+    evidence: [...new Set(shown.map(({ evidence }) => evidence).filter(Boolean))].join('; '),
+    remedy: joined([...remedies.values()], '; '),
   };
 }
 
-/** Words of a list for people: a, b and c. */
+/** A finding in one line: what was seen, then what to do. */
+export function findingText({ evidence, remedy }: Pick<Finding, 'evidence' | 'remedy'>, shell?: ClusterShell): string {
+  return remedy ? `${evidence}: ${remedyText(remedy, shell)}` : evidence;
+}
+
+/** A list for people: a, b and c. */
 export function listText(words: readonly string[]): string {
   return words.length < 2 ? (words[0] ?? 'none') : `${words.slice(0, -1).join(', ')} and ${words.at(-1)}`;
 }

@@ -9,27 +9,34 @@ import { corosyncConf } from '../host/corosync';
 import { readLocalFile } from '../host/files/localfile';
 import { lockHolder } from '../host/lock';
 import { heldAddresses } from '../host/network/addresses';
+import { kernelNic, linkState, splitAlias } from '../host/network/interfaces';
 import { isInstalled } from '../host/programs/run';
+import { readMounts } from '../host/storage/mounts';
 import type { Deadline } from '../ocf/deadline';
+import { ReturnCode } from '../ocf/returncodes';
 import { assumptions } from '../xcat/assumptions';
 import { databaseInUse } from '../xcat/client';
 import { attachedSet } from '../xcat/data/attached';
-import { parseCfgloc } from '../xcat/data/cfgloc';
+import { cfglocFile, parseCfgloc } from '../xcat/data/cfgloc';
 import type { DatabaseEngine } from '../xcat/data/layout';
-import { localSet as readLocalSet } from '../xcat/data/manifest';
+import { readCopiedBack, localSet as readLocalSet } from '../xcat/data/manifest';
 import { missingOfXcat } from '../xcat/installation';
-import { type Answers, fact, known, NotApplicable, once, seen } from './fact';
+import { type Answers, fact, known, NotApplicable, once, required, seen } from './fact';
 import { type Cluster, installedRelease, queryCluster } from './facts/cluster';
 import { clientsWithoutAccess, databaseAnswer, databaseFilesOutside, databaseMisfit } from './facts/database';
 import * as host from './facts/host';
+import { outsidePlaces, sitePlaces } from './facts/outside';
+import { engineHere, inventoryHere } from './facts/own-xcat';
 import { roleServiceFacts } from './facts/services';
-import { type Settings, settingsKnown } from './facts/settings';
+import { requestedSettings, type Settings, settingsKnown } from './facts/settings';
 import { fileOwners, type StorageFacts, storageFacts } from './facts/shared';
 import { toolFacts } from './facts/tools';
 import { versionsHere } from './facts/versions';
 import { certificateFacts, cfglocText, requireXcatd, tableFacts } from './facts/xcat';
+import type { Finding } from './finding';
 import { Journal, lockFile } from './journal';
 import { knownProgress } from './removal-progress';
+import type { Request } from './request';
 import { orderOf } from './rules/registration';
 
 /**
@@ -45,8 +52,10 @@ export type Role = 'active' | 'passive' | 'plain';
  * - `ofSetup`: the same, on a node that is set up
  * - `ofXcat`: by xCAT's programs, or at its paths such as /install, which lead to the shared directory on the management node
  * - `ofData`: in xCAT's data, which both nodes see on the shared directory
+ *
+ * With a `request`, the answers are for the options of that set-up instead of the registered ones.
  */
-export function siteQuestions(deadline: Deadline) {
+export function siteQuestions(deadline: Deadline, request?: Request) {
   /** Undefined: no cluster software on this node. */
   const cluster = fact(() => (isInstalled('cibadmin') ? queryCluster({ deadline }) : undefined));
   const ownSet = fact(readLocalSet);
@@ -61,12 +70,14 @@ export function siteQuestions(deadline: Deadline) {
     return (await localSet()) === undefined ? 'plain' : 'passive';
   });
   /** What the management node is set up with. Undefined where neither the cluster nor this node has any. */
-  const registered = once(async () => settingsKnown(seen(await cluster())?.cib));
+  const registered = once(async () =>
+    request ? requestedSettings(request) : settingsKnown(seen(await cluster())?.cib),
+  );
   /** The same, but undefined on a node that was never set up and that the group is kept off: it needs nothing of this. */
   const settings = once(async () => {
     const here = seen(await cluster());
     const isBarred = here && findConstraint(here.cib, `${locationPrefix}${here.node}`) !== undefined;
-    return isBarred && (await role()) === 'plain' ? undefined : registered();
+    return !request && isBarred && (await role()) === 'plain' ? undefined : registered();
   });
   const addresses = fact(() => heldAddresses(deadline));
   const storage = fact(async () => storageFacts(theSettings({ settings: await registered() }).directory, deadline));
@@ -89,14 +100,21 @@ export function siteQuestions(deadline: Deadline) {
       return look(database, directory);
     });
 
+  const tables = ofXcat(() => tableFacts(deadline));
+
   return {
     now: once(() => new Date()),
     cluster,
+    ownSet,
     localSet,
     role,
     registered,
     settings,
     storage,
+    /** The data set that a removal has last copied back from the shared directory. */
+    copiedBack: ofSetup(async ({ directory }) =>
+      required(await storage()).kind === 'directory' ? (await readCopiedBack(directory, deadline))?.set : undefined,
+    ),
     /** What the fence agents and SBD's disks say of the cluster's devices. */
     fenceTraits: fact(async () => {
       const cib = seen(await cluster())?.cib;
@@ -122,9 +140,9 @@ export function siteQuestions(deadline: Deadline) {
     /** The accounts that this node keeps itself. */
     accounts: fact(localAccounts),
     /** Whose files are in the shared data. */
-    owners: ofData((_, directory) => {
+    owners: ofData(async (_, directory) => {
       if (directory === undefined) throw new Error('there is no data set');
-      return fileOwners(directory, deadline);
+      return fileOwners(directory, seen(await storage())?.origin, deadline);
     }),
     /** Files of this node that would bring the virtual address up at boot. */
     persistent: ofSetup(({ ip }) => host.filesWithAddress(ip)),
@@ -159,12 +177,47 @@ export function siteQuestions(deadline: Deadline) {
       requireXcatd();
       return databaseInUse(deadline);
     }),
-    tables: ofXcat(() => tableFacts(deadline)),
+    tables,
+    outside: ofSetup(async ({ directory }) =>
+      outsidePlaces(sitePlaces(known(await tables()).site), { directory, isAttached: true }, deadline),
+    ),
     certificates: ofData((_, directory) => certificateFacts(directory, deadline)),
     dumps: fact(host.dumpFiles),
     exportsWithoutFsid: fact(async () => host.exportsWithoutFsid((await settings())?.attachments ?? [])),
     pacemakerRelease: fact(() => installedRelease(deadline)),
     clusterUnits: fact(() => host.clusterUnits(deadline)),
+  };
+}
+
+/** The same, and what only a set-up asks: about the xCAT that this node has on its own, and about the requested interface. */
+export function setupQuestions(deadline: Deadline, request: Request) {
+  const site = siteQuestions(deadline, request);
+  const ownCfgloc = once(() => readLocalFile(cfglocFile) ?? null);
+  const ownEngine = once(engineHere);
+  const inventory = once(async () => inventoryHere(await ownEngine(), deadline));
+  return {
+    ...site,
+    ownCfgloc,
+    ownEngine,
+    inventory,
+    outside: fact(async () =>
+      outsidePlaces((await inventory())?.places ?? [], { ...request, isAttached: false }, deadline),
+    ),
+    /** An xcatd that is starting does not answer yet: then the node's record does. */
+    versions: fact(async () => {
+      const node = seen(await site.cluster())?.node;
+      return versionsHere(
+        request.database,
+        deadline,
+        seen(await site.storage())?.records.find((one) => one.node === node),
+      );
+    }),
+    mounts: once(readMounts),
+    /** An interface by the kernel's name, with its alias, and the state of its link. */
+    link: async (name: string) => {
+      const text = await kernelNic(name, deadline);
+      return { text, nic: splitAlias(text).nic, state: linkState(splitAlias(text).nic) };
+    },
   };
 }
 
@@ -236,7 +289,8 @@ export function isGroupInTransition({ cib, situation }: Cluster): boolean {
   if (situation.resources.some(isInTransition)) return true;
   const { resources, failures } = situation;
   const isComplete = resources.every(({ role }) => role !== 'Stopped');
-  if (isComplete || failures.length > 0 || stoppedOnPurpose(cib).length > 0) return false;
+  if (isComplete || failures.some(({ code }) => code !== ReturnCode.degraded) || stoppedOnPurpose(cib).length > 0)
+    return false;
   const begun = operations(cib).filter(
     ({ task, interval }) => task === 'start' || (task === 'monitor' && interval === 0),
   );
@@ -244,6 +298,19 @@ export function isGroupInTransition({ cib, situation }: Cluster): boolean {
 }
 
 /** Whether this node's data set was copied back to another node. */
-export function isCopiedBack({ storage, localSet }: Look): boolean {
-  return localSet !== undefined && seen(storage)?.copiedBack === localSet;
+export function isCopiedBack({ copiedBack, localSet }: Look): boolean {
+  return localSet !== undefined && seen(copiedBack) === localSet;
+}
+
+/** A rule about the whole site. `judge` reads only the facts. It may throw NotApplicable, or any other error for "unknown". */
+export interface Check {
+  /** Stable: scripts and docs/checks.md refer to it. */
+  readonly id: string;
+  /** What is true when the check passes. */
+  readonly title: string;
+  readonly judge: (look: Look) => Finding;
+}
+
+export function check(id: string, title: string, judge: Check['judge']): Check {
+  return { id, title, judge };
 }

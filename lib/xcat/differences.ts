@@ -10,6 +10,8 @@ type AccountsOfNode = Required<Pick<NodeRecord, 'node' | 'accounts'>>;
 export interface Difference {
   readonly text: string;
   readonly advice: string;
+  /** For interfaces: the attribute that names them, such as site.dhcpinterfaces. */
+  readonly source?: string;
 }
 
 /**
@@ -169,6 +171,7 @@ function lackingInterfaces(
     ...forOthers.map(({ whose, names }) => `${whose}|${names.join(',')}`),
   ].join(';');
   return {
+    source: where,
     text: `${where} names ${lacking.map(({ name, node }) => `${name}, which has no address on ${node}`).join('; ')}`,
     advice: `chdef -t site '${attribute}=${value}'`,
   };

@@ -119,7 +119,7 @@ test('Ctrl-C clears the constraint', async (t) => {
 test('what cannot be is refused in one line, and nothing changes', async (t) => {
   await isRefused(t, ['-d', '-v', '10.88.0.9'], /10\.88\.0\.9 was given.*\[bad-option\]/);
   await active.run(['crm_standby', '--node', site.other(active).name, '--update', 'on']);
-  await isRefused(t, ['-d'], /is in standby \[no-other-node\]/);
+  await isRefused(t, ['-d'], /is in standby: .* \[no-other-node\]/);
   await active.run(['crm_standby', '--node', site.other(active).name, '--update', 'off']);
   await active.run(['crm_attribute', '--name', 'maintenance-mode', '--update', 'true']);
   await isRefused(t, ['-d'], /maintenance mode.*\[group-unmanaged\]/);

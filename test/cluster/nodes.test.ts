@@ -23,7 +23,7 @@ test('a node is added to those that were named first', async (t) => {
   // Until its first monitors have ended the management node counts as on its way.
   await mn2.run(['crm_resource', '--wait', '--timeout=60'], { timeoutMs: 70_000 });
   const status = await mn2.exec(['xcatha-setup', 'status']);
-  t.match(status.stdout, /the management node cannot fail over: mn1 is kept off by the constraint noway/);
+  t.match(status.stdout, /the management node cannot fail over: mn1 is banned by the constraint noway/);
   t.equal(status.code, 1);
   await mn2.run(['crm', 'configure', 'delete', 'noway']);
   await t.test('one with a new disk that crashed as the management node is named, cleaned, and joins', (t) =>
@@ -45,7 +45,7 @@ async function replaceDisk(t: Test, site: Site): Promise<void> {
   t.match(found.stdout, /problem +data-attached[^\n]*\n[^\n]*still lead to the shared directory: \/install/);
   await t.rejects(
     setUp(site, mn2, ...nodes),
-    /\/install still lead to \/shared\/xcat, left by a crash: clean that first/,
+    /\/install still lead to \/shared\/xcat, left by a crash: first run systemctl restart xcatha-tidy/,
   );
   await mn2.run(['systemctl', 'restart', 'xcatha-tidy']);
   await setUp(site, mn2, ...nodes);

@@ -72,7 +72,7 @@ const wrongWords: readonly (readonly [words: readonly string[], why: RegExp])[] 
   [['--after', 'nowhere'], /has no resource of that name/],
   [['--after', 'fence-mn1:promoted'], /fence-mn1 is a fencing device/],
   [['--nodes', 'mn1,mn9'], /the cluster has no node mn9/],
-  [['--nodes', 'mn2'], /leaves out this very node, mn1/],
+  [['--nodes', 'mn2'], /leaves out this node, mn1/],
   [['--prefer', 'mn9'], /--prefer mn9: no node of that name/],
   [['--fence', 'mn9=fence_lab'], /the cluster has no node mn9/],
   [['--fence', 'mn1=fence_lab:passwd=@/nowhere'], /\/nowhere cannot be read/],

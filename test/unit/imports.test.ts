@@ -4,19 +4,27 @@ import { test } from 'tap';
 import { preProcessFile } from 'typescript';
 import { sourceTree } from './support';
 
-/** What a room may import besides its own files: other rooms or single files, packages, and modules of Node. */
-interface Room {
+/** What a layer may import besides its own files: other layers or single files, packages, and modules of Node. */
+interface Layer {
   readonly ours: readonly string[];
   readonly packages?: readonly string[];
 }
 
 /**
- * Who may import whom: agents/ says what is offered to the cluster, lib/ how it is done, each room one part of it. An entry
+ * The layers of docs/design.md. The commands (lib/setup, lib/check, lib/failover) never import each other. An entry
  * that ends in .ts is one file, any other a folder with all that is in it.
  */
-const rooms: Readonly<Record<string, Room>> = {
+const layers: Readonly<Record<string, Layer>> = {
   'xcatha.ts': {
-    ours: ['lib/xcat/services/save-state.ts', 'agents', 'lib/cli', 'lib/host', 'lib/ocf', 'lib/release.ts'],
+    ours: [
+      'lib/xcat/services/save-state.ts',
+      'agents',
+      'lib/cli',
+      'lib/failover/retry.ts',
+      'lib/host',
+      'lib/ocf',
+      'lib/release.ts',
+    ],
   },
   agents: { ours: ['lib/ocf', 'lib/host', 'lib/xcat', 'lib/database'] },
   'lib/ocf': { ours: [] },
@@ -26,20 +34,38 @@ const rooms: Readonly<Record<string, Room>> = {
   },
   'lib/xcat': { ours: ['lib/host', 'lib/ocf'] },
   'lib/database': { ours: ['lib/host', 'lib/ocf', 'lib/xcat'] },
-  'lib/cluster/fencing': { ours: ['lib/host'] },
-  'lib/cluster/configuration': { ours: ['agents', 'lib/cluster/fencing', 'lib/host', 'lib/ocf'] },
-  'lib/cluster/state': { ours: ['lib/cluster/configuration', 'lib/host', 'lib/ocf'] },
+  'lib/cluster/fencing': { ours: ['lib/cluster/remedy.ts', 'lib/host'] },
+  'lib/cluster/configuration': {
+    ours: ['lib/cluster/remedy.ts', 'agents', 'lib/cluster/fencing', 'lib/host', 'lib/ocf'],
+  },
+  'lib/cluster/state': { ours: ['lib/cluster/remedy.ts', 'lib/cluster/configuration', 'lib/host', 'lib/ocf'] },
   'lib/cluster/change': {
-    ours: ['lib/cluster/configuration', 'lib/cluster/fencing', 'lib/cluster/state', 'lib/host', 'lib/ocf'],
+    ours: [
+      'lib/cluster/remedy.ts',
+      'lib/cluster/configuration',
+      'lib/cluster/fencing',
+      'lib/cluster/state',
+      'lib/host',
+      'lib/ocf',
+    ],
     packages: ['fs-extra'],
   },
-  'lib/setup': { ours: ['lib/cluster', 'lib/database', 'lib/host', 'lib/ocf', 'lib/xcat'] },
-  'lib/check': { ours: ['lib/cluster', 'lib/database', 'lib/host', 'lib/ocf', 'lib/setup', 'lib/xcat'] },
-  'lib/failover': {
-    ours: ['lib/cluster', 'lib/host', 'lib/ocf', 'lib/setup', 'lib/xcat'],
-  },
+  'lib/cluster/remedy.ts': { ours: ['lib/host'] },
+  'lib/site': { ours: ['lib/cluster', 'lib/database', 'lib/host', 'lib/ocf', 'lib/xcat'] },
+  'lib/setup': { ours: ['lib/site', 'lib/cluster', 'lib/database', 'lib/host', 'lib/ocf', 'lib/xcat'] },
+  'lib/check': { ours: ['lib/site', 'lib/cluster', 'lib/host', 'lib/ocf', 'lib/xcat'] },
+  'lib/failover': { ours: ['lib/site', 'lib/cluster', 'lib/host', 'lib/ocf', 'lib/xcat'] },
   'lib/cli': {
-    ours: ['lib/check', 'lib/cluster', 'lib/failover', 'lib/host', 'lib/ocf', 'lib/setup', 'lib/release.ts'],
+    ours: [
+      'lib/check',
+      'lib/failover',
+      'lib/setup',
+      'lib/site',
+      'lib/cluster',
+      'lib/host',
+      'lib/ocf',
+      'lib/release.ts',
+    ],
     packages: ['commander'],
   },
   'lib/release.ts': { ours: ['package.json'] },
@@ -79,43 +105,43 @@ function pathOf(name: string): string {
   return name.endsWith('.json') ? name : `${name.replace(/\.js$/, '')}.ts`;
 }
 
-function roomOf(file: string): [name: string, room: Room] {
-  const found = Object.entries(rooms).find(([name]) => isIn(file, name));
-  if (!found) throw new Error(`${file} stands in no room: give it one here and in the design`);
+function layerOf(file: string): [name: string, layer: Layer] {
+  const found = Object.entries(layers).find(([name]) => isIn(file, name));
+  if (!found) throw new Error(`${file} belongs to no layer: add one here and in the design`);
   return found;
 }
 
-test('every file imports only what its room may', async (t) => {
+test('every file imports only what its layer may', async (t) => {
   for (const file of shipped) {
-    const [name, room] = roomOf(file);
+    const [name, layer] = layerOf(file);
     const { ours, others } = importsOf(file);
     for (const imported of ours) {
       t.ok(
-        [name, ...room.ours].some((place) => isIn(imported, place)),
+        [name, ...layer.ours].some((place) => isIn(imported, place)),
         `${file} imports ${imported}`,
       );
     }
     const foreign = others.filter((other) => !other.startsWith('node:'));
     t.strictSame(
-      foreign.filter((other) => !room.packages?.includes(other)),
+      foreign.filter((other) => !layer.packages?.includes(other)),
       [],
       `packages of ${file}`,
     );
   }
 });
 
-test('the table has no room and no permission that nobody uses', async (t) => {
-  for (const [name, room] of Object.entries(rooms)) {
-    const files = shipped.filter((file) => roomOf(file)[0] === name);
+test('the table has no layer and no permission that nobody uses', async (t) => {
+  for (const [name, layer] of Object.entries(layers)) {
+    const files = shipped.filter((file) => layerOf(file)[0] === name);
     t.ok(files.length > 0, name);
     const all = files.map(importsOf);
-    for (const place of room.ours) {
+    for (const place of layer.ours) {
       t.ok(
         all.some(({ ours }) => ours.some((file) => isIn(file, place))),
         `${name} imports ${place}`,
       );
     }
-    for (const used of room.packages ?? [])
+    for (const used of layer.packages ?? [])
       t.ok(
         all.some(({ others }) => others.includes(used)),
         `${name} imports ${used}`,
@@ -123,7 +149,7 @@ test('the table has no room and no permission that nobody uses', async (t) => {
   }
 });
 
-test('lib/cluster knows of an agent what it offers, not what it does', async (t) => {
+test('lib/cluster imports only the definition of an agent', async (t) => {
   for (const file of filesBelow('lib/cluster')) {
     for (const [, names] of sourceOf(file).matchAll(/import (.*) from '[./]*\/agents\//g)) {
       t.match(names, /^\{ definition as \w+ \}$/, file);
@@ -138,7 +164,7 @@ test('programs are started by lib/host alone', async (t) => {
   }
 });
 
-test('an agent is loaded without anything that is dear to load; that comes where it is used', async (t) => {
+test('an agent loads expensive modules only where it uses them', async (t) => {
   const atTheStart = new Set<string>();
   const load = (file: string): void => {
     if (atTheStart.has(file)) return;
@@ -159,14 +185,14 @@ test('shipped code never imports tests', async (t) => {
   }
 });
 
-test('no file imports itself by way of others', async (t) => {
+test('there is no import cycle, not even of types', async (t) => {
   const known = new Set<string>();
   const visit = (file: string, path: readonly string[]): void => {
     const at = path.indexOf(file);
     if (at >= 0) t.fail(`a cycle: ${[...path.slice(at), file].join(' -> ')}`);
     if (at >= 0 || known.has(file)) return;
     known.add(file);
-    for (const imported of valueImportsOf(file)) visit(imported, [...path, file]);
+    for (const imported of importsOf(file).ours.filter((one) => one.endsWith('.ts'))) visit(imported, [...path, file]);
   };
   for (const file of shipped) visit(file, []);
   t.equal(known.size, shipped.length);
@@ -175,13 +201,6 @@ test('no file imports itself by way of others', async (t) => {
 /** Without the imports of types, which are gone when the program runs. */
 function codeOf(file: string): string {
   return sourceOf(file).replace(/^import type [^;]*;/gm, '');
-}
-
-function valueImportsOf(file: string): string[] {
-  return oursAmong(
-    file,
-    preProcessFile(codeOf(file), true, true).importedFiles.map(({ fileName }) => fileName),
-  );
 }
 
 /** Source files among imported names, by their path in the source tree. */

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { Failure } from '../../lib/ocf/failure';
 import type { ActionLog } from '../../lib/ocf/log';
+import { type Finding, findingText } from '../../lib/site/finding';
 
 /** The top of the source tree, seen from the compiled tests in build/js. */
 export const sourceTree = join(__dirname, '..', '..', '..', '..');
@@ -38,5 +39,18 @@ export function recordingLog(): ActionLog & { readonly lines: string[] } {
     warning: write('warning'),
     error: write('error'),
     flush: async () => undefined,
+  };
+}
+
+/** Wraps a rule so that it returns its findings as the lines that are printed with crm. */
+export function printed<Args extends unknown[], Found extends Finding | Finding[] | undefined>(
+  rule: (...args: Args) => Found,
+) {
+  return (...args: Args) => {
+    const found: Finding | Finding[] | undefined = rule(...args);
+    const text = Array.isArray(found)
+      ? found.map((one) => findingText(one, 'crm'))
+      : found && findingText(found, 'crm');
+    return text as Found extends Finding[] ? string[] : string | undefined;
   };
 }

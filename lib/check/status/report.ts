@@ -1,7 +1,7 @@
-import { commandsFor } from '../../cluster/configuration/model';
+import { cleanupOf } from '../../cluster/configuration/model';
 import { network } from '../../cluster/configuration/resources';
-import { inShell } from '../../cluster/configuration/shell';
 import { fencingGap, type Gap } from '../../cluster/fencing/gaps';
+import { remedyText } from '../../cluster/remedy';
 import { type MoveConstraint, moveConstraints, retriedResources } from '../../cluster/state/group';
 import { failCounts, groupStarts, latest, type Operated, operations } from '../../cluster/state/history';
 import { clusterLog, emptyLog, wholeHistory } from '../../cluster/state/log';
@@ -14,8 +14,9 @@ import { Deadline } from '../../ocf/deadline';
 import { ReturnCode } from '../../ocf/returncodes';
 import { answersTo, fact, once, seen } from '../../site/fact';
 import type { Cluster } from '../../site/facts/cluster';
+import { findingText } from '../../site/finding';
 import { type OwnRuns, unfinishedRun } from '../../site/rules/host';
-import { groupObstacles, nodeObstacle, successors } from '../../site/rules/readiness';
+import { groupObstacles, nodeFinding, successors } from '../../site/rules/readiness';
 import { groupFailures } from '../../site/rules/running';
 import { isGroupInTransition, siteQuestions } from '../../site/site';
 import { packagesText } from '../../xcat/services/expected';
@@ -134,7 +135,7 @@ export function reportOf(found: StatusFacts) {
       ...interruptedRun(found),
       ...(missing.length > 0 ? [`this node lacks ${packagesText(missing)}`] : []),
       ...(retrying === undefined ? [] : [`the agent on this node is retrying: ${retrying}`]),
-      ...(facts ? notesOf(facts, found).map((note) => inShell(note)) : []),
+      ...(facts ? notesOf(facts, found) : []),
     ],
   };
 }
@@ -185,7 +186,7 @@ function withoutDns(move: LastMove): LastMove {
 function interruptedRun(runs: OwnRuns): string[] {
   if (runs.atWork !== undefined || !('known' in runs.removing && 'known' in runs.unfinished)) return [];
   const run = unfinishedRun(runs);
-  return run ? [`${run.evidence}: ${run.advice}`] : [];
+  return run ? [findingText(run)] : [];
 }
 
 function startOf(history: readonly Operated[], resource: string, node: string): number | undefined {
@@ -214,15 +215,13 @@ function notesOf(cluster: Cluster, found: StatusFacts): string[] {
     activeNode === undefined && !isGroupInTransition(cluster) && groupFailures(cluster).failed.length > 0;
   const next = activeNode === undefined ? undefined : successors(cluster, activeNode);
   return [
-    ...[...groupObstacles(cluster), ...fencingGaps(cluster, found)].map(({ text, advice }) => `${text}: ${advice}`),
-    ...(hasGivenUp
-      ? [`${commandsFor('crm resource cleanup', ids)} clears the fail counts, so that the cluster tries again`]
-      : []),
+    ...[...groupObstacles(cluster), ...fencingGaps(cluster, found)].map((one) => findingText(one)),
+    ...(hasGivenUp ? [`${remedyText(cleanupOf(ids))} clears the fail counts, so that the cluster tries again`] : []),
     ...moveConstraints(cluster.cib).map((constraint) => moveText(constraint, cluster)),
-    ...(next?.fit.length === 0 ? [`the management node cannot fail over: ${next.why}`] : []),
+    ...(next?.fit.length === 0 ? [`the management node cannot fail over: ${findingText(next.why)}`] : []),
     ...cluster.situation.nodes.flatMap((node) => {
-      const obstacle = node.unclean ? nodeObstacle(node) : undefined;
-      return obstacle ? [`${node.name} ${obstacle.text}: ${obstacle.advice}`] : [];
+      const obstacle = node.unclean ? nodeFinding(node.name, node) : undefined;
+      return obstacle ? [findingText(obstacle)] : [];
     }),
   ];
 }
@@ -237,7 +236,7 @@ function fencingGaps({ cib, clusterNodes }: Cluster, { corosync = '', fenceTrait
 function moveText({ id, resource, way, node, ends }: MoveConstraint, cluster: Cluster): string {
   const move = `a move ${way === 'to' ? 'to' : 'away from'} ${node} is under way`;
   if (isGroupInTransition(cluster)) return `${move} (${id})`;
-  const advice = `crm resource clear ${resource} lets it run anywhere again`;
+  const advice = `${remedyText({ clear: resource })} lets it run anywhere again`;
   return cluster.situation.activeNode !== undefined && ends === undefined
     ? `${id} is left over: ${advice}`
     : `${move}, or was interrupted (${id}): ${advice}`;

@@ -6,9 +6,9 @@ import { readLocalFile } from '../../host/files/localfile';
 import { Failure } from '../../ocf/failure';
 import { plannedFencing } from '../configuration/arbiter';
 import type { FenceRequest } from '../configuration/fencing';
-import { inShell } from '../configuration/shell';
 import { fencingGap } from '../fencing/gaps';
 import { inspectDevice, inspectDevices } from '../fencing/traits';
+import { remedyText } from '../remedy';
 import { registeredParameters } from '../state/group';
 
 /** The part of a registration that concerns fencing. */
@@ -59,15 +59,15 @@ export function requireFencing(cib: Cib, planned: Fencing, nodes: readonly strin
   const { enabled, offBy } = fencingState(cib);
   if (!enabled) throw withoutFencing(`fencing is turned off in the cluster (${offBy}=false)`, 'turn it on');
   if (!planned.devices.some(({ isEnabled, kind }) => isEnabled && kind !== 'arbiter')) {
-    const advice = 'give one for each node with --fence, or configure them (crm configure primitive … stonith:…)';
-    throw withoutFencing('the cluster has no fencing device that is enabled', inShell(advice));
+    const advice = `give one for each node with --fence, or configure them (${remedyText({ createDevice: 'any' })})`;
+    throw withoutFencing('the cluster has no fencing device that is enabled', advice);
   }
   // Storage fencing keeps the data safe, so a pair that runs with it can still be maintained.
   const isRegistered = registeredParameters(cib) !== undefined;
   const gap = nodes
     .flatMap((node) => fencingGap(planned, node, corosync) ?? [])
     .find(({ isStorageOnly }) => !(isStorageOnly && isRegistered));
-  if (gap) throw new Failure('no-fencing', `${gap.text}: ${inShell(gap.advice)}`);
+  if (gap) throw new Failure('no-fencing', `${gap.evidence}: ${remedyText(gap.remedy)}`);
 }
 
 function withoutFencing(seen: string, advice: string): Failure {

@@ -1,5 +1,5 @@
 import { type ClusterAccess, queryCib, runTool, runToolOk } from '../../host/cluster/access';
-import { allNodes, type Cib, clusterProperty, findResource, isFalse, parseCib } from '../../host/cluster/cib';
+import { allNodes, type Cib, findResource, parseCib } from '../../host/cluster/cib';
 import { corosyncConf, requireNodeNames } from '../../host/corosync';
 import { arbiterId, fenceId } from '../../host/fencing/devices';
 import { readLocalFile } from '../../host/files/localfile';
@@ -8,7 +8,8 @@ import { ReturnCode } from '../../ocf/returncodes';
 import { buildModel, filesystemId, pingId, type Surroundings } from '../configuration/model';
 import { render, valueProblem } from '../configuration/render';
 import { type GroupOptions, optionProblems } from '../configuration/resources';
-import { registeredParameters } from '../state/group';
+import { remedyText } from '../remedy';
+import { optInCluster, registeredParameters } from '../state/group';
 import { resolveStorage } from '../state/storage';
 import { type CarriedOver, carryOver } from './carryover';
 import { applyPatch, backUp, backupDirectory, type Draft, draftPatch, merge, verifyDraft } from './change';
@@ -127,11 +128,8 @@ export async function register(
 
 /** What is registered anew would start nowhere, fencing devices included. @throws Failure `opt-in`. */
 export function requireSymmetry(cib: Cib): void {
-  if (!isFalse(clusterProperty(cib, 'symmetric-cluster')) || registeredParameters(cib)) return;
-  throw new Failure(
-    'opt-in',
-    'the cluster runs a resource only where a constraint allows it (symmetric-cluster=false), which xcatha does not support: keep your other resources off by constraints (score -INFINITY), and then set symmetric-cluster=true',
-  );
+  const found = optInCluster(cib);
+  if (found) throw new Failure('opt-in', `${found.evidence}: ${remedyText(found.remedy)}`);
 }
 
 /**

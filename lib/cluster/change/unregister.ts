@@ -13,8 +13,8 @@ import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { colocationId, groupId, locationPrefix, orderId, pingId, tuningProperties } from '../configuration/model';
 import { groupResources, network, resourceDefinitions } from '../configuration/resources';
-import { inShell } from '../configuration/shell';
 import { isArbitrated, isGenerated } from '../fencing/plan';
+import { remedyText } from '../remedy';
 import { clusterSituation } from '../state/situation';
 import { applyPatch, backUp, backupDirectory, draftPatch, merge } from './change';
 import { addedParameters, arbiterResources, levelXml } from './fencing-changes';
@@ -90,8 +90,8 @@ export function foreignResourcesProblem(cib: Cib): string | undefined {
     .filter((id) => !groupResources.some(({ name }) => name === id));
   if (foreign.length === 0) return undefined;
   const [be, them] = foreign.length === 1 ? ['is', 'it'] : ['are', 'them'];
-  const commands = foreign.map((id) => `crm configure modgroup ${groupId} remove ${id}`).join(', ');
-  const advice = inShell(`take ${them} out of the group first (${commands})`);
+  const commands = foreign.map((id) => remedyText({ removeFromGroup: { group: groupId, resource: id } })).join(', ');
+  const advice = `take ${them} out of the group first (${commands})`;
   return `${foreign.join(', ')} ${be} in the group ${groupId} and would be removed with it: ${advice}`;
 }
 
@@ -149,7 +149,7 @@ async function ensureStopped(stopBy: Deadline | undefined, access: ClusterAccess
   if (!stopBy) {
     throw new Failure(
       'group-running',
-      `${groupId} runs on ${active.nodes.join(', ')}: stop it first (${inShell(`crm resource stop ${groupId}`)})`,
+      `${groupId} runs on ${active.nodes.join(', ')}: stop it first (${remedyText({ stop: groupId })})`,
     );
   }
   const args = ['--resource', groupId, '--meta', '--set-parameter', 'target-role', '--parameter-value', 'Stopped'];

@@ -4,8 +4,8 @@ import { readTextFile } from '../../host/files/text-file';
 import { Failure, messageOf } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/returncodes';
 import { sbdDisks, sbdFiles } from '../fencing/traits';
+import { remedyText } from '../remedy';
 import { whyUnstorable } from './quoting';
-import { inShell } from './shell';
 
 /** A fencing device that is to be registered: what makes sure that a node is off. */
 export interface FenceRequest {
@@ -133,15 +133,22 @@ function badFence(text: string): Failure {
  */
 export function sbdFence(read: (file: string) => string | undefined = readTextFile): FenceRequest {
   const file = sbdFiles.find((candidate) => read(candidate) !== undefined);
-  const way = inShell('configure SBD with a disk on both nodes first (crm cluster init sbd)');
+  const way = `configure SBD with a disk on both nodes first (${remedyText({ enableSbd: true })})`;
   if (file === undefined) throw new Failure('fence-unknown', `--sbd: there is no ${sbdFiles.join(' and no ')}: ${way}`);
   const devices = sbdDisks(read);
   if (devices.length > 0) return { node: everyNode, agent: 'fence_sbd', params: { devices: devices.join(',') } };
-  const diskless = 'diskless SBD on two nodes needs a quorum device';
+  const diskless = 'diskless SBD is off (it needs stonith-watchdog-timeout, and on two nodes a quorum device)';
   throw new Failure('fence-unknown', `--sbd: ${file} names no disk (SBD_DEVICE), and ${diskless}: ${way}`);
 }
 
-/** The devices that the options name, with their secrets as the files have them now. @throws Failure `bad-option`, `fence-unknown`. */
-export function fencesOf({ fences = [], sbd }: { fences?: readonly string[]; sbd?: boolean }): FenceRequest[] {
-  return [...fences.map(readFence), ...(sbd ? [sbdFence()] : [])];
+/**
+ * The devices that the options name, with their secrets as the files have them now. Diskless SBD needs no device: where the cluster has
+ * it, the rule for all fencing decides whether it is enough. @throws Failure `bad-option`, `fence-unknown`.
+ */
+export function fencesOf(
+  { fences = [], sbd }: { fences?: readonly string[]; sbd?: boolean },
+  hasWatchdog = false,
+): FenceRequest[] {
+  const needsDevice = sbd && !(hasWatchdog && sbdDisks().length === 0);
+  return [...fences.map(readFence), ...(needsDevice ? [sbdFence()] : [])];
 }

@@ -1,6 +1,7 @@
 import { arbiterId, type Device, everyNode, fenceId, isArbiterId } from '../../host/fencing/devices';
 import { deviceOf, type Fencing, type Level, unknownCluster } from '../../host/fencing/topology';
 import { arbitratedDevices } from '../fencing/plan';
+import { type Action, joined, type Remedy } from '../remedy';
 import { plannedFencing } from './arbiter';
 import type { FenceRequest } from './fencing';
 import {
@@ -116,10 +117,14 @@ export const pingId = 'xcat-ping';
 export const filesystemId = 'fs-xcat';
 export const provider = 'xcat';
 
-/** The commands that apply to these resources: each names the group, or the resource beside it. */
-export function commandsFor(command: string, resources: readonly string[], end = ''): string {
+/** An action on each of these resources, by the id of the group for its members. Without resources: on the group. */
+export function forResources(action: (id: string) => Action, resources: readonly string[]): Remedy {
   const named = new Set(resources.map((resource) => (resource === network.name ? resource : groupId)));
-  return [...(named.size > 0 ? named : [groupId])].map((id) => `${command} ${id}${end}`).join(' and ');
+  return joined([...(named.size > 0 ? named : [groupId])].map(action), ' and ');
+}
+
+export function cleanupOf(resources: readonly string[]): Remedy {
+  return forResources((cleanup) => ({ cleanup }), resources);
 }
 
 /**

@@ -2,19 +2,20 @@ import { hasQuorumDevice } from '../../host/corosync';
 import { type Device, type DeviceKind, isArbiterId, lacksUnfencing, mayFence } from '../../host/fencing/devices';
 import { secondsText, timeoutMs } from '../../host/fencing/timing';
 import { deviceOf, type Fencing, isVoid, type Level, levelsFor, noDeviceText } from '../../host/fencing/topology';
+import { type Remedy, remedy } from '../remedy';
 
 // Whether a node can be fenced. The set-up refuses by this rule, and `check` and `status` report it.
 
 /** What is wrong with a node's fencing, and how to correct it. */
 export interface Gap {
-  readonly text: string;
-  readonly advice: string;
+  readonly evidence: string;
+  readonly remedy: Remedy;
   /** The node can be cut off from the storage, but not powered off. */
   readonly isStorageOnly?: true;
 }
 
 const repair = 'run xcatha-setup again to repair the fencing levels';
-const addDevice = 'add a power fencing device with xcatha-setup --fence, or with crm configure primitive … stonith:…';
+const addDevice = remedy`add a power fencing device with xcatha-setup --fence, or with ${{ createDevice: 'any' }}`;
 
 /** Why a node cannot be fenced reliably; undefined where it can. `corosync` is the text of corosync.conf. */
 export function fencingGap(fencing: Fencing, node: string, corosync: string): Gap | undefined {
@@ -27,41 +28,42 @@ export function fencingGap(fencing: Fencing, node: string, corosync: string): Ga
   const used = devices.filter(({ id }) => working.includes(id));
   const has = (kind: DeviceKind): boolean => used.some((device) => device.kind === kind);
 
-  if (devices.every(({ kind }) => kind === 'arbiter')) return { text: `no device fences ${node}`, advice: addDevice };
+  if (devices.every(({ kind }) => kind === 'arbiter'))
+    return { evidence: `no device fences ${node}`, remedy: addDevice };
   const unsafe = falseSuccess(fencing, node, used);
   if (unsafe) return unsafe;
   const hasThirdVote =
     fencing.nodes.filter(({ isClusterNode }) => isClusterNode).length > 2 || hasQuorumDevice(corosync);
   if (has('power') || (has('watchdog') && hasThirdVote)) return undefined;
   const reasons = failures.filter((reason) => reason !== undefined).join('; ');
-  if (reasons) return { text: `${node} cannot be fenced: ${reasons}`, advice: `correct that device, or ${repair}` };
+  if (reasons) return { evidence: `${node} cannot be fenced: ${reasons}`, remedy: `correct that device, or ${repair}` };
   if (has('storage')) {
-    const text = `${node} can only be cut off from the storage, so it would keep the virtual address and go on answering DHCP and DNS`;
-    return { text, advice: addDevice, isStorageOnly: true };
+    const evidence = `${node} can only be cut off from the storage, so it would keep the virtual address and go on answering DHCP and DNS`;
+    return { evidence, remedy: addDevice, isStorageOnly: true };
   }
   if (has('watchdog')) {
-    const text = `${node} has no fencing device but its watchdog, and diskless SBD on two nodes needs a quorum device`;
-    return { text, advice: `add a quorum device (corosync-qdevice), or ${addDevice}` };
+    const evidence = `${node} has no fencing device but its watchdog, and diskless SBD on two nodes needs a quorum device`;
+    return { evidence, remedy: remedy`add a quorum device (corosync-qdevice), or ${addDevice}` };
   }
-  const text = `${node} has no fencing device but kdump, which succeeds only after a kernel panic`;
-  return { text, advice: levels.length > 0 ? `${addDevice}, and give it a fencing level` : addDevice };
+  const evidence = `${node} has no fencing device but kdump, which succeeds only after a kernel panic`;
+  return { evidence, remedy: levels.length > 0 ? remedy`${addDevice}, and give it a fencing level` : addDevice };
 }
 
 /** Where a device reports success without having fenced the node. */
 function falseSuccess(fencing: Fencing, node: string, used: readonly Device[]): Gap | undefined {
   const levels = levelsFor(fencing, node);
   const empty = levels.find((level) => isVoid(fencing, level));
-  if (empty) return { text: `${node} cannot be fenced: ${noDeviceText(empty, node)}`, advice: repair };
+  if (empty) return { evidence: `${node} cannot be fenced: ${noDeviceText(empty, node)}`, remedy: repair };
   const arbiter = levels.length === 0 ? used.find(({ kind }) => kind === 'arbiter') : undefined;
   if (arbiter) {
-    const text = `${node} has no fencing level, so the cluster takes ${arbiter.id} for a device that fences it`;
-    return { text, advice: isArbiterId(arbiter.id) ? repair : `put ${arbiter.id} into a level with a device` };
+    const evidence = `${node} has no fencing level, so the cluster takes ${arbiter.id} for a device that fences it`;
+    return { evidence, remedy: isArbiterId(arbiter.id) ? repair : `put ${arbiter.id} into a level with a device` };
   }
   const { id } = used.find(lacksUnfencing) ?? {};
   if (id === undefined) return undefined;
   return {
-    text: `${id} lacks the meta attribute provides=unfencing, so it does not keep ${node} off the storage`,
-    advice: `crm_resource --resource ${id} --meta --set-parameter provides --parameter-value unfencing`,
+    evidence: `${id} lacks the meta attribute provides=unfencing, so it does not keep ${node} off the storage`,
+    remedy: `crm_resource --resource ${id} --meta --set-parameter provides --parameter-value unfencing`,
   };
 }
 

@@ -1,5 +1,6 @@
 import {
   type Cib,
+  clusterProperty,
   constraints,
   descendants,
   findResource,
@@ -12,7 +13,7 @@ import {
 import { secondsOf } from '../../host/cluster/time';
 import { filesystemId, groupId, retryAttribute } from '../configuration/model';
 import { resourceDefinitions } from '../configuration/resources';
-import { inShell } from '../configuration/shell';
+import { type Remedy, remedy, remedyText } from '../remedy';
 
 /** The parameters of the registered resources, by resource and name; undefined when the group is not registered. */
 export function registeredParameters(cib: Cib): Record<string, Record<string, string>> | undefined {
@@ -106,6 +107,15 @@ export function isSameMove(one: Pick<MoveConstraint, 'resource' | 'way' | 'node'
 /** Somebody else's move, as a sentence that says what can be done about it. */
 export function otherMoveText({ id, resource, way, node }: MoveConstraint): string {
   const move = `another move of ${resource} ${way === 'to' ? 'to' : 'away from'} ${node} (${id})`;
-  const advice = inShell(`clear it with crm resource clear ${resource}`);
+  const advice = `clear it with ${remedyText({ clear: resource })}`;
   return `${move} is under way, or was left behind: wait for it, or ${advice}`;
+}
+
+/** In an opt-in cluster a newly registered resource would start nowhere. */
+export function optInCluster(cib: Cib): { readonly evidence: string; readonly remedy: Remedy } | undefined {
+  if (!isFalse(clusterProperty(cib, 'symmetric-cluster')) || registeredParameters(cib)) return undefined;
+  return {
+    evidence: 'xcatha does not support an opt-in cluster (symmetric-cluster=false)',
+    remedy: remedy`place your other resources with -INFINITY constraints, then ${{ setProperty: { name: 'symmetric-cluster', value: 'true' } }}`,
+  };
 }

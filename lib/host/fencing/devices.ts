@@ -136,7 +136,7 @@ export function fencingProperty(cib: Cib, name: string): string | undefined {
   return clusterProperty(cib, `fencing-${name}`) ?? clusterProperty(cib, `stonith-${name}`);
 }
 
-function hasWatchdog(cib: Cib): boolean {
+export function hasWatchdog(cib: Cib): boolean {
   const time = fencingProperty(cib, 'watchdog-timeout');
   return isTrue(clusterProperty(cib, 'have-watchdog')) && isTime(time);
 }

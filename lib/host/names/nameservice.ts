@@ -184,8 +184,8 @@ export function hostnameOf(ip: string, given: string | undefined): string {
 }
 
 /** The first name that /etc/hosts gives an address, in its short form. */
-export function ownNameOf(ip: string): string | undefined {
-  return namesOfAddress(readHosts(), ip)[0]?.split('.')[0];
+export function ownNameOf(ip: string, hosts = readHosts()): string | undefined {
+  return namesOfAddress(hosts, ip)[0]?.split('.')[0];
 }
 
 /** The names that a hosts file gives an address, in its order. */

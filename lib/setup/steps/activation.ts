@@ -9,13 +9,13 @@ import { otherHostAnswering } from '../../host/network/neighbours';
 import { ownedUnitsNow, releaseUnits } from '../../host/programs/ownedunits';
 import { asidePath, attachmentState } from '../../host/storage/attachment';
 import { Deadline } from '../../ocf/deadline';
+import { engineHere } from '../../site/facts/own-xcat';
 import { startXcatd, stopServices } from '../../site/local-services';
 import type { DatabaseEngine } from '../../xcat/data/layout';
 import { writeManifest } from '../../xcat/data/manifest';
 import { claimant, releaseOwnership } from '../../xcat/data/owner';
 import { hostsRecord } from '../../xcat/rolestate/nodelines';
 import { keysRecord } from '../../xcat/rolestate/rootkeys';
-import { engineHere } from '../ownxcat';
 import { Finding, isActiveHere, type RemovalContext, type RemovalStep, type SetupContext, type Step } from '../step';
 import { manifestOf } from './data';
 

@@ -20,6 +20,7 @@ import { fileSystemAdvice, fileSystemProblem, mountOf, readMounts } from '../../
 import { pseudoMountsBelow } from '../../host/storage/submounts';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
+import { inventoryText } from '../../site/facts/own-xcat';
 import { runningServices, stopServices } from '../../site/local-services';
 import { knownProgress, readCopyProgress, writeCopyProgress } from '../../site/removal-progress';
 import { attachmentsOf, standardPaths } from '../../xcat/data/layout';
@@ -56,7 +57,6 @@ import {
   treeThere,
 } from '../copy';
 import { stopTestedServer, testStoppedServer } from '../database-preflight';
-import { inventoryText } from '../ownxcat';
 import { Finding, type RemovalContext, type RemovalStep, type SetupContext, type Step, type Work } from '../step';
 
 const smallMs = 15_000;

@@ -104,7 +104,7 @@ function requestOf(context: SetupContext): RegistrationRequest {
     after,
     filesystem,
     nodes,
-    fences: fencesOf(options),
+    fences: fencesOf(options, context.hasWatchdog),
     noFencing: !options.fencing,
   };
 }

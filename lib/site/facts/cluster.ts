@@ -3,6 +3,8 @@ import { type ClusterAccess, queryCib, thisNode } from '../../host/cluster/acces
 import { type Cib, clusterNodes } from '../../host/cluster/cib';
 import { run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
+import { Failure } from '../../ocf/failure';
+import { type Fact, required } from '../fact';
 
 /** The cluster, as this node sees it. */
 export interface Cluster {
@@ -24,4 +26,11 @@ export async function queryCluster(access: ClusterAccess): Promise<Cluster> {
 export async function installedRelease(deadline: Deadline): Promise<string | undefined> {
   const { stdout } = await run('pacemakerd', ['--version'], { timeoutMs: 15_000, deadline });
   return /^Pacemaker (\d\S*)/m.exec(stdout)?.[1];
+}
+
+/** The cluster, for a command that needs one. @throws Failure as queryCluster. */
+export function requiredCluster(answer: Fact<Cluster | undefined>): Cluster {
+  const cluster = required(answer);
+  if (cluster) return cluster;
+  throw new Failure('missing-program', 'cibadmin is not installed on this node');
 }

@@ -9,6 +9,7 @@ import { wordsOf } from '../../ocf/parameters';
 import { standingAttachments } from '../../xcat/data/attached';
 import { attachmentsOf, type DatabaseEngine, standardPaths } from '../../xcat/data/layout';
 import { Journal } from '../journal';
+import type { Request } from '../request';
 
 /** What the management node is set up with, defaults filled in. */
 export interface Settings {
@@ -30,10 +31,14 @@ export function settingsKnown(cib: Cib | undefined): Settings | undefined {
   if (registered) return settingsOf(registered);
   try {
     const options = Journal.read()?.options;
-    return options && settingsOf(parametersFor({ ...options, attach: options.attach ?? 'bind' }));
+    return options && requestedSettings(options);
   } catch {
     return undefined; // what is wrong with the journal is told of the run itself
   }
+}
+
+export function requestedSettings(request: Request): Settings {
+  return settingsOf(parametersFor({ ...request, attach: request.attach ?? 'bind' }));
 }
 
 /** The settings by the parameters of the resources. */

@@ -6,7 +6,7 @@ import { recordsDirectory, standardPaths } from '../../xcat/data/layout';
 import {
   type FileOwners,
   type NodeRecord,
-  readCopiedBack,
+  type Origin,
   readManifest,
   readNodeRecord,
   readOrigin,
@@ -19,22 +19,23 @@ import { ownersCommand, ownersIn } from '../../xcat/differences';
 export type StorageFacts = Awaited<ReturnType<typeof storageFacts>>;
 
 /**
- * Looks at the shared directory, without writing to it. `copiedBack`: the set that a removal has last copied back from there.
+ * Looks at the shared directory, without writing to it.
  * @throws Failure `storage-*` when it does not answer.
  */
 export async function storageFacts(directory: string, deadline: Deadline) {
   // First of all and alone: while this one waits for dead storage, nothing else is sent after it.
   await onStorage(directory, { op: 'kinds', paths: [directory] }, deadline, storageLimitMs);
   const facts = await directoryFacts(directory, deadline);
-  const free = facts.kind === 'absent' ? { bytes: 0, inodes: undefined } : await freeRoom(directory, deadline);
-  const manifest = await readManifest(directory, deadline);
+  const isThere = facts.kind === 'directory';
+  const free = isThere ? await freeRoom(directory, deadline) : { bytes: 0, inodes: undefined };
+  const manifest = isThere ? await readManifest(directory, deadline) : undefined;
   return {
     ...facts,
     freeBytes: free.bytes,
     freeInodes: free.inodes,
     manifest,
-    copiedBack: (await readCopiedBack(directory, deadline).catch(() => undefined))?.set,
-    owner: await readOwner(directory, deadline),
+    origin: manifest && (await readOrigin(directory, deadline)),
+    owner: isThere ? await readOwner(directory, deadline) : undefined,
     records: manifest ? await nodeRecords(directory, deadline) : [],
   };
 }
@@ -60,8 +61,7 @@ const lookSeconds = '3';
  * Whose files are there, by number: as noted when the data was taken, and what a short look shows of later ones. `from`: the node that
  * it was taken from, whose names for the numbers are meant; undefined where an older xcatha took it. @throws Failure `storage-*`.
  */
-export async function fileOwners(directory: string, deadline: Deadline) {
-  const origin = await readOrigin(directory, deadline);
+export async function fileOwners(directory: string, origin: Origin | undefined, deadline: Deadline) {
   const paths = standardPaths('sqlite').map((path) => join(directory, path));
   // It ends by itself: one that is late would be taken for storage that hangs.
   const words = ['/usr/bin/timeout', lookSeconds, ...ownersCommand(paths, depth)];

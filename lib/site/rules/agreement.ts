@@ -4,8 +4,9 @@ import { namesOfAddress, ownNameOf, strayAddress } from '../../host/names/namese
 import type { AttachMode } from '../../host/storage/attachment';
 import { standardPaths } from '../../xcat/data/layout';
 import type { Manifest, NodeRecord, Origin, OwnAddress } from '../../xcat/data/manifest';
-import { accountDifferences, type Difference, interfaceDifferences } from '../../xcat/differences';
+import { accountDifferences, interfaceDifferences } from '../../xcat/differences';
 import type { Versions } from '../facts/versions';
+import { type Finding, problem, warning } from '../finding';
 import type { Request } from '../request';
 
 /** The options that may be left out on a node because an earlier node was given them. */
@@ -20,11 +21,11 @@ export interface Settled {
 }
 
 /** Works out what was left out. @throws Error when the virtual address has no name. */
-export function settle(options: Request, records: readonly NodeRecord[]): Settled {
+export function settle(options: Request, records: readonly NodeRecord[], hosts = ''): Settled {
   const first = records[0];
   const recorded = first?.filesystem && withDevicePath(first.filesystem);
   return {
-    hostname: options.hostname ?? first?.hostname ?? nameFromHosts(options.ip),
+    hostname: options.hostname ?? first?.hostname ?? nameFromHosts(options.ip, hosts),
     // A bind mount cannot be replaced by other content, as a link can.
     attach: options.attach ?? first?.attach ?? 'bind',
     // One registers the storage, the other names it: giving one here excludes the other.
@@ -52,19 +53,25 @@ export function nodesProblem(
   node: string,
   nodes: readonly string[] | undefined,
   records: readonly NodeRecord[],
-): string | undefined {
+): Finding | undefined {
   const given = nodes?.join(',');
   if (nodes && !nodes.includes(node)) {
-    return `--nodes was ${given} when the others were set up, without ${node}: give --nodes ${given},${node} to add it`;
+    return problem(
+      `--nodes was ${given} when the others were set up, without ${node}`,
+      `give --nodes ${given},${node} to add it`,
+    );
   }
   const narrower = records.find((record) => nodes && !record.nodes?.every((name) => nodes.includes(name)));
   if (!narrower) return undefined;
   const there = said(narrower.nodes?.join(','));
-  return `--nodes is ${given} here and was ${there} on ${narrower.node}: nodes can be added to it, not taken from it`;
+  return problem(
+    `--nodes is ${given} here and was ${there} on ${narrower.node}`,
+    'nodes can be added, but not removed',
+  );
 }
 
-function nameFromHosts(ip: string): string {
-  const name = ownNameOf(ip);
+function nameFromHosts(ip: string, hosts: string): string {
+  const name = ownNameOf(ip, hosts);
   if (name) return name;
   throw new Error(`${ip} has no host name: give one with --hostname, or add a line for it to /etc/hosts`);
 }
@@ -79,20 +86,26 @@ export function hostnameProblem(
   ip: string,
   clusterNodes: readonly string[],
   hosts: string,
-): string | undefined {
+): Finding | undefined {
   const short = (name: string) => (name.split('.')[0] ?? name).toLowerCase();
   const taken = ['localhost', ...clusterNodes].find((name) => short(name) === short(hostname));
   if (taken !== undefined) {
     const whose = taken === 'localhost' ? 'of every host itself' : `of the cluster node ${taken}`;
-    return `--hostname ${hostname} is the name ${whose}: give the virtual address a name of its own`;
+    return problem(`--hostname ${hostname} is the name ${whose}`, 'give the virtual address a name of its own');
   }
   const other = strayAddress(hosts, hostname, ip);
   if (other !== undefined) {
-    return `/etc/hosts gives ${hostname} the address ${other}, not ${ip}: correct that line, or give another name with --hostname`;
+    return problem(
+      `/etc/hosts gives ${hostname} the address ${other}, not ${ip}`,
+      'correct that line, or give another name with --hostname',
+    );
   }
   const node = clusterNodes.find((name) => namesOfAddress(hosts, ip).some((alias) => short(alias) === short(name)));
   if (node === undefined) return undefined;
-  return `${ip} is the address of the cluster node ${node}, says /etc/hosts: the management node needs one of its own`;
+  return problem(
+    `${ip} is the address of the cluster node ${node} in /etc/hosts`,
+    'the management node needs one of its own',
+  );
 }
 
 /** Options that differ from those of other nodes, although the cluster has one value for all. */
@@ -101,7 +114,7 @@ export function disagreements(
   settled: Settled,
   prefix: number,
   records: readonly NodeRecord[],
-): string[] {
+): Finding[] {
   const compared: readonly (readonly [string, string | undefined, (record: NodeRecord) => string | undefined])[] = [
     ['--shared-directory', options.directory, ({ directory }) => directory],
     ['--vip', options.ip, ({ ip }) => ip],
@@ -115,12 +128,12 @@ export function disagreements(
     const other = records.find((record) => there(record) !== here);
     if (!other) return [];
     const both = `${said(here)} here and was ${said(there(other))} on ${other.node}`;
-    return [`${flag} is ${both}: give the same on all nodes; ${toChange}`];
+    return [problem(`${flag} is ${both}`, `give the same on all nodes; ${toChange}`)];
   });
 }
 
 /** What the data set was made with is part of it: of xCAT's tables, of links, of the cluster's configuration. */
-const toChange = 'to change it, take the set-up back first: xcatha-setup remove on each node that is set up';
+const toChange = 'to change it, first run xcatha-setup remove on each node that is set up';
 
 function deviceText(filesystem: FileSystemRequest | undefined): string | undefined {
   return filesystem && [withDevicePath(filesystem).device, filesystem.type, filesystem.options ?? ''].join(' ').trim();
@@ -131,9 +144,12 @@ function said(value: string | undefined): string {
 }
 
 /** Why the requested database is not that of the data set; also checked on a node that has joined. */
-export function databaseProblem({ directory, database }: Request, manifest: Manifest): string | undefined {
+export function databaseProblem({ directory, database }: Request, manifest: Manifest): Finding | undefined {
   if (manifest.database === database) return undefined;
-  return `${directory} holds a ${manifest.database} data set, not ${database}: give --database ${manifest.database}; ${toChange}`;
+  return problem(
+    `${directory} holds a ${manifest.database} data set, not ${database}`,
+    `give --database ${manifest.database}; ${toChange}`,
+  );
 }
 
 /**
@@ -145,7 +161,7 @@ export function joinProblems(
   manifest: Manifest,
   versions: Versions,
   others: readonly NodeRecord[],
-): string[] {
+): Finding[] {
   if (manifest.database !== database) return [];
   const problems = clockProblems(others, Date.now() / 1000);
   const made = { node: 'the node that made the data', xcatVersion: manifest.xcatVersion };
@@ -154,13 +170,13 @@ export function joinProblems(
   const paths = standardPaths(database);
   if (manifest.paths.length !== paths.length || manifest.paths.some((path) => !paths.includes(path))) {
     const both = `${manifest.paths.join(', ')}, expected ${paths.join(', ')}`;
-    problems.push(`${directory} holds ${both}: use the same version of xcatha on all nodes`);
+    problems.push(problem(`${directory} holds ${both}`, 'use the same version of xcatha on all nodes'));
   }
   return problems;
 }
 
 /** What of this node's versions is another one than on a node that has joined, each with what to do. */
-export function versionProblems(here: Versions, there: Versions, node: string): string[] {
+export function versionProblems(here: Versions, there: Versions, node: string): Finding[] {
   const compared: readonly (readonly [string, string | undefined, string | undefined])[] = [
     ['xCAT', here.xcatVersion, there.xcatVersion],
     ['the distribution', here.distribution, there.distribution],
@@ -168,7 +184,9 @@ export function versionProblems(here: Versions, there: Versions, node: string): 
   ];
   return compared.flatMap(([what, mine, its]) => {
     if (its === undefined || mine === its) return [];
-    return [`${node} has ${what} ${its}, this node ${mine ?? 'none'}: install the same version on all nodes`];
+    return [
+      problem(`${node} has ${what} ${its}, this node ${mine ?? 'none'}`, 'install the same version on all nodes'),
+    ];
   });
 }
 
@@ -179,11 +197,16 @@ const toleranceSeconds = 60;
  * Nodes whose clocks are ahead of this one's: they have joined in its future. One that is behind cannot be told from one that
  * joined earlier. `now` is the time here, in seconds since 1970.
  */
-export function clockProblems(records: readonly NodeRecord[], now: number): string[] {
+export function clockProblems(records: readonly NodeRecord[], now: number): Finding[] {
   return records.flatMap(({ node, joined }) => {
     const ahead = Math.round((joined ?? 0) - now);
     if (ahead <= toleranceSeconds) return [];
-    return [`${node} joined ${ahead} s in the future of this node's clock: set both clocks right (chronyc makestep)`];
+    return [
+      problem(
+        `the clock of ${node} is at least ${ahead} s ahead of this node's`,
+        'correct both clocks (chronyc makestep)',
+      ),
+    ];
   });
 }
 
@@ -199,7 +222,7 @@ export function differenceWarnings(context: {
   ownAddresses: readonly OwnAddress[];
   directory: string;
   hostname: string;
-}): string[] {
+}): Finding[] {
   const { origin, records, node, accounts, ownAddresses, directory, hostname } = context;
   if (!origin) return [];
   // The node that the data was taken from comes first: its names for the owners count.
@@ -215,9 +238,10 @@ export function differenceWarnings(context: {
     [...addressesOf, { node, addresses: ownAddresses }],
     hostname,
   );
-  const told = ({ text, advice }: Difference, when: string) => `${text}: ${when}${advice}`;
   return [
-    ...accountDifferences(origin.owners, [...accountsOf, { node, accounts }], directory).map((one) => told(one, '')),
-    ...interfaces.map((one) => told(one, 'as soon as the management node runs, say there: ')),
+    ...accountDifferences(origin.owners, [...accountsOf, { node, accounts }], directory).map((one) =>
+      warning(one.text, one.advice),
+    ),
+    ...interfaces.map((one) => warning(one.text, `once the management node is up, run there: ${one.advice}`)),
   ];
 }

@@ -1,18 +1,18 @@
 import { known, NotApplicable } from '../fact';
 import type { CertificateFacts } from '../facts/xcat';
-import { type Check, check, ok, problem, together, type Verdict, warning } from '../finding';
-import { type Look, theSettings } from '../site';
+import { type Finding, ok, problem, together, warning } from '../finding';
+import { type Check, check, type Look, theSettings } from '../site';
 
 const dayMs = 24 * 3600 * 1000;
 /** Service nodes have copies of the certificates, and goconserver reads them when it starts. */
-const anew =
+const regenerate =
   'xcatconfig -c on the management node, then makeconservercf (with goconserver: systemctl restart goconserver), and updatenode SERVICENODES -k where there are service nodes';
 /** How long before its end a certificate is spoken of, in days. */
 const earlyDays = 30;
 
 /** What xcatd and its clients show each other. */
 export const certificateChecks: readonly Check[] = [
-  check('certificates-there', 'xcatd and root have their certificates, of one authority', (look) => {
+  check('certificates-there', 'xcatd and root have certificates from the same CA', (look) => {
     const all = known(look.certificates);
     const missing = ['server-cert.pem', 'client-cred.pem'].filter(
       (name) => !all.some(({ file }) => file.endsWith(name)),
@@ -20,8 +20,11 @@ export const certificateChecks: readonly Check[] = [
     return together(
       missing.length === 0
         ? ok(all.map(({ file }) => file).join(', '))
-        : problem(`not there: ${missing.join(' and ')}`, `restore them from a backup, or make them anew: ${anew}`),
-      ...(all.some(({ trusted }) => trusted === false) ? [authorityVerdict(look)] : []),
+        : problem(
+            `not there: ${missing.join(' and ')}`,
+            `restore them from a backup, or regenerate them: ${regenerate}`,
+          ),
+      ...(all.some(({ trusted }) => trusted === false) ? [authorityFinding(look)] : []),
     );
   }),
   check('certificates-expiry', 'no certificate expires soon', (look) => {
@@ -30,11 +33,11 @@ export const certificateChecks: readonly Check[] = [
     const soon = all.filter((one) => left(one) < earlyDays);
     const dayOf = (one: CertificateFacts) => `${one.file} on ${one.expires.toISOString().slice(0, 10)}`;
     if (soon.length === 0) return ok(all.map(dayOf).join(', '));
-    const advice = `make them anew before xcatd refuses every request: ${anew}`;
+    const advice = `regenerate them before xcatd refuses every request: ${regenerate}`;
     if (soon.some((one) => left(one) < 0)) return problem(`expired: ${soon.map(dayOf).join(', ')}`, advice);
     return warning(`expires: ${soon.map(dayOf).join(', ')}`, advice);
   }),
-  check('certificates-name', "xcatd's certificate is made out to the virtual name", (look) => {
+  check('certificates-name', "xcatd's certificate is issued for the virtual name", (look) => {
     const server = known(look.certificates).find(({ file }) => file.endsWith('/server-cert.pem'));
     const { hostname } = theSettings(look);
     if (!server || hostname === undefined) throw new NotApplicable('there is no such certificate, or no virtual name');
@@ -42,13 +45,13 @@ export const certificateChecks: readonly Check[] = [
     if (server.names.some((name) => name.split('.')[0] === short)) return ok(server.names.join(', '));
     return warning(
       `it is made out to ${server.names.join(', ')}, not to ${short}`,
-      `neither xCAT's commands nor service nodes mind; where a client of the REST interface does: ${anew}`,
+      `neither xCAT's commands nor service nodes mind; where a client of the REST interface does: ${regenerate}`,
     );
   }),
 ];
 
 /** Whether all certificates are signed by xCAT's authority. */
-export function authorityVerdict(look: Look): Verdict {
+export function authorityFinding(look: Look): Finding {
   const all = known(look.certificates);
   const authority = '/etc/xcat/cert/ca.pem';
   if (all.every(({ trusted }) => trusted === undefined)) throw new NotApplicable(`${authority} is not there`);

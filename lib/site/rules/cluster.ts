@@ -1,10 +1,13 @@
+import { tuningProperties } from '../../cluster/configuration/model';
+import { remedy } from '../../cluster/remedy';
+import { optInCluster, registeredParameters } from '../../cluster/state/group';
 import { startAdvice } from '../../host/cluster/access';
-import { requireNodeNames } from '../../host/corosync';
-import { messageOf } from '../../ocf/failure';
+import { type Cib, clusterProperty, isBarred, primitives } from '../../host/cluster/cib';
+import { missingNodeNames } from '../../host/corosync';
 import { known, NotApplicable, seen } from '../fact';
-import { type Check, check, listText, ok, problem, problems, together, warning } from '../finding';
-import { theCluster } from '../site';
-import { groupObstacles, nodeObstacle, quorumObstacle } from './readiness';
+import { type Finding, listText, ok, problem, together, warning } from '../finding';
+import { type Check, check, theCluster } from '../site';
+import { failCountFinding, groupObstacles, nodeFinding, quorumFinding } from './readiness';
 import { releaseFinding } from './release';
 
 /** Corosync and Pacemaker. */
@@ -21,7 +24,7 @@ export const clusterChecks: readonly Check[] = [
     const here = known(look.pacemakerRelease);
     const ofDc = seen(look.cluster)?.situation.release;
     const found = releaseFinding(here, ofDc);
-    if (found) return (found.isRefused ? problem : warning)(found.text, found.advice);
+    if (found) return found;
     if (here === undefined && ofDc === undefined) throw new NotApplicable('this node has no Pacemaker');
     return ok(`Pacemaker ${here ?? ofDc}`);
   }),
@@ -32,43 +35,95 @@ export const clusterChecks: readonly Check[] = [
     if (missing.length === 0) return ok(`enabled: ${units.map(({ unit }) => unit).join(', ')}`);
     return warning(
       `not enabled: ${listText(missing)}`,
-      `a node that was fenced comes back without the cluster: systemctl enable ${missing.join(' ')}, unless that is wanted`,
+      `a fenced node would not rejoin the cluster: systemctl enable ${missing.join(' ')}, unless that is intended`,
     );
   }),
   check('cluster-node-names', 'each node has a name in corosync.conf', (look) => {
     const { clusterNodes } = theCluster(look);
     if (look.corosync === undefined) throw new NotApplicable('there is no corosync.conf on this node');
-    try {
-      requireNodeNames(look.corosync);
-      return ok(`nodelist: ${clusterNodes.join(', ')}`);
-    } catch (error) {
-      return together(...problems([messageOf(error)]));
-    }
+    return nodeNamesFinding(look.corosync) ?? ok(`nodelist: ${clusterNodes.join(', ')}`);
   }),
   check('cluster-nodes', 'all nodes are online, and may run resources', (look) => {
-    const { situation, clusterNodes } = theCluster(look);
-    const verdicts = clusterNodes.map((name) => {
-      const node = situation.nodes.find((one) => one.name === name);
-      const obstacle = nodeObstacle(node);
-      return obstacle ? (node?.unclean ? problem : warning)(`${name} ${obstacle.text}`, obstacle.advice) : ok(name);
-    });
-    return together(...verdicts);
+    const { cib, situation, clusterNodes } = theCluster(look);
+    const stateOf = (name: string) =>
+      nodeFinding(
+        name,
+        situation.nodes.find((one) => one.name === name),
+      );
+    return together(...clusterNodes.map((name) => stateOf(name) ?? failCountFinding(cib, name) ?? ok(name)));
   }),
-  check('cluster-survivor', 'one node alone can go on when the other one is lost', (look) => {
+  check(
+    'cluster-survivor',
+    'one node keeps quorum when the other is lost',
+    (look) =>
+      quorumFinding(theCluster(look).cib, look.corosync ?? '') ??
+      quorumDeviceFinding(known(look.clusterUnits)) ??
+      ok('by corosync.conf'),
+  ),
+  check('cluster-in-charge', 'the cluster has quorum, and may start and move the group', (look) =>
+    together(ok('quorate, and nothing is stopped or unmanaged'), ...groupObstacles(theCluster(look))),
+  ),
+  check('cluster-conflicts', 'no cluster property or resource keeps the group from being registered', (look) => {
+    const { cib, clusterNodes } = theCluster(look);
+    if (registeredParameters(cib)) return ok('it is registered');
+    return together(
+      ok('none'),
+      ...conflicts(cib, look.settings?.database ?? seen(look.cfgloc)?.engine ?? 'other', clusterNodes),
+    );
+  }),
+  check('cluster-tuning', 'the cluster properties for a fast takeover are set (optional)', (look) => {
     const { cib } = theCluster(look);
-    const obstacle = quorumObstacle(cib, look.corosync ?? '');
-    if (obstacle) return problem(obstacle.text, obstacle.advice);
-    const dead = known(look.clusterUnits).find(({ unit, running }) => unit !== 'pacemaker' && !running);
-    if (dead === undefined) return ok('by corosync.conf');
-    return problem(
-      `${dead.unit} does not run, so the quorum device has no vote`,
-      `systemctl start ${dead.unit}: without it the loss of a node may end the quorum`,
-    );
-  }),
-  check('cluster-in-charge', 'the cluster has quorum, and may start and move the group', (look) => {
-    const obstacles = groupObstacles(theCluster(look)).map(({ id, text, advice }) =>
-      (id === 'group-unmanaged' ? warning : problem)(text, advice),
-    );
-    return obstacles.length > 0 ? together(...obstacles) : ok('quorate, and nothing is stopped or unmanaged');
+    const names = Object.keys(tuningProperties);
+    // Pacemaker 3.0.2 has renamed stonith-max-attempts.
+    const isSet = (name: string) =>
+      clusterProperty(cib, name) ?? clusterProperty(cib, name.replace('stonith-', 'fencing-'));
+    const unset = names.filter((name) => !isSet(name));
+    if (unset.length === 0) return ok(names.join(', '));
+    return {
+      ...ok(`not set: ${listText(unset)}`),
+      remedy:
+        'recommended: run xcatha-setup again with --tune-cluster; by default Pacemaker pauses fencing after 10 failed attempts, and a takeover is slower on a busy node',
+    };
   }),
 ];
+
+export function nodeNamesFinding(corosync: string): Finding | undefined {
+  const missing = missingNodeNames(corosync);
+  return missing && { severity: 'problem', ...missing };
+}
+
+export function quorumDeviceFinding(units: readonly { unit: string; running: boolean }[]): Finding | undefined {
+  const dead = units.find(({ unit, running }) => unit !== 'pacemaker' && !running)?.unit;
+  if (dead === undefined) return undefined;
+  return problem(
+    `${dead} does not run, so the quorum device has no vote`,
+    `systemctl start ${dead}: without it, losing a node may lose quorum`,
+  );
+}
+
+/** What resources that run the database are called, by systemd's units or by the agents that come with the cluster. */
+const databaseTypes = {
+  sqlite: [],
+  other: [],
+  mariadb: ['mariadb', 'mysql', 'mysqld', 'galera'],
+  postgresql: ['postgresql', 'pgsql', 'pgsqlms'],
+} as const;
+
+/**
+ * What keeps the group from being registered: an opt-in cluster, or a resource that runs xCAT or its database, as in xCAT's own recipes
+ * for Pacemaker. The cluster would restart that service while its data is copied, and later beside the management node.
+ */
+export function conflicts(cib: Cib, database: keyof typeof databaseTypes, nodes: readonly string[]): Finding[] {
+  const optIn = optInCluster(cib);
+  if (optIn) return [{ severity: 'problem', ...optIn }];
+  const types: readonly string[] = ['xcatd', ...databaseTypes[database]];
+  return primitives(cib)
+    .filter((resource) => nodes.some((node) => !isBarred(cib, resource, node)))
+    .filter(({ attributes: { type = '' } }) => types.includes(type.replace(/@.*/, '')))
+    .map(({ attributes: { id = '', type } }) =>
+      problem(
+        `the cluster runs ${type} already, as its resource ${id}, and would start it again while its data is copied`,
+        remedy`stop it (${{ stop: id }}), delete it, and start the service with systemctl`,
+      ),
+    );
+}

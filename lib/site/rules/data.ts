@@ -1,27 +1,36 @@
+import { filesystemsOf } from '../../cluster/state/storage';
+import type { Cib } from '../../host/cluster/cib';
 import type { Manifest } from '../../xcat/data/manifest';
-import { known, seen } from '../fact';
-import { type Check, check, ok, problem, together, type Verdict, warning } from '../finding';
-import { isActive, isCopiedBack, type Look, requireFinished, theSettings, theStorage } from '../site';
+import { known, NotApplicable, seen } from '../fact';
+import type { OutsidePlace } from '../facts/outside';
+import { type Finding, ok, problem, together, warning } from '../finding';
+import {
+  type Check,
+  check,
+  isActive,
+  isCopiedBack,
+  type Look,
+  requireActive,
+  requireFinished,
+  theSettings,
+  theStorage,
+} from '../site';
 
 /** xCAT's data: the right set, attached where it has to be and nowhere else. */
 export const dataChecks: readonly Check[] = [
-  check(
-    'data-set',
-    'the shared directory holds the set that this node was set up for, with all that the group attaches',
-    (look) => {
-      const { manifest } = theStorage(look);
-      const { directory } = theSettings(look);
-      if (isCopiedBack(look)) {
-        return problem(
-          `a removal has copied the data set of this node from ${directory} back to another node`,
-          'run xcatha-setup remove on this node, too',
-        );
-      }
-      if (manifest) return together(setVerdict(look, manifest), contentVerdict(look, manifest));
-      requireFinished(look);
-      return problem(`${directory} holds no data set (.xcatha/manifest.json)`, 'is the shared storage mounted there?');
-    },
-  ),
+  check('data-set', 'the shared directory holds the data set of this node, with all paths', (look) => {
+    const { manifest } = theStorage(look);
+    const { directory } = theSettings(look);
+    if (isCopiedBack(look)) {
+      return problem(
+        `a removal has copied the data set of this node from ${directory} back to another node`,
+        'run xcatha-setup remove on this node, too',
+      );
+    }
+    if (manifest) return together(setFinding(look, manifest), contentFinding(look, manifest));
+    requireFinished(look);
+    return problem(`${directory} holds no data set (.xcatha/manifest.json)`, 'is the shared storage mounted there?');
+  }),
   check(
     'data-attached',
     'the paths lead to the shared directory on the management node, and are local on the passive node',
@@ -43,7 +52,7 @@ export const dataChecks: readonly Check[] = [
       );
     },
   ),
-  check('data-newer', 'no newer content waits outside the shared data', (look) => {
+  check('data-newer', 'no newer content is left outside the shared data', (look) => {
     theSettings(look);
     const newer = known(look.paths).flatMap((path) => path.newer);
     if (newer.length === 0) return ok('no directory NAME.xcatha-newer');
@@ -68,10 +77,26 @@ export const dataChecks: readonly Check[] = [
     if (obstacles.length === 0) return ok(paths.map(({ path }) => path).join(', '));
     return problem(obstacles.join('; '), 'the management node cannot start on this node before it is gone');
   }),
+  check('data-outside', 'site.installdir, site.tftpdir and links in /install stay within the shared data', (look) => {
+    requireActive(look);
+    if (!seen(look.tables)) throw new NotApplicable('the tables cannot be read, see xcatd-answers');
+    return outsideFinding(known(look.outside), seen(look.cluster)?.cib) ?? ok('nothing leads elsewhere');
+  }),
 ];
 
+/** Only a reminder where the other node can have the place too: on network storage, or mounted by the cluster. */
+export function outsideFinding(places: readonly OutsidePlace[], cib: Cib | undefined): Finding | undefined {
+  if (places.length === 0) return undefined;
+  const isLocal = ({ path, isRemote }: OutsidePlace) => !isRemote && !(cib && filesystemsOf(cib, path).length > 0);
+  return {
+    severity: places.some(isLocal) ? 'warning' : 'ok',
+    evidence: `not in the shared data: ${places.map(({ namedBy, path }) => `${namedBy} leads to ${path}`).join(', ')}`,
+    remedy: 'mount the same storage there on the other node, or move the content into /install or /tftpboot',
+  };
+}
+
 /** Whether this node belongs to the set that is there. */
-function setVerdict(look: Look, { set }: Manifest): Verdict {
+function setFinding(look: Look, { set }: Manifest): Finding {
   const found = `${theSettings(look).directory} holds data set ${set}`;
   if (look.localSet === set) return ok(set);
   if (look.localSet !== undefined) {
@@ -89,7 +114,7 @@ function setVerdict(look: Look, { set }: Manifest): Verdict {
 }
 
 /** Whether the set has what the group attaches. */
-function contentVerdict(look: Look, manifest: Manifest): Verdict {
+function contentFinding(look: Look, manifest: Manifest): Finding {
   const { attachments, database } = theSettings(look);
   if (manifest.database !== database) {
     return problem(`it is a ${manifest.database} set, the group says ${database}`, 'correct the parameter database');

@@ -1,8 +1,8 @@
 import { locationsText } from '../../database/outside-files';
 import { sameIp } from '../../host/network/ipaddress';
 import { known, NotApplicable, seen } from '../fact';
-import { type Check, check, ok, problem, together, warning } from '../finding';
-import { registeredCluster, requireActive, requireFinished, theSettings } from '../site';
+import { ok, problem, together, warning } from '../finding';
+import { type Check, check, registeredCluster, requireActive, requireFinished, theSettings } from '../site';
 
 /** xCAT's database. */
 export const databaseChecks: readonly Check[] = [
@@ -53,7 +53,7 @@ export const databaseChecks: readonly Check[] = [
     const canMove = out.every(({ kind }) => kind === 'service');
     return (canMove ? warning : problem)(`no access: ${found}`, advice);
   }),
-  check('database-durable', 'the database keeps what it has acknowledged', (look) => {
+  check('database-durable', 'committed transactions survive a power cut', (look) => {
     if (theSettings(look).database === 'sqlite') throw new NotApplicable('SQLite has no settings for it');
     const { problem: why, risks } = known(look.databaseAnswer);
     if (why !== undefined) throw new NotApplicable('it does not answer, see database-answers');
@@ -69,7 +69,7 @@ export const databaseChecks: readonly Check[] = [
       'the other node does not have them: stop the database, move them into its data directory, and remove the setting or link',
     );
   }),
-  check('database-version', 'the database server of this node can work on the data', (look) => {
+  check('database-version', 'the version of the database server fits the data', (look) => {
     if (theSettings(look).database === 'sqlite') throw new NotApplicable('SQLite has no server');
     const why = known(look.databaseMisfit);
     const version = seen(look.versions)?.databaseVersion;

@@ -1,9 +1,11 @@
+import { isDeviceTag, linkOfTag } from '../../cluster/configuration/device-tag';
+import { filesystemId } from '../../cluster/configuration/model';
 import { filesystemResources } from '../../cluster/state/storage';
-import { valuesOf, type XmlElement } from '../../host/cluster/cib';
+import { type Cib, findResource, valuesOf, type XmlElement } from '../../host/cluster/cib';
+import { shellWord } from '../../host/programs/shell-word';
 import { NotApplicable } from '../fact';
-import { type Check, check, ok, problem, together, type Verdict } from '../finding';
-import { registeredCluster, theSettings } from '../site';
-import { taggedDevice } from './tagged-device';
+import { type Finding, ok, problem, together } from '../finding';
+import { type Check, check, registeredCluster, theSettings } from '../site';
 
 /** A resource with a tag for its device runs as long as the mount that was made by hand lasts, and never starts again. */
 export const deviceCheck: Check = check(
@@ -12,15 +14,43 @@ export const deviceCheck: Check = check(
   (look) => {
     const resources = filesystemResources(registeredCluster(look).cib, theSettings(look).directory);
     if (resources.length === 0) throw new NotApplicable('the cluster does not mount the directory');
-    return together(...resources.map(deviceVerdict));
+    return together(...resources.map(deviceFinding));
   },
 );
 
-function deviceVerdict(resource: XmlElement): Verdict {
+function deviceFinding(resource: XmlElement): Finding {
   const tagged = taggedDevice(resource);
   if (!tagged) return ok(`${resource.attributes.id} mounts ${valuesOf(resource, 'instance_attributes').device}`);
   return problem(
     `${tagged.text}, so its next start fails`,
     `${tagged.command}, which restarts the management node; where that runs and was set up with --device, running xcatha-setup again does the same`,
+  );
+}
+
+/** What is wrong with a Filesystem resource whose device is a tag, and the command that repairs it. Undefined for any other. */
+function taggedDevice(resource: XmlElement): { readonly text: string; readonly command: string } | undefined {
+  const { id } = resource.attributes;
+  const { device = '' } = valuesOf(resource, 'instance_attributes');
+  if (!isDeviceTag(device)) return undefined;
+  const link = linkOfTag(device) ?? '/dev/disk/by-uuid/UUID';
+  // crm resource param would drop backslashes. crm_resource takes only ASCII, in any locale, unless CHARSET is set.
+  const charset = /[^\p{ASCII}]/u.test(link) ? 'CHARSET=UTF-8 ' : '';
+  return {
+    text: `${id} has device=${device}, which the Filesystem agent cannot mount`,
+    command: `${charset}crm_resource -r ${id} -p device -v ${shellWord(link)}`,
+  };
+}
+
+/**
+ * Why the set-up must not replace a tag while the management node runs nowhere. It needs the disk mounted by hand then, which Pacemaker
+ * does not know of: with the new device it would mount the disk on another node too.
+ */
+export function unsafeRepairProblem(cib: Cib, activeOn: string | undefined): Finding | undefined {
+  const resource = activeOn === undefined ? findResource(cib, filesystemId) : undefined;
+  const tagged = resource && taggedDevice(resource);
+  if (!tagged) return undefined;
+  return problem(
+    `${tagged.text}, and the management node does not run`,
+    `unmount the disk wherever it was mounted by hand, then run ${tagged.command}`,
   );
 }

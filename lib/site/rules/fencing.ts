@@ -2,6 +2,7 @@ import { canHarm, missingHeadStart, withNewArbiter } from '../../cluster/configu
 import { pingId } from '../../cluster/configuration/model';
 import { fencingGap, spentArbiters, unusedDevices } from '../../cluster/fencing/gaps';
 import { arbitratedDevices, isArbitrated } from '../../cluster/fencing/plan';
+import { joined, type Remedy, remedy } from '../../cluster/remedy';
 import { failedText } from '../../cluster/state/situation';
 import { type Cib, fencingState, findResource, valuesOf } from '../../host/cluster/cib';
 import { localTimeOf } from '../../host/cluster/time';
@@ -10,9 +11,9 @@ import { arbiterId, type Device, hostsOf, isArbiterId, isSbd, watchdogId } from 
 import { longestDelayMs, missingParameters, secondsText } from '../../host/fencing/timing';
 import { deviceOf, type Fencing, hasArbiter, levelsFor, readFencing } from '../../host/fencing/topology';
 import { NotApplicable, seen } from '../fact';
-import { type Check, check, listText, ok, problem, together, type Verdict, warning } from '../finding';
-import { type Look, theCluster } from '../site';
-import { startupObstacle } from './readiness';
+import { type Finding, listText, ok, problem, together, warning } from '../finding';
+import { type Check, check, type Look, theCluster } from '../site';
+import { startupFinding } from './readiness';
 
 const risk = 'a node that is cut off may still write to the shared data';
 
@@ -21,9 +22,8 @@ export const fencingChecks: readonly Check[] = [
   check('fencing-enabled', 'fencing is turned on', (look) => {
     const { cib } = theCluster(look);
     const { enabled, offBy } = fencingState(cib);
-    if (!enabled) return problem(`${offBy}=false`, `${risk}: crm configure property ${offBy}=true`);
-    const obstacle = startupObstacle(cib);
-    return obstacle ? problem(obstacle.text, obstacle.advice) : ok(`${offBy} is not false`);
+    if (!enabled) return problem(`${offBy}=false`, remedy`${risk}: ${{ setProperty: { name: offBy, value: 'true' } }}`);
+    return startupFinding(cib) ?? ok(`${offBy} is not false`);
   }),
   check('fencing-devices', 'each node has a fencing device', (look) => {
     const { clusterNodes } = theCluster(look);
@@ -33,12 +33,14 @@ export const fencingChecks: readonly Check[] = [
     if (!fencing.devices.some(({ kind, isEnabled }) => isEnabled && kind !== 'arbiter')) {
       return problem(
         'the cluster has no fencing device',
-        `${risk}: configure one for each node (crm configure primitive … stonith:…)`,
+        remedy`${risk}: configure one for each node (${{ createDevice: 'any' }})`,
       );
     }
     return together(
       ok(devices.join(', ') || 'each node has a watchdog that ends it by itself (SBD without a disk)'),
-      ...gaps.map(({ text, advice }) => problem(text, `a takeover from that node is blocked or unsafe: ${advice}`)),
+      ...gaps.map((gap) =>
+        problem(gap.evidence, remedy`a takeover from that node is blocked or unsafe: ${gap.remedy}`),
+      ),
     );
   }),
   check('fencing-levels', 'behind fence-xcatha, every device is still used, with its own timeouts', (look) => {
@@ -74,7 +76,7 @@ export const fencingChecks: readonly Check[] = [
     });
     return together(ok(listText(nodes.map((node) => orderText(fencing, node)))), ...skipped, ...unused, ...unadapted);
   }),
-  check('fencing-placement', 'no fencing device of one node alone runs on that node', (look) => {
+  check('fencing-placement', 'no fencing device runs on the only node that it fences', (look) => {
     const devices = actingDevices(theFencing(look));
     if (devices.length === 0) throw new NotApplicable('there is no fencing device');
     // A node needs a device that provides unfencing to unfence itself.
@@ -89,10 +91,13 @@ export const fencingChecks: readonly Check[] = [
     if (own.length === 0) return ok('each is kept off the node that it fences');
     return warning(
       `may run on the node that it fences: ${listText(own.map(({ id }) => id))}`,
-      `keep it off, so that it is watched from the other node: ${own.map(({ id, host }) => `crm configure location l-${id} ${id} -inf: ${host}`).join(' and ')}`,
+      remedy`ban it there, so that the other node monitors it: ${joined(
+        own.map(({ id, host }) => ({ ban: { resource: id, node: host } })),
+        ' and ',
+      )}`,
     );
   }),
-  check('fencing-tie', 'a node that is cut off does not fence the other one', (look) => {
+  check('fencing-tie', 'an isolated node does not fence the healthy one', (look) => {
     const cluster = theCluster(look);
     const fencing = theFencing(look);
     if (actingDevices(fencing).length === 0 || !fencingState(cluster.cib).enabled)
@@ -100,14 +105,14 @@ export const fencingChecks: readonly Check[] = [
     if (cluster.clusterNodes.length !== 2) throw new NotApplicable('quorum decides who may fence');
     if (hasQuorumDevice(look.corosync ?? '')) return ok('a quorum device decides');
     // A delay decides only who is first: with priority-fencing-delay a management node without a network shoots the healthy one.
-    if (cluster.clusterNodes.every((node) => isGuarded(fencing, node))) return headStartVerdict(fencing);
+    if (cluster.clusterNodes.every((node) => isGuarded(fencing, node))) return headStartFinding(fencing);
     const commands = arbiterCommands(fencing, cluster.clusterNodes, {
       ip: look.settings?.ip ?? 'ADDRESS',
       ...pingParameter(cluster.cib),
     });
     return warning(
       'when the two nodes lose each other, each may fence the other at once',
-      `a management node whose cable is pulled may take the power from the healthy node: ${commands.join(', then ')}`,
+      remedy`an active node that has lost its network may fence the healthy node: ${joined(commands, ', then ')}`,
     );
   }),
   check('fencing-failures', 'no fencing device and no fencing action has failed', (look) => {
@@ -120,11 +125,11 @@ export const fencingChecks: readonly Check[] = [
     );
     const bad = latest.filter(({ status }) => status !== 'success');
     const forget =
-      'look at the device of that node, unless the network was gone (fence-xcatha refuses then; the log says so); after the repair: stonith_admin --cleanup --history NODE';
+      'check the device of that node, unless the network was gone (fence-xcatha refuses then; the log says so); after the repair: stonith_admin --cleanup --history NODE';
     return together(
       ok(latest.map(({ target, action, at }) => `${target}: ${action} ${localTimeOf(at)}`).join('; ') || 'none'),
       ...failed.map((one) =>
-        problem(failedText(one), `repair the device or its network, then crm resource cleanup ${one.resource}`),
+        problem(failedText(one), remedy`repair the device or its network, then ${{ cleanup: one.resource }}`),
       ),
       ...bad.map(({ target, action, status }) => problem(`${action} of ${target}: ${status}`, forget)),
     );
@@ -146,7 +151,7 @@ function isGuarded(fencing: Fencing, node: string): boolean {
   return levels.length > 0 && levels.every((level) => hasArbiter(fencing, level) || !canHarm(fencing, level));
 }
 
-function headStartVerdict(fencing: Fencing): Verdict {
+function headStartFinding(fencing: Fencing): Finding {
   const arbiters = fencing.devices.filter(({ id }) => isArbiterId(id));
   const missing = Object.fromEntries(arbiters.flatMap((arbiter) => Object.entries(missingHeadStart(fencing, arbiter))));
   const advice = `run xcatha-setup again, which sets ${pairsText(missing)} on ${arbiterId}`;
@@ -165,13 +170,12 @@ function headStartVerdict(fencing: Fencing): Verdict {
 }
 
 /** The commands that put the arbiter in front of the site's devices, and keep all that these do. */
-function arbiterCommands(fencing: Fencing, nodes: readonly string[], own: Device['params']): string[] {
+function arbiterCommands(fencing: Fencing, nodes: readonly string[], own: Device['params']): Remedy[] {
   const wanted = withNewArbiter(fencing, nodes);
   const added = wanted.devices.filter(({ id }) => !deviceOf(fencing, id));
-  const creations = added.map(
-    ({ id, params }) =>
-      `crm configure primitive ${id} stonith:fence_xcatha params ${pairsText({ ...own, ...params })} meta target-role=Stopped`,
-  );
+  const creations = added.map(({ id, params }) => ({
+    createDevice: { id, agent: 'fence_xcatha', parameters: pairsText({ ...own, ...params }) },
+  }));
   const settings = wanted.devices.flatMap(({ id, params }) => {
     const present = deviceOf(fencing, id)?.params ?? params;
     const changed = Object.entries(params).filter(([name, value]) => present[name] !== value);
@@ -183,8 +187,8 @@ function arbiterCommands(fencing: Fencing, nodes: readonly string[], own: Device
   const place =
     fencing.levels.length > 0
       ? `put ${arbiterId} in front of the devices of each fencing level (${topology})`
-      : `crm configure fencing_topology ${topology}`;
-  return [...creations, ...settings, place, ...added.map(({ id }) => `crm resource start ${id}`)];
+      : { setLevels: nodes.map((node) => ({ node, levels: levelsFor(wanted, node).map(({ devices }) => devices) })) };
+  return [...creations, ...settings, place, ...added.map(({ id }) => ({ enableDevice: id }))];
 }
 
 /** The set-up adds SBD and the watchdog. Whether another device is enough on its own, only the administrator knows. */

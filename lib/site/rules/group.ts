@@ -6,6 +6,7 @@ import {
   services,
   shareddata,
 } from '../../cluster/configuration/resources';
+import { joined, remedy } from '../../cluster/remedy';
 import { bans, moveConstraints, registeredParameters } from '../../cluster/state/group';
 import { filesystemsOf } from '../../cluster/state/storage';
 import { type Cib, childrenOf, findConstraint, findResource } from '../../host/cluster/cib';
@@ -13,8 +14,17 @@ import { wordsOf } from '../../ocf/parameters';
 import type { ServiceName } from '../../xcat/services/catalogue';
 import { askedServices } from '../../xcat/services/chosen';
 import { known, NotApplicable, seen } from '../fact';
-import { type Check, check, listText, ok, problem, together, type Verdict, warning } from '../finding';
-import { isCopiedBack, type Look, registeredCluster, theCluster, theSettings, theStorage } from '../site';
+import { type Finding, listText, ok, problem, together, warning } from '../finding';
+import {
+  type Check,
+  check,
+  isCopiedBack,
+  type Look,
+  registeredCluster,
+  theCluster,
+  theSettings,
+  theStorage,
+} from '../site';
 import { deviceCheck } from './device';
 import { singleNodeWarning } from './nodes';
 import { missingBonds, operationProblems, orderOf } from './registration';
@@ -34,16 +44,16 @@ export const groupChecks: readonly Check[] = [
       'run xcatha-setup on the nodes that have not joined; the last one registers the group',
     );
   }),
-  check('group-order', 'the resources of the group are in their order', (look) => {
+  check('group-order', 'the members of the group are in the right order', (look) => {
     const expected = groupResources.map(({ name }) => name);
     const own = membersOf(registeredCluster(look).cib).filter((id) => resourceNames.includes(id));
     if (own.join() === expected.join()) return ok(own.join(', '));
     const evidence = `${own.join(', ') || 'none of them'}, expected ${expected.join(', ')}`;
-    return problem(evidence, `each needs those before it: crm configure edit ${groupId}`);
+    return problem(evidence, remedy`each depends on those before it: ${{ edit: groupId }}`);
   }),
-  check('group-network', 'DNS and DHCP are a resource of their own, where the data is', (look) => {
+  check('group-network', 'DNS and DHCP are a separate resource, colocated with the data', (look) => {
     const { cib } = registeredCluster(look);
-    const again = 'run xcatha-setup again, on any node: it changes that while all goes on';
+    const again = 'run xcatha-setup again, on any node: it fixes this without an outage';
     if (!findResource(cib, network.name)) {
       const evidence = `${services.name} runs them, as xcatha registered it before`;
       return warning(evidence, `they wait for the database and xcatd, and are restarted with them: ${again}`);
@@ -60,21 +70,24 @@ export const groupChecks: readonly Check[] = [
     const { except = '' } = services.preset;
     return problem(
       `${services.name} and ${network.name} both run ${listText(shared)}`,
-      `what one of them stops, the other misses: crm resource param ${services.name} set except ${except}`,
+      remedy`stopping one makes the other fail: ${{ setParameter: { resource: services.name, name: 'except', value: except } }}`,
     );
   }),
   check('group-parameters', 'the resources agree on the database', (look) => {
     const given = registeredParameters(registeredCluster(look).cib) ?? {};
-    const said = groupResources.slice(1).map(({ name }) => `${name} ${given[name]?.database ?? 'sqlite'}`);
-    if (new Set(said.map((text) => text.split(' ')[1])).size === 1) return ok(said.join(', '));
-    return problem(`database is: ${said.join(', ')}`, 'crm resource param RESOURCE set database ENGINE');
+    const engines = groupResources.slice(1).map(({ name }) => [name, given[name]?.database ?? 'sqlite']);
+    const said = engines.map((pair) => pair.join(' '));
+    if (new Set(engines.map(([, engine]) => engine)).size === 1) return ok(said.join(', '));
+    return problem(`database is: ${said.join(', ')}`, {
+      setParameter: { resource: 'RESOURCE', name: 'database', value: 'ENGINE' },
+    });
   }),
-  check('group-timeouts', 'operations have the time and the monitors that the agents advise', (look) => {
+  check('group-timeouts', 'timeouts and monitors are as the agents recommend', (look) => {
     const problems = operationProblems(registeredCluster(look).cib);
-    if (problems.length === 0) return ok('timeouts and monitors as advised');
+    if (!problems[0]) return ok('timeouts and monitors as advised');
     return warning(
-      problems.join('; '),
-      `an action that is cut off is a failure, and a stop that is, fences the node: crm configure edit ${problems[0]?.split(' ')[0]}`,
+      problems.map(({ resource, fault }) => `${resource} ${fault}`).join('; '),
+      remedy`an action that times out has failed, and a failed stop fences the node: ${{ edit: problems[0].resource }}`,
     );
   }),
   check('group-storage', 'the group follows the resource that mounts its directory', (look) => {
@@ -108,18 +121,21 @@ export const groupChecks: readonly Check[] = [
             `may run on ${listText(strange)}, where xcatha-setup has not run`,
             'xcatd would come up there on tables of its own: run xcatha-setup there, or keep the group off with --nodes',
           ),
-      banned.length === 0 ? ok('') : keptOffVerdict(look),
+      banned.length === 0 ? ok('') : keptOffFinding(look),
     );
   }),
   check('group-constraints', 'no cli-ban or cli-prefer is left over', (look) => {
     const left = moveConstraints(registeredCluster(look).cib);
     if (left.length === 0) return ok('no such constraint');
     const ids = left.map(({ id }) => id).join(', ');
-    const effect = /\bcli-prefer/.test(ids)
+    const effect = left.some(({ way }) => way === 'to')
       ? 'moves back to that node as soon as it can, a second outage after each failure there'
       : 'cannot fail over to that node';
-    const clear = [...new Set(left.map(({ resource }) => `crm resource clear ${resource}`))].join(', ');
-    const advice = `left by a move; until it is cleared the management node ${effect}: ${clear}`;
+    const clear = joined(
+      [...new Set(left.map(({ resource }) => resource))].map((id) => ({ clear: id })),
+      ', ',
+    );
+    const advice = remedy`left by a move; until it is cleared the management node ${effect}: ${clear}`;
     return warning(ids, advice);
   }),
 ];
@@ -133,15 +149,15 @@ function bansOf(look: Look) {
   return { banned, left };
 }
 
-export function keptOffVerdict(look: Look): Verdict {
+export function keptOffFinding(look: Look): Finding {
   const { banned, left } = bansOf(look);
   if (banned.length === 0) return ok('no such constraint');
   const own = banned.filter(({ id }) => id.startsWith(locationPrefix)).map(({ node }) => node);
-  const remove = `unless it is wanted, crm configure delete ${banned.map(({ id }) => id).join(' ')}`;
+  const remove = remedy`unless it is intended, ${{ deleteConstraint: banned.map(({ id }) => id).join(' ') }}`;
   const repair = own.length > 0 ? `run xcatha-setup on ${listText(own)} again` : remove;
   return (left.length > 1 ? warning : problem)(
     `kept off: ${banned.map(({ id, node }) => `${node} by ${id}`).join(', ')}`,
-    `the management node cannot fail over there: ${repair}`,
+    remedy`the management node cannot fail over there: ${repair}`,
   );
 }
 

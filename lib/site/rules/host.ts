@@ -1,8 +1,8 @@
 import { bytesText } from '../../host/storage/directory';
 import { known, NotApplicable } from '../fact';
 import { databaseTool, requiredTools, type Tool, usefulTools } from '../facts/tools';
-import { type Check, check, listText, ok, problem, together, type Verdict, warning } from '../finding';
-import { type Look, theSettings } from '../site';
+import { type Finding, listText, ok, problem, together, warning } from '../finding';
+import { type Check, check, type Look, theSettings } from '../site';
 
 /** systemd reads no changed units with less free in /run (its RELOAD_DISK_SPACE_MIN), and every start changes some. */
 const runBytes = 16 * 1024 * 1024;
@@ -12,15 +12,15 @@ const lowBytes = 64 * 1024 * 1024;
 export type OwnRuns = Pick<Look, 'atWork' | 'unfinished' | 'removing'>;
 
 /** A run of xcatha-setup that is at work on this node, or that was interrupted. Throws where that cannot be seen. */
-export function unfinishedRun({ atWork, unfinished, removing }: OwnRuns): Verdict | undefined {
+export function unfinishedRun({ atWork, unfinished, removing }: OwnRuns): Finding | undefined {
   if (atWork !== undefined) {
-    return warning(`xcatha-setup is at work on this node (process ${atWork})`, 'wait for it, then look again');
+    return warning(`xcatha-setup is at work on this node (process ${atWork})`, 'wait for it, then check again');
   }
   if (known(removing)) {
     return problem('a removal on this node was interrupted', 'run xcatha-setup remove again');
   }
   if (!known(unfinished)) return undefined;
-  const advice = 'run it again with the same options to continue, or take it back: xcatha-setup rollback';
+  const advice = 'run it again with the same options to continue, or undo it: xcatha-setup rollback';
   return problem('a run of xcatha-setup on this node was interrupted', advice);
 }
 
@@ -28,7 +28,7 @@ export function unfinishedRun({ atWork, unfinished, removing }: OwnRuns): Verdic
 export const hostChecks: readonly Check[] = [
   check(
     'setup-finished',
-    'no run of xcatha-setup is unfinished',
+    'the last run of xcatha-setup has finished',
     (look) =>
       unfinishedRun(look) ??
       ok(look.localSet === undefined ? 'xcatha-setup has not run here' : `set up for data set ${look.localSet}`),
@@ -41,12 +41,12 @@ export const hostChecks: readonly Check[] = [
           'install the same release of xcatha on both nodes',
         ),
   ),
-  check('tools-installed', 'the programs that xcatha calls are there', (look) => {
+  check('tools-installed', 'the programs that xcatha calls are installed', (look) => {
     const installed = known(look.tools);
     return together(
-      toolVerdict(installed, requiredTools, true),
-      toolVerdict(installed, usefulTools, false),
-      ...(look.settings ? [databaseToolVerdict(look)] : []),
+      toolFinding(installed, requiredTools, true),
+      toolFinding(installed, usefulTools, false),
+      ...(look.settings ? [databaseToolFinding(look)] : []),
     );
   }),
   check('time-service', 'a time service runs', ({ time }) => {
@@ -61,7 +61,7 @@ export const hostChecks: readonly Check[] = [
     const { synchronised } = known(time);
     if (synchronised === undefined) throw new NotApplicable('timedatectl does not say whether the clock is kept');
     if (synchronised) return ok('NTPSynchronized=yes');
-    return warning('the kernel says that the clock is not synchronised', 'look at the time service: chronyc tracking');
+    return warning('the kernel says that the clock is not synchronised', 'check the time service: chronyc tracking');
   }),
   check('room-here', 'the file systems of this node have free space', ({ room }) => {
     const places = known(room);
@@ -69,14 +69,14 @@ export const hostChecks: readonly Check[] = [
     const run = places.find(({ path, freeBytes }) => path === '/run' && freeBytes < runBytes);
     if (run) {
       const need = bytesText(runBytes);
-      const advice = `the management node could not start here, systemd needs ${need}: look with du -x /run for what fills it`;
+      const advice = `the management node could not start here, systemd needs ${need}: du -x /run shows what fills it`;
       return problem(text(run), advice);
     }
     const low = places.filter(({ path, freeBytes }) => path !== '/run' && freeBytes < lowBytes);
     if (low.length === 0) return ok(places.map(text).join(', '));
     return warning(
       low.map(text).join(', '),
-      'make room: logs, the cluster and the services of the management node write there',
+      'free some space: logs, the cluster and the services of the management node write there',
     );
   }),
   check('distribution-known', 'the distribution is one that xcatha knows', ({ assumptions }) =>
@@ -86,17 +86,17 @@ export const hostChecks: readonly Check[] = [
   ),
 ];
 
-export function databaseToolVerdict(look: Look): Verdict {
+export function databaseToolFinding(look: Look): Finding {
   const { database } = theSettings(look);
-  return toolVerdict(known(look.tools), [databaseTool(database)], database !== 'sqlite');
+  return toolFinding(known(look.tools), [databaseTool(database)], database !== 'sqlite');
 }
 
 /** Judges some of the tools; where an agent needs them, a missing one is a problem. */
-export function toolVerdict(
+export function toolFinding(
   installed: Readonly<Record<string, boolean>>,
   tools: readonly Tool[],
   needed: boolean,
-): Verdict {
+): Finding {
   const missing = tools.filter(({ names }) => !names.some((name) => installed[name]));
   if (missing.length === 0)
     return ok(tools.flatMap(({ names }) => names.find((name) => installed[name]) ?? []).join(', '));

@@ -1,15 +1,16 @@
+import { remedy } from '../../cluster/remedy';
 import { addressesOfName, namesOfAddress } from '../../host/names/nameservice';
 import { sameIp } from '../../host/network/ipaddress';
 import { known, NotApplicable, seen } from '../fact';
-import { type Check, check, ok, problem, problems, together, warning } from '../finding';
-import { requireActive, theSettings } from '../site';
+import { ok, problem, warning } from '../finding';
+import { type Check, check, requireActive, theSettings } from '../site';
 import { hostnameProblem } from './agreement';
 
 /** Host names, and how they are resolved. */
 export const nameChecks: readonly Check[] = [
   check(
     'names-resolution',
-    'the virtual name leads to the virtual address, and the management node resolves names as it should',
+    'the virtual name resolves to the virtual address, and the resolver is configured',
     (look) => {
       const { ip, hostname } = theSettings(look);
       const { hosts, lost, misread } = known(look.names);
@@ -18,13 +19,13 @@ export const nameChecks: readonly Check[] = [
         return problem(`/etc/hosts has no name for ${ip}, and hostname is not set`, 'add the entry on both nodes');
       }
       const wrong = hostnameProblem(name, ip, seen(look.cluster)?.clusterNodes ?? [], hosts);
-      if (wrong !== undefined) return together(...problems([wrong]));
+      if (wrong) return wrong;
       if (misread !== undefined) {
         return warning(`/etc/hosts ${misread}, so the resolver misses entries`, 'save it as plain text with LF');
       }
       if (lost.length > 0) {
         requireActive(look);
-        const advice = 'crm resource restart xcat-vip puts it right, in a quiet hour: it restarts what follows too';
+        const advice = remedy`${{ restart: 'xcat-vip' }} fixes it, but restarts the whole group`;
         return warning(lost.join('; '), advice);
       }
       const isThere = addressesOfName(hosts, name).some((address) => sameIp(address, ip));
@@ -32,7 +33,7 @@ export const nameChecks: readonly Check[] = [
       return warning(`/etc/hosts has no ${name}`, `add it, on both nodes alike: ${ip} ${name}`);
     },
   ),
-  check('hostname', 'the management node has the virtual host name, the passive node its own', (look) => {
+  check('hostname', 'the active node has the virtual host name, the passive node its own', (look) => {
     const { hostname: virtual, setHostname } = theSettings(look);
     const { hostname, isFixed } = known(look.names);
     if (!setHostname || virtual === undefined) throw new NotApplicable('the host name is not managed');

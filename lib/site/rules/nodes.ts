@@ -1,3 +1,4 @@
+import { remedy } from '../../cluster/remedy';
 import { corosyncNodes } from '../../host/corosync';
 import { addressesOfName } from '../../host/names/nameservice';
 import { sameNetwork } from '../../host/network/ipaddress';
@@ -5,8 +6,8 @@ import type { NodeRecord } from '../../xcat/data/manifest';
 import { accountDifferences, type Difference, interfaceDifferences, namedInterfaces } from '../../xcat/differences';
 import { known, NotApplicable, seen } from '../fact';
 import type { Versions } from '../facts/versions';
-import { type Check, check, listText, ok, problem, problems, together, type Verdict, warning } from '../finding';
-import { type Look, requireActive, theCluster, theSettings, theStorage } from '../site';
+import { type Finding, listText, ok, problem, together, warning } from '../finding';
+import { type Check, check, type Look, requireActive, theCluster, theSettings, theStorage } from '../site';
 import { versionProblems } from './agreement';
 
 /** Compares what the nodes have recorded of themselves on the shared directory. */
@@ -19,22 +20,22 @@ export const nodeChecks: readonly Check[] = [
       const { ip, hostname, directory, database } = theSettings(look);
       const wanted = { ip, hostname, directory, database };
       const keys = Object.keys(wanted) as (keyof typeof wanted)[];
-      const verdicts = recordsOf(look).flatMap((record) => [
-        setVerdict(look, record),
+      const findings = recordsOf(look).flatMap((record) => [
+        setFinding(look, record),
         ...keys
           .filter((key) => wanted[key] !== undefined && record[key] !== wanted[key])
           .map((key) =>
             warning(
               `${record.node}: ${key} ${record[key]}, the group has ${wanted[key]}`,
-              'correct the parameter (crm resource param); to change it for good, xcatha-setup remove on all nodes, then set them up anew',
+              'correct the parameter of the resource; to change it permanently, run xcatha-setup remove on all nodes, then set them up again',
             ),
           ),
       ]);
-      return together(ok(`${ip} ${hostname ?? ''}`), ...verdicts);
+      return together(ok(`${ip} ${hostname ?? ''}`), ...findings);
     },
   ),
   check('nodes-versions', 'the nodes have the same xCAT, distribution and database server', (look) =>
-    versionVerdict(look),
+    versionFinding(look),
   ),
   check('nodes-subnet', "the nodes' own addresses lie in the network of the virtual address", (look) => {
     const { ip, nic } = theSettings(look);
@@ -65,7 +66,7 @@ export const nodeChecks: readonly Check[] = [
       `when DNS moves, the nodes must find each other: add ${entries.join('; ')}`,
     );
   }),
-  check('nodes-accounts', 'the owners of shared files have the same numbers on all nodes', (look) => {
+  check('nodes-accounts', 'the owners of shared files have the same UIDs and GIDs on all nodes', (look) => {
     const { directory } = theSettings(look);
     const nodes = ofAllNodes(look, ({ accounts }) => accounts && { accounts }, { accounts: known(look.accounts) });
     const owners = known(look.owners);
@@ -78,7 +79,7 @@ export const nodeChecks: readonly Check[] = [
       `${commands}; then run xcatha-setup again where you did`,
     );
   }),
-  check('nodes-interfaces', "the interfaces that xCAT's tables name are there on all nodes", (look) => {
+  check('nodes-interfaces', "the interfaces that xCAT's tables name exist on all nodes", (look) => {
     requireActive(look);
     const { ip, hostname } = theSettings(look);
     const { site, networks } = known(look.tables);
@@ -88,13 +89,13 @@ export const nodeChecks: readonly Check[] = [
     const different = interfaceDifferences(named, nodes, hostname);
     if (different.length === 0) return ok(named.dhcp || named.networks.join(', ') || 'none is named');
     // Of the networks' interfaces only Kea makes use.
-    const judge = ({ text }: Difference) => (text.startsWith('networks.') ? warning : problem);
+    const judge = ({ source }: Difference) => (source === 'networks.mgtifname' ? warning : problem);
     return together(...different.map((one) => judge(one)(one.text, one.advice)));
   }),
 ];
 
 /** Whether a node was set up for the data set that is on the shared directory. */
-function setVerdict(look: Look, { node, set }: NodeRecord): Verdict {
+function setFinding(look: Look, { node, set }: NodeRecord): Finding {
   if (set === theStorage(look).manifest?.set) return ok('');
   return problem(
     `${node} was set up for ${set}`,
@@ -102,18 +103,18 @@ function setVerdict(look: Look, { node, set }: NodeRecord): Verdict {
   );
 }
 
-export function setsVerdict(look: Look): Verdict {
-  const verdicts = recordsOf(look).map((record) => setVerdict(look, record));
-  return together(ok(theStorage(look).manifest?.set ?? ''), ...verdicts);
+export function setsFinding(look: Look): Finding {
+  const findings = recordsOf(look).map((record) => setFinding(look, record));
+  return together(ok(theStorage(look).manifest?.set ?? ''), ...findings);
 }
 
 /** Whether at least two nodes are set up. */
-export function joinedVerdict(look: Look): Verdict {
+export function joinedFinding(look: Look): Finding {
   const joined = theCluster(look).clusterNodes.filter((name) => recordsOf(look).some(({ node }) => node === name));
   return joined.length > 1 ? ok(listText(joined)) : singleNodeWarning(joined);
 }
 
-export function singleNodeWarning(joined: readonly string[]): Verdict {
+export function singleNodeWarning(joined: readonly string[]): Finding {
   return warning(
     `set up: ${listText(joined)}`,
     'with one node there is nothing to fail over to: run xcatha-setup on another',
@@ -121,7 +122,7 @@ export function singleNodeWarning(joined: readonly string[]): Verdict {
 }
 
 /** Compares the versions of this node with those of the others: all of them, or `only` one. */
-export function versionVerdict(look: Look, only?: keyof Versions): Verdict {
+export function versionFinding(look: Look, only?: keyof Versions): Finding {
   const node = seen(look.cluster)?.node;
   const records = recordsOf(look);
   // The record of this node may be outdated.
@@ -132,9 +133,9 @@ export function versionVerdict(look: Look, only?: keyof Versions): Verdict {
   if (only && [here, ...others].every((one) => one[only] === undefined))
     throw new NotApplicable('no node has recorded it');
   const compared = (other: NodeRecord): Versions => (only ? { ...here, [only]: other[only] } : other);
-  const wrong = problems(others.flatMap((other) => versionProblems(here, compared(other), other.node))).map(
-    ({ evidence, advice }) => problem(evidence, `${advice}, then run xcatha-setup again on each`),
-  );
+  const wrong = others
+    .flatMap((other) => versionProblems(here, compared(other), other.node))
+    .map((one) => problem(one.evidence, remedy`${one.remedy ?? ''}, then run xcatha-setup again on each`));
   const versions = only ? [here[only]] : [here.xcatVersion, here.distribution, here.databaseVersion];
   return together(ok(versions.filter(Boolean).join(', ')), ...wrong);
 }

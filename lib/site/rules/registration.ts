@@ -18,7 +18,7 @@ import type { AdvertisedAction } from '../../ocf/agent';
 const usualTimeout = '20s';
 
 /** Where the registered operations have less time than the agents' meta-data advise, or a monitor is missing; one line each. */
-export function operationProblems(cib: Cib): string[] {
+export function operationProblems(cib: Cib): { readonly resource: string; readonly fault: string }[] {
   const defaults = childrenOf(cib.configuration, 'op_defaults').flatMap((set) => descendants(set, 'nvpair'));
   const usual = defaults.find(({ attributes }) => attributes.name === 'timeout')?.attributes.value ?? usualTimeout;
   return resourceDefinitions.flatMap(({ name, actions }) => {
@@ -32,12 +32,12 @@ export function operationProblems(cib: Cib): string[] {
       if (!isMonitor && action.name !== 'start' && action.name !== 'stop') return [];
       const what = isMonitor ? `monitor of depth ${action.depth ?? 0}` : action.name;
       const own = operations.filter((operation) => isThe(operation, action));
-      if (isMonitor && own.length === 0) return [`${name} has no ${what}`];
+      if (isMonitor && own.length === 0) return [{ resource: name, fault: `has no ${what}` }];
       const timeouts = own.length === 0 ? [usual] : own.map(({ attributes }) => attributes.timeout ?? usual);
       // 0, and what is no time, is no limit.
       return timeouts
         .filter((timeout) => (durationMs(timeout) || Number.POSITIVE_INFINITY) < action.timeout * 1000)
-        .map((timeout) => `${name} ${what} has ${timeout}, advised ${action.timeout}s`);
+        .map((timeout) => ({ resource: name, fault: `${what} has ${timeout}, advised ${action.timeout}s` }));
     });
   });
 }

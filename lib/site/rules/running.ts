@@ -1,12 +1,13 @@
-import { commandsFor } from '../../cluster/configuration/model';
+import { cleanupOf } from '../../cluster/configuration/model';
+import { remedy } from '../../cluster/remedy';
 import { type DegradedResult, deferredResults } from '../../cluster/state/deferred-results';
 import { failCounts, isOver, operations } from '../../cluster/state/history';
 import { type FailedAction, failedText, isStarted } from '../../cluster/state/situation';
 import { ReturnCode } from '../../ocf/returncodes';
 import { NotApplicable } from '../fact';
 import type { Cluster } from '../facts/cluster';
-import { type Check, check, ok, problem, warning } from '../finding';
-import { isGroupInTransition, registeredCluster, theStorage } from '../site';
+import { ok, problem, warning } from '../finding';
+import { type Check, check, isGroupInTransition, registeredCluster, theStorage } from '../site';
 
 /** What has failed of the group since the last cleanup, and which of its resources run degraded. */
 export function groupFailures({ cib, situation: { resources, failures } }: Cluster) {
@@ -38,12 +39,12 @@ export const runningChecks: readonly Check[] = [
     if (isGroupInTransition(cluster))
       return warning(
         places.join(', '),
-        'it is starting or stopping: look again in a minute; xcatha-setup status on that node shows what is being retried',
+        'it is starting or stopping: check again in a minute; xcatha-setup status on that node shows what is being retried',
       );
     const missing = situation.resources.filter((resource) => !isStarted(resource)).map(({ id }) => id);
     return problem(
       places.join(', '),
-      `the management node is incomplete: crm_mon -1rf says why; ${commandsFor('crm resource cleanup', missing)} tries again`,
+      remedy`the management node is incomplete: crm_mon -1rf says why; ${cleanupOf(missing)} tries again`,
     );
   }),
   check('group-failures', 'no action of a resource has failed', (look) => {
@@ -59,8 +60,7 @@ export const runningChecks: readonly Check[] = [
         .filter(({ resource, node }) => !failed.some((one) => one.resource === resource && one.node === node))
         .map(({ resource, node, count }) => `${resource} has failed ${count} times on ${node}`),
     ];
-    const advice = `docs/exit-reasons.md explains the id in brackets; after the repair: ${commandsFor(
-      'crm resource cleanup',
+    const advice = remedy`docs/exit-reasons.md explains the id in brackets; after the repair: ${cleanupOf(
       [...failed, ...counts].map(({ resource }) => resource),
     )}`;
     return warning(evidence.join('; '), advice);
@@ -94,7 +94,7 @@ export const runningChecks: readonly Check[] = [
     const seen = owner ? `${owner.state} by ${owner.node}` : 'missing';
     return problem(
       `the record is ${seen}, the group runs on ${node}`,
-      `find out who changed it, then crm resource restart xcat-shareddata; never start xCAT on ${owner?.node ?? 'the other node'} meanwhile`,
+      remedy`find out who changed it, then ${{ restart: 'xcat-shareddata' }}; never start xCAT on ${owner?.node ?? 'the other node'} meanwhile`,
     );
   }),
 ];

@@ -1,11 +1,11 @@
 import { packagesText } from '../../xcat/services/expected';
 import { known, NotApplicable } from '../fact';
-import { type Check, check, listText, ok, problem, warning } from '../finding';
-import { isActive, theSettings, theStorage } from '../site';
+import { type Finding, listText, ok, problem, warning } from '../finding';
+import { type Check, check, isActive, theSettings, theStorage } from '../site';
 
 /** The services of the management node: the cluster's alone to start and stop. */
 export const serviceChecks: readonly Check[] = [
-  check('services-at-boot', 'none of them starts at boot', (look) => {
+  check('services-at-boot', 'no managed service starts at boot', (look) => {
     if (look.role === 'plain') throw new NotApplicable('this node is not set up');
     const units = known(look.units);
     const enabled = units.filter((unit) => unit.enabled).map(({ unit }) => unit);
@@ -15,7 +15,7 @@ export const serviceChecks: readonly Check[] = [
       `often by an upgrade; they would run beside the management node: systemctl disable ${enabled.join(' ')}`,
     );
   }),
-  check('services-running', 'all of them run on the management node, and none on the passive node', (look) => {
+  check('services-running', 'the managed services run on the active node only', (look) => {
     if (!isActive(look)) {
       const units = known(look.units);
       const running = units.filter((unit) => unit.running).map(({ unit }) => unit);
@@ -47,10 +47,15 @@ export const serviceChecks: readonly Check[] = [
     if (without === undefined) throw new NotApplicable('/etc/exports names no path of the shared data');
     if (without.length === 0) return ok('each has fsid=');
     const { type } = theStorage(look);
-    if (/^(ext[34]|xfs)$/.test(type)) return ok(`${type} has an id that is the same on both nodes`);
-    return warning(
-      `no fsid= in /etc/exports or /etc/exports.d: ${without.join(', ')}`,
-      'clients would lose their mounts at a move: give each path the same fsid= on both nodes',
-    );
+    return exportsFinding(without, type) ?? ok(`${type} has an id that is the same on both nodes`);
   }),
 ];
+
+/** `without`: the exported paths that have no fsid; `type`: their file system, which may have a UUID that serves instead. */
+export function exportsFinding(without: readonly string[], type: string): Finding | undefined {
+  if (without.length === 0 || /^(ext[34]|xfs)$/.test(type)) return undefined;
+  return warning(
+    `no fsid= in /etc/exports or /etc/exports.d: ${without.join(', ')}`,
+    'clients would lose their mounts at a failover: give each path the same fsid= on both nodes',
+  );
+}

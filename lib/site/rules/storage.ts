@@ -1,8 +1,9 @@
-import { isOpenToAll } from '../../host/storage/directory';
+import type { AttachMode } from '../../host/storage/attachment';
+import { type DirectoryFacts, isOpenToAll } from '../../host/storage/directory';
 import { fileSystemAdvice, fileSystemProblem } from '../../host/storage/mounts';
 import { NotApplicable } from '../fact';
-import { type Check, check, ok, problem, together, warning } from '../finding';
-import { type Look, theSettings, theStorage } from '../site';
+import { type Finding, ok, problem, together, warning } from '../finding';
+import { type Check, check, type Look, theSettings, theStorage } from '../site';
 
 const mib = 1024 * 1024;
 /** Less than this and xCAT, its database or a monitor's probe will soon not be able to write. */
@@ -12,41 +13,26 @@ const littleInodes = 10_000;
 
 /** The shared directory itself. */
 export const storageChecks: readonly Check[] = [
-  check('storage-answers', 'the shared directory is there and answers', (look) => {
-    const { directory } = theSettings(look);
+  check('storage-answers', 'the shared directory exists and responds', (look) => {
+    const { directory, attach } = theSettings(look);
     if (!('known' in look.storage)) {
-      const { why, id } = look.storage;
+      const { why, failure } = look.storage;
       const upgrade =
         'upgrade xcatha on this node to the release of the other one; if they are the same, restore the file from a backup';
-      return problem(why, id === 'bad-manifest' ? upgrade : 'look at the storage and its network');
+      return problem(why, failure?.id === 'bad-manifest' ? upgrade : 'check the storage and its network');
     }
-    const { kind } = theStorage(look);
-    if (kind === 'directory') return ok(directory);
-    const seen = kind === 'absent' ? 'is not there' : 'is not a directory';
-    return problem(`${directory} ${seen}`, 'mount the shared storage there');
+    const storage = theStorage(look);
+    return directoryFinding(directory, storage) ?? symlinkFinding(directory, storage, attach) ?? ok(directory);
   }),
-  check('storage-access', 'root may write to it, the web server and tftp may go through it', (look) => {
-    const { writable, mode } = there(look);
-    const { directory } = theSettings(look);
-    const seen = `mode ${mode.toString(8)}`;
-    return together(
-      writable
-        ? ok('writable for root')
-        : problem(
-            `root may not write to ${directory}`,
-            'is it mounted read-only (dmesg says why), or exported with root_squash?',
-          ),
-      (mode & 0o001) !== 0 ? ok(seen) : problem(`${directory} has ${seen}`, `chmod o+x ${directory}`),
-      isOpenToAll(mode)
-        ? problem(`every user may replace what is in ${directory} (${seen})`, `chmod go-w ${directory}`)
-        : ok(''),
-    );
-  }),
+  check('storage-access', 'root can write to it, and the web server and tftp can read through it', (look) =>
+    together(...accessFindings(theSettings(look).directory, there(look))),
+  ),
   check('storage-room', 'it has free space', (look) => {
     const { freeBytes, freeInodes } = there(look);
     const inodes = freeInodes === undefined ? '' : `, ${freeInodes} files`;
     const evidence = `${Math.floor(freeBytes / mib)} MiB${inodes} free`;
-    const advice = 'make room, or make it larger: on a full disk xCAT saves nothing, and takeovers use up the reserve';
+    const advice =
+      'free some space, or enlarge it: on a full disk xCAT saves nothing, and takeovers use up the reserve';
     if (freeBytes < noBytes || freeInodes === 0) return problem(evidence, advice);
     const isLittle = freeBytes < littleBytes || (freeInodes !== undefined && freeInodes < littleInodes);
     return isLittle ? warning(evidence, advice) : ok(evidence);
@@ -70,4 +56,41 @@ function there(look: Look) {
   const storage = theStorage(look);
   if (storage.kind !== 'directory') throw new NotApplicable('the shared directory is not there');
   return storage;
+}
+
+export function directoryFinding(directory: string, { kind }: DirectoryFacts): Finding | undefined {
+  if (kind === 'directory') return undefined;
+  return kind === 'absent'
+    ? problem(
+        `there is no directory ${directory}`,
+        `mount the shared storage first, then make it (mkdir -p ${directory})`,
+      )
+    : problem(`${directory} is not a directory`, 'use the directory where the shared storage is mounted');
+}
+
+/** The mount table has only real paths, so a bind mount made through a link is not recognised. */
+export function symlinkFinding(directory: string, { real }: DirectoryFacts, attach: AttachMode): Finding | undefined {
+  if (real === directory || attach !== 'bind') return undefined;
+  return problem(
+    `${directory} is a symbolic link to ${real}, which bind mounts cannot use`,
+    `give -p ${real}, on all nodes`,
+  );
+}
+
+export function accessFindings(directory: string, { writable, mode }: DirectoryFacts): Finding[] {
+  const seen = `mode ${mode.toString(8)}`;
+  return [
+    writable
+      ? ok('writable for root')
+      : problem(
+          `root may not write to ${directory}`,
+          'is it mounted read-only (dmesg says why), or exported with root_squash?',
+        ),
+    (mode & 0o001) !== 0
+      ? ok(seen)
+      : problem(`${directory} has ${seen}`, `the web server and tftp cannot read through it: chmod o+x ${directory}`),
+    isOpenToAll(mode)
+      ? problem(`every user may replace what is in ${directory} (${seen})`, `chmod go-w ${directory}`)
+      : ok(''),
+  ];
 }

@@ -14,8 +14,8 @@ import {
 } from '../../xcat/tables';
 import { known, seen } from '../fact';
 import type { Tables } from '../facts/xcat';
-import { type Check, check, listText, ok, problem, type Verdict, warning } from '../finding';
-import { type Look, requireActive, theSettings } from '../site';
+import { type Finding, listText, ok, problem, warning } from '../finding';
+import { type Check, check, type Look, requireActive, theSettings } from '../site';
 
 /** Of a table with thousands of nodes only the first ones are named. */
 const shownRows = 5;
@@ -36,11 +36,11 @@ export const xcatChecks: readonly Check[] = [
     if (engineOf(engine) === database) return ok(`${engine}${host ? ` at ${host}` : ''}`);
     return problem(
       `xcatd works on ${engine}, the group says ${database}`,
-      'look at /etc/xcat/cfgloc: this is not the right data',
+      'check /etc/xcat/cfgloc: this is not the right data',
     );
   }),
   check('tables-address', "xCAT's tables name the virtual address, and no address of one node alone", (look) =>
-    attributesVerdict(look),
+    attributesFinding(look),
   ),
   check('site-domain', 'site.domain is set', (look) => {
     const domain = theTables(look).site.find(({ key }) => key === 'domain')?.value;
@@ -66,7 +66,7 @@ export const xcatChecks: readonly Check[] = [
 ];
 
 /** Judges the attributes that have to name the virtual address: all of them and whether an xcatmaster is missing, or `only` some. */
-export function attributesVerdict(look: Look, only?: (wrong: WrongAttribute) => boolean): Verdict {
+export function attributesFinding(look: Look, only?: (wrong: WrongAttribute) => boolean): Finding {
   const { ip } = theSettings(look);
   const { site, networks, noderes, hosts } = theTables(look);
   const own = ownAddresses(look);
@@ -80,14 +80,14 @@ export function attributesVerdict(look: Look, only?: (wrong: WrongAttribute) => 
   const more = wrong.length > shown.length ? ` and ${wrong.length - shown.length} more` : '';
   return (wrong.some((one) => needed.includes(one)) ? problem : warning)(
     `${shown.map(wrongText).join(', ')}${more}`,
-    `so that nothing stays behind when the management node moves: ${shown.map(correction).join('; ')}`,
+    `so that they are still right after a failover: ${shown.map(correction).join('; ')}`,
   );
 }
 
 /** The same for one attribute of the site table; where it is right, the evidence is its value. */
-export function siteVerdict(look: Look, name: string): Verdict {
-  const verdict = attributesVerdict(look, ({ table, attribute }) => table === 'site' && attribute === name);
-  if (verdict.state !== 'ok') return verdict;
+export function siteFinding(look: Look, name: string): Finding {
+  const finding = attributesFinding(look, ({ table, attribute }) => table === 'site' && attribute === name);
+  if (finding.severity !== 'ok') return finding;
   return ok(theTables(look).site.find(({ key }) => key === name)?.value || 'not set');
 }
 

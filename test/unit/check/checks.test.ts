@@ -1,36 +1,44 @@
 import { type Test, test } from 'tap';
-import { inspect, type Result, severityOf } from '../../../lib/check/inspect';
-import { inShell } from '../../../lib/cluster/configuration/shell';
-import type { State } from '../../../lib/site/finding';
+import { exitCodeOf } from '../../../lib/check/inspect';
+import { remedyText } from '../../../lib/cluster/remedy';
+import type { Severity } from '../../../lib/site/finding';
 import { defects } from './defects';
 import type { Defect } from './defects/edits';
-import { goodLook, passiveLook, record } from './samples';
+import { checked, goodLook, passiveLook, record } from './samples';
 
 /** What does not apply to a management node on SQLite whose directory the cluster does not mount. */
 const skippedOnActive = ['group-storage', 'group-device', 'database-clients', 'database-durable', 'database-version'];
 
 const skippedOnPassive = [
-  ...['group-storage', 'group-device', 'nodes-interfaces', 'database-answers', 'database-clients', 'database-durable'],
+  ...[
+    'group-storage',
+    'group-device',
+    'data-outside',
+    'nodes-interfaces',
+    'database-answers',
+    'database-clients',
+    'database-durable',
+  ],
   ...['database-version', 'xcatd-answers', 'tables-address', 'site-domain', 'policy-trust'],
 ];
 
-function idsOf(results: readonly Result[], ...wanted: State[]): string[] {
+function idsOf(results: ReturnType<typeof checked>, ...wanted: Severity[]): string[] {
   return results.filter(({ state }) => wanted.includes(state)).map(({ id }) => id);
 }
 
 test('a good pair: all is well, on the management node and on the passive node', async (t) => {
-  const active = inspect(await goodLook());
+  const active = checked(await goodLook());
   t.same(idsOf(active, 'unknown', 'warning', 'problem'), []);
   t.same(idsOf(active, 'skipped'), skippedOnActive);
-  t.equal(severityOf(active.map(({ state }) => state)), 0);
-  const passive = inspect(await passiveLook());
+  t.equal(exitCodeOf(active.map(({ state }) => state)), 0);
+  const passive = checked(await passiveLook());
   t.same(idsOf(passive, 'unknown', 'warning', 'problem'), []);
   t.same(idsOf(passive, 'skipped'), skippedOnPassive);
 });
 
 test('a node without a cluster, before the set-up: nothing is a problem, and every check has its say', async (t) => {
   const good = await goodLook();
-  const results = inspect({
+  const results = checked({
     ...good,
     role: 'plain',
     cluster: { known: undefined },
@@ -49,14 +57,14 @@ test('a node without a cluster, before the set-up: nothing is a problem, and eve
 });
 
 test('a cluster that does not answer is a problem on a node that is set up', async (t) => {
-  const results = inspect(await passiveLook({ cluster: { why: 'the cluster does not answer' } }));
+  const results = checked(await passiveLook({ cluster: { why: 'the cluster does not answer' } }));
   t.same(idsOf(results, 'problem'), ['cluster-running']);
   t.ok(idsOf(results, 'skipped').includes('fencing-enabled'), 'and what only it can tell is skipped');
   t.same(idsOf(results, 'unknown'), []);
 });
 
 test('storage that hangs is named by its own check, and what lies on it is skipped', async (t) => {
-  const results = inspect(await passiveLook({ storage: { why: 'the storage under /shared/xcat hangs' } }));
+  const results = checked(await passiveLook({ storage: { why: 'the storage under /shared/xcat hangs' } }));
   t.same(idsOf(results, 'problem'), ['storage-answers']);
   t.ok(idsOf(results, 'skipped').includes('data-set'));
   t.same(idsOf(results, 'unknown'), []);
@@ -67,15 +75,15 @@ test('what a node has said that the cluster has lost since is not judged', async
   const facts = 'known' in look.storage ? look.storage.known : undefined;
   if (!facts) throw new Error('the sample has storage');
   const records = [...facts.records, record('mn0', { hostname: 'old', set: 'set-0', xcatVersion: '2.0' })];
-  const results = inspect({ ...look, storage: { known: { ...facts, records } } });
+  const results = checked({ ...look, storage: { known: { ...facts, records } } });
   t.same(idsOf(results, 'warning', 'problem'), []);
 });
 
 test('a check that throws is unknown, with the reason, and the others go on', async (t) => {
-  const results = inspect(await goodLook({ time: { why: 'no such bus' }, tools: { why: 'no such directory' } }));
+  const results = checked(await goodLook({ time: { why: 'no such bus' }, tools: { why: 'no such directory' } }));
   t.same(idsOf(results, 'unknown'), ['tools-installed', 'time-service', 'time-synchronised']);
   t.equal(results.find(({ id }) => id === 'time-service')?.evidence, 'no such bus');
-  t.equal(severityOf(results.map(({ state }) => state)), 1);
+  t.equal(exitCodeOf(results.map(({ state }) => state)), 1);
 });
 
 test('each defect is named by its own check, and by no other', async (t) => {
@@ -85,7 +93,7 @@ test('each defect is named by its own check, and by no other', async (t) => {
 async function isNamed(t: Test, { id, state, evidence, look, edits, also = [], on }: Defect): Promise<void> {
   const make = on === 'passive' ? passiveLook : goodLook;
   const good = await make({}, edits);
-  const results = inspect({ ...good, ...look?.(good) });
+  const results = checked({ ...good, ...look?.(good) });
   const own = results.find((result) => result.id === id);
   t.match(own, { state, evidence }, `${id}: ${evidence}`);
   t.ok(own?.advice, `${id} has advice`);
@@ -98,9 +106,15 @@ async function isNamed(t: Test, { id, state, evidence, look, edits, also = [], o
 }
 
 test('every check is shown to find something', async (t) => {
-  const found = new Set([...defects.map(({ id }) => id), 'cluster-running', 'group-registered']);
+  const found = new Set([
+    ...defects.map(({ id }) => id),
+    'cluster-running',
+    'cluster-conflicts',
+    'cluster-tuning',
+    'group-registered',
+  ]);
   t.same(
-    inspect(await goodLook())
+    checked(await goodLook())
       .map(({ id }) => id)
       .filter((id) => !found.has(id)),
     [],
@@ -115,7 +129,7 @@ test('a watchdog on each node is fencing too, without a device', async (t) => {
       .replace('name="have-watchdog" value="false"', 'name="have-watchdog" value="true"')
       .replace('name="dc-deadtime" value="2s"', 'name="stonith-watchdog-timeout" value="10s"');
   const verdict = async (cib: (text: string) => string, corosync = 'quorum {\n  device {\n    model: net\n  }\n}\n') =>
-    inspect(await goodLook({ corosync }, { cib })).find(({ id }) => id === 'fencing-devices')?.state;
+    checked(await goodLook({ corosync }, { cib })).find(({ id }) => id === 'fencing-devices')?.state;
   t.equal(await verdict(watchdog), 'ok');
   t.equal(await verdict(watchdog, ''), 'problem', 'on two nodes only with a quorum device');
   t.equal(await verdict((text) => watchdog(text).replace('value="10s"', 'value="0s"')), 'problem');
@@ -126,7 +140,7 @@ test('what else decides which of two nodes fences the other, and the advice wher
   const bare = (text: string) => noArbiter(text).replace(/<fencing-topology>.*<\/fencing-topology>/, '');
   const verdict = async (cib: (text: string) => string, corosync?: string) => {
     const look = await goodLook(corosync === undefined ? {} : { corosync }, { cib });
-    return inspect(look).find(({ id }) => id === 'fencing-tie');
+    return checked(look).find(({ id }) => id === 'fencing-tie');
   };
   const none = await verdict(bare);
   t.match(
@@ -137,9 +151,9 @@ test('what else decides which of two nodes fences the other, and the advice wher
     none?.advice,
     /fencing_topology mn1: fence-xcatha,fence-mn1 mn2: fence-xcatha,fence-mn2, then crm resource start fence-xcatha$/,
   );
-  t.match(inShell(none?.advice ?? '', 'pcs'), /pcs stonith create fence-xcatha fence_xcatha ip=10\.88\.0\.100 pcmk/);
+  t.match(remedyText(none?.remedy ?? '', 'pcs'), /pcs stonith create fence-xcatha fence_xcatha ip=10\.88\.0\.100 pcmk/);
   t.match(
-    inShell(none?.advice ?? '', 'pcs'),
+    remedyText(none?.remedy ?? '', 'pcs'),
     / --disabled, then .* and pcs stonith level add 1 mn2 fence-xcatha fence-mn2, then pcs stonith enable fence-xcatha$/,
   );
   const own = await verdict((text) => noArbiter(text).replaceAll('devices="fence-xcatha,', 'devices="'));
@@ -152,7 +166,7 @@ test('what else decides which of two nodes fences the other, and the advice wher
   t.match(kdump?.advice, 'fencing_topology mn1: kdump fence-xcatha,fence-mn1 mn2: kdump fence-xcatha,fence-mn2,');
   t.match(kdump?.advice, '--resource fence-mn1 --set-parameter pcmk_off_timeout --parameter-value 3m');
   t.match(
-    inShell(kdump?.advice ?? '', 'pcs'),
+    remedyText(kdump?.remedy ?? '', 'pcs'),
     'level add 1 mn2 kdump and pcs stonith level add 2 mn2 fence-xcatha fence-mn2,',
   );
   const delayed = (text: string) =>
@@ -169,7 +183,7 @@ test('a set-up node whose cluster has no group', async (t) => {
       cib: (text) => text.replace(/<group id="g-xcat".*<\/group>/s, ''),
     },
   );
-  const results = inspect(good);
+  const results = checked(good);
   t.match(
     results.find(({ id }) => id === 'group-registered'),
     { state: 'problem', evidence: /no group g-xcat/ },

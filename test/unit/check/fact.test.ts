@@ -1,7 +1,7 @@
 import { test } from 'tap';
-import { verdictOf } from '../../../lib/check/inspect';
+import { findingOf } from '../../../lib/check/inspect';
 import { answersTo, fact, known, NotApplicable, once, seen } from '../../../lib/site/fact';
-import { check, ok } from '../../../lib/site/finding';
+import { ok } from '../../../lib/site/finding';
 import { goodLook } from './samples';
 
 test('a question is looked into when it is first asked, and once', async (t) => {
@@ -32,12 +32,9 @@ test('a check is skipped where its question does not apply, and unknown where th
     const answer = await fact((): string => {
       throw error;
     })();
-    return verdictOf(
-      check('any', 'any', () => ok(known(answer))),
-      await goodLook(),
-    );
+    return findingOf(() => ok(known(answer)), await goodLook());
   };
   const evidence = 'the shared directory does not answer';
-  t.match(await stateAfter(new NotApplicable(evidence)), { state: 'skipped', evidence });
-  t.match(await stateAfter(new Error(evidence)), { state: 'unknown', evidence });
+  t.match(await stateAfter(new NotApplicable(evidence)), { severity: 'skipped', evidence });
+  t.match(await stateAfter(new Error(evidence)), { severity: 'unknown', evidence });
 });

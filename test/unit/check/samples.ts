@@ -1,6 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { buildModel } from '../../../lib/cluster/configuration/model';
+import { inspect } from '../../../lib/check/inspect';
+import { rendered } from '../../../lib/cli/check';
+import { buildModel, tuningProperties } from '../../../lib/cluster/configuration/model';
 import { render } from '../../../lib/cluster/configuration/render';
 import { parseSituation } from '../../../lib/cluster/state/situation';
 import { clusterNodes, parseCib } from '../../../lib/host/cluster/cib';
@@ -45,9 +47,16 @@ function withArbiter(text: string): string {
     .replace('</constraints>', `</constraints><fencing-topology>${level('mn1')}${level('mn2')}</fencing-topology>`);
 }
 
+function withTuning(text: string): string {
+  const pairs = Object.entries(tuningProperties).map(
+    ([name, value]) => `<nvpair id="${name}" name="${name}" value="${value}"/>`,
+  );
+  return text.replace('</cluster_property_set>', `${pairs.join('')}$&`);
+}
+
 /** The recorded cluster when all was well: the group runs on mn2, which is this node. */
 export async function clusterOf({ cib = same, mon = same }: Edits = {}) {
-  const parsed = await parseCib(edited(withArbiter(withNetwork(recorded('cib-fenced.xml'))), cib));
+  const parsed = await parseCib(edited(withTuning(withArbiter(withNetwork(recorded('cib-fenced.xml')))), cib));
   const network =
     '<resource id="xcat-network" role="Started" managed="true" failed="false"><node name="mn2"/></resource>';
   const well = recorded('crm_mon-degraded.xml')
@@ -100,6 +109,9 @@ export async function goodLook(changes: Partial<Look> = {}, edits: Edits = {}): 
     settings,
     registered: settings,
     localSet: 'set-1',
+    ownSet: { known: 'set-1' },
+    copiedBack: { known: undefined },
+    outside: { known: [] },
     atWork: undefined,
     unfinished: { known: false },
     removing: { known: false },
@@ -113,7 +125,7 @@ export async function goodLook(changes: Partial<Look> = {}, edits: Edits = {}): 
         type: 'xfs',
         freeBytes: 1e12,
         freeInodes: 1e6,
-        copiedBack: undefined,
+        origin: undefined,
         manifest: {
           layout: 1,
           set: 'set-1',
@@ -214,4 +226,9 @@ export async function passiveLook(changes: Partial<Look> = {}, edits: Edits = {}
     tables: { why: 'xcatd does not run on this node' },
     ...changes,
   };
+}
+
+/** The results of all checks, as they are printed. */
+export function checked(look: Look) {
+  return rendered(inspect(look), look);
 }

@@ -1,20 +1,20 @@
 import { writeFileSync } from 'node:fs';
 import { test } from 'tap';
 import { agent as xcatDb } from '../../../agents/xcat-db';
-import { inspect } from '../../../lib/check/inspect';
 import { staticHostname } from '../../../lib/host/names/static-hostname';
 import { Deadline } from '../../../lib/ocf/deadline';
-import { engineProblem } from '../../../lib/setup/ownxcat';
 import { fact } from '../../../lib/site/fact';
 import { nameFacts } from '../../../lib/site/facts/host';
+import { engineProblem } from '../../../lib/site/rules/own-xcat';
 import type { Look } from '../../../lib/site/site';
 import { parseCfgloc } from '../../../lib/xcat/data/cfgloc';
 import { localSet, readManifest } from '../../../lib/xcat/data/manifest';
 import { machine } from '../agents/machine';
-import { passiveLook } from './samples';
+import { printed } from '../support';
+import { checked, passiveLook } from './samples';
 
 function resultOf(id: string, look: Look) {
-  return inspect(look).find((result) => result.id === id);
+  return checked(look).find((result) => result.id === id);
 }
 
 const hosts = '10.88.0.100 XCATMN\n10.88.0.1 MN1\n10.88.0.2 Mn2\n';
@@ -43,8 +43,11 @@ test('/etc/hostname with a comment, and set.json with a BOM', async (t) => {
 });
 
 test('the set-up refuses a cfgloc that xCAT cannot read', async (t) => {
-  machine(t, { files: { '/etc/xcat/cfgloc': 'Pg:dbname=xcatdb;host=10.88.0.100|xcatadm|secret\r\n' } });
-  t.match(engineProblem('postgresql', '10.88.0.100', []), /cfgloc has CRLF line ends/);
+  const text = 'Pg:dbname=xcatdb;host=10.88.0.100|xcatadm|secret\r\n';
+  t.match(
+    printed(engineProblem)('postgresql', '10.88.0.100', text, { held: [], hosts: '' }),
+    /cfgloc has CRLF line ends/,
+  );
 });
 
 test('such a cfgloc degrades a running xcat-db, keeps it from starting, and is a problem for check', async (t) => {

@@ -150,7 +150,7 @@ test('a constraint on the only other node is a note', async (t) => {
         `<constraints><rsc_location id="noway" rsc="g-xcat" node="${node}" score="-INFINITY"/>${open.endsWith('/>') ? '</constraints>' : ''}`,
     );
   const barred = await report({}, { cib: bar('mn1') });
-  t.match(barred.notes, ['the management node cannot fail over: mn1 is kept off by the constraint noway']);
+  t.match(barred.notes, ['the management node cannot fail over: mn1 is banned by the constraint noway']);
   t.equal(statusCode(barred), 1);
   t.same((await report({}, { cib: bar('mn2') })).notes, [], 'on the active node it says nothing of a failover');
 });

@@ -1,13 +1,12 @@
 import { join } from 'node:path';
 import { test } from 'tap';
-import { inspect } from '../../../lib/check/inspect';
 import { describeResults, resultsAsJson } from '../../../lib/cli/check';
 import { JsonReporter, planAsJson, runAsJson } from '../../../lib/cli/json';
 import { plan } from '../../../lib/setup/plan';
 import type { Prepared } from '../../../lib/setup/setup';
 import { Finding } from '../../../lib/setup/step';
 import { known } from '../../../lib/site/fact';
-import { type State, states } from '../../../lib/site/finding';
+import { type Severity as State, severities as states } from '../../../lib/site/finding';
 import type { Look } from '../../../lib/site/site';
 import type { NodeRecord } from '../../../lib/xcat/data/manifest';
 import {
@@ -23,7 +22,7 @@ import {
   storage,
   tables,
 } from '../check/defects/edits';
-import { goodLook, passiveLook, record } from '../check/samples';
+import { checked, goodLook, passiveLook, record } from '../check/samples';
 import { sampleContext } from '../setup/samples';
 
 interface Row {
@@ -38,7 +37,7 @@ interface Row {
 type Fault = Pick<Defect, 'look' | 'edits' | 'on'>;
 
 function rowsOf(look: Look): Row[] {
-  return JSON.parse(resultsAsJson(inspect(look), look));
+  return JSON.parse(resultsAsJson(checked(look), look));
 }
 
 async function rowsWith({ look, edits, on }: Fault): Promise<Row[]> {
@@ -207,7 +206,7 @@ test('an alias is unknown where its facts are', async (t) => {
 
 test('aliases follow the checks in --json, keep their group, and stay out of the text', async (t) => {
   const look = await goodLook();
-  const results = inspect(look);
+  const results = checked(look);
   const rows = rowsOf(look);
   const aliases = rows.slice(results.length);
   t.same(

@@ -11,6 +11,7 @@ import {
   withoutLost,
 } from '../../../lib/site/rules/agreement';
 import type { Manifest } from '../../../lib/xcat/data/manifest';
+import { printed } from '../support';
 import { options, record } from './samples';
 
 const manifest: Manifest = {
@@ -27,7 +28,7 @@ const of = (xcatVersion: string) => ({ xcatVersion, distribution: 'debian 12' })
 test('what a later node leaves out is what the first one was told', async (t) => {
   const first = { ...record, attach: 'bind' as const, after: 'fs', nodes: ['mn1', 'mn2'] };
   t.same(settle(options, [first]), { hostname: 'xcatmn', attach: 'bind', after: 'fs', nodes: ['mn1', 'mn2'] });
-  t.same(disagreements(options, settle(options, [first]), 24, [first]), []);
+  t.same(printed(disagreements)(options, settle(options, [first]), 24, [first]), []);
 });
 
 test('new data is attached by bind mounts; a set that has links goes on with them', async (t) => {
@@ -39,13 +40,13 @@ test('new data is attached by bind mounts; a set that has links goes on with the
 
 test('what the nodes were told differently is named with both values', async (t) => {
   const other = { ...options, ip: '10.88.0.101', hostname: 'othermn' };
-  t.same(disagreements(other, settle(other, [record]), 24, [record]), [
-    '--vip is 10.88.0.101 here and was 10.88.0.100 on mn1: give the same on all nodes; to change it, take the set-up back first: xcatha-setup remove on each node that is set up',
-    '--hostname is othermn here and was xcatmn on mn1: give the same on all nodes; to change it, take the set-up back first: xcatha-setup remove on each node that is set up',
+  t.same(printed(disagreements)(other, settle(other, [record]), 24, [record]), [
+    '--vip is 10.88.0.101 here and was 10.88.0.100 on mn1: give the same on all nodes; to change it, first run xcatha-setup remove on each node that is set up',
+    '--hostname is othermn here and was xcatmn on mn1: give the same on all nodes; to change it, first run xcatha-setup remove on each node that is set up',
   ]);
   const after = { ...options, after: 'fs' };
-  t.same(disagreements(after, settle(after, [record]), 24, [record]), [
-    '--after is fs here and was not given on mn1: give the same on all nodes; to change it, take the set-up back first: xcatha-setup remove on each node that is set up',
+  t.same(printed(disagreements)(after, settle(after, [record]), 24, [record]), [
+    '--after is fs here and was not given on mn1: give the same on all nodes; to change it, first run xcatha-setup remove on each node that is set up',
   ]);
 });
 
@@ -56,36 +57,37 @@ test('nodes can be added to those that are set up, and none is taken away', asyn
   ];
   t.same(settle(options, [one, both]).nodes, ['mn1', 'mn2'], 'what was given last');
   t.equal(
-    nodesProblem('mn2', ['mn1'], [one]),
+    printed(nodesProblem)('mn2', ['mn1'], [one]),
     '--nodes was mn1 when the others were set up, without mn2: give --nodes mn1,mn2 to add it',
   );
-  t.equal(nodesProblem('mn2', ['mn2', 'mn1'], [one]), undefined);
+  t.equal(printed(nodesProblem)('mn2', ['mn2', 'mn1'], [one]), undefined);
   t.equal(
-    nodesProblem('mn1', ['mn1'], [one, both]),
-    '--nodes is mn1 here and was mn1,mn2 on mn2: nodes can be added to it, not taken from it',
+    printed(nodesProblem)('mn1', ['mn1'], [one, both]),
+    '--nodes is mn1 here and was mn1,mn2 on mn2: nodes can be added, but not removed',
   );
-  t.match(nodesProblem('mn1', ['mn1'], [record]), /was not given on mn1/);
-  t.equal(nodesProblem('mn1', undefined, [record]), undefined);
+  t.match(printed(nodesProblem)('mn1', ['mn1'], [record]), /was not given on mn1/);
+  t.equal(printed(nodesProblem)('mn1', undefined, [record]), undefined);
 });
 
 test('what both others were told differently is said once', async (t) => {
   const other = { ...record, node: 'mn2' };
   t.equal(
-    disagreements({ ...options, ip: '10.88.0.101' }, settle(options, [record, other]), 24, [record, other]).length,
+    printed(disagreements)({ ...options, ip: '10.88.0.101' }, settle(options, [record, other]), 24, [record, other])
+      .length,
     1,
   );
 });
 
 test('the shared directory stands in the same place on all nodes, and the prefix is one', async (t) => {
   const elsewhere = { ...options, directory: '/mnt/shared' };
-  t.same(disagreements(elsewhere, settle(elsewhere, [record]), 16, [record]), [
-    '--shared-directory is /mnt/shared here and was /shared on mn1: give the same on all nodes; to change it, take the set-up back first: xcatha-setup remove on each node that is set up',
-    '--netmask is 16 here and was 24 on mn1: give the same on all nodes; to change it, take the set-up back first: xcatha-setup remove on each node that is set up',
+  t.same(printed(disagreements)(elsewhere, settle(elsewhere, [record]), 16, [record]), [
+    '--shared-directory is /mnt/shared here and was /shared on mn1: give the same on all nodes; to change it, first run xcatha-setup remove on each node that is set up',
+    '--netmask is 16 here and was 24 on mn1: give the same on all nodes; to change it, first run xcatha-setup remove on each node that is set up',
   ]);
 });
 
 test("the virtual address does not take a node's name", async (t) => {
-  const of = (name: string) => hostnameProblem(name, '10.88.0.100', ['mn1', 'mn2'], '');
+  const of = (name: string) => printed(hostnameProblem)(name, '10.88.0.100', ['mn1', 'mn2'], '');
   t.equal(of('xcatmn'), undefined);
   t.match(of('mn2'), /is the name of the cluster node mn2/);
   t.match(of('MN1.cluster.example'), /cluster node mn1/);
@@ -93,7 +95,7 @@ test("the virtual address does not take a node's name", async (t) => {
 });
 
 test('a name that /etc/hosts gives another address is refused', async (t) => {
-  const of = (hosts: string) => hostnameProblem('xcatmn', '10.88.0.100', ['mn1'], hosts);
+  const of = (hosts: string) => printed(hostnameProblem)('xcatmn', '10.88.0.100', ['mn1'], hosts);
   t.equal(of('10.88.0.100 xcatmn.cluster.example xcatmn\n'), undefined);
   t.equal(
     of('# 10.88.0.7 xcatmn\n10.88.0.100 xcatmn\nfd00::7 xcatmn\n'),
@@ -103,7 +105,7 @@ test('a name that /etc/hosts gives another address is refused', async (t) => {
   t.match(of('10.88.0.100 xcatmn\n10.88.0.7 xcatmn\n'), /the address 10\.88\.0\.7/, 'the resolver gives all of them');
   t.equal(
     of('10.88.0.100 mn1.example mn1\n'),
-    '10.88.0.100 is the address of the cluster node mn1, says /etc/hosts: the management node needs one of its own',
+    '10.88.0.100 is the address of the cluster node mn1 in /etc/hosts: the management node needs one of its own',
   );
   t.equal(
     of('10.88.0.7 old xcatmn\n10.88.0.100 xcatmn\n'),
@@ -112,45 +114,51 @@ test('a name that /etc/hosts gives another address is refused', async (t) => {
 });
 
 test('a node with another xCAT does not join; after an upgrade the joined nodes count, not the manifest', async (t) => {
-  t.same(joinProblems(options, manifest, of('2.16.5'), []), []);
-  t.match(joinProblems(options, manifest, of('2.17.0'), []), [/has xCAT 2\.16\.5, this node 2\.17\.0/]);
-  t.same(joinProblems(options, manifest, of('2.17.0'), [record]), []);
+  t.same(printed(joinProblems)(options, manifest, of('2.16.5'), []), []);
+  t.match(printed(joinProblems)(options, manifest, of('2.17.0'), []), [/has xCAT 2\.16\.5, this node 2\.17\.0/]);
+  t.same(printed(joinProblems)(options, manifest, of('2.17.0'), [record]), []);
 });
 
 test('another database or layout is refused', async (t) => {
   const other = { ...manifest, database: 'postgresql' as 'sqlite' };
   t.match(
-    databaseProblem(options, other),
+    printed(databaseProblem)(options, other),
     /holds a postgresql data set, not sqlite: give --database postgresql; to change it, /,
   );
-  t.equal(databaseProblem(options, manifest), undefined);
-  t.match(joinProblems(options, { ...manifest, paths: ['/install'] }, of('2.16.5'), []), [
+  t.equal(printed(databaseProblem)(options, manifest), undefined);
+  t.match(printed(joinProblems)(options, { ...manifest, paths: ['/install'] }, of('2.16.5'), []), [
     /use the same version of xcatha/,
   ]);
 });
 
 test('another release of the distribution, or of the database server, is refused by name', async (t) => {
   const here = { xcatVersion: '2.17.0', distribution: 'debian 12', databaseVersion: '15' };
-  t.same(versionProblems(here, here, 'mn1'), []);
-  t.same(versionProblems(here, { xcatVersion: '2.17.0' }, 'mn1'), [], 'an older xcatha did not say');
-  t.same(versionProblems(here, { ...here, distribution: 'debian 13', databaseVersion: '17' }, 'mn1'), [
+  t.same(printed(versionProblems)(here, here, 'mn1'), []);
+  t.same(printed(versionProblems)(here, { xcatVersion: '2.17.0' }, 'mn1'), [], 'an older xcatha did not say');
+  t.same(printed(versionProblems)(here, { ...here, distribution: 'debian 13', databaseVersion: '17' }, 'mn1'), [
     'mn1 has the distribution debian 13, this node debian 12: install the same version on all nodes',
     'mn1 has the database server 17, this node 15: install the same version on all nodes',
   ]);
   const without = { xcatVersion: '2.17.0', distribution: 'debian 12' };
-  t.match(versionProblems(without, here, 'mn1'), [/mn1 has the database server 15, this node none/]);
+  t.match(printed(versionProblems)(without, here, 'mn1'), [/mn1 has the database server 15, this node none/]);
 });
 
 test('a node whose clock is ahead has joined in the future', async (t) => {
-  t.same(clockProblems([record, { ...record, joined: 1000 }], 1000), [], 'the one that did not say so too');
-  t.same(clockProblems([{ ...record, joined: 1060 }], 1000), [], 'a minute is no harm');
-  t.match(clockProblems([{ ...record, joined: 4600 }], 1000), [/^mn1 joined 3600 s in the future .*chronyc makestep/]);
+  t.same(printed(clockProblems)([record, { ...record, joined: 1000 }], 1000), [], 'the one that did not say so too');
+  t.same(printed(clockProblems)([{ ...record, joined: 1060 }], 1000), [], 'a minute is no harm');
+  t.match(printed(clockProblems)([{ ...record, joined: 4600 }], 1000), [
+    /^the clock of mn1 is at least 3600 s ahead .*chronyc makestep/,
+  ]);
   const ahead = { ...record, joined: Date.now() / 1000 + 3600 };
-  t.match(joinProblems(options, manifest, of('2.17.0'), [ahead]), [/in the future/], 'it keeps a node from joining');
+  t.match(
+    printed(joinProblems)(options, manifest, of('2.17.0'), [ahead]),
+    [/ahead of this node/],
+    'it keeps a node from joining',
+  );
 });
 
 test('a node that the cluster has lost can be replaced by another one', async (t) => {
   const left = withoutLost({ ...record, nodes: ['mn1', 'mn2'] }, ['mn1', 'mn3']);
   t.same(left.nodes, ['mn1']);
-  t.equal(nodesProblem('mn3', ['mn1', 'mn3'], [left]), undefined);
+  t.equal(printed(nodesProblem)('mn3', ['mn1', 'mn3'], [left]), undefined);
 });

@@ -1,13 +1,12 @@
 import { chmodSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { type Test, test } from 'tap';
-import {
-  databasePassword,
-  elsewhereProblem,
-  inventoryText,
-  leftBehindProblem,
-  leftElsewhere,
-} from '../../../lib/setup/ownxcat';
+import { Deadline } from '../../../lib/ocf/deadline';
+import { databasePassword } from '../../../lib/setup/database-password';
+import { outsidePlaces } from '../../../lib/site/facts/outside';
+import { inventoryText } from '../../../lib/site/facts/own-xcat';
+import { elsewhereProblem, leftBehindProblem } from '../../../lib/site/rules/own-xcat';
+import { printed } from '../support';
 
 test('what a set-up takes, in a line of its plan', async (t) => {
   const rows = { nodelist: 212, site: 40 };
@@ -20,7 +19,7 @@ test('what a set-up takes, in a line of its plan', async (t) => {
 });
 
 test('a node whose own xCAT is clearly more than the shared one does not join by mistake', async (t) => {
-  const problem = (own: number, shared: number) => leftBehindProblem(own, shared, '/shared', 'mn2');
+  const problem = (own: number, shared: number) => printed(leftBehindProblem)(own, shared, '/shared', 'mn2');
   for (const [own, shared] of [
     [0, 0],
     [1, 1],
@@ -44,16 +43,23 @@ test('what the site has put elsewhere is named: the copy does not have it', asyn
   symlinkSync('../../data/rhels8', join(install, 'images/old'));
   for (const harmless of ['rhels9', '/usr', '/nowhere'])
     symlinkSync(harmless, join(install, `to${basename(harmless)}`));
-  t.strictSame(leftElsewhere(['/data/install', `${install}/images`], [install]), [
-    'the site table names /data/install',
-    `${install}/rhels8 leads to ${top}/data/rhels8`,
-    `${install}/images/old leads to ${top}/data/rhels8`,
+  const places = ['/data/install', `${install}/images`, '/shared/more'];
+  const found = await outsidePlaces(places, { directory: '/shared', isAttached: false }, Deadline.in(60_000), [
+    install,
   ]);
+  t.strictSame(
+    found.map(({ namedBy, path }) => `${namedBy} leads to ${path}`),
+    [
+      'the site table leads to /data/install',
+      `${install}/images/old leads to ${top}/data/rhels8`,
+      `${install}/rhels8 leads to ${top}/data/rhels8`,
+    ],
+  );
 });
 
 test("a database on another host is none of the cluster's", async (t) => {
   const held = [{ nic: 'eth0', ip: '10.0.0.1', prefix: 24, label: undefined }];
-  const problem = (host: string) => elsewhereProblem(host, held);
+  const problem = (host: string) => printed(elsewhereProblem)(host, { held, hosts: '' });
   t.match(problem('10.0.9.9'), /database is on 10\.0\.9\.9 .*move it to a server of this node/);
   for (const host of ['10.0.0.1', 'localhost', '127.0.0.1']) t.equal(problem(host), undefined, host);
 });

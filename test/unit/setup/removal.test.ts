@@ -1,5 +1,6 @@
 import { test } from 'tap';
-import { isReplaced, type Place, removalProblem } from '../../../lib/setup/removal';
+import { isReplaced, type Place, removalProblem } from '../../../lib/site/rules/removal';
+import { printed } from '../support';
 
 const here: Place = {
   node: 'mn1',
@@ -14,39 +15,45 @@ const here: Place = {
 };
 
 test('a removal begins where the management node runs, or ran last', async (t) => {
-  t.equal(removalProblem(here), undefined);
-  t.equal(removalProblem({ ...here, active: undefined }), undefined);
-  t.match(removalProblem({ ...here, active: 'mn2' }), /^the management node runs on mn2: begin there/);
-  t.match(removalProblem({ ...here, active: undefined, lastOwner: 'mn2' }), /^the management node ran last on mn2: /);
+  t.equal(printed(removalProblem)(here), undefined);
+  t.equal(printed(removalProblem)({ ...here, active: undefined }), undefined);
+  t.match(printed(removalProblem)({ ...here, active: 'mn2' }), /^the management node runs on mn2: begin there/);
+  t.match(
+    printed(removalProblem)({ ...here, active: undefined, lastOwner: 'mn2' }),
+    /^the management node ran last on mn2: /,
+  );
 });
 
 test('on the other node, when the first one has taken the data home', async (t) => {
   const left = { ...here, registered: false, active: undefined };
-  t.equal(removalProblem({ ...left, found: undefined, lastOwner: undefined }), undefined);
-  t.equal(removalProblem({ ...left, lastOwner: 'mn2' }), undefined);
+  t.equal(printed(removalProblem)({ ...left, found: undefined, lastOwner: undefined }), undefined);
+  t.equal(printed(removalProblem)({ ...left, lastOwner: 'mn2' }), undefined);
 });
 
 test('the shared directory is not mounted, or another one is', async (t) => {
-  const nobody = removalProblem({ ...here, found: undefined, active: undefined, lastOwner: undefined });
+  const nobody = printed(removalProblem)({ ...here, found: undefined, active: undefined, lastOwner: undefined });
   t.match(nobody, /^\/shared\/xcat holds no data set, and that of this node, set-1, should be there/);
   t.match(nobody, /where the cluster mounts it, start the management node here \(.*\), else mount it/);
   // A disk that two nodes have mounted is destroyed.
   t.match(
-    removalProblem({ ...here, found: undefined, active: 'mn2' }),
+    printed(removalProblem)({ ...here, found: undefined, active: 'mn2' }),
     /^the management node runs on mn2: begin there/,
   );
-  t.match(removalProblem({ ...here, found: 'set-2' }), /holds data set set-2, this node belongs to set-1/);
+  t.match(printed(removalProblem)({ ...here, found: 'set-2' }), /holds data set set-2, this node belongs to set-1/);
 });
 
 test('a removal that was killed after the cluster had forgotten the group needs the data still', async (t) => {
   const killed = { ...here, registered: false, active: undefined, copyingBack: true };
-  t.match(removalProblem({ ...killed, found: undefined, lastOwner: undefined }), /probably not mounted on mn1/);
-  t.equal(removalProblem(killed), undefined);
+  t.match(
+    printed(removalProblem)({ ...killed, found: undefined, lastOwner: undefined }),
+    /probably not mounted on mn1/,
+  );
+  t.equal(printed(removalProblem)(killed), undefined);
 });
 
 test('nobody was the management node yet', async (t) => {
   t.match(
-    removalProblem({ ...here, active: undefined, lastOwner: undefined }),
+    printed(removalProblem)({ ...here, active: undefined, lastOwner: undefined }),
     /^nothing in \/shared\/xcat says which node/,
   );
 });
@@ -65,7 +72,7 @@ test('another set has taken the place of this one', async (t) => {
   ];
   for (const [name, change, replaced] of cases) {
     t.equal(isReplaced({ ...back, ...change }), replaced, name);
-    t.equal(removalProblem({ ...back, ...change }) === undefined, replaced, `${name}: it may leave`);
+    t.equal(printed(removalProblem)({ ...back, ...change }) === undefined, replaced, `${name}: it may leave`);
   }
   t.notOk(isReplaced(here), 'the same set');
 });

@@ -20,7 +20,7 @@ export const dataDefects: readonly Defect[] = [
     id: 'data-set',
     state: 'problem',
     evidence: /copied the data set of this node/,
-    look: storage({ manifest: undefined, copiedBack: 'set-1', records: [] }),
+    look: (good) => ({ ...storage({ manifest: undefined, records: [] })(good), copiedBack: { known: 'set-1' } }),
     also: ['group-nodes'],
   },
   {
@@ -102,5 +102,11 @@ export const dataDefects: readonly Defect[] = [
     look: ({ paths }) => ({
       paths: { known: ('known' in paths ? paths.known : []).map((one) => ({ ...one, obstacle: 'both there' })) },
     }),
+  },
+  {
+    id: 'data-outside',
+    state: 'warning',
+    evidence: /the site table leads to \/data\/install/,
+    look: () => ({ outside: { known: [{ namedBy: 'the site table', path: '/data/install', isRemote: false }] } }),
   },
 ];

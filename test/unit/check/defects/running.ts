@@ -11,6 +11,7 @@ export const runningDefects: readonly Defect[] = [
     id: 'group-failures',
     state: 'warning',
     evidence: /xcat-vip has failed 3 times on mn1/,
+    also: ['cluster-nodes'],
     edits: inCib(
       '<nvpair id="status-1-.feature-set"',
       '<nvpair id="q" name="fail-count-xcat-vip#monitor_10000" value="3"/><nvpair id="status-1-.feature-set"',
@@ -35,7 +36,7 @@ export const runningDefects: readonly Defect[] = [
     look: storage({ owner: { node: 'mn1', state: 'held' } }),
   },
   { id: 'group-owner', state: 'problem', evidence: /missing/, look: storage({ owner: undefined }) },
-  { id: 'storage-answers', state: 'problem', evidence: /is not there/, look: storage({ kind: 'absent' }) },
+  { id: 'storage-answers', state: 'problem', evidence: /there is no directory/, look: storage({ kind: 'absent' }) },
   { id: 'storage-access', state: 'problem', evidence: /may not write/, look: storage({ writable: false }) },
   { id: 'storage-access', state: 'problem', evidence: /mode 700/, look: storage({ mode: 0o700 }) },
   { id: 'storage-room', state: 'warning', evidence: /500 MiB/, look: storage({ freeBytes: 500 * 1024 * 1024 }) },

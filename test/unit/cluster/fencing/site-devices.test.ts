@@ -137,7 +137,7 @@ test("SBD's timeouts cover the disk's msgwait", async (t) => {
   });
   const present = readFencing(await cluster([arbiter, sbd], [level('mn1', 1, 'fence-xcatha,sbd')]), { sbd: slowDisk });
   t.match(
-    fencingGap(present, 'mn1', '')?.text,
+    fencingGap(present, 'mn1', '')?.evidence,
     "sbd in level 1 times out after 60s (pcmk_off_timeout), within the disk's msgwait of 120s",
   );
   t.equal(fencingGap(plannedFencing(present, []), 'mn1', ''), undefined, 'the set-up repairs that');
@@ -233,7 +233,10 @@ test('storage fencing alone is refused; on a pair that has it already, it is rep
   const group = sectionOf(render(buildModel(usual), 'cib', templates), 'resources');
   const levels = ['mn1', 'mn2'].map((node) => level(node, 1, 'fence-xcatha,fence-all'));
   const earlier = await cluster([group, arbiter, device('fence-all', 'fence_scsi')], levels);
-  t.match(fencingGap(readFencing(earlier), 'mn1', '')?.text, /^fence-all lacks the meta attribute provides=unfencing/);
+  t.match(
+    fencingGap(readFencing(earlier), 'mn1', '')?.evidence,
+    /^fence-all lacks the meta attribute provides=unfencing/,
+  );
   t.equal(refusal(earlier), undefined);
   t.same(settings(earlier), ['set fence-all meta provides=unfencing']);
 });
@@ -245,7 +248,7 @@ test('each level has its own arbiter, since Pacemaker runs a device only once in
     [tuned, ipmi('fence-mn1', 'mn1'), disabled, ipmi('pdu', 'mn2')],
     [...ownLevels, level('mn2', 2, 'fence-xcatha,pdu')],
   );
-  t.match(fencingGap(readFencing(earlier), 'mn2', '')?.text, 'level 2 is never tried, since fence-xcatha has run');
+  t.match(fencingGap(readFencing(earlier), 'mn2', '')?.evidence, 'level 2 is never tried, since fence-xcatha has run');
   const { changes, model } = registration(earlier);
   t.same(changes, [
     'add fence-xcatha-2 (fence_xcatha), the same for a further level',

@@ -47,14 +47,14 @@ test('it must not consent anywhere else, and that is reported as a gap', async (
   for (const levels of unsafe) {
     const fencing = await withLevels(...levels);
     t.match(whyConsentIsUnsafe(fencing, 'mn2', 'mn1'), /mn2/, levels.join(''));
-    t.match(fencingGap(fencing, 'mn2', '')?.text, /mn2/);
+    t.match(fencingGap(fencing, 'mn2', '')?.evidence, /mn2/);
   }
   t.match(whyConsentIsUnsafe(await withLevels(...ownLevels), 'MN1', 'mn1'), /no node fences itself/);
 });
 
 test('a level is no use if one of its devices cannot be used against the node', async (t) => {
   const gap = async (resources: string[], devices: string, constraints = '') =>
-    fencingGap(readFencing(await cluster(resources, [level('mn2', 1, devices)], {}, constraints)), 'mn2', '')?.text;
+    fencingGap(readFencing(await cluster(resources, [level('mn2', 1, devices)], {}, constraints)), 'mn2', '')?.evidence;
   const stopped = device('fence-xcatha', 'fence_xcatha', {}, { 'target-role': 'Stopped' });
   t.match(await gap([stopped, ...ownDevices], 'fence-xcatha,fence-mn2'), 'fence-xcatha in level 1 is disabled');
   t.match(await gap([arbiter, ...ownDevices], 'fence-xcatha,fence-mn1'), 'fence-mn1 in level 1 does not list mn2');

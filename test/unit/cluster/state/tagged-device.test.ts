@@ -1,6 +1,7 @@
 import { test } from 'tap';
 import type { Cib } from '../../../../lib/host/cluster/cib';
-import { unsafeRepairProblem } from '../../../../lib/site/rules/tagged-device';
+import { unsafeRepairProblem } from '../../../../lib/site/rules/device';
+import { printed } from '../../support';
 import { cib } from '../sources';
 
 function mounting(device: string): Promise<Cib> {
@@ -11,11 +12,11 @@ function mounting(device: string): Promise<Cib> {
 test('the set-up replaces a tag only while the cluster knows where the disk is mounted', async (t) => {
   const tagged = await mounting('LABEL=a/b');
   t.match(
-    unsafeRepairProblem(tagged, undefined),
+    printed(unsafeRepairProblem)(tagged, undefined),
     /unmount the disk .* crm_resource -r fs-xcat -p device -v '\/dev\/disk\/by-label\/a\\x2fb'$/,
   );
-  t.match(unsafeRepairProblem(await mounting('LABEL=dät'), undefined), /run CHARSET=UTF-8 crm_resource /);
-  t.equal(unsafeRepairProblem(tagged, 'mn1'), undefined);
-  t.equal(unsafeRepairProblem(await mounting('/dev/sdb'), undefined), undefined);
-  t.equal(unsafeRepairProblem(await cib(), undefined), undefined);
+  t.match(printed(unsafeRepairProblem)(await mounting('LABEL=dät'), undefined), /run CHARSET=UTF-8 crm_resource /);
+  t.equal(printed(unsafeRepairProblem)(tagged, 'mn1'), undefined);
+  t.equal(printed(unsafeRepairProblem)(await mounting('/dev/sdb'), undefined), undefined);
+  t.equal(printed(unsafeRepairProblem)(await cib(), undefined), undefined);
 });

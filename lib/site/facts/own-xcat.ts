@@ -1,0 +1,69 @@
+import { readdirSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { readLocalFile } from '../../host/files/localfile';
+import { unitProcesses } from '../../host/programs/unitprocesses';
+import type { Deadline } from '../../ocf/deadline';
+import { readTable, readTableFile } from '../../xcat/client';
+import { cfglocFile, parseCfgloc } from '../../xcat/data/cfgloc';
+import { configurationDirectory, type DatabaseEngine } from '../../xcat/data/layout';
+import { xcatdUnit } from '../../xcat/services/xcatd';
+import { sitePlaces } from './outside';
+
+/* The xCAT that this node has before the set-up: what it holds, and the database that it is on. */
+
+/** What an xCAT contains, so that an administrator recognises it. */
+export interface Inventory {
+  readonly nodes: number;
+  /** How many rows the tables have that administrators fill, those that have any. */
+  readonly rows: Readonly<Record<string, number>>;
+  /** When one of its tables was last changed, in ISO 8601; known with SQLite only. */
+  readonly changed?: string;
+  /** Where site.installdir and site.tftpdir lead, if set. */
+  readonly places?: readonly string[];
+}
+
+/** Where a site's own work is; the first has a row for each node. */
+const tables = ['nodelist', 'hosts', 'mac', 'nodehm', 'noderes', 'networks', 'osimage', 'site'];
+
+/** A set-up does not hang on an xcatd that does, ms. */
+const lookMs = 30_000;
+
+/** What this node's own xCAT holds; undefined where it does not say, as a server's tables without xcatd. Changes nothing. */
+export async function inventoryHere(
+  engine: DatabaseEngine | 'other',
+  deadline: Deadline,
+): Promise<Inventory | undefined> {
+  const runs = unitProcesses(xcatdUnit).length > 0;
+  if (!runs && engine !== 'sqlite') return undefined;
+  // Without a daemon each look takes seconds, so one has to do.
+  const [asked, read] = runs ? [tables, readTable] : [tables.slice(0, 1), readTableFile];
+  const limit = deadline.within(lookMs);
+  try {
+    const found = await Promise.all(asked.map(async (table) => [table, await read(table, limit)] as const));
+    const rows = Object.fromEntries(found.flatMap(([table, { length }]) => (length > 0 ? [[table, length]] : [])));
+    const site = found.find(([table]) => table === 'site')?.[1] ?? [];
+    return { nodes: rows.nodelist ?? 0, rows, places: sitePlaces(site), ...(engine === 'sqlite' && lastChange()) };
+  } catch {
+    return undefined;
+  }
+}
+
+function lastChange(): Pick<Inventory, 'changed'> {
+  const files = readdirSync(configurationDirectory).filter((name) => name.endsWith('.sqlite'));
+  const times = files.map((name) => statSync(join(configurationDirectory, name)).mtimeMs);
+  return times.length === 0 ? {} : { changed: new Date(Math.max(...times)).toISOString() };
+}
+
+/** An inventory in a line of a plan. */
+export function inventoryText(inventory: Inventory | undefined): string {
+  if (!inventory) return 'how much it holds cannot be told while its xcatd does not answer';
+  const { nodes, rows, changed } = inventory;
+  const counts = Object.entries(rows).map(([table, count]) => `${table} ${count}`);
+  const tables = counts.length === 0 ? '' : ` (rows: ${counts.join(', ')})`;
+  const when = changed === undefined ? '' : `; last changed ${changed.slice(0, 16).replace('T', ' ')} UTC`;
+  return `${nodes === 0 ? 'no node' : nodes === 1 ? '1 node' : `${nodes} nodes`} defined${tables}${when}`;
+}
+
+export function engineHere(): DatabaseEngine | 'other' {
+  return parseCfgloc(readLocalFile(cfglocFile) ?? null).engine;
+}

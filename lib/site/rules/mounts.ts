@@ -1,0 +1,78 @@
+import { existsSync, statSync } from 'node:fs';
+import { type FileSystemRequest, mountCommand } from '../../cluster/configuration/storage';
+import { isNfs, type Mount, mountAt } from '../../host/storage/mounts';
+import { type Finding, problem } from '../finding';
+
+const agentFile = '/usr/lib/ocf/resource.d/heartbeat/Filesystem';
+
+/**
+ * Why the file system that the cluster is going to mount is not what the set-up would work on. Until it is registered the
+ * administrator mounts it, on one node at a time, and makes sure that no other host has it mounted.
+ */
+export function mountProblems(filesystem: FileSystemRequest, directory: string, mounts: readonly Mount[]): Finding[] {
+  const problems: Finding[] = [];
+  const mount = mountAt(mounts, directory);
+  if (!mount) {
+    const { device } = filesystem;
+    const isMissing = device.startsWith('/') && !existsSync(device);
+    const command = mountCommand(filesystem, directory);
+    problems.push(
+      isMissing
+        ? problem(
+            `nothing is mounted at ${directory}, and this node has no ${device}`,
+            'correct --device, or connect it',
+          )
+        : problem(`nothing is mounted at ${directory}`, `for the set-up, and on one node at a time, ${command}`),
+    );
+  } else if (!sameType(mount.type, filesystem.type)) {
+    problems.push(
+      problem(`${directory} is ${mount.type}, --fstype says ${filesystem.type}`, 'mount the right one, or correct it'),
+    );
+  } else {
+    const wrong = deviceProblem(filesystem.device, mount);
+    if (wrong) problems.push(wrong);
+  }
+  if (!existsSync(agentFile)) {
+    problems.push(
+      problem('the cluster has no agent ocf:heartbeat:Filesystem on this node', 'install the package resource-agents'),
+    );
+  }
+  return problems;
+}
+
+/** Why the cluster could not mount the device, or would mount other data than the set-up works on. */
+function deviceProblem(device: string, { source, mountPoint, device: mounted }: Mount): Finding | undefined {
+  if (!device.startsWith('/dev/')) return undefined;
+  if (!existsSync(device)) {
+    return problem(
+      `${mountPoint} is mounted from ${source}, and this node has no ${device}`,
+      'correct --device (for a new label or UUID, udevadm trigger makes the link)',
+    );
+  }
+  const numbers = blockNumbers(device);
+  // Btrfs, which may span several devices, is listed under the major number 0.
+  if (numbers === undefined || numbers === mounted || mounted.startsWith('0:')) return undefined;
+  return problem(
+    `${mountPoint} is mounted from ${source}, and --device ${device} is another device`,
+    'mount the right one, or correct it',
+  );
+}
+
+/** major:minor of a block device, as mountinfo writes them; undefined for any other file. */
+function blockNumbers(path: string): string | undefined {
+  const stats = statSync(path, { bigint: true });
+  if (!stats.isBlockDevice()) return undefined;
+  const { rdev } = stats;
+  return `${(rdev >> 8n) & 0xfffn}:${(rdev & 0xffn) | ((rdev >> 12n) & 0xfff00n)}`;
+}
+
+/** What to do before the set-up of the next node; undefined where both may have it mounted. */
+export function handOver(filesystem: FileSystemRequest, directory: string): string | undefined {
+  if (isNfs(filesystem.type)) return undefined;
+  return `before that, umount ${directory} here, and there ${mountCommand(filesystem, directory)}`;
+}
+
+/** For `mount -t nfs` the kernel reports nfs4. */
+function sameType(mounted: string, told: string): boolean {
+  return mounted === told || (isNfs(mounted) && isNfs(told));
+}

@@ -1,0 +1,60 @@
+import { groupId } from '../../cluster/configuration/model';
+import { remedy } from '../../cluster/remedy';
+import { type Finding, problem } from '../finding';
+
+/** What decides whether a removal may begin on this node. */
+export interface Place {
+  readonly node: string;
+  readonly directory: string;
+  /** The data set that this node belongs to, and the one that the shared directory holds. */
+  readonly set: string;
+  readonly found: string | undefined;
+  /** The set that was copied back from there to a node before that one was made. */
+  readonly copiedBack: string | undefined;
+  /** The group is in the cluster's configuration; afterwards the data may have been copied back to another node. */
+  readonly registered: boolean;
+  /** A removal has begun on this node, and the data is not all copied back yet. */
+  readonly copyingBack: boolean;
+  /** The node that is the management node, and the one that was it last. */
+  readonly active: string | undefined;
+  readonly lastOwner: string | undefined;
+}
+
+/**
+ * Whether another set has replaced this node's: this one was copied back to a node, or the management node, which runs elsewhere,
+ * uses the other one. Then there is nothing to copy back here, and the group belongs to the other set.
+ */
+export function isReplaced(place: Omit<Place, 'directory'>): boolean {
+  const { node, set, found, registered, active } = place;
+  if (found === undefined || found === set || place.copyingBack) return false;
+  const runsOnIt = active !== undefined && active !== node && active === place.lastOwner;
+  return place.copiedBack === set || !registered || runsOnIt;
+}
+
+/** Why a removal cannot begin here; undefined when it can. */
+export function removalProblem(place: Place): Finding | undefined {
+  const { node, directory, set, found, registered, copyingBack, active, lastOwner } = place;
+  if (isReplaced(place)) return undefined;
+  if (found !== undefined && found !== set) {
+    const advice = `mount the right storage there, or, if it has replaced this node's, start the management node on another node and run it again`;
+    return problem(`${directory} holds data set ${found}, this node belongs to ${set}`, advice);
+  }
+  const isElsewhere = registered && active !== undefined && active !== node;
+  if (found === undefined && (registered || copyingBack) && !isElsewhere) {
+    const advice = remedy`it is probably not mounted on ${node}; where the cluster mounts it, start the management node here (${{ start: groupId }}), else mount it (findmnt --target ${directory} shows what is there now), and run it again`;
+    return problem(`${directory} holds no data set, and that of this node, ${set}, should be there`, advice);
+  }
+  if (!registered) return undefined;
+  const holder = active ?? lastOwner;
+  if (holder === undefined) {
+    return problem(
+      `nothing in ${directory} says which node was the management node last`,
+      remedy`start it on the node that is to keep the data (${{ start: groupId }}), and run this again there`,
+    );
+  }
+  if (holder === node) return undefined;
+  return problem(
+    `the management node ${active ? 'runs' : 'ran last'} on ${holder}`,
+    `begin there, which copies the data to that node's disk; or move it here first`,
+  );
+}
