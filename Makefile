@@ -123,9 +123,9 @@ node_modules: package-lock.json
 	npm ci --no-fund --no-audit $(OR_EXPLAIN)
 	@touch $@
 
-# What Node runs (tests, lab, demo): the sources compiled file by file.
+# What Node runs (tests, lab, demo): the sources compiled file by file. `make lint` checks the types.
 build/js/.stamp: node_modules tsconfig.json package.json $(SOURCES) $(TESTS)
-	$(BIN)/tsc -p .
+	$(BIN)/tsc -p . --noCheck
 	@touch $@
 
 XCAT_DOUBLE := build/xcat-double-root
@@ -138,7 +138,6 @@ xcat-double: build/xcat-double.stamp ## build the stand-in for xCAT: a file tree
 
 build/xcat-double.stamp: node_modules $(shell find test/xcat-double -type f 2>/dev/null)
 	rm -rf $(XCAT_DOUBLE)
-	$(BIN)/tsc -p test/xcat-double
 	mkdir -p -m 755 $(addprefix $(XCAT_DOUBLE)/,opt/xcat/bin opt/xcat/sbin usr/sbin etc/systemd/system/multi-user.target.wants)
 	cp -R test/xcat-double/tree/. $(XCAT_DOUBLE)
 	$(BIN)/bun build --compile --bytecode --minify-syntax --no-compile-autoload-dotenv --no-compile-autoload-bunfig \
@@ -150,8 +149,9 @@ build/xcat-double.stamp: node_modules $(shell find test/xcat-double -type f 2>/d
 	chmod -R u=rwX,go=rX $(XCAT_DOUBLE)
 	@touch $@
 
-lint: node_modules ## check formatting and lint rules
+lint: node_modules ## check formatting and lint rules of all code, and the types of the shipped source
 	$(BIN)/biome check --error-on-warnings .
+	$(BIN)/tsc -p tsconfig.shipped.json
 
 format: node_modules ## rewrite the sources in the project's format
 	$(BIN)/biome check --write .
@@ -159,7 +159,7 @@ format: node_modules ## rewrite the sources in the project's format
 unit: build/js/.stamp ## run the unit tests (no root, no network)
 	node build/js/test/run.js unit
 
-# Every file of tests brings up what it needs; `make test PHASE=unit` runs one phase.
+# Every file of tests brings up what it needs; `make test PHASE=unit` runs one phase, FILES='cluster/tie unit/ocf' these.
 test: lint build/js/.stamp trees build/node.stamp ## run the tests that CI runs (as root; brings up real clusters): lint, unit, conformance, cluster
 	node build/js/test/run.js $(PHASE)
 
