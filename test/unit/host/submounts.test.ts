@@ -19,7 +19,7 @@ test('a copy leaves out pseudo file systems, and touches none in its target', as
     '--filter=protect /img\\[1]',
   ]);
   t.strictSame(mountsPlan('/install', mounts), [
-    'leave out /install/img[1]/dev (devtmpfs): a pseudo file system is mounted there',
+    'skip /install/img[1]/dev (devtmpfs): a pseudo file system is mounted there',
     'copy the content of /install/iso (iso9660) too: unmount it first if that is not wanted',
   ]);
 });

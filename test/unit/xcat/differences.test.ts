@@ -97,10 +97,12 @@ test('nothing is different where each node has what is named for it', async (t) 
 test('the advice names the interface of each node that faces the same network', async (t) => {
   t.strictSame(interfaceDifferences({ ...said('eth0'), dns: 'eth1' }, [mn1, mn2], 'xcatmn'), [
     {
+      source: 'site.dhcpinterfaces',
       text: 'site.dhcpinterfaces names eth0, which has no address on mn2',
       advice: "chdef -t site 'dhcpinterfaces=mn1|eth0;mn2|ens3'",
     },
     {
+      source: 'site.dnsinterfaces',
       text: 'site.dnsinterfaces names eth1, which has no address on mn2',
       advice: "chdef -t site 'dnsinterfaces=mn1|eth1;mn2|ens4'",
     },

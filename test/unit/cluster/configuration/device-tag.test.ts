@@ -76,7 +76,9 @@ test('a tag that an earlier release recorded is the same device as its link', as
     t.same(disagreements(options, settled, 24, records), []);
   }
   const other = settle({ ...options, device: 'LABEL=other', fstype: 'xfs' }, records);
-  t.match(disagreements(options, other, 24, records), [/^--device is \/dev\/disk\/by-label\/other xfs here/]);
+  t.match(disagreements(options, other, 24, records), [
+    { evidence: /^--device is \/dev\/disk\/by-label\/other xfs here/ },
+  ]);
 });
 
 test('the mount command that is advised can be pasted into a shell', async (t) => {
