@@ -71,7 +71,7 @@ export const clusterChecks: readonly Check[] = [
       ...conflicts(cib, look.settings?.database ?? seen(look.cfgloc)?.engine ?? 'other', clusterNodes),
     );
   }),
-  check('cluster-tuning', 'the cluster properties for a fast takeover are set (optional)', (look) => {
+  check('cluster-tuning', 'optional cluster properties for a fast takeover', (look) => {
     const { cib } = theCluster(look);
     const names = Object.keys(tuningProperties);
     // Pacemaker 3.0.2 has renamed stonith-max-attempts.

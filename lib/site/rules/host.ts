@@ -54,7 +54,7 @@ export const hostChecks: readonly Check[] = [
     if (service !== undefined) return ok(`unit ${service} runs`);
     return warning(
       'no time service runs (chrony, ntp, systemd-timesyncd)',
-      'start one and let it start at boot, on both nodes: certificates, make and logs depend on it',
+      'start and enable one on both nodes: certificates and log timestamps need a correct clock',
     );
   }),
   check('time-synchronised', 'the clock is synchronised', ({ time }) => {

@@ -66,7 +66,7 @@ export function portProblem(
     if (!ports || ports.some(isHeld)) continue;
     const text = `${protocol} port ${ports.join(' or ')}`;
     const holder = ports.map((port) => holderText(protocol, port)).find((found) => found !== undefined);
-    if (holder) return new Failure('port-taken', `${name}: ${text} is held by ${holder}; stop that one`);
+    if (holder) return new Failure('port-taken', `${name}: ${text} is held by ${holder}; stop it`);
     return new Failure('service-down', `${name}: no process listens on ${text}`);
   }
   return undefined;
@@ -258,6 +258,6 @@ export async function xcatdElsewhere(
   if (found.length === 0) return undefined;
   const names = found.map(({ name }) => name).join(', ');
   // The advice first: the cluster keeps 128 characters.
-  const reason = `on ${names}, systemctl stop xcatd: it also runs on that passive node (started by an upgrade of xCAT or manually)`;
+  const reason = `on passive node ${names}, stop xcatd or whatever else listens on its port ${site.xcatdPort}; an upgrade of xCAT starts it`;
   return { code: ReturnCode.degraded, id: 'xcatd-elsewhere', reason };
 }

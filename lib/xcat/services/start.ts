@@ -266,7 +266,7 @@ function requireFreePorts(): void {
   for (const port of [unknownSite.xcatdPort, unknownSite.installPort]) {
     if (!listening.has('tcp', port)) continue;
     const holder = holderText('tcp', port) ?? 'another program';
-    throw new Failure('port-taken', `tcp port ${port} of xcatd is held by ${holder}; stop that one`);
+    throw new Failure('port-taken', `tcp port ${port} of xcatd is held by ${holder}; stop it`);
   }
 }
 

@@ -64,7 +64,7 @@ function problemAmong(pids: readonly number[], site: Site, tftp: boolean, ports:
   for (const port of [site.xcatdPort, site.installPort]) {
     if (ports.heldBy(pids, 'tcp', port)) continue;
     const holder = holderText('tcp', port);
-    if (holder) return new Failure('port-taken', `tcp port ${port} of xcatd is held by ${holder}; stop that one`);
+    if (holder) return new Failure('port-taken', `tcp port ${port} of xcatd is held by ${holder}; stop it`);
     return new Failure('xcatd-child', `xcatd does not hold tcp port ${port}`);
   }
   if (tftp && !ports.heldBy(pids, 'udp', tftpPort)) {
