@@ -90,7 +90,7 @@ export async function clusterAtRest(limitMs: number, stop?: AbortSignal): Promis
 }
 
 /** Whether a node is the cluster's Designated Controller (DC), and has nothing to do. */
-export async function isIdleDc(node: string): Promise<boolean> {
+async function isIdleDc(node: string): Promise<boolean> {
   return /\bS_IDLE\b/.test((await run('crmadmin', ['--status', node], { timeoutMs: 15_000 })).stdout);
 }
 
