@@ -130,9 +130,9 @@ build/js/.stamp: node_modules tsconfig.json package.json $(SOURCES) $(TESTS)
 
 XCAT_DOUBLE := build/xcat-double-root
 # Names of the double's one executable, as xCAT lays its commands out.
-XCAT_BIN := chdef lsdef mkdef rmdef lsxcatd mysqlsetup nodels pgsqlsetup rpower tabrestore
+XCAT_BIN := chdef lsdef mkdef rmdef lsxcatd mysqlsetup nodech nodels pgsqlsetup rpower tabrestore
 XCAT_SBIN := xcatd xcatconfig tabdump chtab dumpxCATdb restorexCATdb makeconservercf makedhcp makedns makegocons makehosts makenetworks \
-  upgrade-xcat-double
+  nodeset upgrade-xcat-double
 
 xcat-double: build/xcat-double.stamp ## build the stand-in for xCAT: a file tree that the lab lays over a node's root
 

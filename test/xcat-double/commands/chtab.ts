@@ -36,7 +36,7 @@ async function change(database: Database, args: readonly string[]): Promise<numb
     terminal.out(`${usage}\n`);
     return 1;
   }
-  const key = Object.fromEntries([splitPair(first)]);
+  const key = Object.fromEntries(first.split(',').map(splitPair));
   for (const [table, values] of deletes ? namesOnly(rest) : byTable(rest)) {
     const complaint = check(table, { ...key, ...values });
     if (complaint) {

@@ -1,12 +1,12 @@
 import { nodeObject } from './node-object';
 import { expandNames } from './noderange';
-import { type ObjectType, rowObjects, siteObject } from './objects';
+import { imageObject, type ObjectType, rowObjects, siteObject } from './objects';
 
 /** The kinds of objects that the *def commands know. */
 export const objectTypes: Readonly<Record<string, ObjectType>> = {
   network: rowObjects('network', 'networks', 'netname'),
   node: nodeObject,
-  osimage: rowObjects('osimage', 'osimage', 'imagename'),
+  osimage: imageObject,
   policy: rowObjects('policy', 'policy', 'priority'),
   site: siteObject,
 };

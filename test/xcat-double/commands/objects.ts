@@ -47,6 +47,29 @@ function attributesOf(row: Row, attributes: readonly string[]): Attributes {
   );
 }
 
+const generalImage = rowObjects('osimage', 'osimage', 'imagename');
+const linuxImage = rowObjects('osimage', 'linuximage', 'imagename');
+
+/** An operating system image: a row of osimage, and one of linuximage for the attributes that osimage lacks. */
+export const imageObject: ObjectType = {
+  ...generalImage,
+  has: (attribute) => generalImage.has(attribute) || linuxImage.has(attribute),
+  read: async (database, name) => {
+    const general = await generalImage.read(database, name);
+    return general && new Map([...general, ...((await linuxImage.read(database, name)) ?? [])]);
+  },
+  write: async (database, name, attributes) => {
+    const part = (isGeneral: boolean) =>
+      new Map([...attributes].filter(([key]) => generalImage.has(key) === isGeneral));
+    await generalImage.write(database, name, part(true));
+    if (part(false).size > 0) await linuxImage.write(database, name, part(false));
+  },
+  remove: async (database, name) => {
+    await generalImage.remove(database, name);
+    await linuxImage.remove(database, name);
+  },
+};
+
 /** The cluster itself: one object whose attributes are the rows of table site. It takes any attribute. */
 export const siteObject: ObjectType = {
   name: 'site',

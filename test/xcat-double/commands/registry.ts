@@ -9,7 +9,9 @@ import { makeDns } from './makedns';
 import { makeGoconserver } from './makegocons';
 import { makeHosts } from './makehosts';
 import { makeNetworks } from './makenetworks';
+import { changeNodes } from './nodech';
 import { listNodes } from './nodels';
+import { setNextBoot } from './nodeset';
 import { askBmc } from './rpower';
 import { dumpTable } from './tabdump';
 import { restoreTable } from './tabrestore';
@@ -26,7 +28,9 @@ export const commands: Readonly<Record<string, Command>> = {
   makehosts: makeHosts,
   makenetworks: makeNetworks,
   mkdef: makeDefinition,
+  nodech: changeNodes,
   nodels: listNodes,
+  nodeset: setNextBoot,
   rmdef: removeDefinition,
   rpower: askBmc,
   tabdump: dumpTable,

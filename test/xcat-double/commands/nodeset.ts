@@ -1,0 +1,120 @@
+import { copyFileSync, existsSync, mkdirSync } from 'node:fs';
+import type { Database, Row } from '../database/database';
+import { siteValues } from '../database/site';
+import { type Boot, bootMethods, FACING, writeBootFiles } from '../services/boot-files';
+import { localAddresses, resolve } from '../system/addresses';
+import { networkOf } from '../system/ipv4';
+import type { Context } from './command';
+import { makeDhcp } from './makedhcp';
+import { expandNoderange, InvalidNoderange } from './noderange';
+
+const [KERNEL, INITRD, ROOT_IMAGE] = ['kernel', 'initrd-stateless.gz', 'rootimg.cpio.gz'];
+
+/** `nodeset noderange osimage[=NAME] | boot | stat`, for stateless images: what the nodes boot next. */
+export async function setNextBoot(context: Context): Promise<void> {
+  const { args, database, output } = context;
+  const [range = '', state = ''] = args.filter((arg) => !arg.startsWith('-'));
+  if (!/^(osimage(=.+)?|boot|stat)$/.test(state)) return output.error(`Unknown state ${state} requested`);
+  const nodes = await expandNoderange(database, range).catch((error: unknown) => {
+    if (!(error instanceof InvalidNoderange)) throw error;
+    output.plainError(error.message);
+    return [];
+  });
+  const site = await siteValues(database);
+  const attributes = await attributeReader(database);
+  const done: string[] = [];
+  for (const node of nodes) {
+    try {
+      const own = attributes(node);
+      output.data(
+        `${node}: ${state === 'stat' ? own.currstate || 'offline' : await setNode(database, site, own, state)}`,
+      );
+      done.push(node);
+    } catch (error) {
+      output.error(`${node}: ${(error as Error).message}`);
+    }
+  }
+  if (state === 'stat' || done.length === 0 || /0|n/i.test(site.get('dhcpsetup') ?? '')) return;
+  await makeDhcp({ ...context, args: [done.join(',')] });
+}
+
+/** Writes one node's files and its row of the chain table; returns its new state. */
+async function setNode(database: Database, site: ReadonlyMap<string, string>, own: Row, asked: string) {
+  const { node = '', netboot = '' } = own;
+  const method = bootMethods[netboot];
+  if (!method) throw new Error(`Unable to identify plugin for this command, check relevant tables: noderes.netboot`);
+  const address = await resolve(node);
+  if (!address) throw new Error('xCAT unable to resolve IP');
+  // The first one, which is the host's own even while it holds a virtual address.
+  const facing = localAddresses().find(
+    (one) => networkOf(one.address, one.netmask) === networkOf(address, one.netmask),
+  );
+  if (!facing) throw new Error(`The IP address of node ${node} is in an undefined subnet`);
+  const tftpDirectory = site.get('tftpdir') || '/tftpboot';
+  const name = asked === 'boot' ? undefined : (asked.split('=')[1] ?? own.provmethod ?? '');
+  const image = name === undefined ? undefined : await publishImage(database, name, tftpDirectory);
+  const state = image ? `netboot ${image.osvers}-${image.osarch}-${image.profile}` : 'boot';
+  writeBootFiles(method, tftpDirectory, {
+    node,
+    address,
+    state,
+    facing: facing.address,
+    tftpServer: (await serverAddress(own.tftpserver, own.xcatmaster)) ?? facing.address,
+    httpPort: site.get('httpport') || '80',
+    ...(image && { linux: await linuxOf(site, own, image) }),
+  });
+  await database.put('chain', { node }, { currstate: state });
+  if (name) await database.put('nodetype', { node }, { provmethod: name });
+  return state;
+}
+
+/** Copies an image's kernel and initrd to the tftp directory; returns its attributes. */
+async function publishImage(database: Database, name: string, tftpDirectory: string): Promise<Row> {
+  const rowOf = async (table: string) => (await database.rows(table)).find(({ imagename }) => imagename === name);
+  const definition = await rowOf('osimage');
+  if (!definition) throw new Error(`Cannot find the OS image ${name} in the osimage table.`);
+  const image = { ...definition, ...(await rowOf('linuximage')) };
+  const missing = [KERNEL, INITRD, ROOT_IMAGE].find((file) => !existsSync(`${image.rootimgdir}/${file}`));
+  if (missing) throw new Error(`Did you run "genimage" and "packimage"? ${image.rootimgdir}/${missing} is missing`);
+  const directory = `${tftpDirectory}/xcat/osimage/${name}`;
+  mkdirSync(directory, { recursive: true });
+  for (const file of [KERNEL, INITRD]) copyFileSync(`${image.rootimgdir}/${file}`, `${directory}/${file}`);
+  return image;
+}
+
+async function linuxOf(site: ReadonlyMap<string, string>, own: Row, image: Row): Promise<NonNullable<Boot['linux']>> {
+  const httpPort = site.get('httpport') || '80';
+  const imageServer = (await serverAddress(own.nfsserver, own.tftpserver, own.xcatmaster)) ?? FACING;
+  const words = [
+    `imgurl=http://${imageServer}:${httpPort}/${image.rootimgdir}/${ROOT_IMAGE}`,
+    `XCAT=${(await serverAddress(own.xcatmaster)) ?? FACING}:${site.get('xcatdport') || 3001}`,
+    `NODE=${own.node} FC=0 XCATHTTPPORT=${httpPort}`,
+    own.addkcmdline,
+    image.addkcmdline,
+  ];
+  const directory = `xcat/osimage/${image.imagename}`;
+  return {
+    kernel: `${directory}/${KERNEL}`,
+    initrd: `${directory}/${INITRD}`,
+    commandLine: words.filter(Boolean).join(' '),
+  };
+}
+
+/** The address of the first server that is set; its name where that does not resolve. */
+async function serverAddress(...servers: (string | undefined)[]): Promise<string | undefined> {
+  const server = servers.find((one) => one && one !== '<xcatmaster>');
+  return server ? ((await resolve(server)) ?? server) : undefined;
+}
+
+/** A node's attributes: its own row has precedence, then the rows of its groups in their order. */
+async function attributeReader(database: Database): Promise<(node: string) => Row> {
+  const byNode = async (table: string) => new Map((await database.rows(table)).map((row) => [row.node, row]));
+  const nodelist = await byNode('nodelist');
+  const tables: Map<string | undefined, Row>[] = [];
+  for (const table of ['noderes', 'nodetype', 'bootparams', 'chain']) tables.push(await byNode(table));
+  return (node) => {
+    const names = [node, ...(nodelist.get(node)?.groups ?? '').split(',')].reverse();
+    const cells = names.flatMap((name) => tables.flatMap((table) => Object.entries(table.get(name) ?? {})));
+    return { ...Object.fromEntries(cells.filter(([, value]) => value)), node };
+  };
+}
