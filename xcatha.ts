@@ -97,7 +97,12 @@ async function runInternal([role, ...args]: readonly string[]): Promise<number> 
     await announce(args);
     return 0;
   }
-  if (role === 'written') return (await import('./agents/xcat-shareddata.js')).awaitWritten(args);
+  if (role === 'written') {
+    const { awaitOwnWrites } = await import('./lib/xcat/data/pendingwrites.js');
+    const [directory = '', node = ''] = args;
+    await awaitOwnWrites(directory, node);
+    return 0;
+  }
   if (role === 'carry') return (await import('./lib/xcat/services/save-state.js')).saveChanges();
   if (role === 'tidy') return (await import('./lib/cli/tidy.js')).runTidy();
   if (role === 'retry') {

@@ -17,6 +17,7 @@ interface Layer {
 const layers: Readonly<Record<string, Layer>> = {
   'xcatha.ts': {
     ours: [
+      'lib/xcat/data/pendingwrites.ts',
       'lib/xcat/services/save-state.ts',
       'agents',
       'lib/cli',

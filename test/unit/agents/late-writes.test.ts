@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
-import { agent, awaitWritten } from '../../../agents/xcat-shareddata';
-import { announceWrites } from '../../../lib/xcat/data/pendingwrites';
+import { agent } from '../../../agents/xcat-shareddata';
+import { announceWrites, awaitOwnWrites } from '../../../lib/xcat/data/pendingwrites';
 import { machine, type Program } from './machine';
 
 const manifest = { layout: 1, set: 'our-set', database: 'sqlite', xcatVersion: '2.17', paths: [] };
@@ -165,7 +165,7 @@ test('a stop that cannot release the record reports a flush only after one has s
   await announceWrites('/shared');
   t.strictSame(told, ['this-boot/0']);
 
-  await awaitWritten(['/shared', 'mn1']);
+  await awaitOwnWrites('/shared', 'mn1');
   const changes = mn1.changes();
   t.ok(changes.some(isWithdrawal), 'a fencing that has failed so far is no longer needed');
   t.strictSame(
