@@ -1,5 +1,4 @@
-import type { DatabaseContext } from '../lib/database/database';
-import { databaseFor } from '../lib/database/engines';
+import type { Database, DatabaseContext } from '../lib/database/database';
 import { unitProblem } from '../lib/host/programs/units';
 import { ResourceMemory } from '../lib/host/runstate';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
@@ -70,7 +69,7 @@ async function start(values: Values, context: ActionContext): Promise<void> {
   const earlier = startedEngine(context);
   if (earlier !== undefined && earlier !== values.database) await stop(values, context);
   memory.remember(context.instance, { database: values.database });
-  await databaseFor(values.database).start(databaseContext(values, context));
+  await (await load(values.database)).start(databaseContext(values, context));
   context.log.info(`database ${values.database} is ready [Passed]`);
 }
 
@@ -90,7 +89,7 @@ async function requireEngine(database: string, { deadline }: ActionContext): Pro
 async function stop(values: Known, context: ActionContext): Promise<void> {
   const started = startedEngine(context);
   for (const engine of started === undefined ? databaseEngines : [started]) {
-    await databaseFor(engine).stop(databaseContext(values, context));
+    await (await load(engine)).stop(databaseContext(values, context));
   }
   memory.forget(context.instance);
 }
@@ -98,7 +97,7 @@ async function stop(values: Known, context: ActionContext): Promise<void> {
 async function monitor(values: Values, context: ActionContext): Promise<Outcome> {
   const started = startedEngine(context);
   if (started === undefined) return { code: ReturnCode.notRunning };
-  const engine = databaseFor(started);
+  const engine = await load(started);
   const surroundings = databaseContext(values, context);
   const isDeep = context.depth >= 10;
   const flaw = isDeep ? parseCfgloc(await readCfgloc(context.deadline)).flaw : undefined;
@@ -109,6 +108,12 @@ async function monitor(values: Values, context: ActionContext): Promise<Outcome>
   }
   const degradation = await (isDeep ? engine.checkDeeply(surroundings) : engine.check(surroundings));
   return degradation ? { code: ReturnCode.degraded, ...degradation } : { code: ReturnCode.success };
+}
+
+/** With SQLite, the code for the servers is not loaded. */
+async function load(engine: DatabaseEngine): Promise<Database> {
+  if (engine === 'sqlite') return (await import('../lib/database/sqlite.js')).sqlite;
+  return (await import('../lib/database/engines.js')).databaseFor(engine);
 }
 
 function startedEngine({ instance }: ActionContext): DatabaseEngine | undefined {
