@@ -93,12 +93,17 @@ function fencingLine({ at, target, action, status }: StatusReport['fencing'][num
   return `${localTimeOf(at) || 'now'}: ${action} of ${target}: ${status}`;
 }
 
-function serviceLines({ services, activeNode, thisNode }: StatusReport, terminal: Terminal): string[] {
+function serviceLines({ services, members, activeNode, thisNode }: StatusReport, terminal: Terminal): string[] {
   if (services.length === 0) {
     return activeNode !== undefined && activeNode !== thisNode ? [`run this command on ${activeNode} to see them`] : [];
   }
+  const isChanging = members.some((member) => member.node === thisNode && isInTransition(member));
+  const down = (problem: string) =>
+    isChanging
+      ? painted(terminal, 'yellow', 'not up: the group is starting or stopping')
+      : painted(terminal, 'red', problem);
   return services.map(({ name, units, problem }) => {
-    const how = problem === undefined ? painted(terminal, 'green', 'runs') : painted(terminal, 'red', problem);
+    const how = problem === undefined ? painted(terminal, 'green', 'runs') : down(problem);
     return `${name.padEnd(16)} ${how} (${units.join(', ')})`;
   });
 }

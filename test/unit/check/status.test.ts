@@ -243,3 +243,11 @@ test('while the group is leaving a node, the move that brought it there is not s
   t.equal(statusCode(lost), 2);
   t.match(describeStatus(lost, plain, now), /is unknown: it ran on mn1, which has failed and is not yet fenced\n/);
 });
+
+test('a service that is not up yet is no failure while the group is starting', async (t) => {
+  const services = { known: [{ name: 'xcatd', units: ['xcatd'], problem: 'its main process is gone' }] } as const;
+  const starting = (text: string) => text.replace(/(id="xcat-services"[^>]*) role="Started"/, '$1 role="Starting"');
+  const line = async (edits: Edits) => describeStatus(await report({ services } as never, edits), plain, now);
+  t.match(await line({ mon: starting }), /xcatd +not up: the group is starting or stopping/);
+  t.match(await line({}), /xcatd +its main process is gone/);
+});
