@@ -34,6 +34,8 @@ export interface SiteChoices {
   readonly fencedBy?: 'lab' | 'setup';
   /** Whether corosync has a network of its own. */
   readonly clusterNetwork?: boolean;
+  /** Whether the nodes and the client outside have eth1 in 10.89.0.0/24. xCAT's tables may not have that network. */
+  readonly secondNetwork?: boolean;
   /** False: the set-up runs without --tune-cluster. */
   readonly tuned?: boolean;
   /** The nodes come without xcatha, and the test installs it. */
@@ -89,13 +91,13 @@ export class Site {
 
   /** Two fresh nodes, nothing set up yet; the first one's xCAT has a compute node, cn1, on the chosen database. Throws what the lab throws. */
   static async fresh(name: string, log: (line: string) => void, choices: SiteChoices = {}): Promise<Site> {
-    const { profile = 'debian12', fencedBy = 'lab', clusterNetwork = false } = choices;
+    const { profile = 'debian12', fencedBy = 'lab', clusterNetwork = false, secondNetwork = false } = choices;
     const { xcathaTree, ...xcat } = builtTrees();
     const options = { name, log, profile, ...xcat, ...(xcathaTree && !choices.withoutXcatha && { xcathaTree }) };
     // All begin with an xCAT that has just been configured. Corosync's second network is on the disks too.
     const isUsual = profile === 'debian12' && !clusterNetwork;
     const disks = isUsual ? await sharedDisks('xcat', { ...options, cluster: false }) : undefined;
-    const cluster = { clusterNetwork, fencing: fencedBy === 'lab', ...(disks && { disks }) };
+    const cluster = { clusterNetwork, secondNetwork, fencing: fencedBy === 'lab', ...(disks && { disks }) };
     const site = new Site(await Lab.up({ ...options, ...cluster }), choices);
     const first = site.lab.node('mn1');
     await first.run(['mkdir', '-p', site.directory]);

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { clusterOf, startCluster } from './cluster';
 import { configureFencing, installFenceAgent, socketDirectory } from './fencing';
@@ -9,7 +9,7 @@ import { copyDisks, copyTree } from './layers';
 import { type Machine, powerOn } from './machine';
 import { nodeMachine, outsideMachine, sharedDirectory } from './machines';
 import { mountOverlay } from './mounts';
-import { clusterAddress, hostsText, makeSwitch, network, nodeAddress } from './network';
+import { clusterAddress, hostsText, makeSwitch, network, nodeAddress, secondNetwork } from './network';
 import { type LabNode, nodeOn } from './node';
 import type { Plan } from './plan';
 import { profiles } from './profiles';
@@ -25,7 +25,7 @@ export async function makeNodes(plan: Plan): Promise<void> {
   mkdirSync(socketDirectory(name), { mode: 0o755 });
   if (plan.disks !== undefined) await copyDisks(plan.disks, instanceDirectory(name), nodes);
   await makeSwitch(switchNamespace(name));
-  const machines = [...nodes.map((node) => nodeMachine(plan, node)), outsideMachine(name)];
+  const machines = [...nodes.map((node) => nodeMachine(plan, node)), outsideMachine(plan)];
   for (const machine of machines) await makeDisk(machine, layers, plan);
   await startWarden(name);
   signal.throwIfAborted();
@@ -60,8 +60,8 @@ export function labNodes(lab: InstanceRecord): LabNode[] {
 }
 
 /** The client outside as an object. */
-export function outsideNode(instance: string): LabNode {
-  return nodeOn(outsideMachine(instance), { name: 'outside', address: network.outside });
+export function outsideNode(lab: InstanceRecord): LabNode {
+  return nodeOn(outsideMachine(lab), { name: 'outside', address: network.outside });
 }
 
 async function makeLayers({ name, profile, xcatTree, xcathaTree, log, signal }: Plan): Promise<string[]> {
@@ -82,6 +82,10 @@ async function makeDisk(machine: Machine, layers: readonly string[], plan: Plan)
   const isCopy = existsSync(upper);
   for (const path of [upper, work, machine.root]) mkdirSync(path, { recursive: true, mode: 0o755 });
   if (!isCopy) writeFirstFiles(machine, upper, plan);
+  const index = plan.nodes.indexOf(machine.hostname);
+  // Also on a copy of the disks of a lab with one network.
+  if (plan.secondNetwork && index >= 0)
+    writeNetworkUnit(upper, 'lab-second-network', cardCommands(secondNetwork.card, secondNetwork.nodeAddress(index)));
   await mountOverlay(machine.root, { name: `lab-${machine.id}`, layers, upper, work });
 }
 
@@ -97,26 +101,27 @@ function writeFirstFiles(machine: Machine, disk: string, plan: Plan): void {
   write('/etc/resolv.conf', `search ${network.domain}\n`);
   const index = plan.nodes.indexOf(machine.hostname);
   if (index < 0) return;
-  const second = plan.clusterNetwork ? clusterCommands(clusterAddress(index)) : [];
-  write('/etc/systemd/system/lab-network.service', networkUnit([...networkCommands(nodeAddress(index)), ...second]));
+  const cluster = plan.clusterNetwork ? cardCommands(network.clusterCard, clusterAddress(index)) : [];
+  writeNetworkUnit(disk, 'lab-network', [...networkCommands(nodeAddress(index)), ...cluster]);
+}
+
+function writeNetworkUnit(disk: string, name: string, commands: readonly string[][]): void {
   const wants = join(disk, '/etc/systemd/system/sysinit.target.wants');
-  mkdirSync(wants, { mode: 0o755 });
-  symlinkSync('../lab-network.service', join(wants, 'lab-network.service'));
+  mkdirSync(wants, { recursive: true, mode: 0o755 });
+  writeFileSync(join(wants, '..', `${name}.service`), networkUnit(commands), { mode: 0o644 });
+  rmSync(join(wants, `${name}.service`), { force: true });
+  symlinkSync(`../${name}.service`, join(wants, `${name}.service`));
 }
 
 /** The commands that give a machine its address; nspawn calls the card host0. */
 function networkCommands(address: string): string[][] {
-  return [
-    ['ip', 'link', 'set', 'host0', 'name', 'eth0'],
-    ['ip', 'address', 'add', `${address}/${network.prefix}`, 'dev', 'eth0'],
-    ['ip', 'link', 'set', 'eth0', 'up'],
-  ];
+  return [['ip', 'link', 'set', 'host0', 'name', 'eth0'], ...cardCommands('eth0', address)];
 }
 
-function clusterCommands(address: string): string[][] {
+function cardCommands(card: string, address: string): string[][] {
   return [
-    ['ip', 'address', 'add', `${address}/${network.prefix}`, 'dev', network.clusterCard],
-    ['ip', 'link', 'set', network.clusterCard, 'up'],
+    ['ip', 'address', 'add', `${address}/${network.prefix}`, 'dev', card],
+    ['ip', 'link', 'set', card, 'up'],
   ];
 }
 
@@ -130,8 +135,9 @@ function networkUnit(commands: readonly string[][]): string {
 }
 
 async function connectOutside(plan: Plan): Promise<void> {
-  const outside = outsideNode(plan.name);
-  for (const command of networkCommands(network.outside)) await outside.run(command);
+  const outside = outsideNode(plan);
+  const second = plan.secondNetwork ? cardCommands(secondNetwork.card, secondNetwork.outside) : [];
+  for (const command of [...networkCommands(network.outside), ...second]) await outside.run(command);
 }
 
 /** Does the same for all at once; waits for all of them before it throws what the first one threw. */

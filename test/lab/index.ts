@@ -33,6 +33,7 @@
  * - Fencing cuts a node's power and leaves it off until boot(); with powerOnAfterFencing it comes back by itself. Fencing a
  *   node that is off already succeeds. The device does not use the lab's network: it works through cutNetwork().
  * - With clusterNetwork, corosync has a second card, cluster0, in a network of its own: cutNetwork('cluster') pulls that one's cable.
+ * - With secondNetwork, the nodes and the client outside have eth1 in 10.89.0.0/24, with the same host numbers: cutNetwork('second').
  * - A cable pulled by cutNetwork() stays out through boot(). Of two nodes that fence each other, the first to ask survives.
  * - xCAT is configured on each node (xcatconfig -i) when xcatTree is given and the node has no /etc/xcat/site.sqlite.
  * - rhel9 looks like Rocky Linux 9.5: units, paths, accounts; no crmsh. Its binaries, and dpkg, are Debian 12's.
@@ -42,6 +43,7 @@
 export type { Cluster, ClusterStatus } from './cluster';
 export type { ExecOptions, ExecResult } from './exec';
 export { Lab } from './lab';
+export { secondNetwork } from './network';
 export { type NfsCall, type NfsStandIn, standInForNfs } from './nfs-stand-in';
 export type { Cable, LabNode } from './node';
 export type { LabOptions } from './plan';

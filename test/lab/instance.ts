@@ -10,6 +10,7 @@ export interface InstanceRecord {
   readonly nodes: readonly string[];
   /** Whether corosync has a network of its own. */
   readonly clusterNetwork?: boolean;
+  readonly secondNetwork?: boolean;
   /** The process whose end makes the lab superfluous; absent for a lab that outlives the process that made it. */
   readonly owner?: ProcessId;
 }

@@ -121,7 +121,7 @@ test('two labs side by side do not see each other', async (t) => {
 });
 
 test('a machine has its network card as soon as it has a process', async (t) => {
-  const machine = outsideMachine(name);
+  const machine = outsideMachine({ name, nodes: [] });
   for (const round of [1, 2, 3, 4, 5]) {
     await powerOff(machine);
     const on = powerOn(machine);

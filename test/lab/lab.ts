@@ -43,7 +43,7 @@ export class Lab {
     this.name = record.name;
     this.nodes = labNodes(record);
     this.cluster = clusterOf(this.nodes);
-    this.outside = outsideNode(record.name);
+    this.outside = outsideNode(record);
     this.sharedDirectory = sharedDirectory(record.name);
     this.#ended = ended;
   }
@@ -57,7 +57,8 @@ export class Lab {
       checkName('lab', plan.name);
       for (const node of plan.nodes) checkName('node', node);
       await ensurePrerequisites(plan.log);
-      const record = { name: plan.name, nodes: plan.nodes, clusterNetwork: plan.clusterNetwork };
+      const { name, nodes, clusterNetwork, secondNetwork } = plan;
+      const record = { name, nodes, clusterNetwork, secondNetwork };
       await claim({ ...record, owner: thisProcess() }, plan.log);
       try {
         await makeNodes(plan);

@@ -3,7 +3,7 @@ import { appendFileSync, closeSync, openSync } from 'node:fs';
 import { removeGroup, startIn } from './cgroup';
 import { hostPath } from './host';
 import { withLock } from './lock';
-import { connectClusterPort, findPort, network, setPort } from './network';
+import { connectCables, deleteCables, type ExtraCable, findPort, network, setPort } from './network';
 import { labFile } from './paths';
 import { argumentsOf, childrenOf, findProcesses, identify, isInit, kill, type ProcessId, waitUntil } from './processes';
 
@@ -15,8 +15,8 @@ export interface Machine {
   readonly root: string;
   readonly consoleLog: string;
   readonly switchNamespace: string;
-  /** The switch's end of its second cable, to corosync's own network, where there is one. */
-  readonly clusterPort?: string | undefined;
+  /** Its cables to corosync's own network and to the second network, where the lab has them. */
+  readonly extraCables: Readonly<Partial<Record<'cluster' | 'second', ExtraCable>>>;
   /** Bind mounts as systemd-nspawn's options. */
   readonly binds: readonly string[];
   /** What runs as the machine: an init system from the disk, or one program. */
@@ -47,7 +47,7 @@ export async function powerOn(machine: Machine): Promise<void> {
     const decided = () => findInit(machine) !== undefined || child.exitCode !== null;
     await waitUntil(decided, 120_000, `${machine.id} has power (see ${machine.consoleLog})`);
     if (!hasPower(machine)) throw new Error(`${machine.id} did not start: see ${machine.consoleLog}`);
-    if (machine.clusterPort) await connectClusterPort(machine.switchNamespace, machine.clusterPort);
+    await connectCables(machine.switchNamespace, Object.values(machine.extraCables));
   });
 }
 
@@ -69,6 +69,7 @@ export async function powerOff(machine: Machine): Promise<void> {
     else kill(init);
     // Its kernel's part of the network (addresses, answers to ARP) would outlive the processes by moments.
     if (port !== undefined) await setPort(machine.switchNamespace, port, 'down').catch(() => undefined);
+    await deleteCables(machine.switchNamespace, Object.values(machine.extraCables));
     await waitOff(machine, 30_000);
   });
 }
@@ -124,7 +125,7 @@ function nspawnOptions(machine: Machine): string[] {
     // nspawn runs in the switch's namespace, so this is the lab's own bridge. The machine's namespace begins and ends with
     // its power: no address outlives it.
     `--network-bridge=${network.bridge}`,
-    ...(machine.clusterPort ? [`--network-veth-extra=${machine.clusterPort}:${network.clusterCard}`] : []),
+    ...Object.values(machine.extraCables).map(({ port, card }) => `--network-veth-extra=${port}:${card}`),
     '--capability=all',
     '--resolv-conf=off',
     '--timezone=off',

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { socketDirectory, socketDirectoryInNode } from './fencing';
 import { type InstanceRecord, instanceDirectory, switchNamespace } from './instance';
 import type { Machine } from './machine';
+import { network, secondNetwork } from './network';
 
 /** The directory that an instance's nodes share, on the host; the nodes see it as /shared. */
 export function sharedDirectory(instance: string): string {
@@ -15,7 +16,8 @@ export function machineDirectory(instance: string, machine: string): string {
 }
 
 /** A node as a machine. */
-export function nodeMachine({ name: instance, nodes, clusterNetwork }: InstanceRecord, node: string): Machine {
+export function nodeMachine(lab: InstanceRecord, node: string): Machine {
+  const { name: instance, nodes } = lab;
   const binds = [
     `--bind=${sharedDirectory(instance)}:/shared`,
     `--bind=${socketDirectory(instance)}:${socketDirectoryInNode}`,
@@ -23,16 +25,23 @@ export function nodeMachine({ name: instance, nodes, clusterNetwork }: InstanceR
     `--bind-ro=${process.execPath}:/usr/bin/node`,
     ...(existsSync('/dev/fuse') ? ['--bind=/dev/fuse'] : []),
   ];
-  const clusterPort = clusterNetwork ? `cluster-${nodes.indexOf(node)}` : undefined;
-  return { ...machineBasics(instance, node), clusterPort, binds, runs: ['--boot'] };
+  const index = nodes.indexOf(node);
+  const cluster = { port: `cluster-${index}`, card: network.clusterCard, bridge: network.clusterBridge };
+  const extraCables = { ...(lab.clusterNetwork && { cluster }), ...secondCable(lab, `second-${index}`) };
+  return { ...machineBasics(instance, node), extraCables, binds, runs: ['--boot'] };
 }
 
 /** The client outside the cluster: a machine on the same switch that only waits for commands. */
-export function outsideMachine(instance: string): Machine {
-  return { ...machineBasics(instance, 'outside'), binds: [], runs: ['--as-pid2', 'sleep', 'infinity'] };
+export function outsideMachine(lab: InstanceRecord): Machine {
+  const extraCables = secondCable(lab, 'second-outside');
+  return { ...machineBasics(lab.name, 'outside'), extraCables, binds: [], runs: ['--as-pid2', 'sleep', 'infinity'] };
 }
 
-function machineBasics(instance: string, name: string): Omit<Machine, 'binds' | 'runs'> {
+function secondCable(lab: InstanceRecord, port: string): Machine['extraCables'] {
+  return lab.secondNetwork ? { second: { port, card: secondNetwork.card, bridge: secondNetwork.bridge } } : {};
+}
+
+function machineBasics(instance: string, name: string): Omit<Machine, 'extraCables' | 'binds' | 'runs'> {
   const directory = machineDirectory(instance, name);
   return {
     id: `${instance}-${name}`,

@@ -14,6 +14,22 @@ export const network = {
   clusterCard: 'cluster0',
 } as const;
 
+/** The further network of a lab that has one, as for provisioning or BMCs. The client outside is in it too. */
+export const secondNetwork = {
+  bridge: 'br2',
+  card: 'eth1',
+  vip: '10.89.0.100',
+  outside: '10.89.0.250',
+  nodeAddress: (index: number) => `10.89.0.${index + 1}`,
+} as const;
+
+/** A cable of a machine besides the one to the LAN: its end at the switch, its card in the machine, and its bridge. */
+export interface ExtraCable {
+  readonly port: string;
+  readonly card: string;
+  readonly bridge: string;
+}
+
 /** The address of the node with this index (from 0). */
 export function nodeAddress(index: number): string {
   return `10.88.0.${index + 1}`;
@@ -35,15 +51,21 @@ export function hostsText(nodes: readonly string[]): string {
 /** Makes the namespace with the switches. */
 export async function makeSwitch(namespace: string): Promise<void> {
   await run('ip', ['netns', 'add', namespace]);
-  for (const bridge of [network.bridge, network.clusterBridge]) {
+  for (const bridge of [network.bridge, network.clusterBridge, secondNetwork.bridge]) {
     await run('ip', ['-n', namespace, 'link', 'add', bridge, 'type', 'bridge', 'forward_delay', '0']);
     await run('ip', ['-n', namespace, 'link', 'set', bridge, 'up']);
   }
 }
 
-/** Connects a node's second cable, whose end at the switch has this name, with corosync's network. */
-export async function connectClusterPort(namespace: string, port: string): Promise<void> {
-  await run('ip', ['-n', namespace, 'link', 'set', port, 'master', network.clusterBridge, 'up']);
+/** Connects cables with their bridges. */
+export async function connectCables(namespace: string, cables: readonly ExtraCable[]): Promise<void> {
+  for (const { port, bridge } of cables)
+    await run('ip', ['-n', namespace, 'link', 'set', port, 'master', bridge, 'up']);
+}
+
+/** Deletes those of the cables that exist. */
+export async function deleteCables(namespace: string, cables: readonly ExtraCable[]): Promise<void> {
+  for (const { port } of cables) await tryRun('ip', ['-n', namespace, 'link', 'delete', port]);
 }
 
 /** Whether a namespace of that name stands. */
@@ -59,7 +81,8 @@ export async function removeSwitch(namespace: string): Promise<void> {
 /** The switch's end of the first cable of a machine, seen from the machine's init process; `undefined` when it has none. */
 export async function findPort(namespace: string, init: number): Promise<string | undefined> {
   const inside = await tryRun('nsenter', [`--net=/proc/${init}/ns/net`, 'ip', '-j', 'link', 'show', 'type', 'veth']);
-  const peer = parseLinks(inside).find(({ ifname }) => ifname !== network.clusterCard)?.link_index;
+  const extraCards: readonly string[] = [network.clusterCard, secondNetwork.card];
+  const peer = parseLinks(inside).find(({ ifname }) => !extraCards.includes(ifname))?.link_index;
   const ports = parseLinks(await tryRun('ip', ['-n', namespace, '-j', 'link', 'show', 'type', 'veth']));
   return ports.find((port) => peer !== undefined && port.ifindex === peer)?.ifname;
 }

@@ -3,13 +3,13 @@ import { dirname, join } from 'node:path';
 import { type ExecOptions, type ExecResult, execIn } from './exec';
 import { run as runOnHost } from './host';
 import { findInit, hasPower, type Machine, powerOff, powerOn, waitOff } from './machine';
-import { connectClusterPort, findPort, setPort } from './network';
+import { connectCables, findPort, setPort } from './network';
 import { isAlive, waitUntil } from './processes';
 
-/** The cables of a node: the one of the LAN, and where corosync has a network of its own, that one's. */
-export type Cable = 'lan' | 'cluster';
+/** The cables of a node: to the LAN and, where the lab has them, to corosync's own network and to the second network. */
+export type Cable = 'lan' | 'cluster' | 'second';
 
-const cables = ['lan', 'cluster'] as const;
+const cables = ['lan', 'cluster', 'second'] as const;
 
 /** A node of a lab. */
 export interface LabNode {
@@ -103,7 +103,8 @@ export function nodeOn(machine: Machine, { name, address }: { name: string; addr
   }
 
   async function setCable(cable: Cable, state: 'up' | 'down'): Promise<void> {
-    const port = cable === 'cluster' ? machine.clusterPort : await findPort(machine.switchNamespace, initPid());
+    const port =
+      cable === 'lan' ? await findPort(machine.switchNamespace, initPid()) : machine.extraCables[cable]?.port;
     if (port === undefined) throw new Error(`${name} has no port in the switch`);
     await setPort(machine.switchNamespace, port, state);
   }
@@ -141,7 +142,7 @@ export function nodeOn(machine: Machine, { name, address }: { name: string; addr
       const before = initPid();
       await exec(['systemctl', 'reboot']);
       await waitUntil(() => (findInit(machine)?.pid ?? before) !== before, timeoutMs, `${name} restarts`);
-      if (machine.clusterPort) await connectClusterPort(machine.switchNamespace, machine.clusterPort);
+      await connectCables(machine.switchNamespace, Object.values(machine.extraCables));
       await keepCablesOut();
       await waitBooted();
     },

@@ -18,6 +18,8 @@ export interface LabOptions {
   readonly cluster?: boolean;
   /** Whether corosync has a network of its own, so that a node can lose the LAN alone, or the other nodes alone; false unless told. */
   readonly clusterNetwork?: boolean;
+  /** Whether the nodes and the client outside have eth1 in 10.89.0.0/24; false unless told. */
+  readonly secondNetwork?: boolean;
   /** Whether the cluster has the lab's fencing devices; true unless told. Their agent, fence_lab, is always there. */
   readonly fencing?: boolean;
   /** Whether a fenced node gets its power back at once. Unless told it stays off, until a test boots it. */
@@ -39,6 +41,7 @@ export interface Plan {
   readonly disks: string | undefined;
   readonly cluster: boolean;
   readonly clusterNetwork: boolean;
+  readonly secondNetwork: boolean;
   readonly fencing: boolean;
   readonly powerOnAfterFencing: boolean;
   readonly log: (line: string) => void;
@@ -56,6 +59,7 @@ export function planOf(options: LabOptions, signal: AbortSignal): Plan {
     disks: options.disks,
     cluster: options.cluster ?? true,
     clusterNetwork: options.clusterNetwork ?? false,
+    secondNetwork: options.secondNetwork ?? false,
     fencing: options.fencing ?? true,
     powerOnAfterFencing: options.powerOnAfterFencing ?? false,
     log: options.log ?? (() => undefined),
