@@ -195,6 +195,7 @@ export async function lookAround(options: SetupOptions, earlier: Journal | undef
     addsLaterResources: examined.addsLaterResources,
     warnings: [...findings.flatMap((one) => (one?.remedy ? [findingText(one)] : [])), ...examined.fencingWarnings],
     address,
+    extraVips: [],
     manifest,
     owner: storage.owner,
     fileSystem: storage.type,

@@ -1,3 +1,4 @@
+import { registeredExtraVips } from '../cluster/state/extra-vips';
 import { registeredParameters } from '../cluster/state/group';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
@@ -72,6 +73,7 @@ async function contextOf(log: Log): Promise<RemovalContext | undefined> {
     set,
     database,
     ip,
+    extraVips: registeredExtraVips(cib),
     manifest: own,
     isElsewhere,
     replacedBy,

@@ -1,5 +1,6 @@
 import type { Accounts } from '../host/accounts';
 import type { HeldAddress } from '../host/network/addresses';
+import type { VirtualAddress } from '../host/network/virtual-address';
 import type { AttachMode, Attachment } from '../host/storage/attachment';
 import type { Inventory } from '../site/facts/own-xcat';
 import type { Versions } from '../site/facts/versions';
@@ -72,6 +73,8 @@ export interface SetupContext extends NodeContext, Settled {
   readonly warnings: readonly string[];
   /** The virtual address in its place on this node. */
   readonly address: HeldAddress;
+  /** The further virtual addresses, likewise: those that were given, and those that the pair has already. */
+  readonly extraVips: readonly (HeldAddress & Pick<VirtualAddress, 'hostname'>)[];
   /** What is on the shared directory. */
   readonly manifest: Manifest | undefined;
   /** What the set was made of; undefined where an older xcatha has made it. */
@@ -103,6 +106,7 @@ export interface SetupContext extends NodeContext, Settled {
 export interface RemovalContext extends NodeContext {
   /** The virtual address. */
   readonly ip: string;
+  readonly extraVips: readonly VirtualAddress[];
   /** This node's set on the shared directory; undefined when it was copied back to another node. */
   readonly manifest: Manifest | undefined;
   /** This node's set was copied back to another node. */

@@ -1,9 +1,11 @@
 import { parametersFor, type ResourceDefinition, shareddata, vip } from '../../cluster/configuration/resources';
+import { registeredExtraVips } from '../../cluster/state/extra-vips';
 import { registeredParameters } from '../../cluster/state/group';
 import type { Cib } from '../../host/cluster/cib';
 import { trimSlash } from '../../host/files/paths';
 import { splitAlias } from '../../host/network/interfaces';
 import { prefixLength } from '../../host/network/ipaddress';
+import type { VirtualAddress } from '../../host/network/virtual-address';
 import type { AttachMode, Attachment } from '../../host/storage/attachment';
 import { wordsOf } from '../../ocf/parameters';
 import { standingAttachments } from '../../xcat/data/attached';
@@ -18,6 +20,8 @@ export interface Settings {
   readonly prefix: number | undefined;
   readonly nic: string | undefined;
   readonly hostname: string | undefined;
+  /** The virtual addresses besides `ip`. */
+  readonly extraVips: readonly VirtualAddress[];
   readonly database: DatabaseEngine;
   readonly attach: AttachMode;
   readonly attachments: readonly Attachment[];
@@ -28,7 +32,7 @@ export interface Settings {
 /** The settings that this node knows of: the registered group's, which an administrator may have changed, else those of its own set-up. */
 export function settingsKnown(cib: Cib | undefined): Settings | undefined {
   const registered = cib && registeredParameters(cib);
-  if (registered) return settingsOf(registered);
+  if (registered) return { ...settingsOf(registered), extraVips: registeredExtraVips(cib) };
   try {
     const options = Journal.read()?.options;
     return options && requestedSettings(options);
@@ -57,6 +61,7 @@ function settingsOf(parameters: ReturnType<typeof parametersFor>): Settings {
     prefix: netmask === undefined ? undefined : prefixLength(netmask),
     nic: nic === undefined ? undefined : splitAlias(nic).nic,
     hostname: valueAt(vip, 'hostname'),
+    extraVips: [],
     database,
     attach: valueAt(shareddata, 'attach') === 'bind' ? 'bind' : 'symlink',
     // Present attachments have the file system that they were made from.

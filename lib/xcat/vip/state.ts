@@ -23,3 +23,8 @@ export function nameSettingsOf({ address, hostname, nameserver = true }: VipStat
 export function hostnamesOf(states: readonly VipState[]): string[] {
   return states.flatMap(({ hostname }) => hostname ?? []);
 }
+
+/** The virtual addresses that are started on this node, site.master first. */
+export function virtualAddressesHere(): HeldAddress[] {
+  return vipState.all().map(({ address }) => address);
+}

@@ -1,0 +1,18 @@
+import { sameNetwork } from './ipaddress';
+
+/** An address that moves with the management node. Without `prefix` and `nic`, each node takes those of its own address in that network. */
+export interface VirtualAddress {
+  /** IPv4 or IPv6, in canonical form. */
+  readonly ip: string;
+  readonly prefix?: number | undefined;
+  readonly nic?: string | undefined;
+  readonly hostname?: string | undefined;
+}
+
+/** The first of the addresses that is in a network, which is given by any of its addresses. */
+export function virtualAddressIn<Address extends VirtualAddress>(
+  network: { readonly ip: string; readonly prefix: number },
+  addresses: readonly Address[],
+): Address | undefined {
+  return addresses.find(({ ip }) => sameNetwork(ip, network.ip, network.prefix));
+}
