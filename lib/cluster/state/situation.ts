@@ -1,11 +1,5 @@
 import { type ClusterAccess, queryCib } from '../../host/cluster/access';
-import {
-  type ClusterState,
-  clusterState,
-  type FailedAction,
-  parseClusterState,
-  type ResourceStatus,
-} from '../../host/cluster/crm-mon';
+import { type ClusterState, clusterState, type FailedAction, type ResourceStatus } from '../../host/cluster/crm-mon';
 import { groupId } from '../configuration/model';
 import { network, shareddata } from '../configuration/resources';
 import { startsUnderWay } from './history';
@@ -42,12 +36,7 @@ export async function clusterSituation(access: ClusterAccess = {}): Promise<Situ
   return { ...situation, resources, activeNode: placeOf(resources) };
 }
 
-/** Reads what `crm_mon --output-as=xml` says. @throws Failure `unreadable-xml`. */
-export async function parseSituation(text: string): Promise<Situation> {
-  return situationOf(await parseClusterState(text));
-}
-
-function situationOf(state: ClusterState): Situation {
+export function situationOf(state: ClusterState): Situation {
   const resources = state.resources.filter(({ group }) => group === groupId);
   const beside = state.resources.find(({ id, group }) => id === network.name && group !== groupId);
   // It starts after the data.

@@ -2,9 +2,10 @@ import { test } from 'tap';
 import { type LastMove, lastMove, secondsInto } from '../../../lib/check/status/lastmove';
 import { type Operated, operations } from '../../../lib/cluster/state/history';
 import { parseLog, wholeHistory } from '../../../lib/cluster/state/log';
-import { type FencingEvent, parseSituation } from '../../../lib/cluster/state/situation';
+import type { FencingEvent } from '../../../lib/cluster/state/situation';
 import { parseCib } from '../../../lib/host/cluster/cib';
 import { secondsOf } from '../../../lib/host/cluster/time';
+import { parseSituation } from '../crm-mon';
 import { recorded } from './samples';
 
 // The recorded log has the time of its node.

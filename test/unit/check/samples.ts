@@ -4,13 +4,13 @@ import { inspect } from '../../../lib/check/inspect';
 import { rendered } from '../../../lib/cli/check';
 import { buildModel, tuningProperties } from '../../../lib/cluster/configuration/model';
 import { render } from '../../../lib/cluster/configuration/render';
-import { parseSituation } from '../../../lib/cluster/state/situation';
 import { clusterNodes, parseCib } from '../../../lib/host/cluster/cib';
 import { settingsKnown } from '../../../lib/site/facts/settings';
 import { toolFacts } from '../../../lib/site/facts/tools';
 import type { Look } from '../../../lib/site/site';
 import type { NodeRecord } from '../../../lib/xcat/data/manifest';
 import { sectionOf, templates, usual } from '../cluster/sources';
+import { parseSituation } from '../crm-mon';
 import { sourceTree } from '../support';
 
 /** The text of a recording of a real cluster (Pacemaker 2.1.5, two nodes). */

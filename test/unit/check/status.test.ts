@@ -3,8 +3,8 @@ import { reportOf, type StatusReport, statusCode } from '../../../lib/check/stat
 import { describeStatus, statusAsJson } from '../../../lib/cli/status';
 import type { Terminal } from '../../../lib/cli/terminal';
 import { emptyLog } from '../../../lib/cluster/state/log';
-import { parseSituation } from '../../../lib/cluster/state/situation';
 import type { Look } from '../../../lib/site/site';
+import { parseSituation } from '../crm-mon';
 import { clusterOf, type Edits, goodLook, recorded } from './samples';
 
 const plain: Terminal = { write: () => {}, interactive: false, colour: false, columns: 80 };

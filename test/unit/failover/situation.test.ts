@@ -2,11 +2,11 @@ import { test } from 'tap';
 import { buildModel } from '../../../lib/cluster/configuration/model';
 import { render } from '../../../lib/cluster/configuration/render';
 import { registeredParameters } from '../../../lib/cluster/state/group';
-import { parseSituation } from '../../../lib/cluster/state/situation';
 import { noteConstraint, sortedConstraints } from '../../../lib/failover/constraint';
 import { destinations, type Found, isAsWanted, opposingMoves } from '../../../lib/failover/situation';
 import { clusterNodes } from '../../../lib/host/cluster/cib';
 import { cib, expected, failureOf, sectionOf, templates, usual } from '../cluster/sources';
+import { parseSituation } from '../crm-mon';
 import { failureFrom } from '../support';
 
 interface Changes {

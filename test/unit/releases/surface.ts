@@ -12,10 +12,10 @@ import { statusAsJson } from '../../../lib/cli/status';
 import { buildModel } from '../../../lib/cluster/configuration/model';
 import { scopeOf } from '../../../lib/cluster/configuration/render';
 import { emptyLog } from '../../../lib/cluster/state/log';
-import { parseSituation } from '../../../lib/cluster/state/situation';
 import type { AgentDefinition } from '../../../lib/ocf/agent';
 import { plan, removalPlan } from '../../../lib/setup/plan';
 import { clusterOf, goodLook, recorded } from '../check/samples';
+import { parseSituation } from '../crm-mon';
 import { sampleContext } from '../setup/samples';
 import { sourceTree } from '../support';
 

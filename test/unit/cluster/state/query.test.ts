@@ -2,8 +2,8 @@ import { test } from 'tap';
 import { buildModel } from '../../../../lib/cluster/configuration/model';
 import { render } from '../../../../lib/cluster/configuration/render';
 import { registeredParameters, stoppedOnPurpose } from '../../../../lib/cluster/state/group';
-import { parseSituation } from '../../../../lib/cluster/state/situation';
 import { clusterNodes, fencingState } from '../../../../lib/host/cluster/cib';
+import { parseSituation } from '../../crm-mon';
 import { cib, expected, failureOf, sectionOf, templates, usual } from '../sources';
 
 test('nodes, fencing and parameters as configured', async (t) => {

@@ -1,9 +1,9 @@
 import { test } from 'tap';
 import { failCounts, operations } from '../../../../lib/cluster/state/history';
-import { parseSituation } from '../../../../lib/cluster/state/situation';
 import { parseCib } from '../../../../lib/host/cluster/cib';
 import { durationMs } from '../../../../lib/host/cluster/time';
 import { recorded } from '../../check/samples';
+import { parseSituation } from '../../crm-mon';
 import { cib, failureOf } from '../sources';
 
 test('what crm_mon of Pacemaker 2.1.5 says of a member that is degraded', async (t) => {

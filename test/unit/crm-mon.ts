@@ -1,0 +1,7 @@
+import { situationOf } from '../../lib/cluster/state/situation';
+import { parseClusterState } from '../../lib/host/cluster/crm-mon';
+
+/** The situation in recorded XML of crm_mon. */
+export async function parseSituation(text: string) {
+  return situationOf(await parseClusterState(text));
+}
