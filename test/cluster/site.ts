@@ -211,6 +211,13 @@ export class Site {
     await from?.run(['crm', ...command, 'force']);
     const active = await this.waitActive(to);
     await active.run(['crm', 'resource', 'clear', 'g-xcat']);
+    // Pacemaker writes the CIB in the background, and a power cut may follow.
+    const search = ['grep', '-q', 'cli-prefer-g-xcat', '/var/lib/pacemaker/cib/cib.xml'];
+    await waitUntil(
+      async () => (await active.exec(search)).code === 1,
+      240_000,
+      'the constraint is gone from the disk',
+    );
     return active;
   }
 
