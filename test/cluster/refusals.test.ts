@@ -147,7 +147,6 @@ test('killed when the address was there: a look tells what would be taken back, 
 });
 
 test('a power cut when the data was copied: xCAT is up after the boot, and what it is told since is not passed over', async (t) => {
-  await site.xcat(node, 'chdef', '-t', 'site', `master=${node.address}`);
   const before = await site.xcat(node, 'tabdump', 'site');
   const run = node.exec(site.setupCommand).catch(() => undefined);
   const isCopied = async () => (await node.exec(['grep', '"links"', '/var/lib/xcatha/journal.json'])).code === 0;
@@ -224,7 +223,6 @@ test('begun on both nodes in the same moment, one goes first; nothing of it is t
   for (const each of site.lab.nodes) await each.run(['sh', '-c', ownFileSystem]);
   // Whoever goes first has the data then.
   await site.defineComputeNode(site.lab.node('mn2'), 'cn1', 11);
-  for (const each of site.lab.nodes) await site.xcat(each, 'chdef', '-t', 'site', `master=${each.address}`);
   const options = { timeoutMs: 180_000 };
   const fences = ['--fence', 'mn1=fence_lab', '--fence', 'mn2=fence_lab'];
   const command = [...site.setupCommand, ...fences, '--prefer', 'mn2'];

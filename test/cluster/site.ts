@@ -89,7 +89,10 @@ export class Site {
     this.client = new Client(lab);
   }
 
-  /** Two fresh nodes, nothing set up yet; the first one's xCAT has a compute node, cn1, on the chosen database. Throws what the lab throws. */
+  /**
+   * Two nodes, each with an xCAT under its own address, nothing set up yet. The first one's xCAT has a compute node, cn1, on the chosen
+   * database. Throws what the lab throws.
+   */
   static async fresh(name: string, log: (line: string) => void, choices: SiteChoices = {}): Promise<Site> {
     const { profile = 'debian12', fencedBy = 'lab', clusterNetwork = false, secondNetwork = false } = choices;
     const { xcathaTree, ...xcat } = builtTrees();
@@ -106,12 +109,11 @@ export class Site {
     return site;
   }
 
-  /** Has xCAT's own program move a node's tables to the chosen database server, for this one node: to let the other one in is the set-up's. */
+  /** Has xCAT's own program move a node's tables to the chosen database server, at the node's own address. */
   async moveToServer(node: LabNode): Promise<void> {
     const { name: engine } = this.engine;
     if (engine === 'sqlite') return;
-    await moveToDatabaseServer(node, engine, { vip: this.lab.vip, addresses: [node.address] });
-    await node.run(['ip', 'address', 'flush', 'dev', 'eth0', 'label', 'eth0:0']);
+    await moveToDatabaseServer(node, engine, { vip: node.address, addresses: [node.address] });
   }
 
   /** The password of the database's accounts. */

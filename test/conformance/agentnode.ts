@@ -208,7 +208,7 @@ function labOptions(name: string, { setUp, profile = 'debian12', log = comment }
   }
   const software = setUp && xcatTree ? { xcathaTree, xcatTree } : { xcathaTree };
   const nodes = setUp ? {} : { nodes: ['mn1'] };
-  return { name, log, cluster: setUp, profile, ...software, ...nodes };
+  return { name, log, cluster: setUp, profile, xcatAddress: 'virtual', ...software, ...nodes };
 }
 
 /** Leaves the node as xcatha-setup leaves a standby; then the cluster ends, so that nobody but the tests calls an agent. */

@@ -42,7 +42,7 @@ export async function makeCluster(plan: Plan): Promise<void> {
   const cluster = clusterOf(nodes);
   if (plan.xcatTree !== undefined) {
     log('configuring xCAT');
-    await allOf(nodes, (node) => installXcat(node, signal));
+    await allOf(nodes, (node) => installXcat(node, plan.xcatAddress, signal));
   }
   await allOf(nodes, installFenceAgent);
   if (!plan.cluster) return;

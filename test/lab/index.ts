@@ -35,7 +35,8 @@
  * - With clusterNetwork, corosync has a second card, cluster0, in a network of its own: cutNetwork('cluster') pulls that one's cable.
  * - With secondNetwork, the nodes and the client outside have eth1 in 10.89.0.0/24, with the same host numbers: cutNetwork('second').
  * - A cable pulled by cutNetwork() stays out through boot(). Of two nodes that fence each other, the first to ask survives.
- * - xCAT is configured on each node (xcatconfig -i) when xcatTree is given and the node has no /etc/xcat/site.sqlite.
+ * - xCAT is configured on each node (xcatconfig -i) when xcatTree is given and the node has no /etc/xcat/site.sqlite: under the node's
+ *   own address, unless xcatAddress says otherwise. Each such node has its own ssh host keys.
  * - rhel9 looks like Rocky Linux 9.5: units, paths, accounts; no crmsh. Its binaries, and dpkg, are Debian 12's.
  * - debian12 and debian13 have ISC dhcpd and Kea, side by side, neither started.
  * - Directories: LAB_STATE (/var/lib/xcatha-lab), LAB_CACHE (/var/cache/xcatha-lab).

@@ -1,4 +1,5 @@
 import type { ProfileName } from './profiles';
+import type { XcatAddress } from './xcat';
 
 /** What a lab is to be. */
 export interface LabOptions {
@@ -10,6 +11,8 @@ export interface LabOptions {
   readonly profile?: ProfileName;
   /** A file tree with an xCAT, laid over each node's root; the nodes then have it configured. */
   readonly xcatTree?: string;
+  /** The address under which that xCAT is installed; each node's own unless told. */
+  readonly xcatAddress?: XcatAddress;
   /** A file tree with xcatha, as `make install DESTDIR=…` makes it, laid over each node's root. */
   readonly xcathaTree?: string;
   /** A directory that copyDisks() of another lab has filled: the nodes boot with these disks. */
@@ -37,6 +40,7 @@ export interface Plan {
   readonly nodes: readonly string[];
   readonly profile: ProfileName;
   readonly xcatTree: string | undefined;
+  readonly xcatAddress: XcatAddress;
   readonly xcathaTree: string | undefined;
   readonly disks: string | undefined;
   readonly cluster: boolean;
@@ -55,6 +59,7 @@ export function planOf(options: LabOptions, signal: AbortSignal): Plan {
     nodes: options.nodes ?? ['mn1', 'mn2'],
     profile: options.profile ?? 'debian12',
     xcatTree: options.xcatTree,
+    xcatAddress: options.xcatAddress ?? 'own',
     xcathaTree: options.xcathaTree,
     disks: options.disks,
     cluster: options.cluster ?? true,

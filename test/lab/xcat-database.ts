@@ -10,7 +10,7 @@ export type ServerEngine = 'postgresql' | 'mariadb';
 
 /** What an administrator tells the set-up. */
 export interface Move {
-  /** The virtual address: site.master, the database's host in cfgloc. */
+  /** The virtual address, or the node's own: site.master, the database's host in cfgloc. */
   readonly vip: string;
   /** The addresses of all nodes that are to be management node. */
   readonly addresses: readonly string[];

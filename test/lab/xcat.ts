@@ -7,30 +7,40 @@ export const xcatEnvironment = {
   PATH: '/opt/xcat/bin:/opt/xcat/sbin:/opt/xcat/share/xcat/tools:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
 };
 
+/** The address under which xCAT is installed: the host's own, as at a site in production, or the virtual one, as xCAT's HA manual says. */
+export type XcatAddress = 'own' | 'virtual';
+
 /**
- * Configures a freshly laid-out xCAT on a node as xCAT's documentation of high availability says: while the node holds the
- * virtual address and its name, then both go back. xcatd is left running and enabled at boot, as its package does.
- * Does nothing on a node without xCAT, or whose xCAT is configured already. Throws when xcatd does not answer afterwards.
+ * Configures a freshly laid-out xCAT on a node, and gives the node ssh host keys of its own. xcatd is left running and enabled at boot, as
+ * its package does. Does nothing on a node without xCAT, or whose xCAT is configured already. Throws when xcatd does not answer afterwards.
  */
-export async function installXcat(node: LabNode, signal?: AbortSignal): Promise<void> {
+export async function installXcat(node: LabNode, address: XcatAddress, signal?: AbortSignal): Promise<void> {
   const has = async (path: string) => (await node.exec(['test', '-e', path])).code === 0;
   if (!(await has('/opt/xcat/sbin/xcatconfig')) || (await has('/etc/xcat/site.sqlite'))) return;
 
+  // All nodes come from one image, and so would their keys.
+  await node.run(['sh', '-ec', 'rm -f /etc/ssh/ssh_host_*; ssh-keygen -A']);
+  await node.run(['systemctl', '--quiet', 'enable', 'xcatd']);
+  const configure = () =>
+    node.run(['xcatconfig', '-i'], { env: xcatEnvironment, timeoutMs: 180_000, ...(signal && { signal }) });
+  await (address === 'own' ? configure() : withVirtualAddress(node, configure));
+  if (await has('/etc/apache2/conf-available/xcat.conf.apach24')) await enableApacheConf(node);
+  // This kernel has no NFS: a site that exports nothing. A server that cannot run would be degraded for ever.
+  await node.run(['truncate', '--size=0', '/etc/exports']);
+  await mustAnswer(node);
+}
+
+/** Runs a task while the node holds the virtual address and host name. */
+async function withVirtualAddress(node: LabNode, task: () => Promise<unknown>): Promise<void> {
   const resolvConf = await node.readFile('/etc/resolv.conf');
   const address = `${network.vip}/${network.prefix}`;
   await node.run(['ip', 'address', 'add', address, 'dev', 'eth0', 'label', 'eth0:0']);
   await node.run(['hostname', network.vipHostname]);
   await node.writeFile('/etc/resolv.conf', `nameserver ${network.vip}\nsearch ${network.domain}\n`);
-  await node.run(['systemctl', '--quiet', 'enable', 'xcatd']);
-  const options = { env: xcatEnvironment, timeoutMs: 180_000, ...(signal === undefined ? {} : { signal }) };
-  await node.run(['xcatconfig', '-i'], options);
-  if (await has('/etc/apache2/conf-available/xcat.conf.apach24')) await enableApacheConf(node);
-  // This kernel has no NFS: a site that exports nothing. A server that cannot run would be degraded for ever.
-  await node.run(['truncate', '--size=0', '/etc/exports']);
+  await task();
   await node.writeFile('/etc/resolv.conf', resolvConf);
   await node.run(['hostname', node.name]);
   await node.run(['ip', 'address', 'delete', address, 'dev', 'eth0']);
-  await mustAnswer(node);
 }
 
 /** xcatconfig ends with 0 and xcatd is active also where no client can talk to it: without certificates, say. */

@@ -11,7 +11,14 @@ let lab: Lab;
 test('two fresh nodes', async (t) => {
   const { xcatTree } = builtTrees({});
   if (!xcatTree) throw new Error('the xCAT double is not built: make xcat-double');
-  lab = await Lab.up({ name: 'double-move', xcatTree, cluster: false, fencing: false, log: (line) => t.comment(line) });
+  lab = await Lab.up({
+    name: 'double-move',
+    xcatTree,
+    xcatAddress: 'virtual',
+    cluster: false,
+    fencing: false,
+    log: (line) => t.comment(line),
+  });
   for (const node of lab.nodes) await node.writeFile('/etc/xcat-double.conf', 'pauses=0\n');
 });
 

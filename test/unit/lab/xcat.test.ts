@@ -20,15 +20,15 @@ function nodeWhoseXcatSays(answer: Partial<ExecResult>): LabNode {
 
 test('an xCAT that answers is ready', async (t) => {
   await t.resolves(
-    installXcat(nodeWhoseXcatSays({ stdout: '#key,value,comments,disable\n"master","10.88.0.100",,\n' })),
+    installXcat(nodeWhoseXcatSays({ stdout: '#key,value,comments,disable\n"master","10.88.0.100",,\n' }), 'own'),
   );
 });
 
 test('an xCAT that does not answer after its configuration is no lab that is up', async (t) => {
   const silent = { message: /^mn1: xCAT does not answer .* ended with 141 and said nothing$/ };
-  await t.rejects(installXcat(nodeWhoseXcatSays({ code: 141 })), silent);
+  await t.rejects(installXcat(nodeWhoseXcatSays({ code: 141 }), 'own'), silent);
   const denied = { code: 1, stderr: 'Error: Permission denied for request\n' };
-  await t.rejects(installXcat(nodeWhoseXcatSays(denied)), {
+  await t.rejects(installXcat(nodeWhoseXcatSays(denied), 'own'), {
     message: /ended with 1 and said Error: Permission denied/,
   });
 });
