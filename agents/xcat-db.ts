@@ -21,7 +21,7 @@ const parameters = {
     type: 'string',
     shortdesc: 'systemd unit of the database server',
     longdesc:
-      'The systemd unit that runs the server, without ".service". Unset: the one of the distribution; where several servers of PostgreSQL stand side by side (Debian, Ubuntu), the one that holds the port in /etc/xcat/cfgloc, such as postgresql@15-main. SQLite has none.',
+      'The systemd unit that runs the server, without ".service". Unset: the one of the distribution; where several servers of PostgreSQL stand side by side (Debian, Ubuntu, the PGDG packages), the one that holds the port in /etc/xcat/cfgloc, such as postgresql@15-main or postgresql-15. Of several PGDG versions with that port, the one that ran last. SQLite has none.',
     check: unitProblem,
   },
   statement_timeout: {

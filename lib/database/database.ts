@@ -33,8 +33,11 @@ export interface Database {
   isSilent(context: DatabaseContext): Promise<boolean>;
   /** Asks the data itself. */
   checkDeeply(context: DatabaseContext): Promise<Degradation | undefined>;
-  /** The version of the installed server, as far as its data depends on it; undefined where there is none, or it does not say. */
-  version(context: DatabaseContext): Promise<string | undefined>;
+  /**
+   * The version of the installed server, as far as its data depends on it; undefined where there is none, or it does not say. Of several
+   * that are installed: the `expected` one.
+   */
+  version(context: DatabaseContext, expected?: string): Promise<string | undefined>;
   /** The units that would start the server at boot. */
   bootUnits(): readonly string[];
   /** The units of this engine that run on this node now. */

@@ -46,7 +46,7 @@ export function databaseServer(kind: ServerKind): Database {
     check: (context) => check(kind, context),
     isSilent: (context) => isSilent(kind, context),
     checkDeeply: (context) => checkDeeply(kind, context),
-    version: (context) => kind.version(context),
+    version: kind.version,
     bootUnits: kind.bootUnits,
     runningUnits: kind.runningUnits,
   };

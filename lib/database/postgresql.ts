@@ -9,10 +9,11 @@ import { onStorage, programOnStorage } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { ReturnCode } from '../ocf/returncodes';
-import { type Connection, parseConnection } from '../xcat/data/cfgloc';
-import { storageLimitMs } from '../xcat/data/manifest';
+import { type Connection, cfglocFile, parseConnection } from '../xcat/data/cfgloc';
+import { readShared, storageLimitMs } from '../xcat/data/manifest';
 import { databaseServers, placesOf } from '../xcat/data/servers';
 import type { DatabaseContext } from './database';
+import { chooseServer, pgdgProgram, pgdgVersionOf, psqlProgram, serverOf, serverUnits } from './postgresql-servers';
 import type { Server, ServerKind } from './serverkind';
 
 const template = 'postgresql';
@@ -22,7 +23,9 @@ export const postgresql: ServerKind = {
   engine: 'postgresql',
   name: databaseServers.postgresql.title,
   account: 'postgres',
-  client: { names: ['psql'], from: 'postgresql-client (postgresql)' },
+  get client() {
+    return { names: [psqlProgram()], from: 'postgresql-client (postgresql)' };
+  },
   isServer: (words) => /^\S*(postgres|postmaster)(:|\s|$)/.test(words),
   // An "immediate" shutdown (PostgreSQL's documentation, "Shutting Down the Server"); TERM and INT wait for clients or checkpoints.
   hurry: 'QUIT',
@@ -30,10 +33,9 @@ export const postgresql: ServerKind = {
   // asks for the same "fast" shutdown; so does Red Hat's unit by itself.
   unitSettings: () => ['ExecStop=', 'KillMode=mixed', 'KillSignal=SIGINT'],
   listenSetting: 'listen_addresses in postgresql.conf',
-  // Debian's own unit starts all servers at boot. An administrator may have enabled this one by itself as well; the others are not ours.
-  bootUnits: (unit) => (hasClusters() && unit !== undefined ? [template, unit] : [unit ?? template]),
+  bootUnits,
   runningUnits: () => runningUnits((unit) => unit.startsWith(template), template),
-  find: (connection, context) => (hasClusters() ? findCluster(connection, context) : findSingle(context)),
+  find: (connection, context) => (hasClusters() ? findCluster(connection, context) : findByUnit(connection, context)),
   dataBelow,
   version,
   requireFittingVersion,
@@ -62,10 +64,20 @@ export function hasClusters(): boolean {
   return placesOf('postgresql').data === '';
 }
 
+function bootUnits(unit?: string): string[] {
+  // Debian's own unit starts all servers at boot. An administrator may have enabled this one by itself as well; the others are not ours.
+  if (hasClusters()) return unit === undefined ? [template] : [template, unit];
+  // The data of all PGDG versions is in the one directory that is shared.
+  return unit === undefined ? serverUnits() : [unit];
+}
+
 async function dataBelow(directory: string, deadline: Deadline): Promise<Server[]> {
-  const { data, shared } = placesOf('postgresql');
-  if (!hasClusters()) return [{ unit: template, data: `${directory}${data}` }];
-  const top = `${directory}${shared[0]}`;
+  if (!hasClusters()) {
+    const cfgloc = await readShared(directory, `${directory}${cfglocFile}`, deadline);
+    const { unit, data } = await chooseServer(parseConnection(cfgloc ?? '').port, deadline, directory);
+    return [{ unit, data: `${directory}${data}` }];
+  }
+  const top = `${directory}${placesOf('postgresql').shared[0]}`;
   const words = ['/usr/bin/find', top, '-mindepth', '3', '-maxdepth', '3', '-name', 'PG_VERSION'];
   const found = await programOnStorage(directory, words, deadline, storageLimitMs);
   return found.stdout.split('\n').flatMap((file) => {
@@ -96,17 +108,16 @@ async function findCluster({ port }: Connection, { unit, deadline }: DatabaseCon
   );
 }
 
-/** The one server; its unit may name another data directory than the usual one. */
-async function findSingle({ unit = template, deadline }: DatabaseContext): Promise<Server> {
-  const answer = await run('systemctl', ['show', '--property=Environment', `${unit}.service`], {
-    deadline,
-    timeoutMs: 5000,
-  });
-  const data = /(?:^|[= ])PGDATA=(\S+)/.exec(answer.stdout)?.[1];
-  return { unit, data: data ?? placesOf('postgresql').data };
+function findByUnit({ port }: Connection, { unit, deadline }: DatabaseContext): Promise<Server> {
+  return unit === undefined ? chooseServer(port, deadline) : serverOf(unit, deadline);
 }
 
-async function version(context: DatabaseContext): Promise<string | undefined> {
+async function version(context: DatabaseContext, expected?: string): Promise<string | undefined> {
+  const units = hasClusters() ? [] : serverUnits();
+  // With several installed, this node's own data does not say which one the shared data needs.
+  for (const unit of expected !== undefined && units.length > 1 ? units : []) {
+    if ((await installedVersion(unit, context)) === expected) return expected;
+  }
   const { unit } = await postgresql.find(parseConnection('Pg:'), context);
   return installedVersion(unit, context);
 }
@@ -150,10 +161,10 @@ async function ownLog({ data }: Server, deadline: Deadline): Promise<string> {
  */
 async function installedVersion(unit: string, { deadline }: DatabaseContext): Promise<string | undefined> {
   const ofCluster = /@([\d.]+)-/.exec(unit)?.[1];
-  if (ofCluster !== undefined) {
-    return existsSync(`/usr/lib/postgresql/${ofCluster}/bin/postgres`)
-      ? ofCluster
-      : `no server of version ${ofCluster}`;
+  const named = ofCluster ?? pgdgVersionOf(unit);
+  if (named !== undefined) {
+    const program = ofCluster ? `/usr/lib/postgresql/${named}/bin/postgres` : pgdgProgram(named, 'postgres');
+    return existsSync(program) ? named : `no server of version ${named}`;
   }
   const answer = await run('postgres', ['--version'], { deadline, timeoutMs: 5000 });
   return /\) (\d+)/.exec(answer.stdout)?.[1];
@@ -180,7 +191,7 @@ function query(question: string, connection: Connection, context: DatabaseContex
   const settings = `-c statement_timeout=${statementTimeoutMs} -c default_transaction_read_only=on`;
   const secret = `*:*:*:*:${password.replace(/[\\:]/g, '\\$&')}\n`;
   return withSecretFile(secret, (file) =>
-    run('psql', [...words, '-c', question], {
+    run(psqlProgram(), [...words, '-c', question], {
       deadline,
       timeoutMs: statementTimeoutMs + 1000,
       env: { PGPASSFILE: file, PGOPTIONS: settings, PGCONNECT_TIMEOUT: String(Math.ceil(statementTimeoutMs / 1000)) },

@@ -1,16 +1,16 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { readLocalFile } from '../host/files/localfile';
-import { failureCause, failureText, run } from '../host/programs/run';
+import { failureCause, failureText, isInstalled, run } from '../host/programs/run';
 import { unitProcesses } from '../host/programs/unitprocesses';
 import { restartUnit, startUnit } from '../host/programs/units';
 import type { Deadline } from '../ocf/deadline';
 import { Failure, messageOf } from '../ocf/failure';
 import { noLog } from '../ocf/log';
 import { type Connection, parseCfgloc, parseConnection, readCfgloc } from '../xcat/data/cfgloc';
-import { placesOf } from '../xcat/data/servers';
 import { fillTables } from './moving';
 import { hasClusters, postgresql } from './postgresql';
+import { pgdgProgram, pgdgVersionOf, pgdgVersions, psqlProgram } from './postgresql-servers';
 import {
   databaseName,
   type FileLocation,
@@ -69,9 +69,9 @@ function missing(): string[] {
   const program = hasClusters() ? '/usr/bin/pg_lsclusters' : '/usr/bin/postgres';
   const packages = hasClusters() ? 'postgresql' : 'postgresql-server';
   const problems: string[] = [];
-  if (!existsSync(program))
+  if (!existsSync(program) && (hasClusters() || pgdgVersions().length === 0))
     problems.push(`PostgreSQL is not installed (no ${program}): install the package ${packages}`);
-  if (!existsSync('/usr/bin/psql')) problems.push('psql is not installed: install the package postgresql-client');
+  if (!isInstalled(psqlProgram())) problems.push('psql is not installed: install the package postgresql-client');
   return problems;
 }
 
@@ -216,15 +216,22 @@ export function withAdmissions(text: string, dropped: readonly string[], added: 
 
 /** What the package leaves to the administrator on Red Hat's systems; everywhere else it is done. */
 async function initialize(deadline: Deadline): Promise<void> {
-  const { data } = placesOf('postgresql');
-  if (hasClusters() || existsSync(join(data, 'PG_VERSION'))) return;
-  const own = existsSync('/usr/bin/postgresql-setup');
-  const [program = '', ...args] = own
-    ? ['postgresql-setup', '--initdb']
-    : asPostgres('initdb', '--auth=ident', '-D', data);
+  if (hasClusters()) return;
+  const server = await localServer(deadline);
+  const { data } = server;
+  if (existsSync(join(data, 'PG_VERSION'))) return;
+  const [program = '', ...args] = initdbCommand(server);
   const result = await run(program, args, { deadline, timeoutMs: 120_000 });
   if (result.code === 0) return;
   throw new Failure('db-provision', `${data} cannot be made: ${failureCause(result)}`);
+}
+
+/** The package's own script where it has one, since that also sets the SELinux labels. */
+function initdbCommand({ unit, data }: Server): string[] {
+  const version = pgdgVersionOf(unit);
+  const script = version === undefined ? '/usr/bin/postgresql-setup' : pgdgProgram(version, `${unit}-setup`);
+  if (existsSync(script)) return [script, version === undefined ? '--initdb' : 'initdb'];
+  return asPostgres(version === undefined ? 'initdb' : pgdgProgram(version, 'initdb'), '--auth=ident', '-D', data);
 }
 
 /** Owned by its account, so that xCAT may make its tables: nobody else may from PostgreSQL 15 on. */
@@ -279,7 +286,7 @@ async function listenAt(listens: string | undefined, deadline: Deadline): Promis
 async function sql(statements: string, deadline: Deadline, database = 'postgres', stop?: AbortSignal): Promise<string> {
   const { port } = await xcatConnection(deadline);
   const flags = ['-X', '-w', '-q', '-A', '-t', '-v', 'ON_ERROR_STOP=1'];
-  const [program = '', ...args] = asPostgres('psql', ...flags, '-p', String(port), '-d', database);
+  const [program = '', ...args] = asPostgres(psqlProgram(), ...flags, '-p', String(port), '-d', database);
   return runStatements('PostgreSQL', (options) => run(program, args, options), statements, deadline, stop);
 }
 

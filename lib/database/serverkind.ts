@@ -56,7 +56,7 @@ export interface ServerKind {
   /** Units of it that run on this node now. */
   readonly runningUnits: () => readonly string[];
   /** The installed server's version, as far as its data depends on it. */
-  readonly version: (context: DatabaseContext) => Promise<string | undefined>;
+  readonly version: (context: DatabaseContext, expected?: string) => Promise<string | undefined>;
   /** The server that `connection` leads to. @throws Failure `db-no-server`. */
   readonly find: (connection: Connection, context: DatabaseContext) => Promise<Server>;
   /** The servers that this node would run on the data below a shared directory, attached or not. @throws Failure `storage-*`. */

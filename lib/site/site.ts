@@ -159,7 +159,7 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
     /** What is assumed of this distribution; undefined of one that is known. */
     assumptions: once(assumptions),
     missingOfXcat: once(async () => missingOfXcat((await settings())?.directory ?? '/')),
-    versions: ofXcat((database) => versionsHere(database, deadline, undefined)),
+    versions: ofXcat(async (database) => versionsHere(database, deadline, undefined, seen(await storage())?.records)),
     cfgloc: ofData(async (_, directory) => parseCfgloc(await cfglocText(directory, deadline))),
     databaseAnswer: ofXcat((database, directory) => databaseAnswer(database, directory, deadline)),
     /** Clients of the database without access; looked for where its server runs. */
@@ -206,10 +206,12 @@ export function setupQuestions(deadline: Deadline, request: Request) {
     /** An xcatd that is starting does not answer yet: then the node's record does. */
     versions: fact(async () => {
       const node = seen(await site.cluster())?.node;
+      const records = seen(await site.storage())?.records;
       return versionsHere(
         request.database,
         deadline,
-        seen(await site.storage())?.records.find((one) => one.node === node),
+        records?.find((one) => one.node === node),
+        records,
       );
     }),
     mounts: once(readMounts),

@@ -57,6 +57,7 @@ const searchPath =
 
 /** Whether this node has a program where programs are looked for. Starts nothing. */
 export function isInstalled(program: string): boolean {
+  if (program.startsWith('/')) return existsSync(program);
   return searchPath.split(':').some((directory) => existsSync(join(directory, program)));
 }
 

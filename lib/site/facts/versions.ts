@@ -9,17 +9,24 @@ import { databaseContext } from '../local-services';
 /** What has to be of the same version on all nodes. */
 export type Versions = Pick<NodeRecord, 'xcatVersion' | 'distribution' | 'databaseVersion'>;
 
-/** The versions on this node; for an xcatd that is starting, and does not answer yet, its `own` record does. @throws Error. */
+/**
+ * The versions on this node; for an xcatd that is starting, and does not answer yet, its `own` record does. `records`: those of all
+ * nodes that have joined. @throws Error.
+ */
 export async function versionsHere(
   database: DatabaseEngine,
   deadline: Deadline,
   own: NodeRecord | undefined,
+  records: readonly NodeRecord[] = [],
 ): Promise<Versions> {
   const version = (await xcatVersion(deadline)) ?? own?.xcatVersion;
   if (version === undefined) {
     throw new Error('lsxcatd -v reports no xCAT version: check that xCAT works on this node');
   }
-  const databaseVersion = await databaseFor(database).version({ ...databaseContext(), deadline });
+  const databaseVersion = await databaseFor(database).version(
+    { ...databaseContext(), deadline },
+    records[0]?.databaseVersion,
+  );
   return {
     xcatVersion: version,
     distribution: distributionName(),

@@ -119,7 +119,7 @@ export function conflicts(cib: Cib, database: keyof typeof databaseTypes, nodes:
   const types: readonly string[] = ['xcatd', ...databaseTypes[database]];
   return primitives(cib)
     .filter((resource) => nodes.some((node) => !isBarred(cib, resource, node)))
-    .filter(({ attributes: { type = '' } }) => types.includes(type.replace(/@.*/, '')))
+    .filter(({ attributes: { type = '' } }) => types.includes(type.replace(/(@.*|-\d[\d.]*)?(\.service)?$/, '')))
     .map(({ attributes: { id = '', type } }) =>
       problem(
         `the cluster runs ${type} already, as its resource ${id}, and would start it again while its data is copied`,
