@@ -1,4 +1,5 @@
 import { uptimeSeconds } from '../host/clock';
+import { trimSlash } from '../host/files/paths';
 import { beganAt, findProcesses } from '../host/programs/processes';
 import { type CommandResult, failureCause, failureText, type RunOptions, run } from '../host/programs/run';
 import { onStorage, rememberStuckChild } from '../host/storage/storage';
@@ -6,6 +7,7 @@ import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { attachedSet } from './data/attached';
 import { storageLimitMs } from './data/manifest';
+import { clientEnvironment, defaultXcatdPort } from './port';
 
 const commandLimitMs = 15_000;
 
@@ -20,7 +22,8 @@ export async function xcat(command: string, args: readonly string[], options: Ru
     const request = { op: 'kinds', paths: [directory] } as const;
     await onStorage(directory, request, options.deadline ?? Deadline.in(storageLimitMs), storageLimitMs);
   }
-  const result = await run(command, args, { timeoutMs: commandLimitMs, ...options });
+  const env = { ...clientEnvironment(), ...options.env };
+  const result = await run(command, args, { timeoutMs: commandLimitMs, ...options, env });
   if (directory !== undefined && result.survivor !== undefined) rememberStuckChild(directory, result.survivor);
   return result;
 }
@@ -184,15 +187,27 @@ export interface Site {
   readonly installPort: number;
   /** Where nodes ask the web server; 80 unless given. */
   readonly httpPort?: number | undefined;
+  /** site.installdir, tftpdir and xcatconfdir, where they are set. */
+  readonly installDirectory?: string | undefined;
+  readonly tftpDirectory?: string | undefined;
+  readonly configDirectory?: string | undefined;
+  /** site.bindconf, and site.binddir and bindzones. */
+  readonly bindConfig?: string | undefined;
+  readonly zoneDirectories?: readonly string[];
 }
 
 /** Before anybody knows, with xCAT's usual ports. */
-export const unknownSite: Site = { master: '', xcatdPort: 3001, installPort: 3002 };
+export const unknownSite: Site = { master: '', xcatdPort: defaultXcatdPort, installPort: 3002 };
 
 /** @throws as readTable. */
 export async function readSite(deadline: Deadline): Promise<Site> {
-  const rows = await readTable('site', deadline);
-  const values = new Map(rows.map((row) => [row.key ?? '', row.value ?? '']));
+  return siteOf(await readTable('site', deadline));
+}
+
+/** The settings in the rows of the site table. */
+export function siteOf(rows: readonly Row[]): Site {
+  const values = new Map(rows.filter(isEnabled).map((row) => [row.key ?? '', row.value ?? '']));
+  const path = (key: string) => (values.get(key)?.startsWith('/') ? trimSlash(values.get(key) ?? '') : undefined);
   return {
     master: values.get('master') ?? '',
     domain: values.get('domain') || undefined,
@@ -202,7 +217,17 @@ export async function readSite(deadline: Deadline): Promise<Site> {
     xcatdPort: Number(values.get('xcatdport') || unknownSite.xcatdPort),
     installPort: Number(values.get('xcatiport') || unknownSite.installPort),
     httpPort: Number(values.get('httpport') || 0) || undefined,
+    installDirectory: path('installdir'),
+    tftpDirectory: path('tftpdir'),
+    configDirectory: path('xcatconfdir'),
+    bindConfig: path('bindconf'),
+    zoneDirectories: [...new Set(['binddir', 'bindzones'].flatMap((key) => path(key) ?? []))],
   };
+}
+
+/** xCAT ignores a row whose column `disable` is set. */
+export function isEnabled({ disable = '' }: Row): boolean {
+  return /^(0|no)?$/i.test(disable);
 }
 
 /** Whether a site attribute is true in Perl's sense. */
@@ -222,7 +247,7 @@ export async function definedNodes(deadline: Deadline): Promise<string[]> {
 /** The names of xCAT's service nodes, whose own xcatd works on the management node's database. @throws as readTable. */
 export async function serviceNodes(deadline: Deadline): Promise<string[]> {
   const rows = await readTable('servicenode', deadline);
-  const named = rows.flatMap(({ node, disable = '' }) => (node && /^(0|no)?$/i.test(disable) ? [node] : []));
+  const named = rows.filter(isEnabled).flatMap(({ node }) => node || []);
   if (named.length === 0) return [];
   // Groups too: what remains is names.
   const answer = await xcat('nodels', [named.join(',')], { deadline });

@@ -6,6 +6,8 @@ import { namedInterfaces } from '../../xcat/differences';
 import { dropNames, saveFirstNames } from '../../xcat/rolestate/rolenames';
 import { roleStateIn } from '../../xcat/rolestate/rolestate';
 import { dropRootKeys, saveRootKeys } from '../../xcat/rolestate/rootkeys';
+import { dropSavedSite, saveFirstSite } from '../../xcat/rolestate/saved-site';
+import { noteFirstOwners } from '../../xcat/services/servicedata';
 import { addTrust, missingTrust, untrusted } from '../../xcat/tables';
 import { Finding, isActiveHere, type SetupContext, type Step } from '../step';
 
@@ -40,13 +42,17 @@ export const policy: Step<{ readonly directory: string }> = {
     if (origin) await writeOrigin(directory, { ...origin, interfaces }, deadline);
     // For the first management node, which need not be this node.
     const roleState = roleStateIn(directory, deadline);
-    await saveFirstNames(await readSite(deadline), roleState);
+    const site = await readSite(deadline);
+    await saveFirstSite(site, roleState);
+    await noteFirstOwners(roleState);
+    await saveFirstNames(site, roleState);
     await saveRootKeys(roleState);
   },
 
   /** The rules are in the copy; root's key is not. */
   async undo({ memo: { directory } }) {
     const roleState = roleStateIn(directory, Deadline.in(limitMs));
+    await dropSavedSite(roleState);
     await dropNames(roleState);
     await dropRootKeys(roleState);
   },

@@ -26,6 +26,7 @@ import { localSet } from '../../xcat/data/manifest';
 import { keepNames } from '../../xcat/rolestate/rolenames';
 import { roleStateIn } from '../../xcat/rolestate/rolestate';
 import { keepRootKeys } from '../../xcat/rolestate/rootkeys';
+import { readSavedSite } from '../../xcat/rolestate/saved-site';
 import { catalogue, madeFiles, serviceNames } from '../../xcat/services/catalogue';
 import { type Chosen, chooseServices, roleOwnedUnits, withChosenDhcp } from '../../xcat/services/chosen';
 import { isPlain, type PlainService, startService } from '../../xcat/services/start';
@@ -91,7 +92,8 @@ export const services: Step<ServicesMemo> = {
     const owned = memo?.owned ?? ownedUnitsNow();
     const keeps = memo?.keeps ?? isToKeep(context);
     await note({ enabled, running, idle, owned, keeps });
-    if (keeps) await keepFiles(madeFiles());
+    const roleState = roleStateIn(context.directory, Deadline.in(limitMs));
+    if (keeps) await keepFiles(madeFiles(await readSavedSite(roleState)));
     if (!isActiveHere(context)) await stopServices(context.database, progress);
     // Now and at each boot: a reload of systemd would slow down a takeover.
     await takeOverUnits(roleOwnedUnits(), Deadline.in(limitMs));
@@ -236,7 +238,9 @@ export function unitsBefore(context: RemovalContext): Required<Omit<ServicesMemo
   const enabled = new Set(services?.enabled);
   // xCAT stays on this node, with a database server that may never have started at boot here.
   if (takesData && (enabled.has(xcatdUnit) || knownProgress(set)?.services !== undefined)) {
-    for (const unit of [...databaseFor(context.database).bootUnits(), xcatdUnit]) enabled.add(unit);
+    const servers = databaseFor(context.database).bootUnits();
+    // Of several installed versions, the one that xCAT uses.
+    for (const unit of [...(servers.length > 1 ? servers.filter(runs) : servers), xcatdUnit]) enabled.add(unit);
   }
   return { enabled: [...enabled], running: [...running], idle: takesData ? [] : (services?.idle ?? []) };
 }

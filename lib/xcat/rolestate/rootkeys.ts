@@ -5,11 +5,12 @@ import type { Log } from '../../ocf/log';
 import { attachedSet, standingAttachments } from '../data/attached';
 import { readShared } from '../data/manifest';
 import type { RoleState } from './rolestate';
+import { readSavedSite } from './saved-site';
 
 const directory = '/root/.ssh';
 const keyNames = ['id_rsa', 'id_ecdsa', 'id_ed25519'] as const;
 /** The keys that compute nodes let in as root; xcatconfig puts there the one of the node that it runs on. */
-const authorizedKeys = '/install/postscripts/_ssh/authorized_keys';
+const authorizedKeys = 'postscripts/_ssh/authorized_keys';
 const savedName = 'root-keys';
 /** Keys that compute nodes do not let in yet. */
 const comingName = 'root-keys-coming';
@@ -48,7 +49,9 @@ export async function restoreRootKeys(roleState: RoleState, log: Log): Promise<v
     for (const name of standIns) log.info(`${join(directory, name)} is the management node's now`);
   await saveRootKeys(roleState);
   if (!keyNames.map(pairHere).some((pair) => pair && admits(pair))) {
-    log.warning(`none of root's ssh keys is in ${authorizedKeys}: this node cannot log in to compute nodes`);
+    log.warning(
+      `none of root's ssh keys is in ${authorizedKeys} of site.installdir: this node cannot log in to compute nodes`,
+    );
   }
 }
 
@@ -101,9 +104,14 @@ export async function keepRootKeys(roleState: RoleState, log: Log): Promise<stri
 }
 
 /** Whether a key is among those that compute nodes let in. */
-async function admission({ deadline }: RoleState): Promise<(pair: KeyPair) => boolean> {
-  const text = await readShared(attachedSet()?.directory ?? '/install', authorizedKeys, deadline);
-  const words = new Set((text ?? '').split('\n').flatMap((line) => line.trim().split(/\s+/)));
+async function admission(roleState: RoleState): Promise<(pair: KeyPair) => boolean> {
+  const { installDirectory = '/install' } = await readSavedSite(roleState);
+  const words = new Set<string>();
+  // xcatconfig writes below /install unless told otherwise, whatever the site table says.
+  for (const top of new Set(['/install', installDirectory])) {
+    const text = await readShared(attachedSet()?.directory ?? top, join(top, authorizedKeys), roleState.deadline);
+    for (const word of text?.split(/\s+/) ?? []) words.add(word);
+  }
   // The key proper: what stands before and behind it (options, type, a comment) may differ.
   const keyOf = (pair: KeyPair) => pair.public.trim().split(/\s+/)[1] ?? '';
   return (pair) => keyOf(pair) !== '' && words.has(keyOf(pair));

@@ -1,3 +1,4 @@
+import type { Site } from '../client';
 import { conserver, goconserver } from './consoles';
 import { dhcpd } from './dhcpd';
 import { http } from './http';
@@ -31,8 +32,9 @@ export function roleUnits(): string[] {
 }
 
 /** All files of a host that xCAT's commands write for its services while it is the management node, and what they put aside. */
-export function madeFiles(): string[] {
-  const written = Object.values(catalogue).flatMap(({ making }) => making?.writes ?? []);
+export function madeFiles({ bindConfig }: Pick<Site, 'bindConfig'> = {}): string[] {
+  const usual = Object.values(catalogue).flatMap(({ making }) => making?.writes ?? []);
+  const written = [...new Set([...usual, ...(bindConfig === undefined ? [] : [bindConfig])])];
   return [...written.flatMap((path) => [path, `${path}.xcatbak`]), '/etc/hosts.xcatbak'];
 }
 

@@ -4,6 +4,7 @@ import { sameNetwork } from '../../host/network/ipaddress';
 import { onStorage, programOnStorage } from '../../host/storage/storage';
 import { readNodeRecord, readShared, storageLimitMs } from '../data/manifest';
 import type { RoleState } from '../rolestate/rolestate';
+import { readSavedSite } from '../rolestate/saved-site';
 import type { ServiceData } from './service';
 
 // xCAT names the first address of its own node as boot, log and time server and as gateway, unless its tables say otherwise, and that is
@@ -29,11 +30,13 @@ export async function discoveryFiles(
   { discovery = [] }: ServiceData,
   master: string,
   servers: ReadonlyMap<string, string>,
-  { directory, deadline }: RoleState,
+  roleState: RoleState,
 ): Promise<string[]> {
+  const { directory, deadline } = roleState;
   const elsewhere = [...servers].flatMap(([gone, here]) => (here === master ? [] : ['-e', `xcatd=${gone}:`]));
   if (elsewhere.length === 0 || discovery.length === 0) return [];
-  const places = discovery.map((path) => `${directory}${path}`);
+  const { tftpDirectory = '/tftpboot' } = await readSavedSite(roleState);
+  const places = discovery.map((path) => `${directory}${tftpDirectory}${path.replace(/^\/tftpboot/, '')}`);
   // Called after networks: beside them, thousands of nodes may have files of their own.
   const ofNetworks = ['-regextype', 'posix-extended', '-regex', '.*/([0-9.]+_[0-9]+(\\.\\w+)?|[0-9A-Fa-f]{1,7})'];
   const search = ['-exec', '/bin/grep', '--files-with-matches', '--fixed-strings', ...elsewhere, '{}', '+'];

@@ -3,6 +3,7 @@ import { corosyncNodes } from '../../host/corosync';
 import { type ListeningPorts, listeningPorts } from '../../host/network/ports';
 import { takesConnections } from '../../host/network/talk';
 import { commandLine, isSuspended, openFiles } from '../../host/programs/processes';
+import { run } from '../../host/programs/run';
 import { unitProcesses } from '../../host/programs/unitprocesses';
 import { changingUnits } from '../../host/programs/units';
 import { programOnStorage } from '../../host/storage/storage';
@@ -15,6 +16,7 @@ import { predatesSharedData } from '../data/attached';
 import { engineOf } from '../data/cfgloc';
 import { configurationDirectory } from '../data/layout';
 import { storageLimitMs } from '../data/manifest';
+import { differsFromSaved } from '../rolestate/saved-site';
 import { catalogue, type ServiceName } from './catalogue';
 import type { AskedServices, Chosen } from './chosen';
 import { isStarting, type Running } from './running';
@@ -88,7 +90,12 @@ async function answerProblem({ site, ...expected }: Watched, limit: Deadline): P
   const wrongData = await wrongDataProblem(deadline);
   if (wrongData) return wrongData;
   // In parallel: on a busy xcatd each request waits.
-  const [inUse, { master }] = await Promise.all([databaseInUse(deadline), readSite(deadline)]);
+  const [inUse, told] = await Promise.all([databaseInUse(deadline), readSite(deadline)]);
+  const { master } = told;
+  // The next node starts on the saved settings, and no watched file changes with a table.
+  if (differsFromSaved({ ...told, master: site.master })) {
+    await run('systemctl', ['start', '--no-block', 'xcatha-carry.service'], { deadline, timeoutMs: 5000 });
+  }
   const problem = databaseProblem(inUse, expected);
   if (problem || master === site.master) return problem;
   const text = `site.master is ${master}, but the virtual address is ${site.master}`;

@@ -1,6 +1,7 @@
 import { hostname } from 'node:os';
 import { replaceFile } from '../../host/files/atomicfile';
 import { readLocalFile } from '../../host/files/localfile';
+import { isBelow } from '../../host/files/paths';
 import { isHostnameFixed } from '../../host/names/hostname';
 import { askNameServer } from '../../host/network/talk';
 import { run } from '../../host/programs/run';
@@ -8,9 +9,11 @@ import { restartUnit } from '../../host/programs/units';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import type { Site } from '../client';
+import { standingAttachments } from '../data/attached';
 import { isOfXcat, runBy, type Service } from './service';
 
 const configurations = ['/etc/named.conf', '/etc/bind/named.conf'];
+const files = ['/etc/named.conf'];
 const answerLimitMs = 8000;
 /** How long to wait at most for the zones to load, ms. */
 const loadingMs = 2000;
@@ -26,12 +29,17 @@ export const named: Service = {
     // The first is the configuration; the zones are where makedns looks for a place (docs/xcat.md, section 5). The last ones are where
     // Red Hat and SUSE keep what it includes (site.namedincludes).
     directories: ['/etc/bind', '/var/named', '/var/lib/named', '/var/lib/bind', '/etc/named', '/etc/named.d'],
-    files: ['/etc/named.conf'],
+    files,
     // With site.dnsinterfaces, xCAT writes the addresses of its own node there. Other lists of hosts are an administrator's.
     namesNode: configurations,
     serversIn: /\blisten-on \{[^}]*\}/g,
     accounts: ['bind', 'named'],
   },
+  dataAt: (site) => ({
+    siteDirectories: site.zoneDirectories ?? [],
+    files: [...files, ...unsharedBindConfig(site)],
+    namesNode: configurationsAt(site),
+  }),
   making: {
     writes: configurations,
     before: [['makedns', '-n']],
@@ -40,7 +48,7 @@ export const named: Service = {
       await listenAt(site, deadline);
       await nameZoneServer(deadline, site);
     },
-    isMade: () => configurations.some((path) => isOfXcat(readLocalFile(path) ?? '')),
+    isMade: (site) => configurationsAt(site).some((path) => isOfXcat(readLocalFile(path) ?? '')),
     impossible: ({ domain }) =>
       domain === undefined ? 'site.domain is not set, so makedns has nothing to generate' : undefined,
     // makedns fails on a single invalid name in /etc/hosts, which must not stop the management node.
@@ -51,12 +59,24 @@ export const named: Service = {
   ask: answerProblem,
 };
 
+/** The files that makedns may have written. */
+function configurationsAt({ bindConfig }: Site): string[] {
+  return bindConfig === undefined ? configurations : [bindConfig];
+}
+
+/** The file that site.bindconf names, if it would not move with the management node otherwise. */
+export function unsharedBindConfig({ bindConfig }: Site): string[] {
+  const shared = [...files, ...(named.data?.directories ?? []), ...standingAttachments().map(({ path }) => path)];
+  return bindConfig === undefined || isBelow(bindConfig, shared) ? [] : [bindConfig];
+}
+
 /**
  * With site.dnsinterfaces, the configuration lists the addresses that the node had when xCAT made it. makedns renews the list, and first
  * sends its changes to the address that is not in it yet.
  */
-async function listenAt({ master }: Site, deadline: Deadline): Promise<void> {
-  for (const path of configurations) {
+async function listenAt(site: Site, deadline: Deadline): Promise<void> {
+  const { master } = site;
+  for (const path of configurationsAt(site)) {
     const text = readLocalFile(path) ?? '';
     const [list] = /\blisten-on \{[^}]*\}/.exec(text) ?? [];
     if (list === undefined || !isOfXcat(text) || list.includes(`\t${master};`)) continue;
@@ -69,8 +89,12 @@ async function listenAt({ master }: Site, deadline: Deadline): Promise<void> {
  * makedns sends its changes to the name server that a zone itself names (docs/xcat.md, section 5). Zones made under the virtual address
  * name the management node that is gone: here they get this node's name instead, and keep their dynamic updates. Never throws.
  */
-async function nameZoneServer(deadline: Deadline, { master, domain = '' }: Site): Promise<void> {
-  const text = configurations.map((path) => readLocalFile(path) ?? '').find(isOfXcat) ?? '';
+async function nameZoneServer(deadline: Deadline, site: Site): Promise<void> {
+  const { master, domain = '' } = site;
+  const text =
+    configurationsAt(site)
+      .map((path) => readLocalFile(path) ?? '')
+      .find(isOfXcat) ?? '';
   // Before xCAT 2.18 its name has no quotes, and since then site.dhcpomapikeyname can change it.
   const [, key = 'xcat_key'] = /\ballow-update \{\s*key "?([\w.-]+)"?;/.exec(text) ?? [];
   const keys = text.matchAll(/^key "?([\w.-]+)"? \{\s*algorithm ([\w-]+);\s*secret "([^"]+)"/gm);

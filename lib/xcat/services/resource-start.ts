@@ -1,13 +1,14 @@
 import { takeOverUnits } from '../../host/programs/ownedunits';
 import { identify } from '../../host/programs/processes';
 import { unitProcesses } from '../../host/programs/unitprocesses';
-import { disableAtBoot, startTrigger } from '../../host/programs/units';
+import { disableAtBoot } from '../../host/programs/units';
 import type { ActionContext } from '../../ocf/agent';
 import { Failure, messageOf } from '../../ocf/failure';
 import { readSite, type Site, unknownSite } from '../client';
 import { restoreNames } from '../rolestate/rolenames';
 import { openRoleState, type RoleState, restore } from '../rolestate/rolestate';
 import { restoreRootKeys } from '../rolestate/rootkeys';
+import { readSavedSite, saveSite } from '../rolestate/saved-site';
 import { catalogue, roleUnits, type ServiceName, unitsOf } from './catalogue';
 import {
   type AskedServices,
@@ -27,7 +28,7 @@ import { nfsRuns } from './nfs';
 import { recordServices } from './reports';
 import { isSiteTold, learnSite, note, noteStarted, type Running, recallRunning, running } from './running';
 import { type ServiceContext, serviceContext } from './runservice';
-import { saveTrigger } from './save-state';
+import { watchForChanges } from './save-state';
 import { keepFormer, restoreServiceData } from './servicedata';
 import {
   correctDhcp,
@@ -60,11 +61,10 @@ export async function prepareStart(options: ServiceOptions, context: ActionConte
   const { deadline, log, instance } = context;
   const roleState = await openRoleState(context.node, deadline);
   const known = running.recall(instance);
-  const [savedSite, record] = await Promise.all([
-    known?.site ?? roleState?.read('site'),
+  const [saved, record] = await Promise.all([
+    known?.site ?? readSavedSite(roleState),
     roleState && readServiceRecord(instance, roleState),
   ]);
-  const saved: Site = { ...unknownSite, ...(savedSite as Partial<Site> | undefined) };
   const asked = askedOf(options, context, record?.asked);
   const runsXcatd = asked.names.includes('xcatd');
   const site = runsXcatd ? saved : ((await currentSite(saved, context)) ?? saved);
@@ -228,16 +228,19 @@ async function startXcatdAndConsoles(restored: Promise<void>, startup: Startup):
     consoles ??= restored.then(() => startAll(consolesOf(instance), startup));
     consoles.catch(() => undefined);
   };
-  const [{ site: told, databaseHost }] = await Promise.all([startXcatd(options.database, retry, startConsoles), keys]);
+  const [{ site: told, databaseHost }] = await Promise.all([
+    startXcatd(options.database, startup.site, retry, startConsoles),
+    keys,
+  ]);
   const { site, hasWrongMaster } = await learnSite(told, context);
   note(instance, () => ({ databaseHost }));
-  await roleState?.write('site', site);
+  if (roleState) await saveSite(site, roleState);
   const makehosts = hasWrongMaster ? 'never' : options.regenerate;
   const { settled = false } = running.recall(instance) ?? {};
   const names = restoreNames(site, makehosts, settled, roleState, deadline);
   const [namesRestored] = await Promise.all([restore('names in /etc/hosts', names, warnings), consoles]);
   note(instance, () => ({ settled: namesRestored, lacking: warnings }));
-  if (roleState) await startTrigger(saveTrigger, deadline);
+  if (roleState) await watchForChanges(site, deadline);
 }
 
 function consolesOf(instance: string): PlainService[] {

@@ -9,6 +9,7 @@ import type { ActionContext } from '../../ocf/agent';
 import type { Site } from '../client';
 import { attachedSet } from '../data/attached';
 import { readNodeRecord } from '../data/manifest';
+import { forgetSavedSite } from '../rolestate/saved-site';
 import type { ServiceName } from './catalogue';
 import type { AskedServices, Chosen, Expected } from './chosen';
 
@@ -96,6 +97,7 @@ export function isSiteTold(): boolean {
 
 export function forgetSite(): void {
   forget(siteMemory);
+  forgetSavedSite();
 }
 
 /** What a resource runs here, with the site as xcatd has told of it since. */

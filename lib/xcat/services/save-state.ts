@@ -1,3 +1,5 @@
+import { run } from '../../host/programs/run';
+import { startTrigger } from '../../host/programs/units';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
@@ -6,8 +8,10 @@ import { hasNewLines, noteNodes } from '../rolestate/nodelines';
 import { saveNames } from '../rolestate/rolenames';
 import { openRoleState, type RoleState } from '../rolestate/rolestate';
 import { saveComingRootKeys, saveRootKeys } from '../rolestate/rootkeys';
+import { saveSite } from '../rolestate/saved-site';
 import { serviceNamesOf } from './chosen';
 import { renewConserver, saveConsoleServer } from './consoles';
+import { unsharedBindConfig } from './named';
 import { recallRunning, running } from './running';
 import { saveServiceFiles } from './servicedata';
 
@@ -16,6 +20,19 @@ export const saveTrigger = 'xcatha-carry.path';
 const saveLimitMs = 100_000;
 /** How long a stop waits for xCAT's list of nodes, ms. */
 const nodesLimitMs = 5000;
+
+/** Starts the trigger. A file that site.bindconf names gets a transient one: a drop-in would need a reload of systemd. Never throws. */
+export async function watchForChanges(site: Site, deadline: Deadline): Promise<void> {
+  await startTrigger(saveTrigger, deadline);
+  for (const file of unsharedBindConfig(site)) {
+    const properties = [`PathChanged=${file}`, `PartOf=${saveTrigger}`].map((one) => `--path-property=${one}`);
+    const command = ['systemctl', 'start', 'xcatha-carry.service'];
+    await run('systemd-run', ['--unit=xcatha-carry-bindconf', '--collect', ...properties, ...command], {
+      deadline,
+      timeoutMs: 5000,
+    });
+  }
+}
 
 /** Saves files of the role state that have changed, for the next node. Run by xcatha-carry.service. Returns the exit code. */
 export async function saveChanges(): Promise<number> {
@@ -26,7 +43,7 @@ export async function saveChanges(): Promise<number> {
   if (!known || !roleState) return 0;
   await saveNames(known.site, roleState);
   const site = await readSite(deadline).catch(() => undefined);
-  if (site) await roleState.write('site', { ...site, master: known.site.master });
+  if (site) await saveSite({ ...site, master: known.site.master }, roleState);
   const names = running.all().flatMap(({ services, idle = [] }) => [...serviceNamesOf(services), ...idle]);
   await saveServiceFiles(names, roleState);
   await saveConsoleServer(roleState);

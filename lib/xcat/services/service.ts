@@ -41,6 +41,8 @@ export interface Service {
   readonly politeMs?: number;
   /** Its data, which moves with the management node. */
   readonly data?: ServiceData;
+  /** What the site table changes in that. */
+  readonly dataAt?: (site: Site) => Partial<Omit<ServiceData, 'directories'>>;
   /** How xCAT makes its configuration from its tables. */
   readonly making?: Making;
   /** What says that other hosts provide it, if so: it is not started, whatever configuration there is. */
@@ -61,7 +63,9 @@ export interface Service {
 export interface ServiceData {
   /** Directories in which it may write at any time. They lie on the shared data while it runs, under their own names. */
   readonly directories: readonly string[];
-  /** Those of them whose files nobody flushes to the disk. So the kernel does, at each write. */
+  /** Further directories, which the site table names. The set-up shares them, and xcat-shareddata attaches them. */
+  readonly siteDirectories?: readonly string[];
+  /** Those of `directories` whose files nobody flushes to the disk. So the kernel does, at each write. */
   readonly unflushed?: readonly string[];
   /** Those of them that systemd makes when it first starts a unit (StateDirectory), by the unit. */
   readonly madeByUnit?: Readonly<Record<string, string>>;
@@ -88,7 +92,7 @@ export interface Making {
   /** What they need first. */
   readonly beforeRenewal?: (deadline: Deadline, site: Site) => Promise<void>;
   /** Whether xCAT has made the present configuration: any other is not renewed. */
-  readonly isMade?: () => boolean;
+  readonly isMade?: (site: Site) => boolean;
   /** Those that need the running unit. */
   readonly after?: readonly (readonly string[])[];
   /** Why it cannot be made, so that there is nothing for the service to do. */

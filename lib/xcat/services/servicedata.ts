@@ -1,5 +1,5 @@
-import { existsSync, mkdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { chownSync, existsSync, mkdirSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { type Accounts, localAccounts } from '../../host/accounts';
 import { endOfLinks, replaceFile } from '../../host/files/atomicfile';
 import { readLocalFile } from '../../host/files/localfile';
@@ -15,7 +15,8 @@ import type { Log } from '../../ocf/log';
 import { attachmentsOf, recordsDirectory } from '../data/layout';
 import { readShared, storageLimitMs } from '../data/manifest';
 import type { RoleState } from '../rolestate/rolestate';
-import { catalogue, type ServiceName } from './catalogue';
+import { readSavedSite } from '../rolestate/saved-site';
+import { catalogue, type ServiceName, serviceNames } from './catalogue';
 import type { Chosen } from './chosen';
 import { discoveryFiles, exchangeServers, serversFor, withServers } from './formerservers';
 import { note, running } from './running';
@@ -34,6 +35,12 @@ interface Note {
   readonly accounts?: Accounts;
   /** The texts of single files, by path. */
   readonly files?: Readonly<Record<string, string>>;
+}
+
+/** The data of a service, where the site table has it. @throws Failure `storage-*`. */
+async function dataOf(name: ServiceName, roleState: RoleState): Promise<ServiceData | undefined> {
+  const { data, dataAt } = catalogue[name];
+  return data && { ...data, ...dataAt?.(await readSavedSite(roleState)) };
 }
 
 /**
@@ -100,14 +107,16 @@ async function restoreOne(
   log: Log,
 ): Promise<boolean> {
   const { directory, deadline } = roleState;
-  const { data, making } = catalogue[service.name];
+  const { making } = catalogue[service.name];
+  const data = await dataOf(service.name, roleState);
   if (!data) return true;
   const note = await readNote(roleState, service.name);
   const places = placesOf([service], directory).filter((place) => attachmentState(place) !== 'attached');
   const absent = await sharedAs('absent', places, directory, deadline);
   for (const place of absent) await copyIn(place, directory, deadline);
   const accounts = accountsOf(data);
-  const sources = places.filter((place) => !absent.includes(place)).map(({ source }) => source);
+  const ofSite = await sharedAs('directory', attachmentsOf(directory, data.siteDirectories ?? []), directory, deadline);
+  const sources = [...places.filter((place) => !absent.includes(place)), ...ofSite].map(({ source }) => source);
   if (sources.length > 0) await giveTo(accounts, note.accounts, sources, roleState, log);
   const unflushed = places.filter(({ source }) => data.unflushed?.some((path) => source === `${directory}${path}`));
   if (unflushed.length > 0) {
@@ -125,17 +134,37 @@ async function restoreOne(
   const servers = namesNode.length > 0 ? await formerServers() : new Map();
   for (const [path, saved] of fits ? Object.entries(note.files ?? {}) : []) {
     const text = withServers(saved, servers, serversIn);
-    if (readLocalFile(path) !== text) await replaceFile(path, text, 0o640);
+    if (readLocalFile(path) !== text) await restoreFile(path, text, accounts);
   }
-  const shared = namesNode.filter((path) => directories.some((top) => path.startsWith(`${top}/`)));
+  const shared = namesNode.filter((path) => isBelow(path, [...directories, ...(data.siteDirectories ?? [])]));
   for (const path of fits && servers.size > 0 ? shared : []) {
     await exchangeServers(`${directory}${path}`, servers, roleState, serversIn);
   }
+  // makedns does not create the directory of its configuration.
+  for (const path of data.files ?? [])
+    if (namesNode.includes(path)) mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
   for (const path of await discoveryFiles(data, master, servers, roleState)) {
     await exchangeServers(path, servers, roleState);
   }
   await writeNote(roleState, service.name, note, { ...note, accounts });
   return fits;
+}
+
+/** A file that is new on this node goes to the service's group, which has to read it. */
+async function restoreFile(path: string, text: string, { groups }: Accounts): Promise<void> {
+  const isNew = !existsSync(path);
+  if (isNew) mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
+  await replaceFile(path, text, 0o640);
+  const [group] = Object.values(groups);
+  if (isNew && group !== undefined) chownSync(path, 0, group);
+}
+
+/** Notes whose files are in the directories that the site table names, for a first start on another node. @throws Failure `storage-*`. */
+export async function noteFirstOwners(roleState: RoleState): Promise<void> {
+  for (const name of serviceNames) {
+    const data = await dataOf(name, roleState);
+    if (data?.siteDirectories?.length) await writeNote(roleState, name, {}, { accounts: accountsOf(data) });
+  }
 }
 
 /** The directories of services that are on a shared directory and that this node has too: a removal copies them back with the data. @throws Failure `storage-*`. */
@@ -165,12 +194,16 @@ async function sharedAs(
 export async function keepFormer(
   { name }: Chosen,
   attached: readonly Attachment[],
-  { directory, deadline }: RoleState,
+  roleState: RoleState,
 ): Promise<string | undefined> {
-  const { directories = [], files } = catalogue[name].data ?? {};
+  const { directory, deadline } = roleState;
+  const { directories = [], files = [], siteDirectories = [] } = (await dataOf(name, roleState)) ?? {};
   const isOwn = ({ source }: Attachment) => directories.some((path) => source === `${directory}${path}`);
   const own = attached.filter(isOwn).map(({ path }) => path);
-  const former = [...own, ...here(files)];
+  const former = [
+    ...own,
+    ...here([...files, ...siteDirectories.filter((path) => !isBelow(path, own)).map((path) => `${path}/`)]),
+  ];
   if (former.length === 0) return undefined;
   const time = new Date().toISOString().replace(/[:.]/g, '-');
   const kept = join(recordsDirectory(directory), 'kept', `${name}-${time}`);
@@ -188,7 +221,7 @@ async function workOn(directory: string, words: string[], deadline: Deadline, pl
 
 /** Notes that xCAT has made the configuration of a service for this node. @throws Failure `storage-*`. */
 export async function noteMade(service: Chosen, roleState: RoleState): Promise<void> {
-  const { data } = catalogue[service.name];
+  const data = await dataOf(service.name, roleState);
   if (!data) return;
   const { directory, deadline } = roleState;
   const texts = await Promise.all(here(data.namesNode).map((path) => readShared(directory, path, deadline)));
@@ -207,7 +240,7 @@ export async function configuredUnit(name: ServiceName, roleState: RoleState): P
 /** Saves single configuration files of services, where xCAT has made them. @throws Failure `storage-*`; system errors. */
 export async function saveServiceFiles(names: readonly ServiceName[], roleState: RoleState): Promise<void> {
   for (const name of names) {
-    const { data } = catalogue[name];
+    const data = await dataOf(name, roleState);
     if (!data || here(data.files).length === 0) continue;
     const note = await readNote(roleState, name);
     if (note.madeFor !== undefined) await writeNote(roleState, name, note, { ...note, files: filesOf(data) });

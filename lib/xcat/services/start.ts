@@ -7,7 +7,7 @@ import { restartUnit, startUnit, stopUnit } from '../../host/programs/units';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { attempt, Failure, messageOf } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
-import { type DatabaseInUse, databaseInUse, make, readSite, type Site, unknownSite } from '../client';
+import { type DatabaseInUse, databaseInUse, make, readSite, type Site } from '../client';
 import { predatesSharedData } from '../data/attached';
 import { parseCfgloc, readCfgloc } from '../data/cfgloc';
 import type { RoleState } from '../rolestate/rolestate';
@@ -115,7 +115,7 @@ async function bringUp(
   if (basis === 'renewed' && making?.renewal) {
     if (unitProcesses(unit).length === 0) await startUnit(unit, deadline);
     // A configuration that xCAT did not make lacks its domain: there is nothing to renew.
-    if (making.isMade?.() === false) return undefined;
+    if (making.isMade?.(site) === false) return undefined;
     await making.beforeRenewal?.(deadline, site);
   }
   const unmade = making && (await configure(making, site, basis, deadline));
@@ -177,15 +177,16 @@ function withRunningUnits({ name, units: [first = '', ...others] }: PlainService
 
 /**
  * Starts xcatd and checks that it works on the expected database: it also starts on a passive node's own empty tables. Calls `onUp` when its
- * unit is up, before that is known. Returns what xcatd has said; `databaseHost`: undefined with SQLite.
+ * unit is up, before that is known. `saved` has the ports to expect. Returns what xcatd has said; `databaseHost`: undefined with SQLite.
  * @throws Failure `wrong-data`, or why it does not come up.
  */
 export async function startXcatd(
   database: string,
+  saved: Site,
   context: ServiceContext,
   onUp: () => void,
 ): Promise<{ readonly site: Site; readonly databaseHost: string | undefined }> {
-  const [inUse, site] = await runService('start xcatd', (deadline) => tryStart(deadline, onUp), context);
+  const [inUse, site] = await runService('start xcatd', (deadline) => tryStart(saved, deadline, onUp), context);
   const databaseHost = await hostInCfgloc(context.deadline);
   const problem = databaseProblem(inUse, { database, databaseHost });
   if (!problem) return { site, databaseHost };
@@ -198,18 +199,18 @@ async function hostInCfgloc(deadline: Deadline): Promise<string | undefined> {
   return parseCfgloc(await readCfgloc(deadline)).host;
 }
 
-async function tryStart(deadline: Deadline, onUp: () => void): Promise<readonly [DatabaseInUse, Site]> {
+async function tryStart(saved: Site, deadline: Deadline, onUp: () => void): Promise<readonly [DatabaseInUse, Site]> {
   const there = xcatdProcesses();
-  if (there.length === 0) requireFreePorts();
+  if (there.length === 0) requireFreePorts(saved);
   // An incomplete xcatd, or one that works on this node's own data, is stopped first.
-  else if (xcatdProblem(unknownSite, false) || there.some(predatesSharedData)) {
+  else if (xcatdProblem(saved, false) || there.some(predatesSharedData)) {
     await stopUnit(xcatdUnit, deadline, xcatdPoliteMs);
   }
   const stopping = Math.min(xcatdPoliteMs, deadline.remaining() / 3);
   try {
     const patience = Math.min(300_000, Math.max(60_000, deadline.remaining() / 2));
     const isUp = helpStart(startUnit(xcatdUnit, deadline.keeping(stopping).within(patience)));
-    await untilListening(isUp, deadline);
+    await untilListening(saved.xcatdPort, isUp, deadline);
     onUp();
     // One after the other: xCAT's clients are heavy, and others have waited for xcatd, too.
     const questions = databaseInUse(deadline).then(async (inUse) => [inUse, await readSite(deadline)] as const);
@@ -223,15 +224,15 @@ async function tryStart(deadline: Deadline, onUp: () => void): Promise<readonly 
 }
 
 /**
- * Waits until xcatd takes requests on its usual port. It does so half a second before its unit is up, which ends the wait as well.
+ * Waits until xcatd takes requests on its port. It does so half a second before its unit is up, which ends the wait as well.
  * Throws what `isUp` throws.
  */
-async function untilListening(isUp: Promise<void>, deadline: Deadline): Promise<void> {
+async function untilListening(port: number, isUp: Promise<void>, deadline: Deadline): Promise<void> {
   let hasEnded = false;
   const unitIsUp = isUp.finally(() => {
     hasEnded = true;
   });
-  const listens = () => hasEnded || listeningPorts().has('tcp', unknownSite.xcatdPort);
+  const listens = () => hasEnded || listeningPorts().has('tcp', port);
   await Promise.race([unitIsUp, waitUntil(listens, deadline, 200)]);
 }
 
@@ -261,9 +262,9 @@ async function waitingFor(deadline: Deadline): Promise<Failure | undefined> {
 }
 
 /** xcatd asks an older xcatd on its port to step aside and fails obscurely on any other program. @throws Failure `port-taken`. */
-function requireFreePorts(): void {
+function requireFreePorts({ xcatdPort, installPort }: Site): void {
   const listening = listeningPorts();
-  for (const port of [unknownSite.xcatdPort, unknownSite.installPort]) {
+  for (const port of [xcatdPort, installPort]) {
     if (!listening.has('tcp', port)) continue;
     const holder = holderText('tcp', port) ?? 'another program';
     throw new Failure('port-taken', `tcp port ${port} of xcatd is held by ${holder}; stop it`);

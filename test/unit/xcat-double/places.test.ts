@@ -28,12 +28,24 @@ test("BIND's files: RHEL's places, SUSE's, Debian's", async (t) => {
   t.same(nameServerPaths(machine('/etc/named.conf', '/var/named')), {
     configuration: '/etc/named.conf',
     directory: '/var/named/',
+    zones: '/var/named/',
     spokenName: 'named',
   });
   t.match(nameServerPaths(machine('/etc/named.conf', '/var/lib/named')), { directory: '/var/lib/named/' });
   t.same(nameServerPaths(machine('/etc/bind', '/var/lib/bind')), {
     configuration: '/etc/bind/named.conf',
     directory: '/var/lib/bind/',
+    zones: '/var/lib/bind/',
     spokenName: 'bind9',
   });
+});
+
+test("BIND's files are where the site table says; a binddir that does not exist is ignored", async (t) => {
+  const site = new Map(Object.entries({ bindconf: '/etc/dns.conf', binddir: '/srv/zones' }));
+  t.match(nameServerPaths(machine('/srv/zones'), site), {
+    configuration: '/etc/dns.conf',
+    directory: '/srv/zones',
+    zones: '/srv/zones',
+  });
+  t.match(nameServerPaths(machine('/var/named'), site), { directory: '/var/named/' });
 });

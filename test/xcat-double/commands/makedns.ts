@@ -68,20 +68,21 @@ async function serveZones(
   zones: readonly Zone[],
 ): Promise<boolean> {
   const unit = unitOf('named');
-  const isNew = args.includes('-n') || !zones.every(isConfigured);
+  const paths = nameServerPaths(undefined, site);
+  const isNew = args.includes('-n') || !zones.every((zone) => isConfigured(zone, paths));
   const secret = await sharedSecret(database);
   if (isNew) await systemctl('stop', unit);
   output.data('Updating zones.');
   if (isNew) {
     const forwarders = (site.get('forwarders') ?? '').split(',').filter(Boolean);
     const server = `${shortHostname()}.${domain}`;
-    writeConfiguration({ zones, secret, forwarders, server, serverAddress: site.get('master') ?? '127.0.0.1' });
+    writeConfiguration({ zones, secret, forwarders, server, serverAddress: site.get('master') ?? '127.0.0.1' }, paths);
   } else {
     writeKey(secret);
   }
   output.data('Completed updating zones.');
   if (!isNew && (await isActive(unit))) return true;
-  output.data(`Restarting ${nameServerPaths().spokenName}`);
+  output.data(`Restarting ${paths.spokenName}`);
   if (!(await systemctl('restart', unit))) return false;
   output.data('Restarting named complete');
   await pause(isNew ? AFTER_NEW_CONFIGURATION : AFTER_RESTART);

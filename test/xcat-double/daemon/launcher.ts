@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { ConfigurationMissing } from '../database/cfgloc';
 import { type Database, openDatabase } from '../database/database';
 import { reachDatabase } from '../database/reach';
-import { siteValue } from '../database/site';
+import { siteValue, siteValues } from '../database/site';
 import { DatabaseUnreachable } from '../database/unreachable';
 import { delay, pause } from '../system/pause';
 import { startTftpd } from './tftpd';
@@ -30,7 +30,7 @@ export async function launch(args: readonly string[]): Promise<number> {
   const code = await prepareDatabase();
   if (code !== 0) return code;
   await pause(STARTING);
-  if (existsSync('/etc/xCATMN')) await startTftpd();
+  if (existsSync('/etc/xCATMN')) await startTftpd(await readSite());
   return startMain(args[args.indexOf('-p') + 1] ?? '/run/xcatd.pid');
 }
 
@@ -69,6 +69,11 @@ async function waitForDatabase(database: Database): Promise<void> {
       await delay(INTERVAL);
     }
   }
+}
+
+async function readSite(): Promise<Map<string, string>> {
+  const database = openDatabase();
+  return siteValues(database).finally(() => database.close());
 }
 
 async function readPort(database: Database): Promise<string | undefined> {

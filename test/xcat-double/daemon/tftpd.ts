@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { systemctl } from '../services/service';
 import { run } from '../system/run';
 
@@ -6,10 +6,13 @@ const PROGRAM = '/usr/sbin/in.tftpd';
 const MAP = '/etc/tftpmapfile4xcat.conf';
 
 /** Starts xcatd's own TFTP server after ending every other one: it comes and goes with xcatd. */
-export async function startTftpd(): Promise<void> {
+export async function startTftpd(site: ReadonlyMap<string, string>): Promise<void> {
   await systemctl('stop', 'tftpd-hpa');
   stopTftpd();
-  const started = await run(PROGRAM, ['-v', '-l', '-s', '/tftpboot', '-m', MAP]);
+  const directory = site.get('tftpdir') || '/tftpboot';
+  if (!existsSync(directory)) mkdirSync(directory);
+  const flags = site.get('tftpflags')?.match(/\S+/g) ?? ['-v', '-l', '-s', directory, '-m', MAP];
+  const started = await run(PROGRAM, flags);
   if (started.code !== 0) console.error(started.stderr.trim());
 }
 

@@ -1,7 +1,7 @@
 import { chmodSync, chownSync, existsSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { run } from '../system/run';
-import { nameServerPaths } from './name-server-paths';
+import type { NameServerPaths } from './name-server-paths';
 import { keyStatement } from './omapi-key';
 import type { DnsRecord, Zone } from './zones';
 
@@ -21,8 +21,7 @@ export interface DnsSetup {
 }
 
 /** Rewrites named.conf and gives every zone an empty file of its own. */
-export function writeConfiguration(setup: DnsSetup): void {
-  const { configuration, directory } = nameServerPaths();
+export function writeConfiguration(setup: DnsSetup, { configuration, directory, zones }: NameServerPaths): void {
   const write = (file: string, text: string) => writeForBind(file, text, directory);
   writeKey(setup.secret);
   for (const zone of setup.zones) {
@@ -30,12 +29,12 @@ export function writeConfiguration(setup: DnsSetup): void {
     rmSync(`${file}.jnl`, { force: true });
     write(file, zoneFile(setup, zone));
   }
-  write(configuration, namedConf(setup, directory));
+  write(configuration, namedConf(setup, zones));
 }
 
 /** True when makedns has made a zone file before. */
-export function isConfigured(zone: Zone): boolean {
-  return existsSync(join(nameServerPaths().directory, zone.file));
+export function isConfigured(zone: Zone, { directory }: NameServerPaths): boolean {
+  return existsSync(join(directory, zone.file));
 }
 
 /** Writes the key of the dynamic updates where nsupdate finds it. */
