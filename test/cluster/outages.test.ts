@@ -46,7 +46,8 @@ test('Pacemaker is stopped while the database starts, on a node with the drop-in
 test('Pacemaker is stopped while a start runs makedns -n', async (t) => {
   const active = await settled();
   await setParameter(active, 'xcat-network', 'regenerate', 'always');
-  await holdBack(active, 'stop named', () =>
+  // With regenerate=always it is makedns that starts named.
+  await holdBack(active, 'start named', () =>
     active.run(['crm_resource', '--fail', '-r', 'xcat-network', '-N', active.name]),
   );
   await stopPacemaker(t, active);
@@ -189,18 +190,20 @@ async function stopPacemaker(t: Test, node: LabNode): Promise<void> {
 /** Waits until both nodes are online, the cluster is idle and the management node serves. Returns its node. */
 async function settled(): Promise<LabNode> {
   await site.lab.cluster.waitQuorate({ timeoutMs: limitMs });
-  await waitUntil(isIdle, limitMs, 'the cluster is idle');
+  await waitUntil(() => isIdle(site.lab.node('mn1')), limitMs, 'the cluster is idle');
   const active = await site.waitActive(undefined, limitMs);
   await site.waitServed(limitMs);
   return active;
 }
 
-async function isIdle(): Promise<boolean> {
-  return (await site.lab.node('mn1').exec(['crm_resource', '--wait', '--timeout=5'])).code === 0;
+async function isIdle(node: LabNode): Promise<boolean> {
+  return (await node.exec(['crm_resource', '--wait', '--timeout=5'])).code === 0;
 }
 
-function setParameter(node: LabNode, resource: string, name: string, value: string): Promise<string> {
-  return node.run(['crm_resource', '-r', resource, '--set-parameter', name, '--parameter-value', value]);
+/** Waits for the reload too: Pacemaker forgets a failure that is reported while an action of that resource is under way. */
+async function setParameter(node: LabNode, resource: string, name: string, value: string): Promise<void> {
+  await node.run(['crm_resource', '-r', resource, '--set-parameter', name, '--parameter-value', value]);
+  await waitUntil(() => isIdle(node), limitMs, `${resource} is reloaded`);
 }
 
 async function invocation(node: LabNode, unit: string): Promise<string> {
