@@ -1,4 +1,5 @@
-import { siteValues } from '../database/site';
+import { existsSync } from 'node:fs';
+import { siteValue, siteValues } from '../database/site';
 import { chooseBackend } from '../services/dhcp-backend';
 import { iscServer } from '../services/dhcp-isc';
 import { keaServer } from '../services/dhcp-kea';
@@ -8,6 +9,7 @@ import { sharedSecret } from '../services/omapi-key';
 import { localAddresses, resolve } from '../system/addresses';
 import { readOsRelease } from '../system/os-release';
 import { pause, work } from '../system/pause';
+import { attributeReader, serverAddress } from './boot-attributes';
 import type { Context } from './command';
 import { expandNoderange, InvalidNoderange } from './noderange';
 
@@ -78,9 +80,13 @@ async function manageHosts({ args, database, output }: Context, server: DhcpServ
   work(PER_HOST * known.length);
   if (args.includes('-d')) return server.remove(known);
   const hosts: DhcpHost[] = [];
+  const attributes = await attributeReader(database);
+  const hasXnba = existsSync(`${(await siteValue(database, 'tftpdir')) || '/tftpboot'}/xcat/xnba.kpxe`);
   for (const name of known) {
+    const { netboot = '', tftpserver, xcatmaster } = attributes(name);
+    const boot = { netboot: hasXnba ? netboot : '', nextServer: await serverAddress(tftpserver, xcatmaster) };
     // A mac may be given as "mac!name|mac!name": the first is the node's own.
-    hosts.push({ name, mac: macs.get(name)?.split(/[|!]/)[0] ?? '', address: await resolve(name) });
+    hosts.push({ name, mac: macs.get(name)?.split(/[|!]/)[0] ?? '', address: await resolve(name), ...boot });
   }
   await server.put(hosts);
 }

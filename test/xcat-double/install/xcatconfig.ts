@@ -1,4 +1,4 @@
-import { appendFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { commands } from '../commands/registry';
 import { openDatabase } from '../database/database';
 import { Output, printAnswer } from '../protocol/output';
@@ -8,6 +8,8 @@ import { domainName, isLocal, resolve, shortHostname } from '../system/addresses
 import { makeCredentials } from './credentials';
 import { fillFirstTables, type InstallationFacts } from './first-tables';
 import { makeHostKeys, makeRootKey } from './ssh-keys';
+
+const APACHE_CONFIGURATION = '/etc/apache2/conf-enabled';
 
 const usage = `xCAT double: stands in for xCAT in tests.
 Usage: xcatconfig -i   first configuration of this management node
@@ -77,6 +79,7 @@ async function makeFiles(): Promise<void> {
   for (const directory of ['/etc/xcat', '/install/postscripts', '/tftpboot', '/var/log/consoles', '/var/log/xcat']) {
     mkdirSync(directory, { recursive: true, mode: 0o755 });
   }
+  if (existsSync(APACHE_CONFIGURATION)) writeFileSync(`${APACHE_CONFIGURATION}/xcat.conf`, servedDirectories());
   await makeHostKeys();
   await makeRootKey();
   const exported = existsSync('/etc/exports') ? readFileSync('/etc/exports', 'utf8') : '';
@@ -85,6 +88,11 @@ async function makeFiles(): Promise<void> {
     appendFileSync('/etc/exports', `${directory} *(rw,no_root_squash,sync,no_subtree_check,insecure)\n`);
     console.log(`Added ${directory} to the /etc/exports file.`);
   }
+}
+
+function servedDirectories(): string {
+  const serve = (path: string) => `Alias ${path} ${path}\n<Directory ${path}>\n  Require all granted\n</Directory>\n`;
+  return ['/install', '/tftpboot'].map(serve).join('');
 }
 
 async function makeTables(facts: InstallationFacts): Promise<void> {

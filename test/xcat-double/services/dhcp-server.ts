@@ -7,6 +7,10 @@ export interface DhcpHost {
   readonly name: string;
   readonly mac: string;
   readonly address: string | undefined;
+  /** Its boot method; empty where the tftp directory lacks xNBA, without which the real one names no boot file for a host. */
+  readonly netboot: string;
+  /** Its own noderes.tftpserver or xcatmaster, as an address. */
+  readonly nextServer: string | undefined;
 }
 
 /** What the DHCP server says of a host. */

@@ -2,6 +2,9 @@ import { run } from '../system/run';
 import type { DhcpHost, KnownHost } from './dhcp-server';
 import { KEY_ALGORITHM, KEY_NAME } from './omapi-key';
 
+/** The boot loader expands this. */
+const NEXT_SERVER = `$\{next-server}`;
+
 /** Puts hosts into the running dhcpd, each in place of what had its name or hardware address. Throws when dhcpd does not take them. */
 export async function putHosts(secret: string, hosts: readonly DhcpHost[]): Promise<void> {
   const removals = hosts.flatMap(({ name, mac }) => [...removal(name), ...removalOfMac(mac)]);
@@ -45,8 +48,18 @@ function removalOfMac(mac: string): string[] {
   return ['new host', `set hardware-address = ${mac}`, 'set hardware-type = 1', 'open', 'remove', 'close'];
 }
 
-function creation({ name, mac, address }: DhcpHost): string[] {
-  const statements = `ddns-hostname \\"${name}\\"; supersede host-name \\"${name}\\";`;
+function bootStatements({ name, netboot, nextServer }: DhcpHost): string {
+  const script = `http://${nextServer ?? NEXT_SERVER}/tftpboot/xcat/xnba/nodes/${name}`;
+  const byMethod: Readonly<Record<string, string>> = {
+    pxe: 'filename = "pxelinux.0";',
+    xnba: `if option user-class-identifier = "xNBA" { filename = "${script}"; } else { filename = "xcat/xnba.kpxe"; }`,
+  };
+  return `${byMethod[netboot] ?? ''}${nextServer ? `next-server ${nextServer};` : ''}`;
+}
+
+function creation(host: DhcpHost): string[] {
+  const { name, mac, address } = host;
+  const statements = `${bootStatements(host)}ddns-hostname "${name}"; supersede host-name "${name}";`;
   return [
     'new host',
     `set name = "${name}"`,
@@ -54,7 +67,7 @@ function creation({ name, mac, address }: DhcpHost): string[] {
     'set hardware-type = 1',
     `set dhcp-client-identifier = ${mac}`,
     ...(address ? [`set ip-address = ${address}`] : []),
-    `set statements = "${statements}"`,
+    `set statements = ${JSON.stringify(statements)}`,
     'create',
     'close',
   ];
