@@ -18,21 +18,22 @@ export async function tftpGet(
 ): Promise<Buffer> {
   const socket = createSocket('udp4');
   await once(socket.bind(0, from), 'listening');
-  let port: number | undefined;
+  // As in iPXE, the first answer decides. in.tftpd answers from the host's own address, even when asked at a virtual one.
+  let peer: RemoteInfo | undefined;
 
   const ask = async (packet: Buffer, block: number): Promise<Buffer> => {
-    const send = () => socket.send(packet, port ?? 69, server, () => undefined);
+    const send = () => socket.send(packet, peer?.port ?? 69, peer?.address ?? server, () => undefined);
     const answer = await exchange<Buffer>(timeouts, send, (answered) => {
       const receive = (message: Buffer, sender: RemoteInfo) => {
-        port ??= sender.port;
+        peer ??= sender;
         const code = message.readUInt16BE();
         const isNext = code === opcode.data ? message.readUInt16BE(2) === block % 65_536 : packet[1] === opcode.read;
-        if (sender.port === port && (isNext || code === opcode.error)) answered(message);
+        if (sender.port === peer.port && (isNext || code === opcode.error)) answered(message);
       };
       socket.on('message', receive);
       return () => socket.off('message', receive);
     });
-    if (!answer) throw new Error(port === undefined ? 'no answer' : 'transfer cut off');
+    if (!answer) throw new Error(peer ? 'transfer cut off' : 'no answer');
     if (answer.readUInt16BE() === opcode.error) throw new TftpError(answer.toString('latin1', 4, answer.length - 1));
     return answer;
   };
@@ -49,7 +50,7 @@ export async function tftpGet(
     while (blocks.at(-1)?.length === blockSize) {
       blocks.push((await ask(ack(blocks.length), blocks.length + 1)).subarray(4));
     }
-    await new Promise((resolve) => socket.send(ack(blocks.length), port, server, resolve));
+    await new Promise((resolve) => socket.send(ack(blocks.length), peer?.port, peer?.address, resolve));
     return Buffer.concat(blocks);
   } finally {
     socket.close();
