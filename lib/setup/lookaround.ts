@@ -16,6 +16,7 @@ import { messageOf } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 import { known, required, seen } from '../site/fact';
 import { requiredCluster } from '../site/facts/cluster';
+import { clusterAddresses } from '../site/facts/references';
 import { type Finding, findingText, isProblem } from '../site/finding';
 import { Journal } from '../site/journal';
 import {
@@ -188,6 +189,7 @@ export async function lookAround(options: SetupOptions, earlier: Journal | undef
     options,
     database,
     clusterNodes,
+    clusterAddresses: clusterAddresses(cluster.cib),
     registered,
     registeredAttach,
     activeOn,

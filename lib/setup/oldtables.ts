@@ -41,7 +41,7 @@ interface OldDatabase {
 function oldMemos({ journal }: RemovalContext): { readonly attributes?: OldAttributes; readonly moved?: OldDatabase } {
   const attributes = journal.pastMemo<OldAttributes>('attributes');
   const moved = journal.pastMemo<OldDatabase>('database');
-  return { ...(attributes && { attributes }), ...(moved?.from && { moved }) };
+  return { ...(attributes?.changed && { attributes }), ...(moved?.from && { moved }) };
 }
 
 /** The units that such a version started itself for the set-up, and that ran ever since. */

@@ -59,6 +59,8 @@ export interface SetupContext extends NodeContext, Settled {
   readonly options: SetupOptions;
   /** The nodes of the cluster, without remote ones. */
   readonly clusterNodes: readonly string[];
+  /** The addresses of the cluster's address resources. */
+  readonly clusterAddresses: readonly string[];
   /** The group is registered. */
   readonly registered: boolean;
   /** How it attaches the data, where it says: that may have been changed since the nodes were set up. */

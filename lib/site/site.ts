@@ -21,12 +21,14 @@ import { cfglocFile, parseCfgloc } from '../xcat/data/cfgloc';
 import type { DatabaseEngine } from '../xcat/data/layout';
 import { readCopiedBack, localSet as readLocalSet } from '../xcat/data/manifest';
 import { missingOfXcat } from '../xcat/installation';
+import { bootPlaces, findBootFiles } from '../xcat/references/boot-files';
 import { type Answers, fact, known, NotApplicable, once, required, seen } from './fact';
 import { type Cluster, installedRelease, queryCluster } from './facts/cluster';
 import { clientsWithoutAccess, databaseAnswer, databaseFilesOutside, databaseMisfit } from './facts/database';
 import * as host from './facts/host';
 import { outsidePlaces, sitePlaces } from './facts/outside';
 import { engineHere, inventoryHere } from './facts/own-xcat';
+import { addressingHere, clusterAddresses } from './facts/references';
 import { roleServiceFacts } from './facts/services';
 import { requestedSettings, type Settings, settingsKnown } from './facts/settings';
 import { fileOwners, type StorageFacts, storageFacts } from './facts/shared';
@@ -101,6 +103,18 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
     });
 
   const tables = ofXcat(() => tableFacts(deadline));
+  const addressing = ofSetup(async (own) => {
+    const here = seen(await cluster());
+    const records = (seen(await storage())?.records ?? []).filter(
+      ({ node }) => here?.clusterNodes.includes(node) ?? true,
+    );
+    const hosts = {
+      nodes: records.map(({ node }) => node),
+      records,
+      clusterAddresses: here ? clusterAddresses(here.cib) : [],
+    };
+    return addressingHere({ ...hosts, virtual: [own, ...own.extraVips] }, known(await tables()), deadline);
+  });
 
   return {
     now: once(() => new Date()),
@@ -178,6 +192,13 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
       return databaseInUse(deadline);
     }),
     tables,
+    addressing,
+    /** The boot files that name a single host. */
+    bootFiles: ofSetup(async ({ attachments }) => {
+      if ((await role()) !== 'active') return [];
+      const shared = attachments.map(({ path }) => path);
+      return findBootFiles(bootPlaces(known(await tables()), shared), known(await addressing()).exchange, deadline);
+    }),
     outside: ofSetup(async ({ directory }) =>
       outsidePlaces(sitePlaces(known(await tables()).site), { directory, isAttached: true }, deadline),
     ),

@@ -3,22 +3,18 @@ import { failureText } from '../host/programs/run';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { isSet, type Row, xcat } from './client';
+import { keyOf } from './references/schema';
 
 // What xCAT's tables have to say for a management node that moves, and how the set-up changes and makes them.
 
 /** One attribute that does not say what it has to. */
 export interface WrongAttribute {
-  readonly table: 'site' | 'networks' | 'noderes';
-  /** The name of the network, or of the node or group; empty for the site. */
+  readonly table: string;
+  /** The key of the row, such as the name of a network, node or group; empty for the site. */
   readonly object: string;
   readonly attribute: string;
   readonly found: string;
   readonly wanted: string;
-}
-
-/** What the attribute has to be, as a person types it: `<xcatmaster>` needs quotes in a shell. */
-export function assignment({ attribute, wanted }: WrongAttribute): string {
-  return wanted.includes('<') ? `'${attribute}=${wanted}'` : `${attribute}=${wanted}`;
 }
 
 /** What xCAT replaces by the address of the server that a node sees: also of a service node. */
@@ -89,48 +85,28 @@ export function wrongTftpServers(
 }
 
 /**
- * What else names an address of this very node as a server, and would stay behind when the management node moves: in lists
- * the one address is exchanged. Nodes of a network without the virtual address may not reach it: what they are told stays.
+ * The other servers of networks that are an address of this very node, and would stay behind when the management node moves: in lists
+ * the one address is exchanged. Nodes of a network without the virtual address may not reach it.
  */
-export function wrongServers(
-  networks: readonly Row[],
-  noderes: readonly Row[],
-  vip: string,
-  ownAddresses: readonly string[],
-): WrongAttribute[] {
-  const wrong = (table: 'networks' | 'noderes', object: string, attribute: string, found = '', wanted = '') =>
-    found === wanted ? [] : [{ table, object, attribute, found, wanted }];
+export function wrongServers(networks: readonly Row[], vip: string, ownAddresses: readonly string[]): WrongAttribute[] {
   const home = networks.find((row) => holds(row, vip));
-  const neighbours = ownAddresses.filter((own) => home === undefined || !isIPv4(own) || holds(home, own));
-  return [
-    ...networks.flatMap((row) => {
-      const isHome = home === undefined || home === row;
-      const here = {
-        dhcpserver: vip,
-        nameservers: isHome ? vip : facing,
-        // It has to be in the network itself: makedhcp refuses any other.
-        gateway: home === row ? vip : facing,
-        // Of these, none at all means the management node as that network sees it.
-        ntpservers: isHome ? vip : '',
-        logservers: isHome ? vip : '',
-      };
-      return Object.entries(here).flatMap(([attribute, other]) =>
-        wrong(
-          'networks',
-          row.netname ?? '',
-          attribute,
-          row[attribute],
-          exchanged(row[attribute] ?? '', ownAddresses, other),
-        ),
-      );
-    }),
-    // Of a node or a group: the servers that it has instead of its network's.
-    ...noderes.flatMap((row) =>
-      ['xcatmaster', 'tftpserver', 'nfsserver'].flatMap((attribute) =>
-        wrong('noderes', row.node ?? '', attribute, row[attribute], exchanged(row[attribute] ?? '', neighbours, vip)),
-      ),
-    ),
-  ];
+  return networks.flatMap((row) => {
+    const isHome = home === undefined || home === row;
+    const here = {
+      dhcpserver: vip,
+      nameservers: isHome ? vip : facing,
+      // It has to be in the network itself: makedhcp refuses any other.
+      gateway: home === row ? vip : facing,
+      // Of these, none at all means the management node as that network sees it.
+      ntpservers: isHome ? vip : '',
+      logservers: isHome ? vip : '',
+    };
+    return Object.entries(here).flatMap(([attribute, other]) => {
+      const found = row[attribute] ?? '';
+      const wanted = exchanged(found, ownAddresses, other);
+      return found === wanted ? [] : [{ table: 'networks', object: row.netname ?? '', attribute, found, wanted }];
+    });
+  });
 }
 
 /**
@@ -192,26 +168,32 @@ function* freePriorities(taken: readonly string[]): Generator<string, never> {
   }
 }
 
-/** Gives one attribute a value; an empty one takes it away. Needs a running xcatd. @throws Failure `xcat-change`. */
+/** The command that gives an attribute its value; an empty one takes it away. */
+export function changeCommand({ table, object, attribute, wanted }: Omit<WrongAttribute, 'found'>): string[] {
+  const change = `${attribute}=${wanted}`;
+  if (table === 'site') return ['chdef', '-t', 'site', change];
+  if (table === 'networks') return ['chdef', '-t', 'network', '-o', object, change];
+  // Of a node or a group, whichever it is.
+  return ['chtab', `${keyOf(table)}=${object}`, `${table}.${change}`];
+}
+
+/** Runs that command. Needs a running xcatd. @throws Failure `xcat-change`. */
 export function changeAttribute(
-  { table, object, attribute }: Pick<WrongAttribute, 'table' | 'object' | 'attribute'>,
+  place: Pick<WrongAttribute, 'table' | 'object' | 'attribute'>,
   value: string,
   deadline: Deadline,
 ): Promise<void> {
-  const change = `${attribute}=${value}`;
-  // Of a node or a group, whichever it is.
-  if (table === 'noderes') return told('chtab', [`node=${object}`, `noderes.${change}`], deadline);
-  const where = table === 'site' ? ['-t', 'site', '-o', 'clustersite'] : ['-t', 'network', '-o', object];
-  return told('chdef', [...where, change], deadline);
+  return runChange(changeCommand({ ...place, wanted: value }), deadline);
 }
 
 /** Enters a rule into the policy table. Needs a running xcatd. @throws Failure `xcat-change`. */
 export function addTrust({ priority, name }: TrustRule, deadline: Deadline): Promise<void> {
-  return told('chdef', ['-t', 'policy', '-o', priority, `name=${name}`, 'rule=trusted'], deadline);
+  return runChange(['chdef', '-t', 'policy', '-o', priority, `name=${name}`, 'rule=trusted'], deadline);
 }
 
-async function told(command: string, args: readonly string[], deadline: Deadline): Promise<void> {
-  const answer = await xcat(command, args, { deadline });
+/** Runs a command that changes a table. @throws Failure `xcat-change`. */
+export async function runChange([command = '', ...args]: readonly string[], deadline: Deadline): Promise<void> {
+  const answer = await xcat(command, args, { deadline, timeoutMs: deadline.remaining() });
   if (answer.code !== 0) throw new Failure('xcat-change', `xCAT refused a change: ${failureText(answer)}`);
 }
 

@@ -2,8 +2,7 @@ import type { Deadline } from '../../ocf/deadline';
 import { attempt, Failure, messageOf } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/returncodes';
 import { foreignForm, textLines } from '../files/text-file';
-import type { HeldAddress } from '../network/addresses';
-import { familyOf, sameIp, sameNetwork } from '../network/ipaddress';
+import { familyOf, sameIp } from '../network/ipaddress';
 import { type HostsLine, hostsFile, namesInLine, parseHostsLine, readHosts } from './hosts-file';
 import { filesComeFirst, hostsLine } from './nsswitch';
 import {
@@ -191,21 +190,6 @@ export function ownNameOf(ip: string, hosts = readHosts()): string | undefined {
 /** The names that a hosts file gives an address, in its order. */
 export function namesOfAddress(text: string, ip: string): string[] {
   return entriesOf(textLines(text)).flatMap(({ address, names }) => (sameIp(address, ip) ? names : []));
-}
-
-/**
- * The names that mean a single host and stay behind when the management node moves, whole and short, in small letters: those of `nodes`, and
- * what a hosts file calls this node's addresses in the network of the virtual one.
- */
-export function namesOfHosts(
-  text: string,
-  nodes: readonly string[],
-  held: readonly Pick<HeldAddress, 'ip' | 'prefix'>[],
-  vip: string,
-): string[] {
-  const near = held.filter(({ ip, prefix }) => ip !== vip && sameNetwork(ip, vip, prefix));
-  const names = [...nodes, ...near.flatMap(({ ip }) => namesOfAddress(text, ip))].map((name) => name.toLowerCase());
-  return [...new Set(names.flatMap((name) => [name, name.split('.')[0] ?? name]))];
 }
 
 /** The addresses that a hosts file gives a name, in its order. */

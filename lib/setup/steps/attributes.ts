@@ -1,146 +1,221 @@
-import { existsSync } from 'node:fs';
 import { databaseFor } from '../../database/engines';
-import { corosyncNodes } from '../../host/corosync';
-import { namesIn } from '../../host/files/localfile';
-import { readHosts } from '../../host/names/hosts-file';
-import { namesOfHosts } from '../../host/names/nameservice';
-import { staticHostname } from '../../host/names/static-hostname';
-import { heldAddresses } from '../../host/network/addresses';
-import { sameNetwork } from '../../host/network/ipaddress';
+import { isBelow } from '../../host/files/paths';
 import { releaseUnits } from '../../host/programs/ownedunits';
-import { run } from '../../host/programs/run';
+import { unitProcesses } from '../../host/programs/unitprocesses';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
+import { addressingHere, pairHere } from '../../site/facts/references';
 import { startXcatd } from '../../site/local-services';
-import { make, readTable } from '../../xcat/client';
+import { make } from '../../xcat/client';
+import { attachedSet } from '../../xcat/data/attached';
 import { cfglocFile } from '../../xcat/data/cfgloc';
+import { type Addressing, singleHostAddressing } from '../../xcat/references/addressing';
 import {
-  assignment,
-  changeAttribute,
-  missingMaster,
-  type WrongAttribute,
-  wrongServers,
-  wrongSiteAttributes,
-  wrongTftpServers,
-} from '../../xcat/tables';
+  bootPlaces,
+  exchangeInFiles,
+  findBootFiles,
+  type ReplacedWords,
+  restoreInFiles,
+  wordsToReplace,
+} from '../../xcat/references/boot-files';
+import { applyChanges, changeLines, undoChanges } from '../../xcat/references/change';
+import { corrections, readServerTables, uncorrectable } from '../../xcat/references/corrections';
+import type { TableRows } from '../../xcat/references/rows';
+import { runningNodeCommands } from '../../xcat/references/running-nodes';
+import { catalogue } from '../../xcat/services/catalogue';
+import { renewConserver } from '../../xcat/services/consoles';
+import type { WrongAttribute } from '../../xcat/tables';
 import { checkOldTables, restoreOldTables } from '../oldtables';
-import { Finding, type RemovalContext, type RemovalStep, type Step } from '../step';
+import {
+  Finding,
+  isActiveHere,
+  type RemovalContext,
+  type RemovalStep,
+  type Running,
+  type SetupContext,
+  type Step,
+} from '../step';
 import { needsActivation } from './activation';
 import { useLocalhost } from './database';
 
-const limitMs = 120_000;
-const lookMs = 15_000;
-/** Where mknb puts what unknown nodes boot. */
-const discovery = '/tftpboot/xcat';
+/** For reading the tables and searching the boot files, and for one of xCAT's make commands, with 10,000 nodes. */
+const lookMs = 600_000;
+const makeMs = 3600_000;
+const unitMs = 15_000;
 
-/** The virtual address in these attributes, and wherever else a server of networks and nodes is an address of this node. */
-export const attributes: Step = {
+/** What names an address that compute nodes must not use. */
+interface References {
+  readonly addressing: Addressing;
+  readonly tables: TableRows;
+  readonly changes: readonly WrongAttribute[];
+  readonly files: readonly string[];
+  /** The paths that move with the management node. */
+  readonly shared: readonly string[];
+}
+
+/** What each attempt has changed on a running pair. The first node changes only its copy of the data, and notes nothing. */
+interface AttributesMemo {
+  readonly attempts: readonly { readonly changes: readonly WrongAttribute[]; readonly words: ReplacedWords }[];
+}
+
+/** Makes xCAT's tables and boot files name virtual addresses: on the first node's copy, and later on the active node. */
+export const attributes: Step<AttributesMemo> = {
   id: 'attributes',
-  name: "xCAT's site and network attributes",
-  title: ({ address }) => `site.master, site.nameservers and networks.tftpserver are ${address.ip}`,
+  name: "xCAT's tables and boot files",
+  title: ({ address }) => `xCAT's tables and boot files name ${address.ip}, not a single host`,
 
   async check(context) {
-    if (context.mode === 'join') return Finding.unneeded('they are in the shared data');
-    if (context.journal.isDone('attributes') || !needsActivation(context)) return Finding.done('set by an earlier run');
     const { ip } = context.address;
-    // Where this node's own xCAT does not answer, the one on the copy will.
-    const wrong = context.inventory && (await wrongAttributes(ip, Deadline.in(lookMs)).catch(() => undefined));
-    if (wrong === undefined) {
-      return Finding.todo(
-        `if needed: chdef -t site master=${ip} nameservers=${ip}; chdef -t network -o NAME tftpserver=${ip}`,
-      );
+    if (context.mode === 'join' && !(isActiveHere(context) && attachedSet()))
+      return Finding.unneeded('they are in the shared data');
+    if (context.journal.isDone('attributes') || (context.mode === 'create' && !needsActivation(context)))
+      return Finding.done('set by an earlier run');
+    const canAsk = context.mode === 'join' || context.inventory !== undefined;
+    const found = canAsk ? await hostReferences(context).catch(messageOf) : 'xcatd does not answer';
+    if (typeof found === 'string') {
+      // Where this node's own xCAT does not answer, the one on the copy will.
+      const blind = `if needed: chdef -t site master=${ip} nameservers=${ip}, and the same for other tables and boot files`;
+      return context.mode === 'create' ? Finding.todo(blind) : Finding.unneeded(`they cannot be read now: ${found}`);
     }
-    return wrong.length === 0 ? Finding.done(`all are set to ${ip}`) : Finding.todo(...wrong.map(described));
+    const changes = [...changesIn(context), ...found.changes];
+    const commands = context.mode === 'join' ? regeneration(changes).map((words) => words.join(' ')) : [];
+    const plan = [...planOf(found), ...commands];
+    return plan.length === 0 ? Finding.done(`all are set to ${ip}`) : Finding.todo(...plan);
   },
 
-  async run({ context, progress, warn }) {
-    for (const one of await wrongAttributes(context.address.ip)) {
-      progress(described(one));
-      await changeAttribute(one, one.wanted, Deadline.in(limitMs));
+  async run(work) {
+    const { context, memo, note, warn } = work;
+    const found = await hostReferences(context);
+    const { addressing, tables, changes, files } = found;
+    if (context.mode === 'join') {
+      const words = wordsToReplace(files, addressing.exchange);
+      await note({ attempts: [...(memo?.attempts ?? []), { changes, words }] });
     }
-    await renewDiscovery(warn);
-    await reportBootFiles(context.address.ip, warn);
-    const still = await wrongAttributes(context.address.ip);
-    if (still.length > 0) throw new Error(`xCAT did not apply: ${still.map(described).join('; ')}`);
+    await correct(found, work);
+    if (context.mode === 'join') await regenerate(changesIn(context), work);
+    const [left, ...more] = uncorrectable(tables, addressing);
+    const others = more.length > 0 ? ` (and ${more.length} more)` : '';
+    if (left) warn(`${left}${others}, in a network without a virtual address: add one with --extra-vip`);
+    for (const path of unsharedExports(found))
+      warn(`nodes now mount ${path} from the virtual address: share it with --share, or mount it on both hosts`);
+  },
+
+  async undo({ memo: { attempts }, progress, warn }) {
+    // The paths and commands would reach this node's own data.
+    if (!attachedSet()) return warn('the corrected tables and boot files stay: this node is not active any more');
+    for (const { changes, words } of [...attempts].reverse()) {
+      await undoChanges(changes, { progress });
+      await restoreInFiles(words, { progress });
+    }
+    await regenerate(
+      attempts.flatMap(({ changes }) => changes),
+      { progress, warn },
+    );
   },
 };
 
-/** The discovery image contacts the address that site.master had when it was made. Never throws. */
-async function renewDiscovery(warn: (text: string) => void): Promise<void> {
-  const kernel = 'genesis.kernel.';
-  const names = namesIn(discovery);
-  for (const name of names.filter((each) => each.startsWith(kernel))) {
-    const command = ['mknb', name.slice(kernel.length), '-c'];
-    const advice = `run ${command.join(' ')} on the management node, or new nodes will try to reach the old address`;
-    await make(command, Deadline.in(limitMs)).catch((error: unknown) => warn(`${messageOf(error)}; ${advice}`));
-  }
+/** What this run has set out to change, also before it was interrupted. */
+function changesIn({ journal }: SetupContext): WrongAttribute[] {
+  const memo = journal.entry('attributes')?.memo as AttributesMemo | undefined;
+  return memo?.attempts.flatMap(({ changes }) => changes) ?? [];
 }
 
-/** Where nodeset puts what nodes boot and install from. */
-const bootFiles = ['/tftpboot/boot/grub2', '/tftpboot/petitboot', '/tftpboot/xcat/xnba/nodes', '/install/autoinst'];
-
-/** nodeset has written this node's own address into files, and only nodeset exchanges it. Never throws. */
-async function reportBootFiles(ip: string, warn: (text: string) => void): Promise<void> {
-  const held = await heldAddresses(Deadline.in(lookMs)).catch(() => []);
-  const own = held.filter((other) => other.ip !== ip && other.nic !== 'lo');
-  const words = own.flatMap((other) => ['-e', other.ip]);
-  const places = bootFiles.filter((directory) => existsSync(directory));
-  if (words.length === 0 || places.length === 0) return;
-  const args = ['--recursive', '--files-with-matches', '--fixed-strings', '--word-regexp', ...words, '--', ...places];
-  const found = (await run('grep', args, { timeoutMs: limitMs })).stdout.split('\n').filter(Boolean);
-  if (found.length === 0) return;
-  warn(
-    `boot or install files contain this host's own address, such as ${found[0]} (${found.length} in total): before the first failover, set xcatmaster for those nodes if it is empty, and run nodeset for them again`,
-  );
+/** @throws Failure `xcat-table`; Error. */
+async function hostReferences(context: SetupContext): Promise<References> {
+  const { address, hostname, extraVips, nodes = context.clusterNodes, records, clusterAddresses } = context;
+  const deadline = Deadline.in(lookMs);
+  const tables = await readServerTables(deadline);
+  const virtual = [{ ...address, hostname }, ...extraVips] as const;
+  const addressing = await addressingHere({ virtual, nodes, records, clusterAddresses }, tables, deadline);
+  return referencesIn(tables, addressing, context);
 }
 
-/**
- * The attributes in xCAT's tables that should be `ip` and are not, or that are one of `others`, this node's other addresses unless
- * given. @throws Failure `xcat-table`.
- */
-async function wrongAttributes(
-  ip: string,
-  deadline = Deadline.in(limitMs),
-  others?: readonly string[],
-): Promise<WrongAttribute[]> {
-  const held = await heldAddresses(deadline);
-  const nodes = [...corosyncNodes().map(({ name }) => name), staticHostname()];
-  const names = namesOfHosts(
-    readHosts(),
-    nodes.flatMap((name) => name || []),
-    held,
-    ip,
-  );
-  const stay = others ?? [...held.map((other) => other.ip).filter((other) => other !== ip), ...names];
-  const networks = await readTable('networks', deadline);
-  const noderes = await readTable('noderes', deadline);
+async function referencesIn(
+  tables: TableRows,
+  addressing: Addressing,
+  { attachments }: SetupContext | RemovalContext,
+): Promise<References> {
+  const shared = attachments.map(({ path }) => path);
+  const files = await findBootFiles(bootPlaces(tables, shared), addressing.exchange, Deadline.in(lookMs));
+  return { addressing, tables, changes: corrections(tables, addressing), files, shared };
+}
+
+function planOf(found: References): string[] {
+  const { changes, files } = found;
+  const shown = [...files.slice(0, 3), ...(files.length > 3 ? [`and ${files.length - 3} more`] : [])];
   return [
-    ...wrongSiteAttributes(await readTable('site', deadline), noderes, ip, stay),
-    ...wrongTftpServers(networks, ip, stay),
-    ...wrongServers(networks, noderes, ip, stay),
-    ...(others === undefined ? missingMaster(networks, noderes, await readTable('hosts', deadline), ip, stay) : []),
+    ...changeLines(changes),
+    ...(files.length > 0 ? [`replace the address in boot files, without nodeset: ${shown.join(', ')}`] : []),
+    ...(nodeCommands(found).length > 0 ? ['print the commands that update running nodes'] : []),
   ];
 }
 
-function described(wrong: WrongAttribute): string {
-  const { table, object, attribute, found, wanted } = wrong;
-  const now = `(now ${found || 'empty'})`;
-  if (table === 'noderes') return `chtab node=${object} noderes.${attribute}=${wanted} ${now}`;
-  const what = table === 'site' ? '-t site' : `-t network -o ${object}`;
-  return `chdef ${what} ${assignment(wrong)} ${now}`;
+/** The site table changes last, so that a resumed run prints the commands for running nodes again. */
+async function correct(found: References, work: Running): Promise<void> {
+  const commands = nodeCommands(found);
+  if (commands.length > 0) {
+    work.say('running nodes keep the old address until they boot; once xCAT is up again, update them with:');
+    for (const command of commands) work.say(`  ${command}`);
+    work.say('repeat that for nodes outside the group all, and remount what has changed in /etc/fstab');
+  }
+  await exchangeInFiles(found.files, found.addressing.exchange, work);
+  await applyChanges(found.changes, work);
 }
 
-/** Makes xCAT use this node's own data and address again, wherever the virtual address was set. */
+/** None unless a node can have been given an address that is replaced. */
+function nodeCommands({ addressing: { exchange }, tables, changes, files, shared }: References): string[] {
+  const nodes = tables.nodelist?.flatMap(({ node }) => node ?? []) ?? [];
+  const wasGiven = ({ attribute, found }: WrongAttribute) => attribute !== 'conserver' && found.split(',').some(isOld);
+  const isOld = (server: string) => exchange.has(server.toLowerCase());
+  const isNeeded = nodes.length > 0 && (files.length > 0 || changes.some(wasGiven));
+  return isNeeded ? runningNodeCommands(exchange, nodes, shared) : [];
+}
+
+/** The directories in corrected NFS sources that do not move with the management node. */
+function unsharedExports({ changes, shared, addressing }: References): string[] {
+  const virtual = [...addressing.exchange.values()];
+  const sources = changes.flatMap(({ wanted }) => [...wanted.matchAll(/([\d.]+):\/*(\/[\w.-]+)(\/[^\s,]*)?/g)]);
+  const unshared = sources.filter(
+    ([, server = '', top, rest = '']) => virtual.includes(server) && !isBelow(`${top}${rest}`, shared),
+  );
+  return [...new Set(unshared.map(([, , top = '']) => top))];
+}
+
+/** The commands that bring the running DHCP and console servers up to date with changed tables. */
+function regeneration(changes: readonly WrongAttribute[]): string[][] {
+  const affects = (service: 'dhcpd' | 'conserver', ...tables: string[]) =>
+    changes.some(({ table }) => tables.includes(table)) &&
+    catalogue[service].units().some((unit) => unitProcesses(unit).length > 0);
+  return [
+    ...(affects('dhcpd', 'site', 'networks') ? [['makedhcp', '-n']] : []),
+    ...(affects('dhcpd', 'site', 'networks', 'noderes', 'bootparams', 'iscsi') ? [['makedhcp', '-a']] : []),
+    // goconserver on a management node serves all consoles, whatever the table says.
+    ...(affects('conserver', 'nodehm') ? [['makeconservercf']] : []),
+  ];
+}
+
+/** Never throws: the tables are right, whatever these commands do. */
+async function regenerate(
+  changes: readonly WrongAttribute[],
+  { progress, warn }: Pick<Running, 'progress' | 'warn'>,
+): Promise<void> {
+  for (const command of regeneration(changes)) {
+    progress(command.join(' '));
+    await make(command, Deadline.in(makeMs))
+      .then(renewConserver)
+      .catch((error: unknown) => warn(`${messageOf(error)}; fix that and run ${command.join(' ')}`));
+  }
+}
+
+/** Makes xCAT use this node's own data and addresses again, wherever a virtual address was set. */
 export const ownXcat: RemovalStep = {
   id: 'own-xcat',
   title: ({ node, ip }) => `xCAT uses the address of ${node} instead of ${ip}`,
 
   async check(context) {
     if (!context.takesData) return checkOldTables(context);
-    const own = await ownAddress(context);
-    if (own === undefined) {
-      return Finding.impossible(`${context.node} has no address of its own in the network of ${context.ip}: add one`);
-    }
+    const addressing = await ownAddressing(context, {});
+    if (addressing === undefined) return Finding.impossible(noOwnAddress(context));
     const { database } = context;
     const reached = [
       `grant xCAT access to ${database} at localhost instead of ${context.ip}`,
@@ -149,28 +224,33 @@ export const ownXcat: RemovalStep = {
     return Finding.todo(
       ...(database === 'sqlite' ? [] : reached),
       'start xcatd',
-      `site.master, site.nameservers and servers of networks: ${own}`,
+      `site.master, the servers in other tables and the boot files: ${addressing.master}`,
+      'print the commands that update running nodes',
     );
   },
 
-  async run({ context, progress, warn }) {
+  async run(work) {
+    const { context, progress } = work;
     if (!context.takesData) return restoreOldTables(context, progress);
-    const { database, ip } = context;
+    const { database } = context;
     await useLocalhost(context, progress);
     progress('starting xcatd');
     await startXcatd(database);
-    const own = (await ownAddress(context)) ?? '';
-    for (const one of await wrongAttributes(own, undefined, [ip])) {
-      progress(`${one.attribute}=${one.wanted}`);
-      await changeAttribute(one, one.wanted, Deadline.in(limitMs));
-    }
-    await renewDiscovery(warn);
+    const tables = await readServerTables(Deadline.in(lookMs));
+    const addressing = await ownAddressing(context, tables);
+    if (addressing === undefined) throw new Error(noOwnAddress(context));
+    await correct(await referencesIn(tables, addressing, context), work);
     // It was started under the cluster's settings; systemd controls it from now on.
-    await releaseUnits(databaseFor(database).runningUnits(), Deadline.in(lookMs));
+    await releaseUnits(databaseFor(database).runningUnits(), Deadline.in(unitMs));
   },
 };
 
-async function ownAddress({ ip }: RemovalContext): Promise<string | undefined> {
-  const held = await heldAddresses(Deadline.in(lookMs));
-  return held.find((other) => other.ip !== ip && sameNetwork(other.ip, ip, other.prefix))?.ip;
+async function ownAddressing(context: RemovalContext, tables: TableRows): Promise<Addressing | undefined> {
+  const { ip, extraVips, journal } = context;
+  const virtual = [{ ip, hostname: journal.options.hostname }, ...extraVips] as const;
+  return singleHostAddressing(await pairHere(virtual, tables, Deadline.in(lookMs)));
+}
+
+function noOwnAddress({ node, ip }: RemovalContext): string {
+  return `${node} has no address of its own in the network of ${ip}: add one`;
 }

@@ -7,8 +7,8 @@ import { readTable } from '../../xcat/client';
 import { cfglocFile } from '../../xcat/data/cfgloc';
 import { configurationDirectory } from '../../xcat/data/layout';
 import { storageLimitMs } from '../../xcat/data/manifest';
+import { readServerTables } from '../../xcat/references/corrections';
 import { xcatdUnit } from '../../xcat/services/xcatd';
-import { answersTo } from '../fact';
 
 /**
  * The text of one of xCAT's files; null when there is none. It is read on the shared directory, which both nodes see, or where that is
@@ -28,14 +28,8 @@ export function cfglocText(directory: string | undefined, deadline: Deadline): P
 /** The tables that name the management node, as xcatd gives them. @throws Error where it does not run here; Failure as readTable. */
 export async function tableFacts(deadline: Deadline) {
   requireXcatd();
-  const read = (table: string) => () => readTable(table, deadline);
-  return answersTo({
-    site: read('site'),
-    networks: read('networks'),
-    noderes: read('noderes'),
-    hosts: read('hosts'),
-    policy: read('policy'),
-  });
+  const [tables, policy] = await Promise.all([readServerTables(deadline), readTable('policy', deadline)]);
+  return { ...tables, site: tables.site ?? [], networks: tables.networks ?? [], policy };
 }
 
 export type Tables = Awaited<ReturnType<typeof tableFacts>>;

@@ -1,24 +1,19 @@
-import { primitives, valuesOf } from '../../host/cluster/cib';
-import { corosyncNodes } from '../../host/corosync';
-import { namesOfHosts } from '../../host/names/nameservice';
-import { isIPv4, sameIp, sameNetwork } from '../../host/network/ipaddress';
+import { isIPv4 } from '../../host/network/ipaddress';
+import { redact } from '../../host/programs/redact';
 import { engineOf } from '../../xcat/data/cfgloc';
-import {
-  assignment,
-  missingMaster,
-  untrusted,
-  type WrongAttribute,
-  wrongServers,
-  wrongSiteAttributes,
-  wrongTftpServers,
-} from '../../xcat/tables';
-import { known, seen } from '../fact';
+import { commandText } from '../../xcat/references/change';
+import { corrections, uncorrectable } from '../../xcat/references/corrections';
+import { untrusted, type WrongAttribute } from '../../xcat/tables';
+import { known, NotApplicable, seen } from '../fact';
 import type { Tables } from '../facts/xcat';
-import { type Finding, listText, ok, problem, warning } from '../finding';
+import { type Finding, listText, ok, problem, together, warning } from '../finding';
 import { type Check, check, type Look, requireActive, theSettings } from '../site';
 
 /** Of a table with thousands of nodes only the first ones are named. */
 const shownRows = 5;
+
+const setUpAgain =
+  'run xcatha-setup on this node again, with the same options: it corrects tables and boot files without nodeset';
 
 /** xCAT itself, and what of its tables has to name the virtual address. */
 export const xcatChecks: readonly Check[] = [
@@ -40,8 +35,15 @@ export const xcatChecks: readonly Check[] = [
     );
   }),
   check('tables-address', "xCAT's tables name the virtual address, and no address of one node alone", (look) =>
-    attributesFinding(look),
+    together(attributesFinding(look), uncorrectableFinding(look)),
   ),
+  check('boot-files', 'no boot or installation file names a single host', (look) => {
+    requireActive(look);
+    if (!seen(look.tables)) throw new NotApplicable('the tables cannot be read, see xcatd-answers');
+    const files = known(look.bootFiles);
+    if (files.length === 0) return ok('none does');
+    return warning(`after a failover, nodes cannot boot from ${firstFew(files)}`, setUpAgain);
+  }),
   check('site-domain', 'site.domain is set', (look) => {
     const domain = theTables(look).site.find(({ key }) => key === 'domain')?.value;
     if (domain) return ok(domain);
@@ -65,23 +67,30 @@ export const xcatChecks: readonly Check[] = [
   }),
 ];
 
-/** Judges the attributes that have to name the virtual address: all of them and whether an xcatmaster is missing, or `only` some. */
+/** Judges the attributes that have to name a virtual address: all of them and whether an xcatmaster is missing, or `only` some. */
 export function attributesFinding(look: Look, only?: (wrong: WrongAttribute) => boolean): Finding {
   const { ip } = theSettings(look);
-  const { site, networks, noderes, hosts } = theTables(look);
-  const own = ownAddresses(look);
-  const clusterNodes = seen(look.cluster)?.clusterNodes ?? [];
-  const stay = [...own, ...namesOfHosts(known(look.names).hosts, clusterNodes, known(look.addresses), ip)];
-  const needed = [...wrongSiteAttributes(site, noderes, ip, stay), ...wrongTftpServers(networks, ip, stay)];
-  const named = [...needed, ...wrongServers(networks, noderes, ip, stay)];
-  const wrong = only ? named.filter(only) : [...named, ...missingMaster(networks, noderes, hosts, ip, stay)];
+  const all = corrections(theTables(look), known(look.addressing));
+  const wrong = only ? all.filter((one) => only(one) && (one.table !== 'noderes' || one.found !== '')) : all;
   if (wrong.length === 0) return ok(`${ip}, where xCAT needs it`);
-  const shown = wrong.slice(0, shownRows);
-  const more = wrong.length > shown.length ? ` and ${wrong.length - shown.length} more` : '';
-  return (wrong.some((one) => needed.includes(one)) ? problem : warning)(
-    `${shown.map(wrongText).join(', ')}${more}`,
-    `so that they are still right after a failover: ${shown.map(correction).join('; ')}`,
+  const isNeeded = ({ table, attribute }: WrongAttribute) =>
+    table === 'site' || (table === 'networks' && attribute === 'tftpserver');
+  const byHand = wrong.length > shownRows ? '' : `; for the tables alone: ${wrong.map(commandText).join('; ')}`;
+  return (wrong.some(isNeeded) ? problem : warning)(firstFew(wrong.map(wrongText)), `${setUpAgain}${byHand}`);
+}
+
+function uncorrectableFinding(look: Look): Finding | undefined {
+  const found = uncorrectable(theTables(look), known(look.addressing));
+  if (found.length === 0) return undefined;
+  return warning(
+    `${firstFew(found)}, in a network without a virtual address`,
+    'add one: run xcatha-setup on this node again, with --extra-vip',
   );
+}
+
+function firstFew(items: readonly string[]): string {
+  const more = items.length > shownRows ? ` and ${items.length - shownRows} more` : '';
+  return `${items.slice(0, shownRows).join(', ')}${more}`;
 }
 
 /** The same for one attribute of the site table; where it is right, the evidence is its value. */
@@ -100,29 +109,5 @@ function theTables(look: Look): Tables {
 function wrongText({ table, object, attribute, found, wanted }: WrongAttribute): string {
   const where = table === 'site' ? 'site' : `${table} ${object}`;
   const kind = attribute === 'master' && !isIPv4(found) ? ', which is no address' : '';
-  return `${where}: ${attribute} is ${found || 'empty'}${kind}, expected ${wanted}`;
-}
-
-function correction(wrong: WrongAttribute): string {
-  const { table, object, attribute, wanted } = wrong;
-  if (table === 'noderes') return `chtab node=${object} noderes.${attribute}=${wanted}, then nodeset for these nodes`;
-  return `chdef -t ${table === 'site' ? 'site' : `network -o ${object}`} ${assignment(wrong)}`;
-}
-
-/** The nodes' own addresses, which stay behind when the management node moves. */
-function ownAddresses(look: Look): string[] {
-  const { ip } = theSettings(look);
-  const held = known(look.addresses).map((address) => address.ip);
-  const listed = corosyncNodes(look.corosync ?? '').flatMap(({ address }) => address ?? []);
-  const virtual = [ip, ...virtualAddresses(look)];
-  return [...new Set([...held, ...listed])].filter(
-    (one) => !virtual.some((other) => sameIp(one, other)) && !sameNetwork(one, '127.0.0.1', 8),
-  );
-}
-
-/** Those of all resources of the agent xcat-vip: a site may have a second one. */
-function virtualAddresses(look: Look): string[] {
-  const cib = seen(look.cluster)?.cib;
-  const resources = cib ? primitives(cib).filter(({ attributes }) => attributes.type === 'xcat-vip') : [];
-  return resources.flatMap((resource) => valuesOf(resource, 'instance_attributes').ip ?? []);
+  return `${where}: ${attribute} is ${redact(found) || 'empty'}${kind}, expected ${redact(wanted)}`;
 }

@@ -19,7 +19,7 @@ const skippedOnPassive = [
     'database-clients',
     'database-durable',
   ],
-  ...['database-version', 'xcatd-answers', 'tables-address', 'site-domain', 'policy-trust'],
+  ...['database-version', 'xcatd-answers', 'tables-address', 'boot-files', 'site-domain', 'policy-trust'],
 ];
 
 function idsOf(results: ReturnType<typeof checked>, ...wanted: Severity[]): string[] {

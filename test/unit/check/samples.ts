@@ -9,6 +9,7 @@ import { settingsKnown } from '../../../lib/site/facts/settings';
 import { toolFacts } from '../../../lib/site/facts/tools';
 import type { Look } from '../../../lib/site/site';
 import type { NodeRecord } from '../../../lib/xcat/data/manifest';
+import { pairAddressing } from '../../../lib/xcat/references/addressing';
 import { sectionOf, templates, usual } from '../cluster/sources';
 import { parseSituation } from '../crm-mon';
 import { sourceTree } from '../support';
@@ -176,6 +177,14 @@ export async function goodLook(changes: Partial<Look> = {}, edits: Edits = {}): 
     databaseMisfit: { known: undefined },
     databaseFilesOutside: { known: [] },
     xcatd: { known: { engine: 'SQLite', host: undefined } },
+    addressing: {
+      known: pairAddressing(
+        { virtual: [vip], held: [own], hosts: '', domain: 'xl.test' },
+        ['mn1', 'mn2'],
+        ['10.88.0.1'],
+      ),
+    },
+    bootFiles: { known: [] },
     tables: {
       known: {
         site: [

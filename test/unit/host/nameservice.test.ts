@@ -9,7 +9,6 @@ import {
   isInPlace,
   makeEdit,
   namesOfAddress,
-  namesOfHosts,
   strayAddress,
 } from '../../../lib/host/names/nameservice';
 import { withoutBlock } from '../../../lib/host/names/textblock';
@@ -177,12 +176,6 @@ test('the names of an address', async (t) => {
   const text = '10.0.0.10 other\n10.0.0.100 xcatmn.cluster xcatmn # no name\n#10.0.0.100 old\n 10.0.0.100\tthird\n';
   t.strictSame(namesOfAddress(text, ip), ['xcatmn.cluster', 'xcatmn', 'third']);
   t.strictSame(namesOfAddress(text, '10.0.0.1'), []);
-});
-
-test("a host's names are those of the cluster and of its addresses beside the virtual one", async (t) => {
-  const hosts = '10.88.0.1 MN1.xl.test mn1\n10.91.0.1 mn1-ib\n10.88.0.100 xcatmn\n';
-  const held = ['10.88.0.1', '10.91.0.1', '10.88.0.100'].map((ip) => ({ ip, prefix: 24 }));
-  t.same(namesOfHosts(hosts, ['ha2.xl.test'], held, '10.88.0.100'), ['ha2.xl.test', 'ha2', 'mn1.xl.test', 'mn1']);
 });
 
 test('names are found in any letter case, however the file was saved', async (t) => {

@@ -25,7 +25,7 @@ test('a removal goes backwards; the data set is left last', async (t) => {
 
 test('every step that changes something can take it back, or works on the copy alone', async (t) => {
   const without = plan.filter((step) => step.run && !step.undo).map((step) => step.id);
-  t.same(without, ['attributes', 'database', 'deactivate']);
+  t.same(without, ['database', 'deactivate']);
 });
 
 test('only the first node plays the management node, and only until it is deactivated', async (t) => {

@@ -39,6 +39,7 @@ export function sampleContext(journalPath: string, changes: Partial<SetupContext
     mode: 'create',
     node: 'mn1',
     clusterNodes: ['mn1', 'mn2'],
+    clusterAddresses: [],
     address: { nic: 'eth0', ip: '10.88.0.100', prefix: 24, label: 'eth0:0' },
     extraVips: [],
     hostname: 'xcatmn',

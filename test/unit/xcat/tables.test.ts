@@ -59,27 +59,18 @@ test('the network of the virtual address names it; another one only gives up an 
   );
 });
 
-test('servers that are an address of this node become the virtual one, of networks, nodes and groups', async (t) => {
+test('servers that are an address of this node become the virtual one', async (t) => {
   const networks = [
     { netname: 'main', dhcpserver: '10.88.0.1', nameservers: '10.88.0.1,10.88.0.9' },
     { netname: 'other', dhcpserver: '10.92.0.9', nameservers: '<xcatmaster>' },
   ];
-  const noderes = [
-    { node: 'compute', xcatmaster: '10.88.0.1', tftpserver: '', nfsserver: '10.88.0.1' },
-    { node: 'sn1', xcatmaster: '10.88.0.100', nfsserver: 'nas' },
-  ];
   t.same(
-    wrongServers(networks, noderes, vip, ['10.88.0.1']).map(({ table, object, attribute, wanted }) =>
+    wrongServers(networks, vip, ['10.88.0.1']).map(({ table, object, attribute, wanted }) =>
       [table, object, attribute, wanted].join(' '),
     ),
-    [
-      'networks main dhcpserver 10.88.0.100',
-      'networks main nameservers 10.88.0.100,10.88.0.9',
-      'noderes compute xcatmaster 10.88.0.100',
-      'noderes compute nfsserver 10.88.0.100',
-    ],
+    ['networks main dhcpserver 10.88.0.100', 'networks main nameservers 10.88.0.100,10.88.0.9'],
   );
-  t.same(wrongServers(networks, noderes, vip, ['10.99.0.1']), []);
+  t.same(wrongServers(networks, vip, ['10.99.0.1']), []);
 });
 
 test('nodes of a network without the virtual address are not sent to it', async (t) => {
@@ -90,17 +81,13 @@ test('nodes of a network without the virtual address are not sent to it', async 
       ...{ gateway: '10.91.0.1', ntpservers: '10.91.0.1,10.91.0.9', logservers: '10.91.0.1' },
     },
   ];
-  const noderes = [
-    { node: 'near', xcatmaster: '10.88.0.1' },
-    { node: 'remote', xcatmaster: '10.91.0.1' },
-  ];
   t.same(
-    wrongServers(networks, noderes, vip, ['10.88.0.1', '10.91.0.1']).map(({ object, attribute, wanted }) =>
+    wrongServers(networks, vip, ['10.88.0.1', '10.91.0.1']).map(({ object, attribute, wanted }) =>
       [object, attribute, wanted].join(' '),
     ),
     [
       ...[`main nameservers ${vip}`, `main gateway ${vip}`, `far dhcpserver ${vip}`, 'far nameservers <xcatmaster>'],
-      ...['far gateway <xcatmaster>', 'far ntpservers 10.91.0.9', 'far logservers ', `near xcatmaster ${vip}`],
+      ...['far gateway <xcatmaster>', 'far ntpservers 10.91.0.9', 'far logservers '],
     ],
   );
 });

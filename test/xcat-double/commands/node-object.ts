@@ -75,7 +75,9 @@ export async function readNodes(database: Database, names: readonly string[]): P
     // The row xcatdefaults holds the scripts that every node runs before its own.
     const common = rows?.get('xcatdefaults')?.[column];
     for (const [name, attributes] of found) {
-      const values = [common, rows?.get(name)?.[column]].filter(Boolean);
+      const groups = stored.get('nodelist')?.get(name)?.groups?.split(',') ?? [];
+      const own = [name, ...groups].map((row) => rows?.get(row)?.[column]).find(Boolean);
+      const values = [common, own].filter(Boolean);
       if (values.length > 0) attributes.set(attribute, values.join(','));
     }
   }

@@ -44,6 +44,30 @@ export const xcatDefects: readonly Defect[] = [
     look: tables({ noderes: [{ node: 'cn1', xcatmaster: '10.88.0.1' }] }),
   },
   {
+    id: 'tables-address',
+    state: 'warning',
+    evidence: /^nodehm cn1: conserver is mn1, expected 10\.88\.0\.100$/,
+    look: tables({ nodehm: [{ node: 'cn1', conserver: 'mn1' }] }),
+  },
+  {
+    id: 'tables-address',
+    state: 'warning',
+    evidence: /noderes gpu: xcatmaster is empty/,
+    look: tables({
+      nodelist: [{ node: 'cn1', groups: 'gpu' }],
+      noderes: [
+        { node: 'all', xcatmaster: '10.88.0.100' },
+        { node: 'cn1', netboot: 'pxe' },
+      ],
+    }),
+  },
+  {
+    id: 'boot-files',
+    state: 'warning',
+    evidence: /pxelinux\.cfg\/cn1/,
+    look: () => ({ bootFiles: { known: ['/tftpboot/pxelinux.cfg/cn1'] } }),
+  },
+  {
     id: 'policy-trust',
     state: 'warning',
     evidence: /mn1/,

@@ -1,0 +1,103 @@
+import { textLines } from '../../host/files/text-file';
+import { parseHostsLine } from '../../host/names/hosts-file';
+import { namesOfAddress } from '../../host/names/nameservice';
+import { isIPv4, sameNetwork } from '../../host/network/ipaddress';
+import { type VirtualAddress, virtualAddressIn } from '../../host/network/virtual-address';
+import type { Exchange } from './exchange';
+
+interface Network {
+  /** This host's own address in it. */
+  readonly ip: string;
+  readonly prefix: number;
+}
+
+/** The addresses by which compute nodes are to reach the management node, and those that they must not use. */
+export interface Addressing {
+  /** The address for site.master. */
+  readonly master: string;
+  readonly exchange: Exchange;
+  /** Addresses and names of single hosts in networks without a virtual address: nothing can replace them. */
+  readonly stranded: readonly string[];
+  /** This host's networks, each with its virtual address if it has one. None after a removal: xCAT's default is right then. */
+  readonly networks: readonly (Network & { readonly server: string | undefined })[];
+  /** The IPv4 addresses in /etc/hosts, by lower-case name. */
+  readonly resolved: ReadonlyMap<string, string>;
+}
+
+/** What is known of the pair, on one of its hosts. */
+export interface Pair {
+  /** The virtual addresses, the main one first. */
+  readonly virtual: readonly [VirtualAddress, ...VirtualAddress[]];
+  /** The addresses that this host has now, without those of other cluster resources. */
+  readonly held: readonly Network[];
+  /** The text of /etc/hosts. */
+  readonly hosts: string;
+  /** site.domain. */
+  readonly domain: string | undefined;
+}
+
+/** For a pair: each address and name of its hosts is replaced by the virtual address in the same network. */
+export function pairAddressing(pair: Pair, hostNames: readonly string[], hostAddresses: readonly string[]): Addressing {
+  const { virtual, hosts } = pair;
+  const master = virtual[0].ip;
+  const isOwn = (ip: string) => isIPv4(ip) && !ip.startsWith('127.') && !virtual.some((one) => one.ip === ip);
+  const networks = pair.held
+    .filter(({ ip }) => isOwn(ip))
+    .map(({ ip, prefix }) => ({ ip, prefix, server: virtualAddressIn({ ip, prefix }, virtual)?.ip }));
+  const servers = new Map<string, string | undefined>();
+  for (const address of [...networks.map(({ ip }) => ip), ...hostAddresses.filter(isOwn)]) {
+    const server = networks.find(({ ip, prefix }) => sameNetwork(ip, address, prefix))?.server;
+    for (const word of [address, ...spellings(namesOfAddress(hosts, address), pair)])
+      servers.set(word, servers.get(word) ?? server);
+  }
+  for (const name of spellings(hostNames, pair)) servers.set(name, servers.get(name) ?? master);
+  // A host's former name may have gone to the virtual address, together with its former address.
+  for (const name of virtual.flatMap((one) => namesOf(one, pair))) servers.delete(name);
+  return {
+    master,
+    exchange: new Map([...servers].flatMap(([word, server]) => (server === undefined ? [] : [[word, server]]))),
+    stranded: [...servers].flatMap(([word, server]) => (server === undefined ? [word] : [])),
+    networks,
+    resolved: resolvedNames(hosts),
+  };
+}
+
+/**
+ * For the host that keeps xCAT after a removal: each virtual address and its names are replaced by the host's address in the same network.
+ * Undefined if it has none in the network of the main one.
+ */
+export function singleHostAddressing(pair: Pair): Addressing | undefined {
+  const { virtual, held } = pair;
+  const own = held.filter(({ ip }) => isIPv4(ip) && !virtual.some((one) => one.ip === ip));
+  const pairs = virtual.flatMap((address) => {
+    const server = own.find(({ ip, prefix }) => sameNetwork(ip, address.ip, prefix))?.ip;
+    return server === undefined ? [] : [address.ip, ...namesOf(address, pair)].map((word) => [word, server] as const);
+  });
+  // Of two addresses with one name, the first counts.
+  const exchange = new Map(pairs.reverse());
+  const master = exchange.get(virtual[0].ip);
+  return master === undefined ? undefined : { master, exchange, stranded: [], networks: [], resolved: new Map() };
+}
+
+function namesOf({ ip, hostname }: VirtualAddress, pair: Pair): string[] {
+  return spellings([...namesOfAddress(pair.hosts, ip), ...(hostname ? [hostname] : [])], pair);
+}
+
+/** Each name as given, short, and in xCAT's domain. */
+function spellings(names: readonly string[], { domain }: Pair): string[] {
+  return names
+    .filter((name) => /^\w[\w.-]*$/.test(name) && !/^localhost|^[\d.]+$/.test(name))
+    .flatMap((name) => {
+      const [short = name] = name.split('.');
+      return [name, short, ...(domain ? [`${short}.${domain}`] : [])].map((one) => one.toLowerCase());
+    });
+}
+
+function resolvedNames(hosts: string): Map<string, string> {
+  const lines = textLines(hosts.toLowerCase()).flatMap((line) => parseHostsLine(line) ?? []);
+  const entries = lines.flatMap(({ address, names }) =>
+    isIPv4(address) ? names.map((name) => [name, address] as const) : [],
+  );
+  // The resolver takes the first.
+  return new Map(entries.reverse());
+}

@@ -1,0 +1,157 @@
+import { existsSync, linkSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
+import { basename, dirname, join, resolve } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
+import { replaceFile } from '../../host/files/atomicfile';
+import { readLocalFile } from '../../host/files/localfile';
+import { isBelow } from '../../host/files/paths';
+import { failureText, run } from '../../host/programs/run';
+import type { Deadline } from '../../ocf/deadline';
+import { groupedBy, type Progress } from './change';
+import { type Exchange, exchangeText, originalWords, restoreWords } from './exchange';
+import { enabledRows, type TableRows } from './rows';
+
+// The files that nodeset and mknb write are edited, not regenerated: nodeset would also reset a node's chain, or have it reinstall.
+
+/** Below the tftp directory: pxe, xnba, grub2, petitboot, yaboot, nimol, and precreated postscripts. mknb uses the first five too. */
+const tftpPlaces = ['pxelinux.cfg', 'xcat/xnba', 'boot/grub2', 'petitboot', 'etc', 'vios/nodes', 'mypostscripts'];
+/** In the tftp directory itself, petitboot and yaboot have hard links to a node's file. */
+const tftpLink = /^([0-9A-F]{8}|yaboot\.conf.*)$/;
+/** Below the install directory: kickstart, AutoYaST, preseed and Windows files. */
+const installPlaces = ['autoinst', 'mypostscripts'];
+
+/** Where boot files are, as far as that is below the `shared` paths. Throws system errors. */
+export function bootPlaces(tables: TableRows, shared: readonly string[]): string[] {
+  const site = (name: string) => enabledRows(tables, 'site').find(({ key }) => key === name)?.value;
+  const existing = (paths: readonly string[]) =>
+    [...new Set(paths.map((path) => resolve('/', path)))].filter((path) => isBelow(path, shared) && existsSync(path));
+  const ofNodes = enabledRows(tables, 'noderes').flatMap(({ tftpdir }) => tftpdir || []);
+  const tftp = existing([site('tftpdir') || '/tftpboot', ...ofNodes]);
+  const links = tftp.flatMap((top) =>
+    readdirSync(top, { withFileTypes: true }).flatMap((entry) =>
+      entry.isFile() && tftpLink.test(entry.name) ? join(top, entry.name) : [],
+    ),
+  );
+  const directories = [
+    ...tftp.flatMap((top) => tftpPlaces.map((place) => join(top, place))),
+    ...installPlaces.map((place) => join(site('installdir') || '/install', place)),
+  ];
+  return [...existing(directories), ...links];
+}
+
+/** The text files in `places` in which `exchange` replaces a server. @throws Error. */
+export async function findBootFiles(
+  places: readonly string[],
+  exchange: Exchange,
+  deadline: Deadline,
+): Promise<string[]> {
+  if (places.length === 0 || exchange.size === 0) return [];
+  const found = new Set<string>();
+  let rest = '';
+  const onOutput = (piece: string) => {
+    const lines = (rest + piece).split('\n');
+    rest = lines.pop() ?? '';
+    for (const line of lines) {
+      const [path = '', text = ''] = line.split('\0');
+      const isTemporary = path.endsWith('.xcatha-new');
+      if (!found.has(path) && !isTemporary && exchangeText(text, exchange) !== text) found.add(path);
+    }
+  };
+  const options = ['--recursive', '--with-filename', '--null', '-I', '--devices=skip'];
+  const words = ['--ignore-case', '--word-regexp', '--fixed-strings', '--file=-'];
+  const input = [...exchange.keys()].join('\n');
+  const limits = { deadline, timeoutMs: deadline.remaining() };
+  const result = await run('grep', [...options, ...words, '--', ...places], { ...limits, input, onOutput });
+  // nodeset removes and recreates files at any time.
+  const errors = result.stderr.split('\n').filter((line) => line !== '' && !line.endsWith('No such file or directory'));
+  if (result.code === undefined || errors.length > 0)
+    throw new Error(`cannot search the boot files: ${failureText({ ...result, command: 'grep', stdout: '' })}`);
+  // A host's file, under any of its names, may have nothing but the host's own address.
+  return linkGroups([...found].sort()).flatMap((names) => {
+    const text = names.some((name) => isOfHost(name, exchange)) ? read(names) : undefined;
+    return text !== undefined && exchangeText(text, exchange, true) === text ? [] : names;
+  });
+}
+
+/** What undoes an exchange: the replaced words of a file, joined by blanks, each with the files that had them. */
+export interface ReplacedWords {
+  readonly addresses: readonly string[];
+  readonly files: Readonly<Record<string, readonly string[]>>;
+}
+
+/** Reads what exchangeInFiles would replace. Throws system errors. */
+export function wordsToReplace(paths: readonly string[], exchange: Exchange): ReplacedWords {
+  const addresses = [...new Set(exchange.values())];
+  const files: Record<string, string[]> = {};
+  for (const names of linkGroups(paths)) {
+    const text = read(names) ?? '';
+    const words = originalWords(text, exchanged(text, names, exchange), addresses).join(' ');
+    files[words] ??= [];
+    files[words].push(...names);
+  }
+  return { addresses, files };
+}
+
+/** Throws system errors. */
+export function exchangeInFiles(paths: readonly string[], exchange: Exchange, work: Progress): Promise<void> {
+  return edit(paths, (text, names) => exchanged(text, names, exchange), work);
+}
+
+/** Restores only the servers: a node that has been installed meanwhile must not get its former file back. Throws system errors. */
+export async function restoreInFiles({ addresses, files }: ReplacedWords, work: Progress): Promise<void> {
+  for (const [words, paths] of Object.entries(files))
+    await edit(paths, (text) => restoreWords(text, words.split(' '), addresses), work);
+}
+
+function exchanged(text: string, names: readonly string[], exchange: Exchange): string {
+  return exchangeText(
+    text,
+    exchange,
+    names.some((name) => isOfHost(name, exchange)),
+  );
+}
+
+/** Whether a file is that of one of the hosts, defined as a node: mn2, mn2.uefi, mypostscript.mn2, mn2/user-data. */
+function isOfHost(path: string, exchange: Exchange): boolean {
+  return [...basename(path).split('.'), basename(dirname(path))].some((part) => exchange.has(part.toLowerCase()));
+}
+
+/** Replaces each file atomically, so that a node that boots now reads a whole one. Hard links stay links. */
+async function edit(
+  paths: readonly string[],
+  change: (text: string, names: readonly string[]) => string,
+  { progress, stop }: Progress,
+): Promise<void> {
+  const groups = linkGroups(paths);
+  for (const [index, names] of groups.entries()) {
+    progress(`boot file ${index + 1} of ${groups.length}`);
+    // Lets timers and signals run.
+    await setImmediate();
+    stop?.throwIfAborted();
+    const [first = '', ...links] = names;
+    const text = read(names);
+    const changed = text === undefined ? text : change(text, names);
+    if (changed === undefined || changed === text) continue;
+    await replaceFile(first, Buffer.from(changed, 'latin1'));
+    for (const link of links) {
+      const temporary = join(dirname(link), `.${basename(link)}.xcatha-new`);
+      rmSync(temporary, { force: true });
+      linkSync(first, temporary);
+      renameSync(temporary, link);
+    }
+  }
+}
+
+/** Byte for byte, whatever the encoding. */
+function read([first = '']: readonly string[]): string | undefined {
+  return readLocalFile(first, 'latin1');
+}
+
+/** The paths that exist, those of one file together. */
+function linkGroups(paths: readonly string[]): string[][] {
+  const groups = groupedBy(paths, (path) => {
+    const stats = statSync(path, { throwIfNoEntry: false, bigint: true });
+    return stats ? `${stats.dev}:${stats.ino}` : '';
+  });
+  groups.delete('');
+  return [...groups.values()];
+}

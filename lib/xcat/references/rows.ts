@@ -1,0 +1,67 @@
+import type { Row } from '../client';
+import type { WrongAttribute } from '../tables';
+import { type Exchange, exchangeList, exchangeText } from './exchange';
+import { type Columns, columns, keyOf, siteColumns } from './schema';
+
+/** Rows by the name of their table. */
+export type TableRows = Readonly<Partial<Record<string, readonly Row[]>>>;
+
+/** The rows of a table that xCAT uses. */
+export function enabledRows(tables: TableRows, table: string): Row[] {
+  return (tables[table] ?? []).filter(({ disable = '' }) => /^(0|no)?$/i.test(disable));
+}
+
+/** The values in which `exchange` replaces a server. */
+export function exchangedAttributes(tables: TableRows, exchange: Exchange): WrongAttribute[] {
+  const site = Object.fromEntries(enabledRows(tables, 'site').map(({ key = '', value = '' }) => [key, value]));
+  return [
+    ...exchangedInRow('site', '', site, siteColumns, exchange),
+    ...Object.entries(columns).flatMap(([table, { key, ...places }]) =>
+      enabledRows(tables, table).flatMap((row) => exchangedInRow(table, row[key] ?? '', row, places, exchange)),
+    ),
+  ];
+}
+
+function exchangedInRow(
+  table: string,
+  object: string,
+  row: Row,
+  { lists = [], texts = [] }: Omit<Columns, 'key'>,
+  exchange: Exchange,
+): WrongAttribute[] {
+  return [...lists, ...texts].flatMap((attribute) => {
+    const found = row[attribute];
+    if (!found || isExpression(found)) return [];
+    const wanted = lists.includes(attribute)
+      ? // monserver is a pair: the server as the management node knows it, and as the node does.
+        exchangeList(found, exchange, attribute === 'monserver')
+      : exchangeText(found, exchange, exchange.has(object.toLowerCase()));
+    return wanted === found ? [] : [{ table, object, attribute, found, wanted }];
+  });
+}
+
+/** xCAT computes such a value from the name of the node: |PATTERN|RESULT|, |RESULT| or /PATTERN/RESULT/. */
+function isExpression(value: string): boolean {
+  return /^\|.*\|$|^\/[^/]*\/[^/]*\/$/s.test(value);
+}
+
+/** The tables as they are after these changes. */
+export function withChanges(tables: TableRows, changes: readonly WrongAttribute[]): TableRows {
+  const changed = new Map<string, Map<string, Row>>();
+  for (const change of changes) {
+    const key = keyOf(change.table);
+    const rows = changed.get(change.table) ?? rowsByKey(tables, change.table);
+    const [name, column] = cellOf(change);
+    changed.set(change.table, rows.set(name, { [key]: name, ...rows.get(name), [column]: change.wanted }));
+  }
+  return { ...tables, ...Object.fromEntries([...changed].map(([table, rows]) => [table, [...rows.values()]])) };
+}
+
+export function rowsByKey(tables: TableRows, table: string): Map<string, Row> {
+  return new Map(tables[table]?.map((row) => [row[keyOf(table)] ?? '', row]));
+}
+
+/** The key of an attribute's row, and its column. */
+export function cellOf({ table, object, attribute }: WrongAttribute): readonly [string, string] {
+  return table === 'site' ? [attribute, 'value'] : [object, attribute];
+}

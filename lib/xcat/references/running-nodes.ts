@@ -1,0 +1,43 @@
+import { groupedBy } from './change';
+import type { Exchange } from './exchange';
+
+/** Where xCAT's postscripts and installers leave the management node's address on a node. */
+const files = [
+  '/etc/resolv.conf',
+  '/etc/rsyslog.conf',
+  '/etc/rsyslog.d/*.conf',
+  '/etc/chrony.conf',
+  '/etc/chrony/chrony.conf',
+  '/etc/ntp.conf',
+  '/etc/yum.repos.d/*.repo',
+  '/etc/zypp/repos.d/*.repo',
+  '/etc/apt/sources.list',
+  '/etc/apt/sources.list.d/*',
+  '/opt/xcat/xcatinfo',
+];
+
+/**
+ * The commands with which an administrator makes running nodes use the new addresses. `nodes`: all that are defined; the hosts among them
+ * are left out. In /etc/fstab only mounts of the `shared` paths change, since other exports stay on their host.
+ */
+export function runningNodeCommands(exchange: Exchange, nodes: readonly string[], shared: readonly string[]): string[] {
+  const range = ['all', ...nodes.filter((node) => exchange.has(node.toLowerCase())).map((node) => `-${node}`)].join(
+    ',',
+  );
+  const scripts = (script: (old: string, address: string) => string) =>
+    [...groupedBy([...exchange], ([, address]) => address)]
+      .map(([address, words]) => `-e '${script(anyOf(words.map(([word]) => word)), address)}'`)
+      .join(' ');
+  const anywhere = scripts((old, address) => `s#(^|[ \\t=@,]|//)(${old})([^-_.[:alnum:]]|$)#\\1${address}\\3#g`);
+  const paths = anyOf(shared.filter((path) => /^[\w./-]+$/.test(path)));
+  const mounts = scripts((old, address) => `s#^(${old}):(${paths})([/[:blank:]])#${address}:\\2\\3#`);
+  return [
+    `ls -d ${files.join(' ')} 2>/dev/null | xargs -r sed -i --follow-symlinks -E ${anywhere}`,
+    `sed -i --follow-symlinks -E ${mounts} /etc/fstab`,
+    "systemctl try-restart 'rsyslog*.service' 'chrony*.service' 'ntp*.service'",
+  ].map((command) => `xdsh ${range} "${command}"`);
+}
+
+function anyOf(words: readonly string[]): string {
+  return words.map((word) => word.replaceAll('.', '\\.')).join('|');
+}

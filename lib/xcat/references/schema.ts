@@ -1,0 +1,51 @@
+/** The columns of a table that can name the management node as a server. */
+export interface Columns {
+  /** The column that identifies a row. */
+  readonly key: string;
+  /** Those that hold a comma-separated list of servers. */
+  readonly lists?: readonly string[];
+  /** Those that hold URLs, kernel command lines, HOST:/PATH or arguments of scripts. */
+  readonly texts?: readonly string[];
+}
+
+/**
+ * Not among them: what describes a physical host (hosts, nics.nicips, ipmi, vm.host, nodehm.termserver), settings that are given per host
+ * (site.dhcpinterfaces, policy), and cfgmgt.cfgserver, whose server is identified by its certificate.
+ */
+export const columns: Readonly<Record<string, Columns>> = {
+  site: { key: 'key' },
+  networks: {
+    key: 'netname',
+    lists: ['gateway', 'dhcpserver', 'tftpserver', 'nameservers', 'ntpservers', 'logservers'],
+  },
+  noderes: {
+    key: 'node',
+    lists: ['servicenode', 'xcatmaster', 'tftpserver', 'nfsserver', 'monserver', 'nimserver', 'nameservers'],
+  },
+  nodehm: { key: 'node', lists: ['conserver'] },
+  bootparams: {
+    key: 'node',
+    texts: ['kernel', 'initrd', 'kcmdline', 'addkcmdline', 'dhcpstatements', 'adddhcpstatements'],
+  },
+  boottarget: { key: 'bprofile', texts: ['kernel', 'initrd', 'kcmdline'] },
+  chain: { key: 'node', texts: ['currstate', 'currchain', 'chain', 'ondiscover'] },
+  iscsi: { key: 'node', lists: ['server'], texts: ['kernel', 'initrd', 'kcmdline'] },
+  linuximage: { key: 'imagename', texts: ['addkcmdline', 'pkgdir', 'otherpkgdir', 'dump'] },
+  osimage: { key: 'imagename', texts: ['environvar', 'postscripts', 'postbootscripts'] },
+  postscripts: { key: 'node', texts: ['postscripts', 'postbootscripts'] },
+  litetree: { key: 'priority', texts: ['directory'] },
+  statelite: { key: 'node', texts: ['statemnt'] },
+  nics: { key: 'node', texts: ['nicextraparams'] },
+  routes: { key: 'routename', lists: ['gateway'] },
+  vm: { key: 'node', texts: ['storage', 'cfgstore'] },
+};
+
+/** The same for the site table, whose attributes are rows. */
+export const siteColumns = { lists: ['master', 'nameservers', 'ntpservers', 'logservers'], texts: ['installloc'] };
+
+/** The tables that can name the management node. */
+export const serverTables = Object.keys(columns);
+
+export function keyOf(table: string): string {
+  return columns[table]?.key ?? 'node';
+}
