@@ -15,13 +15,16 @@ let active: LabNode;
 
 test('a pair whose fencing devices xcatha-setup registers', async (t) => {
   const fences = ['mn1', 'mn2'].flatMap((node) => ['--fence', `${node}=fence_lab`]);
-  site = await Site.fresh('tie', (line) => t.comment(line), { words: [...fences, '--prefer', 'mn2'] });
+  site = await Site.fresh('tie', (line) => t.comment(line), { words: [...fences, '--prefer', 'mn2'], tuned: false });
   const [any] = site.lab.nodes as [LabNode];
   for (const path of ['//rsc_location[starts-with(@rsc, "fence-")]', '//primitive[@class="stonith"]']) {
     await any.run(['cibadmin', '--delete-all', '--force', '--xpath', path]);
   }
-  for (const { name } of site.lab.nodes) await site.setUp(name);
+  await any.run([...site.setupCommand, '--tune-cluster'], { timeoutMs: 300_000 });
+  await site.setUp('mn2');
   active = await site.waitActive('mn2');
+  const properties = await active.run(['cibadmin', '--query', '--scope', 'crm_config']);
+  t.match(properties, 'stonith-max-attempts', '--tune-cluster counts when only the first node was given it');
   const fencing = (await check(active)).filter(({ id, state }) => id.startsWith('fencing-') && state !== 'ok');
   t.same(fencing, [], 'nothing is wrong with it');
 });
