@@ -3,6 +3,7 @@ import { type LastMove, type Moment, secondsInto } from '../check/status/lastmov
 import { type GroupState, reportOf, type StatusReport, statusCode, statusFacts } from '../check/status/report';
 import { isInTransition } from '../cluster/state/situation';
 import { localTime, localTimeOf } from '../host/cluster/time';
+import { findingText } from '../site/finding';
 import { addLookingCommand } from './command';
 import { painted, print, standardTerminal, type Terminal } from './terminal';
 
@@ -47,7 +48,7 @@ export function describeStatus(report: StatusReport, terminal: Terminal, now: Da
     ['fenced', fencing.slice(0, shownEvents).map(fencingLine)],
     ['degraded', yellow(degraded)],
     ['failed', red(failures)],
-    ['note', yellow(notes)],
+    ['note', yellow(notes.map((note) => findingText(note)))],
   ];
   return rows
     .flatMap(([label, lines]) => lines.map((line, at) => `${(at === 0 ? label : '').padEnd(labelWidth)}${line}\n`))
@@ -135,6 +136,7 @@ export function statusAsJson(report: StatusReport): string {
   const { since, members, lastMove, ...rest } = report;
   const whole = {
     ...rest,
+    notes: report.notes.map((note) => findingText(note)),
     since: isoTime(since),
     members: members.map((resource) => ({ ...resource, since: isoTime(resource.since) })),
     lastMove: lastMove && { ...lastMove, at: isoTime(lastMove.at), course: courseAsJson(lastMove.course) },

@@ -1,7 +1,7 @@
 import { cleanupOf } from '../../cluster/configuration/model';
 import { network } from '../../cluster/configuration/resources';
 import { fencingGap, type Gap } from '../../cluster/fencing/gaps';
-import { remedyText } from '../../cluster/remedy';
+import { remedy } from '../../cluster/remedy';
 import { type MoveConstraint, moveConstraints, retriedResources } from '../../cluster/state/group';
 import { failCounts, groupStarts, latest, type Operated, operations } from '../../cluster/state/history';
 import { clusterLog, emptyLog, wholeHistory } from '../../cluster/state/log';
@@ -14,7 +14,7 @@ import { Deadline } from '../../ocf/deadline';
 import { ReturnCode } from '../../ocf/returncodes';
 import { answersTo, fact, once, seen } from '../../site/fact';
 import type { Cluster } from '../../site/facts/cluster';
-import { findingText } from '../../site/finding';
+import type { Finding } from '../../site/finding';
 import { type OwnRuns, unfinishedRun } from '../../site/rules/host';
 import { groupObstacles, nodeFinding, successors } from '../../site/rules/readiness';
 import { groupFailures } from '../../site/rules/running';
@@ -28,6 +28,9 @@ const statusMs = 45_000;
 
 /** `running`: all resources are started on one node. `partly`: some are. `unknown`: no cluster answers, or their node awaits fencing. */
 export type GroupState = 'running' | 'partly' | 'stopped' | 'unregistered' | 'unknown';
+
+/** Something that holds the cluster up, and what to do about it. */
+type Note = Pick<Finding, 'evidence' | 'remedy'>;
 
 /** All that the status shows. */
 export type StatusReport = ReturnType<typeof reportOf>;
@@ -133,8 +136,8 @@ export function reportOf(found: StatusFacts) {
     /** What holds the cluster up: an agent that is retrying, or settings of an administrator. */
     notes: [
       ...interruptedRun(found),
-      ...(missing.length > 0 ? [`this node lacks ${packagesText(missing)}`] : []),
-      ...(retrying === undefined ? [] : [`the agent on this node is retrying: ${retrying}`]),
+      ...(missing.length > 0 ? [{ evidence: `this node lacks ${packagesText(missing)}` }] : []),
+      ...(retrying === undefined ? [] : [{ evidence: `the agent on this node is retrying: ${retrying}` }]),
       ...(facts ? notesOf(facts, found) : []),
     ],
   };
@@ -183,10 +186,10 @@ function withoutDns(move: LastMove): LastMove {
 }
 
 /** An interrupted run of xcatha-setup, which continues only when it is started again. */
-function interruptedRun(runs: OwnRuns): string[] {
+function interruptedRun(runs: OwnRuns): Note[] {
   if (runs.atWork !== undefined || !('known' in runs.removing && 'known' in runs.unfinished)) return [];
   const run = unfinishedRun(runs);
-  return run ? [findingText(run)] : [];
+  return run ? [run] : [];
 }
 
 function startOf(history: readonly Operated[], resource: string, node: string): number | undefined {
@@ -208,21 +211,25 @@ function nodeState({ online, standby, maintenance, unclean }: NodeStatus): strin
   return [...words, ...(standby ? ['in standby'] : []), ...(maintenance ? ['in maintenance'] : [])].join(', ');
 }
 
-function notesOf(cluster: Cluster, found: StatusFacts): string[] {
+function notesOf(cluster: Cluster, found: StatusFacts): Note[] {
   const { resources, activeNode } = cluster.situation;
   const ids = resources.map(({ id }) => id);
   const hasGivenUp =
     activeNode === undefined && !isGroupInTransition(cluster) && groupFailures(cluster).failed.length > 0;
+  const givenUp = {
+    evidence: 'not all resources are started, after failures',
+    remedy: remedy`${cleanupOf(ids)} clears the fail counts, so that the cluster tries again`,
+  };
   const next = activeNode === undefined ? undefined : successors(cluster, activeNode);
   return [
-    ...[...groupObstacles(cluster), ...fencingGaps(cluster, found)].map((one) => findingText(one)),
-    ...(hasGivenUp ? [`${remedyText(cleanupOf(ids))} clears the fail counts, so that the cluster tries again`] : []),
-    ...moveConstraints(cluster.cib).map((constraint) => moveText(constraint, cluster)),
-    ...(next?.fit.length === 0 ? [`the management node cannot fail over: ${findingText(next.why)}`] : []),
-    ...cluster.situation.nodes.flatMap((node) => {
-      const obstacle = node.unclean ? nodeFinding(node.name, node) : undefined;
-      return obstacle ? [findingText(obstacle)] : [];
-    }),
+    ...groupObstacles(cluster),
+    ...fencingGaps(cluster, found),
+    ...(hasGivenUp ? [givenUp] : []),
+    ...moveConstraints(cluster.cib).map((constraint) => moveNote(constraint, cluster)),
+    ...(next?.fit.length === 0
+      ? [{ ...next.why, evidence: `the management node cannot fail over: ${next.why.evidence}` }]
+      : []),
+    ...cluster.situation.nodes.flatMap((node) => (node.unclean ? (nodeFinding(node.name, node) ?? []) : [])),
   ];
 }
 
@@ -233,13 +240,14 @@ function fencingGaps({ cib, clusterNodes }: Cluster, { corosync = '', fenceTrait
 }
 
 /** A constraint belongs to its move until the group is settled. xcatha-failover clears its own, which would also expire. */
-function moveText({ id, resource, way, node, ends }: MoveConstraint, cluster: Cluster): string {
+function moveNote({ id, resource, way, node, ends }: MoveConstraint, cluster: Cluster): Note {
   const move = `a move ${way === 'to' ? 'to' : 'away from'} ${node} is under way`;
-  if (isGroupInTransition(cluster)) return `${move} (${id})`;
-  const advice = `${remedyText({ clear: resource })} lets it run anywhere again`;
-  return cluster.situation.activeNode !== undefined && ends === undefined
-    ? `${id} is left over: ${advice}`
-    : `${move}, or was interrupted (${id}): ${advice}`;
+  if (isGroupInTransition(cluster)) return { evidence: `${move} (${id})` };
+  const isLeftOver = cluster.situation.activeNode !== undefined && ends === undefined;
+  return {
+    evidence: isLeftOver ? `${id} is left over` : `${move}, or was interrupted (${id})`,
+    remedy: remedy`${{ clear: resource }} lets it run anywhere again`,
+  };
 }
 
 /** Exit code: 0 the management node runs, 1 it runs with problems, 2 it does not run, or that is unknown. */

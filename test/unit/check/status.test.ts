@@ -21,6 +21,8 @@ async function report(changes: Partial<Look> = {}, edits: Edits = {}, retrying?:
   });
 }
 
+const notesOf = (one: StatusReport) => JSON.parse(statusAsJson(one)).notes;
+
 /** The recorded cluster after mn2 was fenced: mn1 has the group. */
 async function fencedCluster(): Promise<Look['cluster']> {
   const cluster = await clusterOf();
@@ -53,7 +55,7 @@ test('the last move has no time for DNS where named does not run, and a missing 
   const roleServices = { known: { running: [], missing: [{ name: 'named', unit: 'named' }] } } as const;
   t.notOk(events(await report({ cluster, roleServices }))?.includes('DNS'));
   const lacking = await report({ roleServices });
-  t.match(lacking.notes, [/^this node lacks package bind9? \(service named\)$/]);
+  t.match(notesOf(lacking), [/^this node lacks package bind9? \(service named\)$/]);
   t.equal(statusCode(lacking), 1);
 });
 
@@ -150,9 +152,9 @@ test('a constraint on the only other node is a note', async (t) => {
         `<constraints><rsc_location id="noway" rsc="g-xcat" node="${node}" score="-INFINITY"/>${open.endsWith('/>') ? '</constraints>' : ''}`,
     );
   const barred = await report({}, { cib: bar('mn1') });
-  t.match(barred.notes, ['the management node cannot fail over: mn1 is banned by the constraint noway']);
+  t.match(notesOf(barred), ['the management node cannot fail over: mn1 is banned by the constraint noway']);
   t.equal(statusCode(barred), 1);
-  t.same((await report({}, { cib: bar('mn2') })).notes, [], 'on the active node it says nothing of a failover');
+  t.same(notesOf(await report({}, { cib: bar('mn2') })), [], 'on the active node it says nothing of a failover');
 });
 
 test('without a cluster it says so', async (t) => {
@@ -197,21 +199,21 @@ const move =
 test("a move's own constraint is no leftover while it is under way", async (t) => {
   const cib = (text: string) => text.replace('</constraints>', move);
   const starting = (text: string) => text.replace(/(id="xcat-db"[^>]*) role="Started"/, '$1 role="Starting"');
-  t.same((await report({}, { cib, mon: starting })).notes, ['a move to mn1 is under way (cli-prefer-g-xcat)']);
-  t.match((await report({}, { cib })).notes, [/^cli-prefer-g-xcat is left over: /]);
+  t.same(notesOf(await report({}, { cib, mon: starting })), ['a move to mn1 is under way (cli-prefer-g-xcat)']);
+  t.match(notesOf(await report({}, { cib })), [/^cli-prefer-g-xcat is left over: /]);
   const ends = '<date_expression id="end" operation="lt" end="2026-11-25 05:00:00Z"/>';
   const timed = (text: string) =>
     cib(text).replace(/(score="INFINITY")\/>(<\/constraints>)/, `$1><rule id="r">${ends}</rule></rsc_location>$2`);
-  t.match((await report({}, { cib: timed })).notes, [
+  t.match(notesOf(await report({}, { cib: timed })), [
     /is under way, or was interrupted \(cli-prefer-g-xcat\): crm resource clear/,
   ]);
 });
 
 test('a removal that was killed is named, with the command that goes on', async (t) => {
   const parting = await report({ removing: { known: true } });
-  t.match(parting.notes, ['a removal on this node was interrupted: run xcatha-setup remove again']);
+  t.match(notesOf(parting), ['a removal on this node was interrupted: run xcatha-setup remove again']);
   t.equal(statusCode(parting), 1);
-  t.same((await report({ removing: { known: true }, atWork: 42 })).notes, [], 'it is at work');
+  t.same(notesOf(await report({ removing: { known: true }, atWork: 42 })), [], 'it is at work');
 });
 
 test('a degraded result that a monitor has published in a node attribute counts where the resource runs', async (t) => {
