@@ -29,7 +29,8 @@ docdir    := $(sharedir)/doc/xcatha
 AGENTS   := xcat-vip xcat-shareddata xcat-db xcat-services
 COMMANDS := xcatha-setup xcatha-failover
 FENCING  := fence_xcatha
-UNITS    := xcatha-tidy.service xcatha-carry.path xcatha-carry.service xcatha-retry.timer xcatha-retry.service
+UNITS    := xcatha-tidy.service xcatha-carry.path xcatha-carry.service xcatha-retry.timer xcatha-retry.service \
+            xcatha-compare.timer xcatha-compare.service xcatha-ssh.socket xcatha-ssh@.service
 PAGES    := README.md CONTRIBUTING.md LICENSE CHANGELOG.md
 
 CHECK_CPU := sh packaging/packages/check-cpu.sh
@@ -81,7 +82,7 @@ install: build $(if $(DESTDIR),,runnable) ## install below DESTDIR and PREFIX
 	install -d $(unitsdir)/basic.target.wants $(unitsdir)/pacemaker.service.wants
 	for unit in $(UNITS); do sed 's,@PREFIX@,$(PREFIX),' packaging/units/$$unit > $(unitsdir)/$$unit && chmod 644 $(unitsdir)/$$unit || exit; done
 	ln -sfn ../xcatha-tidy.service $(unitsdir)/basic.target.wants/xcatha-tidy.service
-	ln -sfn ../xcatha-retry.timer $(unitsdir)/pacemaker.service.wants/xcatha-retry.timer
+	for timer in $(filter %.timer,$(UNITS)); do ln -sfn ../$$timer $(unitsdir)/pacemaker.service.wants/$$timer; done
 	install -m 644 crm-templates/* $(datadir)/crm-templates
 	install -m 644 $(PAGES) $(docdir)
 	install -m 644 docs/*.md docs/*.svg $(docdir)/docs
@@ -93,7 +94,7 @@ uninstall: ## take away what install put there
 	    echo "this node is set up: run xcatha-setup remove first (or move /var/lib/xcatha/set.json away)" >&2; exit 1; fi
 	rm -f $(AGENTS:%=$(agentsdir)/%) $(addprefix $(sbindir)/,$(COMMANDS) $(FENCING))
 	rm -f $(addprefix $(sharedir)/man/man8/,$(addsuffix .8,$(COMMANDS) $(FENCING))) $(AGENTS:%=$(sharedir)/man/man7/ocf_xcat_%.7) $(sharedir)/man/man5/xcatha.conf.5
-	rm -f $(UNITS:%=$(unitsdir)/%) $(unitsdir)/basic.target.wants/xcatha-tidy.service $(unitsdir)/pacemaker.service.wants/xcatha-retry.timer
+	rm -f $(UNITS:%=$(unitsdir)/%) $(unitsdir)/basic.target.wants/xcatha-tidy.service $(addprefix $(unitsdir)/pacemaker.service.wants/,$(filter %.timer,$(UNITS)))
 	rm -f $(COMMANDS:%=$(sharedir)/bash-completion/completions/%)
 	rm -rf $(libexec) $(datadir) $(docdir) $(sharedir)/crmsh/scripts/xcat-mn
 	-rmdir $(agentsdir)

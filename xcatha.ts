@@ -33,6 +33,11 @@ async function main(): Promise<number> {
     case 'xcatha-setup':
       return (await import('./lib/cli/setup.js')).runSetup(args);
     case 'xcatha-failover':
+      // Cron jobs ask this often, so it does not load the command line's parser.
+      if (args.join() === '--is-active')
+        return (await import('./lib/failover/is-active.js')).activeExitCode(process.getuid?.(), (line) =>
+          write(2, line),
+        );
       return (await import('./lib/cli/failover.js')).runFailover(args);
     default:
       if (args[0] === 'internal') return runInternal(args.slice(1));
@@ -104,6 +109,17 @@ async function runInternal([role, ...args]: readonly string[]): Promise<number> 
     return 0;
   }
   if (role === 'carry') return (await import('./lib/xcat/services/save-state.js')).saveChanges();
+  if (role === 'compare') {
+    const { refreshReport } = await import('./lib/xcat/comparison/refresh.js');
+    if (args[0] === '--now')
+      write(1, JSON.stringify((await refreshReport(JSON.parse(readFileSync(0, 'utf8')))) ?? null));
+    else await refreshReport();
+    return 0;
+  }
+  if (role === 'ssh') {
+    await (await import('./lib/xcat/vip/ssh.js')).loadSshRules();
+    return 0;
+  }
   if (role === 'tidy') return (await import('./lib/cli/tidy.js')).runTidy();
   if (role === 'retry') {
     const { retryFailedResources } = await import('./lib/failover/retry.js');

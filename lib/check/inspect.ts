@@ -9,11 +9,13 @@ import { databaseChecks } from '../site/rules/database';
 import { fencingChecks } from '../site/rules/fencing';
 import { groupChecks } from '../site/rules/group';
 import { hostChecks } from '../site/rules/host';
+import { localStateChecks } from '../site/rules/local-state';
 import { nameChecks } from '../site/rules/names';
 import { networkChecks } from '../site/rules/network';
 import { nodeChecks } from '../site/rules/nodes';
 import { runningChecks } from '../site/rules/running';
 import { serviceChecks } from '../site/rules/services';
+import { sshCheck } from '../site/rules/ssh';
 import { storageChecks } from '../site/rules/storage';
 import { xcatChecks } from '../site/rules/xcat';
 import { type Check, type Look, siteQuestions } from '../site/site';
@@ -26,8 +28,8 @@ export const groups: Readonly<Record<string, readonly [about: string, checks: re
   group: ['the group g-xcat', [...groupChecks, ...runningChecks]],
   storage: ['the shared directory', storageChecks],
   data: ["xCAT's data", dataChecks],
-  nodes: ['differences between the nodes', nodeChecks],
-  network: ['the virtual IP address', networkChecks],
+  nodes: ['differences between the nodes', [...nodeChecks, ...localStateChecks]],
+  network: ['the virtual IP address', [...networkChecks, sshCheck]],
   names: ['names', nameChecks],
   database: ['the database', databaseChecks],
   xcat: ['xCAT', xcatChecks],

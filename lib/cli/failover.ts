@@ -23,6 +23,8 @@ Examples:
     xcatha-failover --activate --owner-is-off mn1
   Show the plan without changing anything:
     xcatha-failover --deactivate --dry-run
+  Run a cron job on the active node only:
+    /usr/sbin/xcatha-failover --is-active && /opt/xcat/sbin/dumpxCATdb -p /var/backups/xcat
 
 If Pacemaker is running, it moves the group, and the move constraint is cleared once the services are up on the target node. Without
 Pacemaker, the resources are started in order or stopped in reverse order, with the parameters of the set-up.
@@ -48,6 +50,8 @@ async function failOver(texts: OptionTexts): Promise<number> {
   const options = valuesOf(texts);
   let begun = false;
   try {
+    // On its own, it is answered before this module is loaded.
+    if (options.isActive) throw refusal('--is-active takes no other options');
     const direction = directionOf(options);
     for (const { option, problem } of textProblems(options)) throw refusal(`${flagsOf(option)}: ${problem}`);
     if (options.ownerIsOff !== undefined && direction === 'deactivate') {

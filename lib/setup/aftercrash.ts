@@ -7,6 +7,7 @@ import { messageOf } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 import { dropRoleLines } from '../xcat/rolestate/nodelines';
 import { restoreOwnRootKeys } from '../xcat/rolestate/rootkeys';
+import { restoreOwnTimeConfig } from '../xcat/rolestate/time-config';
 import { roleOwnedUnits } from '../xcat/services/chosen';
 
 const limitMs = 20_000;
@@ -23,6 +24,7 @@ export async function tidyAfterCrash(attachments: readonly Attachment[], log: Lo
   const works = [
     dropRoleLines,
     () => restoreOwnRootKeys(log),
+    () => restoreOwnTimeConfig(deadline, log),
     ...[...attachments].reverse().map((attachment) => () => detach(attachment, deadline, log.warning)),
     undoNameEdits,
     // As soon as this node takes over, it is too late for a reload of systemd.

@@ -48,6 +48,10 @@ export const optionTable = {
   format: { flags: '--format <format>', generate: 'the output format', choices: formats },
   activate: { flags: '-a, --activate', failover: 'make this node the active node' },
   deactivate: { flags: '-d, --deactivate', failover: 'move the management node to another node' },
+  isActive: {
+    flags: '--is-active',
+    failover: 'print nothing, and exit with 0 on the active node and 1 on a passive node; for cron jobs',
+  },
   directory: {
     flags: '-p, --shared-directory <directory>',
     setup: "the directory on shared storage for xCAT's data",

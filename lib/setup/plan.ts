@@ -7,6 +7,7 @@ import { join, leave } from './steps/join';
 import { policy } from './steps/policy';
 import { register, removeGroup } from './steps/register';
 import { ownFiles, ownServices, ownUnits, services } from './steps/services';
+import { removeSsh, ssh } from './steps/ssh';
 
 /**
  * The set-up of a node. The first one copies its data, and changes only the copy: until the step "services" its own xCAT is as it was,
@@ -22,6 +23,7 @@ export const plan: readonly Step[] = [
   policy,
   deactivate,
   services,
+  ssh,
   join,
   register,
 ];
@@ -38,5 +40,6 @@ export const removalPlan: readonly RemovalStep[] = [
   ownFiles,
   ownServices,
   ownUnits,
+  removeSsh,
   leave,
 ];

@@ -19,6 +19,7 @@ export type StepId =
   | 'policy'
   | 'deactivate'
   | 'services'
+  | 'ssh'
   | 'join'
   | 'register';
 

@@ -16,14 +16,17 @@ import type { Deadline } from '../ocf/deadline';
 import { ReturnCode } from '../ocf/returncodes';
 import { assumptions } from '../xcat/assumptions';
 import { databaseInUse } from '../xcat/client';
+import { readScope } from '../xcat/comparison/scope';
 import { attachedSet } from '../xcat/data/attached';
 import { cfglocFile, parseCfgloc } from '../xcat/data/cfgloc';
 import type { DatabaseEngine } from '../xcat/data/layout';
 import { readCopiedBack, localSet as readLocalSet } from '../xcat/data/manifest';
 import { missingOfXcat } from '../xcat/installation';
 import { bootPlaces, findBootFiles } from '../xcat/references/boot-files';
+import { sshState } from '../xcat/vip/ssh';
 import { type Answers, fact, known, NotApplicable, once, required, seen } from './fact';
 import { type Cluster, installedRelease, queryCluster } from './facts/cluster';
+import { comparisonFacts } from './facts/comparison';
 import { clientsWithoutAccess, databaseAnswer, databaseFilesOutside, databaseMisfit } from './facts/database';
 import * as host from './facts/host';
 import { outsidePlaces, sitePlaces } from './facts/outside';
@@ -115,6 +118,11 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
     };
     return addressingHere({ ...hosts, virtual: [own, ...own.extraVips] }, known(await tables()), deadline);
   });
+  const scope = ofXcat(async (_, directory) =>
+    directory !== undefined && (await role()) === 'active'
+      ? readScope(known(await tables()), directory, deadline)
+      : undefined,
+  );
 
   return {
     now: once(() => new Date()),
@@ -203,6 +211,9 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
       outsidePlaces(sitePlaces(known(await tables()).site), { directory, isAttached: true }, deadline),
     ),
     certificates: ofData((_, directory) => certificateFacts(directory, deadline)),
+    /** What the nodes report of the files and settings that stay on each. */
+    comparison: ofSetup(async () => comparisonFacts(seen(await cluster()), seen(await scope()), deadline)),
+    ssh: ofSetup(() => sshState(deadline)),
     dumps: fact(host.dumpFiles),
     exportsWithoutFsid: fact(async () => host.exportsWithoutFsid((await settings())?.attachments ?? [])),
     pacemakerRelease: fact(() => installedRelease(deadline)),

@@ -76,7 +76,10 @@ export function dependencies(runtime: Runtime, kind: 'deb' | 'rpm'): string[] {
 }
 
 /** What makes it more comfortable. */
-export const recommended: Readonly<Record<'deb' | 'rpm', string>> = { deb: 'crmsh | pcs', rpm: '(pcs or crmsh)' };
+export const recommended: Readonly<Record<'deb' | 'rpm', string>> = {
+  deb: 'crmsh | pcs, nftables',
+  rpm: '(pcs or crmsh), nftables',
+};
 
 /**
  * The shell's words with which a package refuses to go from a node that is set up: the agents would be gone under the cluster's

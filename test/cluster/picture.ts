@@ -56,7 +56,7 @@ export async function ownPicture(node: LabNode): Promise<string> {
   const tree = (await treePicture(node, ['/etc', '/install', '/root', '/tftpboot'])).split('\n');
   // What the cluster's shell keeps for itself is none of it.
   const files = tree.filter((line) => !/\.sqlite|\/root\/\.(cache|config)\b/.test(line));
-  const units = [...serviceUnits(namesOf.debian12), 'xcatha-retry.timer'];
+  const units = [...serviceUnits(namesOf.debian12), 'xcatha-retry.timer', 'xcatha-compare.timer'];
   const runs = (await node.exec(['systemctl', 'is-active', ...units])).stdout;
   const all = [await node.run(['hostname']), ...files, tables, runs].join('\n');
   // The same directory by two names: a unit that is enabled again may be linked to by the other one.

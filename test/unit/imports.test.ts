@@ -18,7 +18,10 @@ const layers: Readonly<Record<string, Layer>> = {
   'xcatha.ts': {
     ours: [
       'lib/xcat/data/pendingwrites.ts',
+      'lib/xcat/comparison/refresh.ts',
       'lib/xcat/services/save-state.ts',
+      'lib/xcat/vip/ssh.ts',
+      'lib/failover/is-active.ts',
       'agents',
       'lib/cli',
       'lib/failover/retry.ts',

@@ -4,6 +4,7 @@ import { forgetKeptFiles } from '../../host/files/keptfiles';
 import { isTriggerActive, startTrigger, stopTrigger } from '../../host/programs/units';
 import { Deadline } from '../../ocf/deadline';
 import { forgetSet } from '../../site/removal-progress';
+import { compareTimer, stopComparing } from '../../xcat/comparison/refresh';
 import {
   copiedBackPath,
   localSet,
@@ -21,6 +22,7 @@ const limitMs = 30_000;
 
 /** Retries failed resources and fencing, on every node that is set up. */
 const retryTimer = 'xcatha-retry.timer';
+const timers = [retryTimer, compareTimer] as const;
 
 interface JoinMemo {
   readonly record: string;
@@ -49,11 +51,13 @@ export const join: Step<JoinMemo> = {
     const { joined: _when, ...found } = records.find((record) => record.node === node) ?? {};
     const wanted: unknown = JSON.parse(JSON.stringify(recordOf(context)));
     const isEntered = isDeepStrictEqual(found, wanted) && localSet() === set;
-    const isWatched = await isTriggerActive(retryTimer, Deadline.in(limitMs));
-    if (isEntered && isWatched) return Finding.done(`${nodeRecordPath(context.directory, node)} is up to date`);
+    const areActive = await Promise.all(timers.map((timer) => isTriggerActive(timer, Deadline.in(limitMs))));
+    const stopped = timers.filter((_timer, index) => !areActive[index]);
+    if (isEntered && stopped.length === 0)
+      return Finding.done(`${nodeRecordPath(context.directory, node)} is up to date`);
     return Finding.todo(
       ...(isEntered ? [] : [`write ${nodeRecordPath(context.directory, node)} and /var/lib/xcatha/set.json`]),
-      ...(isWatched ? [] : [`systemctl start ${retryTimer}`]),
+      ...stopped.map((timer) => `systemctl start ${timer}`),
     );
   },
 
@@ -66,17 +70,22 @@ export const join: Step<JoinMemo> = {
     await writeNodeRecord(context.directory, record, Deadline.in(limitMs));
     if (!(await readNodeRecord(context.directory, context.node, Deadline.in(limitMs))))
       throw new Error(`${path} cannot be read after it was written`);
-    // At boot it starts together with Pacemaker.
-    await startTrigger(retryTimer, Deadline.in(limitMs));
+    // At boot they start together with Pacemaker.
+    for (const timer of timers) await startTrigger(timer, Deadline.in(limitMs));
   },
 
   async undo({ memo: { record, before, set } }) {
     if (before) await writeNodeRecord(before.directory, before, Deadline.in(limitMs));
     else await removeRecord(record);
     await writeLocalSet(set);
-    if (set === undefined) await stopTrigger(retryTimer, Deadline.in(limitMs));
+    if (set === undefined) await stopTimers();
   },
 };
+
+async function stopTimers(): Promise<void> {
+  await stopTrigger(retryTimer, Deadline.in(limitMs));
+  await stopComparing(Deadline.in(limitMs));
+}
 
 function recordOf(context: SetupContext): NodeRecord {
   const { node, set, versions, directory, address, hostname, database, attach, after, filesystem } = context;
@@ -105,7 +114,7 @@ export const leave: RemovalStep = {
       say(`${directory} still has its copy of the data: delete it once you have verified xCAT on this node`);
     }
     if (takesData) await hold.release();
-    await stopTrigger(retryTimer, Deadline.in(limitMs));
+    await stopTimers();
     forgetKeptFiles();
     await forgetSet();
     // Last: a removal that is killed here has nothing left to do, and a new set-up begins without it.

@@ -27,6 +27,7 @@ import { keepNames } from '../../xcat/rolestate/rolenames';
 import { roleStateIn } from '../../xcat/rolestate/rolestate';
 import { keepRootKeys } from '../../xcat/rolestate/rootkeys';
 import { readSavedSite } from '../../xcat/rolestate/saved-site';
+import { keepTimeConfig } from '../../xcat/rolestate/time-config';
 import { catalogue, madeFiles, serviceNames } from '../../xcat/services/catalogue';
 import { type Chosen, chooseServices, roleOwnedUnits, withChosenDhcp } from '../../xcat/services/chosen';
 import { isPlain, type PlainService, startService } from '../../xcat/services/start';
@@ -182,6 +183,11 @@ export const ownServices: RemovalStep = {
         say(`root's ssh key is the one that compute nodes accept; this node's previous key is saved as ${path}`);
     };
     await tryOrWarn("root's ssh key", keepKeys());
+    const keepTime = async () => {
+      for (const path of await keepTimeConfig(roleState, log))
+        say(`the time service keeps the configuration of makentp; this node's previous one is saved as ${path}`);
+    };
+    await tryOrWarn('the configuration of makentp', keepTime());
     const site = await readSite(deadline);
     await tryOrWarn('names in /etc/hosts', keepNames(site, roleState));
     const told = knownProgress(context.set)?.services;

@@ -83,7 +83,7 @@ export const databaseChecks: readonly Check[] = [
     if (files.length > 0) return ok(files.join(', '));
     return warning(
       'no cron file or timer of this node calls dumpxCATdb',
-      'shared storage does not replace a backup: dump it every night, on both nodes, to a place off the shared directory (dumpxCATdb -p DIR)',
+      'shared storage does not replace a backup: add a nightly job on both nodes that dumps it to a place off the shared directory: /usr/sbin/xcatha-failover --is-active && /opt/xcat/sbin/dumpxCATdb -p DIR',
     );
   }),
 ];

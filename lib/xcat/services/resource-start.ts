@@ -9,6 +9,7 @@ import { restoreNames } from '../rolestate/rolenames';
 import { openRoleState, type RoleState, restore } from '../rolestate/rolestate';
 import { restoreRootKeys } from '../rolestate/rootkeys';
 import { readSavedSite, saveSite } from '../rolestate/saved-site';
+import { restoreTimeConfig } from '../rolestate/time-config';
 import { catalogue, roleUnits, type ServiceName, unitsOf } from './catalogue';
 import {
   type AskedServices,
@@ -101,6 +102,15 @@ export async function startServices(startup: Startup): Promise<void> {
     hasXcatd(startup) ? startXcatdAndConsoles(restored, startup) : undefined,
   ]);
   for (const result of results) if (result.status === 'rejected') throw result.reason;
+  await followTimeConfig(startup);
+}
+
+/** Last, because DNS and DHCP must not wait for a restart of the time service. The node keeps the time without it. */
+async function followTimeConfig({ services, roleState, context: { log } }: Startup): Promise<void> {
+  if (!roleState || !serviceNamesOf(services).includes('ntp')) return;
+  await restoreTimeConfig(roleState, log).catch((error: unknown) =>
+    log.warning(`the configuration of makentp was not installed: ${messageOf(error)}`),
+  );
 }
 
 /** Has xCAT generate the configurations that were not in the shared data; where it must not, the services start on what there is. */

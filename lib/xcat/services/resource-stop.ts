@@ -8,6 +8,7 @@ import { isSetUp } from '../data/manifest';
 import { dropRoleLines } from '../rolestate/nodelines';
 import { openRoleState, type RoleState } from '../rolestate/rolestate';
 import { restoreOwnRootKeys } from '../rolestate/rootkeys';
+import { restoreOwnTimeConfig, saveTimeConfig } from '../rolestate/time-config';
 import { askedOf, type Chosen, ownedUnitNames, type ServiceOptions, serviceNamesOf, servicesToStop } from './chosen';
 import { lastRecorded } from './reports';
 import { forgetSite, type Running, recallRunning, running } from './running';
@@ -82,6 +83,9 @@ export async function finishStop(shutdown: Shutdown): Promise<void> {
     await saveServiceFiles([...serviceNamesOf(active), ...idle], roleState).catch(warn);
     await saveServiceDirectories(active, attached, roleState).catch(warn);
   }
+  const servesTime = ({ services }: Running) => serviceNamesOf(services).includes('ntp');
+  if (roleState && state && servesTime(state)) await saveTimeConfig(roleState).catch(warn);
+  if (!running.all().some(servesTime)) await restoreOwnTimeConfig(deadline, log).catch(warn);
   await detachServiceData(others, attached, attachedSet()?.directory, deadline, log);
   // Where xcatha-setup has run, the cluster keeps the units: a reload of systemd would slow down each takeover.
   if (!isSetUp()) {

@@ -9,6 +9,7 @@ import { saveNames } from '../rolestate/rolenames';
 import { openRoleState, type RoleState } from '../rolestate/rolestate';
 import { saveComingRootKeys, saveRootKeys } from '../rolestate/rootkeys';
 import { saveSite } from '../rolestate/saved-site';
+import { saveTimeConfig } from '../rolestate/time-config';
 import { serviceNamesOf } from './chosen';
 import { renewConserver, saveConsoleServer } from './consoles';
 import { unsharedBindConfig } from './named';
@@ -46,6 +47,7 @@ export async function saveChanges(): Promise<number> {
   if (site) await saveSite({ ...site, master: known.site.master }, roleState);
   const names = running.all().flatMap(({ services, idle = [] }) => [...serviceNamesOf(services), ...idle]);
   await saveServiceFiles(names, roleState);
+  if (names.includes('ntp')) await saveTimeConfig(roleState);
   await saveConsoleServer(roleState);
   renewConserver();
   await noteNodes(await definedNodes(deadline));

@@ -6,6 +6,7 @@ import type { Defect } from './defects/edits';
 import { fencingDefects } from './defects/fencing';
 import { groupDefects } from './defects/group';
 import { hostDefects } from './defects/host';
+import { localStateDefects } from './defects/local-state';
 import { namesDefects } from './defects/names';
 import { networkDefects } from './defects/network';
 import { nodesDefects } from './defects/nodes';
@@ -22,6 +23,7 @@ export const defects: readonly Defect[] = [
   ...fencingDefects,
   ...groupDefects,
   ...hostDefects,
+  ...localStateDefects,
   ...namesDefects,
   ...networkDefects,
   ...nodesDefects,

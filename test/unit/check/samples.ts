@@ -13,6 +13,7 @@ import { pairAddressing } from '../../../lib/xcat/references/addressing';
 import { sectionOf, templates, usual } from '../cluster/sources';
 import { parseSituation } from '../crm-mon';
 import { sourceTree } from '../support';
+import { comparison } from './reports';
 
 /** The text of a recording of a real cluster (Pacemaker 2.1.5, two nodes). */
 export function recorded(name: string): string {
@@ -204,6 +205,8 @@ export async function goodLook(changes: Partial<Look> = {}, edits: Edits = {}): 
         ...certificate,
       })),
     },
+    comparison: comparison(),
+    ssh: { known: { state: 'serving', addresses: ['10.88.0.100'] } },
     dumps: { known: ['/etc/cron.d/xcat'] },
     exportsWithoutFsid: { known: [] },
     fenceTraits: { known: {} },

@@ -14,6 +14,7 @@ test('wrong words get exit code 2 and one clear line each', async (t) => {
   const cases: readonly (readonly [string[], string])[] = [
     [[], either],
     [['-a', '-d'], either],
+    [['--is-active', '-d'], 'xcatha-failover: --is-active takes no other options [bad-option]\n'],
     [['-x'], "xcatha-failover: unknown option '-x': see xcatha-failover --help\n"],
     [
       ['-a', '-v', '1.2.3'],

@@ -11,7 +11,7 @@ test("the data is copied first, the copy is changed, and then this node's own se
     plan.map((step) => step.id),
     [
       ...['vip-free', 'vip', 'data', 'links', 'attributes', 'database', 'policy', 'deactivate'],
-      ...['services', 'join', 'register'],
+      ...['services', 'ssh', 'join', 'register'],
     ],
   );
 });
@@ -19,7 +19,17 @@ test("the data is copied first, the copy is changed, and then this node's own se
 test('a removal goes backwards; the data set is left last', async (t) => {
   t.same(
     removalPlan.map(({ id }) => id),
-    ['unregister', 'role-over', 'bring-home', 'own-xcat', 'own-files', 'own-services', 'own-units', 'leave'],
+    [
+      'unregister',
+      'role-over',
+      'bring-home',
+      'own-xcat',
+      'own-files',
+      'own-services',
+      'own-units',
+      'remove-ssh',
+      'leave',
+    ],
   );
 });
 

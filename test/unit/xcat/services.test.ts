@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { test } from 'tap';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { attachmentsOf, recordsDirectory } from '../../../lib/xcat/data/layout';
+import { timeConfigFiles } from '../../../lib/xcat/rolestate/time-config';
 import { catalogue, serviceNames } from '../../../lib/xcat/services/catalogue';
 import { askedServices, exceptProblem, serviceListProblem, servicesProblem } from '../../../lib/xcat/services/chosen';
 import { retryUnderWay, runService } from '../../../lib/xcat/services/runservice';
@@ -103,6 +104,7 @@ test('the files that go with the management node and lie in directories of the h
   const kept = [
     '/etc/hosts',
     '/root/.ssh/id_rsa.pub',
+    ...Object.values(timeConfigFiles),
     ...serviceNames.flatMap((name) => catalogue[name].data?.files ?? []),
   ];
   for (const path of kept) t.ok(watched.includes(path), `${path} is not watched`);

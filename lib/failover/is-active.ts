@@ -1,0 +1,19 @@
+import { notAttached } from '../host/storage/attachment';
+import { attachedSet } from '../xcat/data/attached';
+import { configurationDirectory } from '../xcat/data/layout';
+import { isSetUp } from '../xcat/data/manifest';
+
+/**
+ * `xcatha-failover --is-active`. Returns 0 where the shared data is attached, 1 on a passive node, and 2 with a message where there is no
+ * answer: a nightly job must not be skipped in silence for ever. It asks neither Pacemaker nor the shared storage.
+ */
+export function activeExitCode(uid: number | undefined, complain: (line: string) => void): 0 | 1 | 2 {
+  const refuse = (why: string) => {
+    complain(`xcatha-failover: ${why}\n`);
+    return 2 as const;
+  };
+  if (uid !== 0) return refuse('--is-active needs root');
+  const set = attachedSet();
+  if (set) return notAttached(set.attachments).some(({ path }) => path === configurationDirectory) ? 1 : 0;
+  return isSetUp() ? 1 : refuse('this node is not set up, so it is neither active nor passive');
+}

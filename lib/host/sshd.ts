@@ -1,0 +1,44 @@
+import { existsSync, mkdirSync } from 'node:fs';
+import type { Deadline } from '../ocf/deadline';
+import { canonicalIp, familyOf } from './network/ipaddress';
+import { run, runOk } from './programs/run';
+
+/** The units that run the host's sshd, on any distribution. */
+const units = ['ssh.service', 'sshd.service', 'ssh.socket', 'sshd.socket'];
+const limitMs = 10_000;
+
+/** What the configuration of the host's sshd amounts to. */
+export interface SshdSettings {
+  /** Files of private keys; not all need exist. */
+  readonly hostKeys: readonly string[];
+  readonly certificates: readonly string[];
+  readonly listeners: readonly { readonly ip: string; readonly port: number }[];
+}
+
+export async function sshdRuns(deadline: Deadline): Promise<boolean> {
+  return (await run('systemctl', ['is-active', ...units], { deadline, timeoutMs: limitMs })).code === 0;
+}
+
+/** Has sshd test its configuration, as `sshd -t` does, with further `options`. @throws Failure as runOk, with sshd's complaint. */
+export async function sshdSettings(options: readonly string[], deadline: Deadline): Promise<SshdSettings> {
+  // Debian's sshd fails without it, and one that is started by a socket may not have run yet.
+  if (existsSync('/etc/default/ssh')) mkdirSync('/run/sshd', { recursive: true, mode: 0o755 });
+  return parseSshdSettings((await runOk('sshd', ['-T', ...options], { deadline, timeoutMs: limitMs })).stdout);
+}
+
+/** Reads the output of `sshd -T`. */
+export function parseSshdSettings(text: string): SshdSettings {
+  const values = (keyword: string) =>
+    [...text.matchAll(new RegExp(`^${keyword} (.+)$`, 'gim'))].map(([, value = '']) => value);
+  const listeners = values('listenaddress').flatMap((value) => {
+    const [, ip, port] = /^\[?([\da-f.:]+?)\]?:(\d+)(?: |$)/i.exec(value) ?? [];
+    return ip === undefined ? [] : [{ ip: canonicalIp(ip), port: Number(port) }];
+  });
+  return { hostKeys: values('hostkey'), certificates: values('hostcertificate'), listeners };
+}
+
+/** The ports at which sshd answers on an address, if the host has it. */
+export function sshPortsAt(address: string, { listeners }: SshdSettings): number[] {
+  const reached = [canonicalIp(address), familyOf(address) === 6 ? '::' : '0.0.0.0'];
+  return [...new Set(listeners.filter(({ ip }) => reached.includes(ip)).map(({ port }) => port))];
+}

@@ -1,0 +1,100 @@
+import { existsSync } from 'node:fs';
+import { isDeepStrictEqual } from 'node:util';
+import { Deadline } from '../../ocf/deadline';
+import { messageOf } from '../../ocf/failure';
+import { roleStateIn } from '../../xcat/rolestate/rolestate';
+import {
+  type HostKeys,
+  installedSshFiles,
+  installSsh,
+  ownHostKeys,
+  savedHostKeys,
+  saveHostKeys,
+  sshDirectory,
+  sshFiles,
+  sshSocket,
+  sshState,
+  uninstallSsh,
+} from '../../xcat/vip/ssh';
+import { Finding, isActiveHere, type RemovalStep, type SetupContext, type Step } from '../step';
+
+const limitMs = 60_000;
+
+interface SshMemo {
+  /** This node had no files for the socket before this run. */
+  readonly isNew: boolean;
+  /** The shared directory, if this run saved the keys there. */
+  readonly savedIn: string | undefined;
+}
+
+/**
+ * The virtual addresses present the host keys of the first node, which clients know already if its address became the virtual one.
+ * xCAT works without this, so a failure is only a warning.
+ */
+export const ssh: Step<SshMemo> = {
+  id: 'ssh',
+  name: 'the ssh host keys',
+  title: ({ address }) => `ssh to ${address.ip} gets the same host key on every node`,
+
+  async check(context) {
+    const { state } = await sshState(Deadline.in(limitMs));
+    if (state === 'no-sshd') return Finding.unneeded('sshd does not run on this node');
+    if (state === 'masked') return Finding.unneeded(`${sshSocket} is masked`);
+    if (state === 'no-nft')
+      return Finding.unneeded('nft is not installed: install nftables, then run the set-up again');
+    const saved = await keysOfSet(context);
+    if (!saved && context.activeOn !== undefined && !isActiveHere(context))
+      return Finding.unneeded(`no keys are saved: run the set-up on the active node ${context.activeOn}, then here`);
+    if (saved && state === 'serving' && isDeepStrictEqual(installedSshFiles(), sshFiles(saved, addressesOf(context))))
+      return Finding.done(`${sshSocket} listens`);
+    return Finding.todo(
+      ...(saved ? [] : ["save this node's ssh host keys for the other nodes"]),
+      `copy the saved host keys to ${sshDirectory}`,
+      `systemctl enable --now ${sshSocket}`,
+    );
+  },
+
+  async run({ context, memo, note, warn }) {
+    const deadline = Deadline.in(limitMs);
+    const saved = await keysOfSet(context);
+    await note(memo ?? { isNew: !existsSync(sshDirectory), savedIn: saved ? undefined : context.directory });
+    try {
+      const keys = saved ?? (await ownHostKeys(deadline));
+      if (!saved) await saveHostKeys(keys, roleStateIn(context.directory, deadline));
+      await installSsh(sshFiles(keys, addressesOf(context)), deadline);
+    } catch (error) {
+      warn(`ssh to ${context.address.ip} still gets this node's own host key: ${messageOf(error)}`);
+    }
+  },
+
+  async undo({ memo: { isNew, savedIn } }) {
+    const deadline = Deadline.in(limitMs);
+    if (isNew) await uninstallSsh(deadline);
+    if (savedIn !== undefined) await saveHostKeys(undefined, roleStateIn(savedIn, deadline));
+  },
+};
+
+/** A new data set does not inherit the keys of a former one in the same directory. */
+async function keysOfSet({ mode, directory }: SetupContext): Promise<HostKeys | undefined> {
+  return mode === 'create' ? undefined : savedHostKeys(roleStateIn(directory, Deadline.in(limitMs)));
+}
+
+function addressesOf({ address, extraVips }: SetupContext): string[] {
+  return [address, ...extraVips].map(({ ip }) => ip);
+}
+
+export const removeSsh: RemovalStep = {
+  id: 'remove-ssh',
+  title: ({ node }) => `${node} has only its own ssh host keys`,
+
+  async check() {
+    if (!existsSync(sshDirectory)) return Finding.unneeded('the set-up installed no others');
+    return Finding.todo(`systemctl disable --now ${sshSocket}`, `remove ${sshDirectory}`);
+  },
+
+  async run({ context: { takesData, manifest, directory } }) {
+    const deadline = Deadline.in(limitMs);
+    if (takesData && manifest) await saveHostKeys(undefined, roleStateIn(directory, deadline));
+    await uninstallSsh(deadline);
+  },
+};

@@ -1,0 +1,55 @@
+import { jsonValue } from '../../host/files/json';
+import { failureCause, run } from '../../host/programs/run';
+import { selfCommand } from '../../host/programs/self';
+import { isTriggerActive } from '../../host/programs/units';
+import type { Deadline } from '../../ocf/deadline';
+import { compareTimer, type Demand } from '../../xcat/comparison/refresh';
+import { areComparable, type NodeReport, type Report, readReports } from '../../xcat/comparison/report';
+import type { Scope } from '../../xcat/comparison/scope';
+import { NotApplicable } from '../fact';
+import type { Cluster } from './cluster';
+
+/** A node whose timer runs confirms its report more often than this, in seconds. */
+export const staleSeconds = 1200;
+/** Two periods of xcatha-compare.timer. */
+const answerMs = 40_000;
+
+export interface Comparison {
+  /** This node's report, as of now. */
+  readonly own: Report;
+  /** The last reports of the other nodes. */
+  readonly others: readonly NodeReport[];
+  readonly timerRuns: boolean;
+}
+
+/** Refreshes this node's report. Where another node has yet to answer it, as after a change of a synclist, waits for that node's timer. */
+export async function comparisonFacts(
+  cluster: Cluster | undefined,
+  scope: Scope | undefined,
+  deadline: Deadline,
+): Promise<Comparison> {
+  if (!cluster) throw new NotApplicable('the nodes report through the cluster, which does not answer');
+  const timerRuns = await isTriggerActive(compareTimer, deadline);
+  const patience = deadline.keeping(10_000).within(answerMs);
+  let own = await ownReport({ scope }, deadline);
+  for (;;) {
+    const others = (await readReports(deadline)).filter(
+      ({ node }) => node !== cluster.node && cluster.clusterNodes.includes(node),
+    );
+    const awaited = others.filter((other) => !areComparable(own, other) && Date.now() / 1000 - other.at < staleSeconds);
+    if (awaited.length === 0 || patience.passed()) return { own, others, timerRuns };
+    await patience.sleep(1000);
+    if (awaited.some(({ key, version }) => version > own.version || !(key in own.digests)))
+      own = await ownReport({ scope }, deadline);
+  }
+}
+
+/** By a child, because a source may be on dead storage. */
+async function ownReport(demand: Demand, deadline: Deadline): Promise<Report> {
+  const [program = '', ...args] = selfCommand(['compare', '--now']);
+  const result = await run(program, args, { input: JSON.stringify(demand), deadline });
+  if (result.code !== 0) throw new Error(`the local files could not be read: ${failureCause(result)}`);
+  const report = jsonValue(result.stdout) as Report | undefined;
+  if (!report) throw new NotApplicable('this node is not set up');
+  return report;
+}

@@ -1,0 +1,31 @@
+import type { Look } from '../../../../lib/site/site';
+import { comparison } from '../reports';
+import type { Defect } from './edits';
+
+const warning = (id: string, evidence: RegExp, look: Partial<Look>): Defect => ({
+  id,
+  state: 'warning',
+  evidence,
+  look: () => look,
+});
+
+export const localStateDefects: readonly Defect[] = [
+  warning('nodes-reporting', /xcatha-compare\.timer does not run/, {
+    comparison: { known: { ...comparison().known, timerRuns: false } },
+  }),
+  warning('nodes-synclists', /^\/etc\/passwd differs on mn1, \/srv\/\* is missing on mn2 \(its report is 60 s old\)$/, {
+    comparison: comparison({}, { synclists: { '/etc/passwd': 'x', '/srv/*': 'y' } }),
+  }),
+  warning('nodes-plugins', /site\.pm is missing on mn1/, { comparison: comparison({}, { plugins: {} }) }),
+  warning('nodes-credentials', /~alice\/\.xcat differs on mn1/, {
+    comparison: comparison({}, { credentials: { alice: 'x' } }),
+  }),
+  warning('nodes-forwarding', /ip_forward is 1 on mn2 and 0 on mn1/, {
+    comparison: comparison({ forwarding: { 'net.ipv4.ip_forward': '0' } }),
+  }),
+  ...(['absent', 'no-nft'] as const).map((state) =>
+    warning('vip-ssh', /ssh to 10\.88\.0\.100 gets its own host key/, { ssh: { known: { state } } }),
+  ),
+  warning('vip-ssh', /rule is gone/, { ssh: { known: { state: 'stopped', addresses: ['10.88.0.100'] } } }),
+  warning('vip-ssh', /ssh to 10\.88\.0\.100/, { ssh: { known: { state: 'serving', addresses: ['10.88.0.99'] } } }),
+];
