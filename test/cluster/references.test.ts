@@ -1,0 +1,121 @@
+import { setTimeout as setFileTimeout, test } from 'tap';
+import type { LabNode } from '../lab';
+import { check } from './findings';
+import { Site } from './site';
+
+// Tables and boot files that name the first host: in the set-up, later on the running pair, and in the removal.
+setFileTimeout(1_200_000);
+
+const limit = { timeoutMs: 300_000 };
+const [own, vip] = ['10.88.0.1', '10.88.0.100'];
+const bootFiles = ['pxelinux.cfg/0A58000C', 'boot/grub2/grub.cfg-0A58000D'].map((name) => `/tftpboot/${name}`);
+
+let site: Site;
+let node: LabNode;
+let original: string;
+let chain: string;
+let printed: string;
+
+const xcat = (command: string) => site.xcat(node, 'sh', '-ec', command);
+const booted = () => node.run(['cat', ...bootFiles]);
+const naming = (address: string) => original.replaceAll(new RegExp(`${own}\\b`, 'g'), address);
+
+test('the plan shows what names the host, and changes nothing', async (t) => {
+  site = await Site.fresh('references', (line) => t.comment(line), { words: ['--nodes', 'mn1'] });
+  node = site.lab.node('mn1');
+  await xcat(`mkdir -p /install/netboot/img /tftpboot/boot/grub2
+    cd /install/netboot/img; touch kernel initrd-stateless.gz rootimg.cpio.gz /tftpboot/pxelinux.0 /tftpboot/boot/grub2/grub2.x86_64
+    mkdef -t osimage img imagetype=linux osname=Linux osvers=rhels8.6 osarch=x86_64 profile=compute provmethod=netboot rootimgdir=$PWD
+    chtab key=system passwd.username=root passwd.password=lab
+    chdef -t site dhcpsetup=n
+    mkdef cn2 groups=all ip=10.88.0.12 mac=52:54:00:00:00:12 arch=x86_64 netboot=pxe addkcmdline=log=10.88.0.11
+    mkdef cn3 groups=all ip=10.88.0.13 mac=52:54:00:00:00:13 arch=x86_64 netboot=grub2
+    makehosts; nodeset cn2,cn3 osimage=img
+    nodech cn1,cn2 nodehm.conserver=mn1
+    chtab node=compute statelite.statemnt=mn1.xl.test:/state`);
+  original = await booted();
+  chain = await xcat('tabdump chain');
+  const plan = await node.run([...site.setupCommand, '--dry-run'], limit);
+  t.match(plan, `chtab node=cn2 nodehm.conserver=${vip} (now mn1)`);
+  t.match(plan, `chtab node=compute statelite.statemnt=${vip}:/state (now mn1.xl.test:/state)`);
+  t.match(plan, /boot files, without nodeset: .*\/tftpboot\/pxelinux.cfg\/cn2/);
+  t.equal(await booted(), original);
+});
+
+test('the set-up corrects the copy, and every node boots what it would have booted', async (t) => {
+  printed = await site.setUp('mn1');
+  t.match(printed, 'warning: nodes now mount /state from the virtual address');
+  await site.waitActive('mn1');
+  await site.waitServed();
+  t.not(naming(vip), original);
+  t.equal(await booted(), naming(vip));
+  t.equal(await xcat('tabdump chain'), chain);
+  t.notMatch(await xcat('tabdump nodehm; tabdump statelite; cat /etc/conserver.cf'), /"mn1|master mn1/);
+  t.same(await findings(), []);
+});
+
+test('the printed commands update a running node', async (t) => {
+  const files = (server: string, name: string) => ({
+    '/etc/resolv.conf': `search xl.test\nnameserver ${server}\nnameserver 10.88.0.11\n`,
+    '/etc/rsyslog.d/remote.conf': `*.* @${name}\n`,
+    '/etc/chrony/chrony.conf': `server ${server} iburst\nserver mn1-bmc\n`,
+    '/opt/xcat/xcatinfo': `XCATSERVER=${server}\n`,
+    '/etc/fstab': `${name}:/install /install nfs noauto 0 0\n${own}:/scratch /scratch nfs noauto 0 0\n`,
+  });
+  // The other host has no part in this pair, and stands in for the node.
+  const running = site.lab.node('mn2');
+  await running.run(['mkdir', '-p', '/etc/rsyslog.d']);
+  for (const [path, text] of Object.entries(files(own, 'mn1.xl.test'))) await running.writeFile(path, text);
+  const commands = printed.match(/xdsh all .*/g) ?? [];
+  t.equal(commands.length, 3);
+  await running.run(['bash', '-ec', ['xdsh() { sh -c "$2"; }', ...commands].join('\n')]);
+  for (const [path, text] of Object.entries(files(vip, vip))) t.equal(await running.readFile(path), text, path);
+});
+
+test('a node outside the group all is reported', async (t) => {
+  await xcat(`mkdef gpu1 groups=gpu ip=10.88.0.14 mac=52:54:00:00:00:14 arch=x86_64 netboot=pxe conserver=mn1
+    makehosts gpu1; nodeset gpu1 osimage=img`);
+  t.match(await findings(), [
+    /^tables-address: noderes gpu: xcatmaster is empty.*nodehm gpu1: conserver is mn1/,
+    /^boot-files: .*pxelinux.cfg\/gpu1$/,
+  ]);
+});
+
+test('a set-up on the running pair that is killed can be rolled back, or resumed', async (t) => {
+  const state = () => xcat('cat /tftpboot/pxelinux.cfg/gpu1; lsdef gpu1 -i conserver,xcatmaster');
+  const before = await state();
+  // Found before xCAT's own. The tables have been changed when it is called.
+  await node.writeFile('/usr/local/sbin/makedhcp', '#!/bin/sh\nrm "$0"; kill -9 $PPID\n', 0o755);
+  await node.run(['cp', '-p', '/usr/local/sbin/makedhcp', '/root/makedhcp']);
+  t.not((await node.exec(site.setupCommand, limit)).code, 0);
+  const corrected = await state();
+  t.match(corrected, new RegExp(`XCAT=${vip}:3001[^]*conserver=${vip}\\s+xcatmaster=${vip}`));
+  await node.run(['xcatha-setup', 'rollback'], limit);
+  t.equal(await state(), before);
+
+  await node.run(['cp', '-p', '/root/makedhcp', '/usr/local/sbin']);
+  t.not((await node.exec(site.setupCommand, limit)).code, 0);
+  t.match(await node.run([...site.setupCommand, '--dry-run'], limit), /makedhcp -a\n +makeconservercf/);
+  await site.setUp('mn1');
+  t.equal(await state(), corrected);
+  t.same(await findings(), []);
+  t.match(await site.setUp('mn1'), /^nothing to do/m);
+});
+
+test("the removal puts the host's address back", async (t) => {
+  await node.run(['crm_resource', '--wait', '--timeout=120s'], limit);
+  t.match(await node.run(['xcatha-setup', 'remove'], limit), /xdsh all .*10\\\.88\\\.0\\\.100/);
+  t.equal(await booted(), original);
+  const left =
+    'for table in site networks noderes nodehm statelite; do tabdump $table; done; cat /tftpboot/pxelinux.cfg/*';
+  t.notMatch(await xcat(left), vip);
+  await site.lab.down();
+});
+
+/** What the two checks report, once the group has started. */
+async function findings(): Promise<string[]> {
+  await node.run(['crm_resource', '--wait', '--timeout=120s'], limit);
+  return (await check(node))
+    .filter(({ id, state }) => ['tables-address', 'boot-files'].includes(id) && state !== 'ok')
+    .map(({ id, evidence }) => `${id}: ${evidence}`);
+}
