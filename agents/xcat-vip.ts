@@ -47,6 +47,13 @@ const parameters = {
     longdesc:
       'Whether the node takes the host name of the management node and an entry for it in /etc/hosts. On a node that runs DRBD, whose configuration refers to nodes by their own host names, only the entry is made.',
   },
+  hosts_entry: {
+    type: 'string',
+    shortdesc: 'name of a further address',
+    longdesc:
+      'With set_hostname=false: a name for the address that is entered in /etc/hosts, where makedns finds it, without becoming the host name.',
+    check: hostNameProblem,
+  },
   set_nameserver: {
     type: 'boolean',
     default: 'true',
@@ -102,7 +109,8 @@ export const definition: AgentDefinition<typeof parameters> = {
   shortdesc: 'Virtual address and host name of an xCAT management node',
   longdesc: `Brings up the virtual IP address of an xCAT management node, refusing when another host answers for it, announces it,
 and gives this node the management node's host name and name resolution: an entry in /etc/hosts, the address as first
-nameserver, host names looked up in files first. Stop undoes these changes.`,
+nameserver, host names looked up in files first. Stop undoes these changes. If a node has several addresses of one family, only the first
+(that of the resource xcat-vip) becomes a nameserver, and a name that they have in common resolves to that one.`,
   parameters,
   actions: [
     { name: 'start', timeout: 30 },

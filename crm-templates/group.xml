@@ -88,6 +88,34 @@
       </operations>
     </primitive>
 {{/each}}
+{{#each addresses}}
+{{! A further virtual address. It is outside the group, so that it can be added or restarted without restarting anything else. }}
+    <primitive id="{{id}}" class="{{class}}" provider="{{provider}}" type="{{type}}">
+      <instance_attributes id="{{paramSet}}">
+{{#each params}}
+        <nvpair id="{{id}}" name="{{name}}" value="{{value}}"/>
+{{/each}}
+      </instance_attributes>
+      <meta_attributes id="{{metaSet}}">
+{{#each meta}}
+        <nvpair id="{{id}}" name="{{name}}" value="{{value}}"/>
+{{/each}}
+      </meta_attributes>
+      <operations>
+{{#each operations}}
+        <op id="{{id}}" name="{{name}}" interval="{{interval}}" timeout="{{timeout}}">
+{{#if attributes}}
+          <instance_attributes id="{{attributeSet}}">
+{{#each attributes}}
+            <nvpair id="{{id}}" name="{{name}}" value="{{value}}"/>
+{{/each}}
+          </instance_attributes>
+{{/if}}
+        </op>
+{{/each}}
+      </operations>
+    </primitive>
+{{/each}}
 {{! The members run on one node, start in this order and stop in reverse. }}
     <group id="{{group}}">
 {{! The group does not fail back when the other node returns (resource-stickiness), moves after repeated failures
@@ -154,6 +182,11 @@
     <rsc_order id="{{afterData}}" kind="Mandatory" first="{{data}}" first-action="start" then="{{id}}" then-action="start"/>
     <rsc_colocation id="{{withData}}" score="INFINITY" rsc="{{id}}" with-rsc="{{data}}"/>
     <rsc_order id="{{stopsLast}}" kind="Optional" first="{{database}}" first-action="stop" then="{{id}}" then-action="stop" symmetrical="false"/>
+{{/each}}
+{{#each addresses}}
+{{! A further address runs where the main one is. When everything starts, it starts before the network services. }}
+    <rsc_colocation id="{{withVip}}" score="INFINITY" rsc="{{id}}" with-rsc="{{vip}}"/>
+    <rsc_order id="{{beforeNetwork}}" kind="Optional" first="{{id}}" first-action="start" then="{{services}}" then-action="start"/>
 {{/each}}
 {{! The storage is started or promoted before the group starts, and stopped or demoted after the group stops. }}
 {{#each orders}}

@@ -6,6 +6,7 @@ import { certificateChecks } from '../site/rules/certificates';
 import { clusterChecks } from '../site/rules/cluster';
 import { dataChecks } from '../site/rules/data';
 import { databaseChecks } from '../site/rules/database';
+import { extraVipsCheck } from '../site/rules/extra-vips';
 import { fencingChecks } from '../site/rules/fencing';
 import { groupChecks } from '../site/rules/group';
 import { hostChecks } from '../site/rules/host';
@@ -29,7 +30,7 @@ export const groups: Readonly<Record<string, readonly [about: string, checks: re
   storage: ['the shared directory', storageChecks],
   data: ["xCAT's data", dataChecks],
   nodes: ['differences between the nodes', [...nodeChecks, ...localStateChecks]],
-  network: ['the virtual IP address', [...networkChecks, sshCheck]],
+  network: ['the virtual IP address', [...networkChecks, sshCheck, extraVipsCheck]],
   names: ['names', nameChecks],
   database: ['the database', databaseChecks],
   xcat: ['xCAT', xcatChecks],

@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { extraVipProblems, readExtraVip } from '../cluster/configuration/extra-vips';
 import { buildModel } from '../cluster/configuration/model';
 import { type Format, render } from '../cluster/configuration/render';
 import { type GroupOptions, optionProblems } from '../cluster/configuration/resources';
@@ -52,7 +53,7 @@ export async function generate(texts: OptionTexts): Promise<string> {
     const given = wrong.text ? ` ${printable(wrong.text)}` : '';
     throw badOption(`${flagsOf(wrong.option)}${given}: ${wrong.problem}`);
   }
-  const [problem] = fileSystemProblems(options);
+  const [problem] = [...fileSystemProblems(options), ...extraVipProblems(options)];
   if (problem) throw badOption(problem);
   const storage = options.after === undefined ? undefined : await storageOf(options.after);
   for (const name of ['notOn', 'prefer', 'ping'] as const) {
@@ -68,7 +69,16 @@ export async function generate(texts: OptionTexts): Promise<string> {
   const { ip = '', directory = '', attach = 'bind' } = options;
   const group: GroupOptions = { ...options, ip, directory, attach };
   const filesystem = fileSystemOf(options);
-  const surroundings = { ...options, storage, filesystem, noFencing: options.fencing === false, fences, existing };
+  const addresses = options.extraVips?.map(readExtraVip);
+  const surroundings = {
+    ...options,
+    addresses,
+    storage,
+    filesystem,
+    noFencing: options.fencing === false,
+    fences,
+    existing,
+  };
   return render(buildModel(group, surroundings), options.format as Format, options.templates);
 }
 

@@ -126,7 +126,7 @@ async function failed(before: Found, now: Situation, own: OwnConstraint, targets
   const isOld = ({ call, node }: Situation['failures'][number]) =>
     before.situation.failures.some((old) => old.call === call && old.node === node);
   const why = now.failures
-    .filter((one) => resourceDefinitions.some(({ name }) => name === one.resource) && !isOld(one))
+    .filter((one) => now.resources.some(({ id }) => id === one.resource) && !isOld(one))
     .map(failedText);
   if (!moveConstraints(await queryCib()).some((constraint) => isSameMove(constraint, own))) {
     why.push('the move constraint was cleared or replaced by someone else');

@@ -1,5 +1,7 @@
 import { type AgentSetting, agentCommand, runAgent } from '../cluster/change/agentrun';
+import { extraVipDefinition, extraVipParameters } from '../cluster/configuration/extra-vips';
 import { parametersFor, type ResourceDefinition, resourceDefinitions } from '../cluster/configuration/resources';
+import { registeredExtraVipParameters } from '../cluster/state/extra-vips';
 import { registeredParameters } from '../cluster/state/group';
 import { savedCib } from '../host/cluster/access';
 import type { Deadline } from '../ocf/deadline';
@@ -27,6 +29,7 @@ export async function byHand(
   const { parameters } = record;
   // Those that the cluster had, where it ever ran.
   const resources = resourceDefinitions.filter(({ name }) => name in parameters);
+  resources.splice(1, 0, ...record.extraVips.map(extraVipDefinition));
   const isThere = await areActive(resources, record);
   const activates = direction === 'activate';
   if (activates && !isThere) await requireNoOwner(record, ownerOff, deadline);
@@ -78,7 +81,7 @@ async function areActive(resources: readonly ResourceDefinition[], record: Agent
 async function actOnAll(
   action: 'start' | 'stop',
   resources: readonly ResourceDefinition[],
-  record: AgentSetting,
+  record: Recorded,
   { show, stop }: FailoverWork,
 ): Promise<void> {
   for (const [index, definition] of resources.entries()) {
@@ -92,6 +95,12 @@ async function actOnAll(
       show.end('passed', '');
     } catch (error) {
       show.end('failed', '');
+      // As in the cluster, the management node serves the other networks without it.
+      if (action === 'start' && record.extraVips.includes(definition.name)) {
+        show.warn(`continuing without ${definition.name}: ${messageOf(error)}; fix that and run this command again`);
+        await takeBack([definition], record, show);
+        continue;
+      }
       const left = action === 'start' && (await takeBack(resources.slice(0, index + 1), record, show));
       if (!left) throw error;
       throw new Failure('agent-failed', `${messageOf(error)}; the rollback failed too: ${left}`);
@@ -113,14 +122,23 @@ async function takeBack(begun: readonly ResourceDefinition[], record: AgentSetti
  * What was registered on this node last, with all that an administrator has changed since; where the group was never registered,
  * what this node said of itself when it was set up. @throws Failure `not-set-up`, `storage-*`.
  */
-async function recorded(deadline: Deadline): Promise<AgentSetting> {
+async function recorded(deadline: Deadline): Promise<Recorded> {
   const journal = Journal.read();
   const cib = await savedCib();
   const registered = cib && registeredParameters(cib);
-  if (registered) return { node: journal?.node, parameters: registered };
+  if (registered) return withExtraVips(journal?.node, registered, registeredExtraVipParameters(cib));
   const record = journal && (await readNodeRecord(journal.options.directory, journal.node, deadline));
   if (!record) throw new Failure('not-set-up', 'this node has not been set up: run xcatha-setup on both nodes first');
-  return { node: record.node, parameters: parametersOf(record) };
+  return withExtraVips(record.node, parametersOf(record), extraVipParameters(record.extraVips ?? []));
+}
+
+interface Recorded extends AgentSetting {
+  /** The ids of the resources of further addresses. */
+  readonly extraVips: readonly string[];
+}
+
+function withExtraVips(node: string | undefined, own: AgentSetting['parameters'], extra: typeof own): Recorded {
+  return { node, parameters: { ...own, ...extra }, extraVips: Object.keys(extra) };
 }
 
 /** The parameters that the group would be registered with for this node. */

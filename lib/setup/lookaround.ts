@@ -16,6 +16,7 @@ import { messageOf } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 import { known, required, seen } from '../site/fact';
 import { requiredCluster } from '../site/facts/cluster';
+import { filesWithAddress } from '../site/facts/host';
 import { clusterAddresses } from '../site/facts/references';
 import { type Finding, findingText, isProblem } from '../site/finding';
 import { Journal } from '../site/journal';
@@ -53,7 +54,9 @@ import { accessFindings, directoryFinding, symlinkFinding } from '../site/rules/
 import { setupQuestions } from '../site/site';
 import { attachmentsOf, standardPaths } from '../xcat/data/layout';
 import { notInstalled } from '../xcat/installation';
+import { virtualAddressesHere } from '../xcat/vip/state';
 import { databasePassword } from './database-password';
+import { placeExtraVips } from './extra-vips';
 import { reviewFencing } from './fencing';
 import { Hold } from './hold';
 import type { SetupOptions } from './options';
@@ -146,6 +149,16 @@ export async function lookAround(options: SetupOptions, earlier: Journal | undef
     add(crashProblem(attached, directory, cluster));
   }
   const others = records.filter((record) => record.node !== node);
+  const started = virtualAddressesHere().map((one) => one.ip);
+  const { extraVips, findings: ofExtraVips } = await placeExtraVips(options.extraVips ?? [], {
+    ...cluster,
+    main: { ip, hostname: settled.hostname },
+    records: others,
+    own: placed.held.filter((one) => !started.includes(one.ip)),
+    hosts,
+    link: site.link,
+  });
+  add(...ofExtraVips.filter(isProblem));
   const hasRecord = others.length < records.length;
   // A record may be that of former hardware of the same name.
   const isNew = !hasRecord || (localSet === undefined && !isBegun);
@@ -164,7 +177,8 @@ export async function lookAround(options: SetupOptions, earlier: Journal | undef
   const former = localSet === undefined ? undefined : earlier;
   const journal =
     earlier && isBegun ? earlier : Journal.begin({ options, mode, node, set: manifest?.set ?? randomUUID() }, former);
-  const { address, ownAddresses } = placed;
+  const { address } = placed;
+  const ownAddresses = placed.ownAddresses.filter((own) => !extraVips.some((one) => one.ip === own.ip));
   const compared = {
     node,
     directory,
@@ -180,6 +194,8 @@ export async function lookAround(options: SetupOptions, earlier: Journal | undef
     // These may be corrected after the set-up, so they do not stop it.
     manifest ? undefined : outsideFinding(seen(await site.outside()) ?? [], cluster.cib),
     bootAddressFinding(ip, seen(await site.persistent()) ?? []),
+    ...ofExtraVips,
+    ...extraVips.map((one) => bootAddressFinding(one.ip, filesWithAddress(one.ip))),
     quorumDeviceFinding(seen(await site.clusterUnits()) ?? []),
     exportsFinding(seen(await site.exportsWithoutFsid()) ?? [], storage.type),
     ...differenceWarnings(compared),
@@ -194,10 +210,10 @@ export async function lookAround(options: SetupOptions, earlier: Journal | undef
     registeredAttach,
     activeOn,
     hasWatchdog: hasWatchdog(cluster.cib),
-    addsLaterResources: examined.addsLaterResources,
+    addsLaterResources: examined.addsLaterResources || extraVips.some((one) => one.registeredAs === undefined),
     warnings: [...findings.flatMap((one) => (one?.remedy ? [findingText(one)] : [])), ...examined.fencingWarnings],
     address,
-    extraVips: [],
+    extraVips,
     manifest,
     owner: storage.owner,
     fileSystem: storage.type,

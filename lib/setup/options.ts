@@ -1,3 +1,4 @@
+import { extraVipForm, extraVipProblems } from '../cluster/configuration/extra-vips';
 import { fenceForm, fenceProblem, secondDeviceProblem } from '../cluster/configuration/fencing';
 import { formats } from '../cluster/configuration/render';
 import { fileSystemProblems } from '../cluster/configuration/storage';
@@ -90,6 +91,12 @@ export const optionTable = {
     generate: 'the prefix length or netmask of the virtual address',
     failover: `the prefix length or netmask, ${asInSetup}`,
     problem: (text) => netmaskProblem(text, 4),
+  },
+  extraVips: {
+    flags: '--extra-vip <specification>',
+    setup: `a further virtual IPv4 or IPv6 address, such as one in the BMC network: ${extraVipForm}; may be repeated, and added to a running pair`,
+    generate: `a further virtual address: ${extraVipForm}`,
+    repeats: true,
   },
   database: {
     flags: '-t, --database <engine>',
@@ -295,7 +302,7 @@ export function readOptions(texts: OptionTexts): SetupOptions {
   });
   const defaults: OptionTexts = Object.fromEntries(rows.map(([name, row]) => [name, row.default]));
   const values = valuesOf({ ...defaults, ...texts });
-  problems.push(...fileSystemProblems(values), ...fenceProblems(values));
+  problems.push(...fileSystemProblems(values), ...fenceProblems(values), ...extraVipProblems(values));
   if (values.ip !== undefined && values.ping?.includes(values.ip)) {
     problems.push(`--ping "${texts.ping}" must not name the virtual address: the active node always reaches it`);
   }
@@ -307,7 +314,8 @@ export function readOptions(texts: OptionTexts): SetupOptions {
 export function essenceOf(options: SetupOptions): string {
   const names = ['directory', 'nic', 'ip', 'hostname', 'netmask', 'database', 'attach'] as const;
   const given = names.filter((name) => options[name] !== undefined);
-  return given.map((name) => `${flagsOf(name).split(',')[0]} ${options[name]}`).join(' ');
+  const extraVips = (options.extraVips ?? []).map((text) => `--extra-vip ${text}`).sort();
+  return [...given.map((name) => `${flagsOf(name).split(',')[0]} ${options[name]}`), ...extraVips].join(' ');
 }
 
 /** Where no shared storage is: the system's own, and what is gone after a boot. */

@@ -3,6 +3,7 @@ import { deactivate, links, removeLeftovers, vip, vipFree } from './steps/activa
 import { attributes, ownXcat } from './steps/attributes';
 import { copyBack, data } from './steps/data';
 import { database } from './steps/database';
+import { extraVips } from './steps/extra-vips';
 import { join, leave } from './steps/join';
 import { policy } from './steps/policy';
 import { register, removeGroup } from './steps/register';
@@ -18,6 +19,7 @@ export const plan: readonly Step[] = [
   vip,
   data,
   links,
+  extraVips,
   attributes,
   database,
   policy,

@@ -11,6 +11,7 @@ import { isReplaced, type Place, removalProblem } from '../site/rules/removal';
 import { siteQuestions } from '../site/site';
 import { attachmentsOf, standardPaths } from '../xcat/data/layout';
 import { knownDirectories } from '../xcat/services/servicedata';
+import { recordedExtraVips } from './extra-vips';
 import { Hold } from './hold';
 import { Refusal } from './refusal';
 import type { RemovalContext } from './step';
@@ -39,7 +40,7 @@ async function contextOf(log: Log): Promise<RemovalContext | undefined> {
   const { directory, ip, database } = journal.options;
   const { cib, node, clusterNodes, situation } = requiredCluster(await site.cluster());
   const registered = registeredParameters(cib) !== undefined;
-  const { manifest, owner } = required(await site.storage());
+  const { manifest, owner, records } = required(await site.storage());
   // A node of a former cluster cannot take the data.
   const lastOwner = clusterNodes.find((name) => name === owner?.node);
   const active = registered ? situation.activeNode : undefined;
@@ -73,7 +74,7 @@ async function contextOf(log: Log): Promise<RemovalContext | undefined> {
     set,
     database,
     ip,
-    extraVips: registeredExtraVips(cib),
+    extraVips: registered ? registeredExtraVips(cib) : recordedExtraVips(records),
     manifest: own,
     isElsewhere,
     replacedBy,

@@ -17,6 +17,7 @@ import { plan } from './plan';
 import { Interrupted, Refusal, SetupFailure } from './refusal';
 import { type Checked, checkPlan, undoSteps } from './runner';
 import type { SetupContext, Step } from './step';
+import { unenteredWarning } from './steps/extra-vips';
 
 export { installWords } from '../xcat/installation';
 
@@ -148,7 +149,7 @@ function warningsOf(context: SetupContext): string[] {
     warnings.push(
       `the local xCAT defines ${unusedNodes} nodes, the data on ${directory} only ${origin.nodes}: the local data stays on this node's disk, unused`,
     );
-  warnings.push(...context.warnings);
+  warnings.push(...context.warnings, ...unenteredWarning(context));
   const foreign = nameSettings(address, undefined, true).find((one) => one.keeper !== undefined && !isInPlace(one));
   if (foreign) warnings.push(`${lossText(foreign)}; otherwise the management node is shown as degraded`);
   const assumed = assumptions();

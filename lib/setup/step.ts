@@ -38,6 +38,13 @@ export function detailOf(finding: Finding): string {
   return finding.state === 'unneeded' ? finding.why : '';
 }
 
+/** A further virtual address in its place on this node. */
+export interface ExtraVip extends HeldAddress {
+  readonly hostname?: string | undefined;
+  /** The id of its resource, if the cluster has one. */
+  readonly registeredAs?: string | undefined;
+}
+
 /** This node and its data set. */
 interface NodeContext {
   /** This node, by its name in the cluster. */
@@ -69,14 +76,14 @@ export interface SetupContext extends NodeContext, Settled {
   readonly activeOn: string | undefined;
   /** The cluster has diskless SBD turned on. */
   readonly hasWatchdog?: boolean;
-  /** The registration would add xcat-network or the arbiter. */
+  /** The registration would add xcat-network, the arbiter or a further address. */
   readonly addsLaterResources: boolean;
   /** What the rules have found that does not stop the set-up. */
   readonly warnings: readonly string[];
   /** The virtual address in its place on this node. */
   readonly address: HeldAddress;
   /** The further virtual addresses, likewise: those that were given, and those that the pair has already. */
-  readonly extraVips: readonly (HeldAddress & Pick<VirtualAddress, 'hostname'>)[];
+  readonly extraVips: readonly ExtraVip[];
   /** What is on the shared directory. */
   readonly manifest: Manifest | undefined;
   /** What the set was made of; undefined where an older xcatha has made it. */

@@ -14,6 +14,7 @@ export type StepId =
   | 'vip'
   | 'data'
   | 'links'
+  | 'extra-vips'
   | 'attributes'
   | 'database'
   | 'policy'

@@ -10,6 +10,7 @@ export interface Request {
   readonly fencing: boolean;
   readonly hostname?: string;
   readonly netmask?: string;
+  readonly extraVips?: readonly string[];
   readonly attach?: AttachMode;
   readonly after?: string;
   readonly device?: string;

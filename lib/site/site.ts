@@ -28,6 +28,7 @@ import { type Answers, fact, known, NotApplicable, once, required, seen } from '
 import { type Cluster, installedRelease, queryCluster } from './facts/cluster';
 import { comparisonFacts } from './facts/comparison';
 import { clientsWithoutAccess, databaseAnswer, databaseFilesOutside, databaseMisfit } from './facts/database';
+import { extraVipFacts } from './facts/extra-vips';
 import * as host from './facts/host';
 import { outsidePlaces, sitePlaces } from './facts/outside';
 import { engineHere, inventoryHere } from './facts/own-xcat';
@@ -168,6 +169,7 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
     }),
     /** Files of this node that would bring the virtual address up at boot. */
     persistent: ofSetup(({ ip }) => host.filesWithAddress(ip)),
+    extraVips: ofSetup(({ extraVips }) => extraVipFacts(extraVips, deadline)),
     names: fact(async () =>
       host.nameFacts((await role()) === 'active' ? await settings() : undefined, seen(await addresses())),
     ),

@@ -1,3 +1,4 @@
+import { isExtraVipId } from '../../cluster/configuration/extra-vips';
 import { cleanupOf } from '../../cluster/configuration/model';
 import { network } from '../../cluster/configuration/resources';
 import { fencingGap, type Gap } from '../../cluster/fencing/gaps';
@@ -194,7 +195,7 @@ function interruptedRun(runs: OwnRuns): Note[] {
 
 function startOf(history: readonly Operated[], resource: string, node: string): number | undefined {
   const isOwnStart = (one: Operated) => one.resource === resource && one.node === node && one.task === 'start';
-  const start = resource === network.name ? latest(history.filter(isOwnStart)) : undefined;
+  const start = resource === network.name || isExtraVipId(resource) ? latest(history.filter(isOwnStart)) : undefined;
   return (start ?? groupStarts(history, node).find((one) => one.resource === resource))?.ended;
 }
 

@@ -15,7 +15,9 @@ import {
 import { arbiterId, everyNode } from '../../host/fencing/devices';
 import { trimSlash } from '../../host/files/paths';
 import { Failure } from '../../ocf/failure';
+import { isExtraVipId } from '../configuration/extra-vips';
 import {
+  type AddressResource,
   type Arbiter,
   type ClusterModel,
   type Connectivity,
@@ -65,6 +67,7 @@ export function carryOver(model: ClusterModel, cib: Cib): CarriedOver {
   const meta = group ? keepSettings(model.meta, group, 'meta_attributes', model.id, notes) : model.meta;
   const resources = model.resources.map((resource) => keepResource(resource, findResource(cib, resource.id), notes));
   const network = keepNetwork(model.network, meta, cib, notes);
+  const addresses = model.addresses.map((address) => keepAddress(address, cib, notes));
   const filesystem = model.filesystem && keepFilesystem(model.filesystem, cib, notes);
   // Once registered, its meta attributes belong to the administrator.
   const filesystemMeta = findResource(cib, filesystemId)
@@ -88,6 +91,7 @@ export function carryOver(model: ClusterModel, cib: Cib): CarriedOver {
     meta,
     resources,
     network,
+    addresses,
     filesystem,
     filesystemMeta,
     fences,
@@ -174,6 +178,19 @@ function keepNetwork(wanted: NetworkResource, groupMeta: SettingSet, cib: Cib, n
     resource: former ? withParametersOf(resource, former) : resource,
     meta: settingSet(meta.id, Object.fromEntries(settings)),
   };
+}
+
+function keepAddress(wanted: AddressResource, cib: Cib, notes: Notes): AddressResource {
+  const { resource, meta, withVip, beforeNetwork } = wanted;
+  const live = ownResource(resource, cib);
+  if (!live) {
+    notes.changes.push(`add resource ${resource.id} beside the group, where ${withVip['with-rsc']} is`);
+    return wanted;
+  }
+  keepConstraint(withVip, colocationText, cib, notes);
+  keepConstraint(beforeNetwork, orderText, cib, notes);
+  const kept = keepSettings(meta, live, 'meta_attributes', resource.id, notes);
+  return { ...wanted, resource: mergeResource(resource, live, notes), meta: kept };
 }
 
 /** Parameters that an administrator has set on the former resource, such as a list of services, apply to this one too. */
@@ -377,7 +394,10 @@ function keepLocations(wanted: readonly Constraint[] | undefined, cib: Cib, note
   if (!wanted) return;
   for (const live of constraints(cib)) {
     const { id = '' } = live.attributes;
-    const isOurs = id.startsWith(locationPrefix) || id.startsWith(networkLocationPrefix);
+    const isOurs =
+      id.startsWith(locationPrefix) ||
+      id.startsWith(networkLocationPrefix) ||
+      isExtraVipId(/^(.*?)-not-on-/.exec(id)?.[1] ?? '');
     if (!isOurs || wanted.some((location) => location.id === id)) continue;
     notes.changes.push(`remove ${locationText(live.attributes)}`);
     notes.outdated.push(live);

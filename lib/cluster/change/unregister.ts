@@ -15,6 +15,7 @@ import { colocationId, groupId, locationPrefix, orderId, pingId, tuningPropertie
 import { groupResources, network, resourceDefinitions } from '../configuration/resources';
 import { isArbitrated, isGenerated } from '../fencing/plan';
 import { remedyText } from '../remedy';
+import { extraVipResources } from '../state/extra-vips';
 import { clusterSituation } from '../state/situation';
 import { applyPatch, backUp, backupDirectory, draftPatch, merge } from './change';
 import { addedParameters, arbiterResources, levelXml } from './fencing-changes';
@@ -62,17 +63,25 @@ export async function unregister(
 export function ownedObjects(cib: Cib): XmlElement[] {
   const group = findGroup(cib);
   const beside = findResource(cib, network.name);
+  const addresses = extraVipResources(cib);
   const ping = pingResource(cib);
   const inside = ping ? [ping, ...descendants(ping, 'primitive')].flatMap(({ attributes }) => attributes.id ?? []) : [];
   const ids = new Set([groupId, ...resourceDefinitions.map((definition) => definition.name), ...inside]);
+  for (const { attributes } of addresses) ids.add(attributes.id ?? '');
   const about = constraints(cib).filter(
     (constraint) => isOurs(constraint.attributes.id ?? '') || (group !== undefined && namesAny(constraint, ids)),
   );
   const staying = remainingLevels(cib).map(({ id }) => id);
   const levels = levelElements(cib).filter(({ attributes: { id = '' } }) => !staying.includes(id));
-  const resources = [...levels, ...addedParameters(cib), ...arbiterResources(cib), ping, beside, group].filter(
-    (element) => element !== undefined,
-  );
+  const resources = [
+    ...levels,
+    ...addedParameters(cib),
+    ...arbiterResources(cib),
+    ...addresses,
+    ping,
+    beside,
+    group,
+  ].filter((element) => element !== undefined);
   if (about.length + resources.length === 0) return [];
   // With another value they belong to an administrator, and also where nothing else is ours.
   const properties = Object.entries(tuningProperties).flatMap(([name, value]) => {
@@ -86,6 +95,7 @@ export function ownedObjects(cib: Cib): XmlElement[] {
 export function foreignResourcesProblem(cib: Cib): string | undefined {
   const group = findGroup(cib);
   const foreign = (group ? descendants(group, 'primitive') : [])
+    .filter((member) => !extraVipResources(cib).includes(member))
     .map(({ attributes: { id = '' } }) => id)
     .filter((id) => !groupResources.some(({ name }) => name === id));
   if (foreign.length === 0) return undefined;

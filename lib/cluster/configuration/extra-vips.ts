@@ -1,2 +1,83 @@
-/** The resource of a further virtual address has this id, followed by the address. */
-export const extraVipPrefix = 'xcat-vip-';
+import { hostNameProblem } from '../../host/names/hostname';
+import { interfaceProblem } from '../../host/network/interfaces';
+import { canonicalIp, familyOf, ipProblem, netmaskProblem, prefixLength } from '../../host/network/ipaddress';
+import type { VirtualAddress } from '../../host/network/virtual-address';
+import { printable } from '../../ocf/parameters';
+import { type ResourceDefinition, vip } from './resources';
+
+// Further virtual addresses: the option --extra-vip, and the resource that each one becomes.
+
+export const extraVipForm = 'ADDRESS[/PREFIX],INTERFACE[,NAME]';
+
+function fieldsOf(text: string) {
+  const [address = '', nic, hostname, ...surplus] = text.split(',').map((field) => field.trim());
+  const [ip = '', netmask, ...slashes] = address.split('/');
+  return { ip, netmask, nic, hostname, hasSurplus: surplus.length + slashes.length > 0 };
+}
+
+/** Reads a value that `extraVipProblems` has accepted. */
+export function readExtraVip(text: string): VirtualAddress {
+  const { ip, netmask, nic, hostname } = fieldsOf(text);
+  return { ip: canonicalIp(ip), prefix: netmask === undefined ? undefined : prefixLength(netmask), nic, hostname };
+}
+
+/** What is wrong with the values of --extra-vip, each by itself and together with the other options. */
+export function extraVipProblems(options: {
+  readonly extraVips?: readonly string[];
+  readonly ip?: string;
+  readonly ping?: readonly string[];
+}): string[] {
+  const { extraVips = [], ip: main, ping = [] } = options;
+  const addresses = extraVips.map((text) => readExtraVip(text).ip);
+  const conflict = (ip: string, index: number): string | undefined => {
+    if (ip === main) return 'is the address of --vip: give another one';
+    if (addresses.indexOf(ip) < index) return `repeats ${ip}: give each address once`;
+    return ping.map(canonicalIp).includes(ip) ? 'is also in --ping, but the active node always reaches it' : undefined;
+  };
+  return extraVips.flatMap((text, index) => {
+    const problem = syntaxProblem(text) ?? conflict(addresses[index] ?? '', index);
+    return problem ? [`--extra-vip "${printable(text)}" ${problem}`] : [];
+  });
+}
+
+function syntaxProblem(text: string): string | undefined {
+  const { ip, netmask, nic, hostname, hasSurplus } = fieldsOf(text);
+  if (!nic || hasSurplus) return `must be ${extraVipForm}, such as 10.1.0.100/24,eth1`;
+  const [field, problem] =
+    Object.entries({
+      address: ipProblem(ip),
+      prefix: netmask === undefined ? undefined : netmaskProblem(netmask, familyOf(ip)),
+      interface: interfaceProblem(nic),
+      name: hostname === undefined ? undefined : hostNameProblem(hostname),
+    }).find(([, found]) => found !== undefined) ?? [];
+  return problem && `is invalid: the ${field} ${problem}`;
+}
+
+/** The id of an address's resource. An id cannot contain the colons of IPv6. */
+export function extraVipId(ip: string): string {
+  return `${vip.name}-${ip.replaceAll(':', '-')}`;
+}
+
+export function isExtraVipId(id: string): boolean {
+  return id.startsWith(`${vip.name}-`) && familyOf(id.slice(vip.name.length + 1).replaceAll('-', ':')) !== undefined;
+}
+
+/** The resource with this id. The host name and the name server are those of the main address. */
+export function extraVipDefinition(id: string): ResourceDefinition {
+  return { ...vip, name: id, preset: { set_hostname: 'false', set_nameserver: 'false' } };
+}
+
+/** The parameters of the resources of these addresses, by resource and name. */
+export function extraVipParameters(addresses: readonly VirtualAddress[]): Record<string, Record<string, string>> {
+  return Object.fromEntries(
+    addresses.map(({ ip, prefix, nic, hostname }) => {
+      const { name, preset } = extraVipDefinition(extraVipId(ip));
+      const given = {
+        ...(prefix && { cidr_netmask: String(prefix) }),
+        ...(nic && { nic }),
+        ...(hostname && { hosts_entry: hostname }),
+      };
+      return [name, { ip, ...given, ...preset }];
+    }),
+  );
+}

@@ -1,8 +1,10 @@
 import { arbiterId, type Device, everyNode, fenceId, isArbiterId } from '../../host/fencing/devices';
 import { deviceOf, type Fencing, type Level, unknownCluster } from '../../host/fencing/topology';
+import type { VirtualAddress } from '../../host/network/virtual-address';
 import { arbitratedDevices } from '../fencing/plan';
 import { type Action, joined, type Remedy } from '../remedy';
 import { plannedFencing } from './arbiter';
+import { extraVipDefinition, extraVipParameters, isExtraVipId } from './extra-vips';
 import type { FenceRequest } from './fencing';
 import {
   db,
@@ -12,11 +14,14 @@ import {
   network,
   type ResourceDefinition,
   shareddata,
+  vip,
 } from './resources';
 import type { FileSystemRequest, Storage } from './storage';
 
 /** What else a site decides about the cluster around the group. */
 export interface Surroundings {
+  /** The further virtual addresses. */
+  readonly addresses?: readonly VirtualAddress[] | undefined;
   /** The resource that provides the shared directory. */
   readonly storage?: Storage | undefined;
   /** The file system that is registered with the group to provide it, instead of `storage`. */
@@ -83,6 +88,7 @@ export interface ClusterModel {
   readonly resources: readonly Resource[];
   readonly meta: SettingSet;
   readonly network: NetworkResource;
+  readonly addresses: readonly AddressResource[];
   /** What mounts the shared directory, where that is registered with the group. */
   readonly filesystem: Resource | undefined;
   readonly filesystemMeta: SettingSet;
@@ -119,7 +125,7 @@ export const provider = 'xcat';
 
 /** An action on each of these resources, by the id of the group for its members. Without resources: on the group. */
 export function forResources(action: (id: string) => Action, resources: readonly string[]): Remedy {
-  const named = new Set(resources.map((resource) => (resource === network.name ? resource : groupId)));
+  const named = new Set(resources.map((id) => (id === network.name || isExtraVipId(id) ? id : groupId)));
   return joined([...(named.size > 0 ? named : [groupId])].map(action), ' and ');
 }
 
@@ -154,6 +160,7 @@ export function buildModel(options: GroupOptions, surroundings: Surroundings = {
   const storage = filesystem ? { id: filesystemId, promoted: false } : surroundings.storage;
   const keptOff = (prefix: string, rsc: string) =>
     notOn?.map((node) => ({ id: `${prefix}${node}`, rsc, node, score: '-INFINITY', 'resource-discovery': 'never' }));
+  const addresses = Object.entries(extraVipParameters(surroundings.addresses ?? [])).map(buildAddress);
   // crm and pcs translate the role's name by themselves, cibadmin does not.
   const promoted = surroundings.storage?.oldRoles ? 'Master' : 'Promoted';
   return {
@@ -161,6 +168,7 @@ export function buildModel(options: GroupOptions, surroundings: Surroundings = {
     resources: groupResources.map((definition) => buildOwn(definition, options)),
     meta: settingSet(`${groupId}-meta_attributes`, groupMeta),
     network: buildNetwork(options),
+    addresses,
     filesystem: filesystem && buildFilesystem(filesystem, options.directory),
     filesystemMeta: settingSet(`${filesystemId}-meta_attributes`, {
       'failure-timeout': failureMeta['failure-timeout'],
@@ -178,7 +186,10 @@ export function buildModel(options: GroupOptions, surroundings: Surroundings = {
       'with-rsc': storage.id,
       'with-rsc-role': storage.promoted ? promoted : 'Started',
     },
-    locations: keptOff(locationPrefix, groupId)?.concat(keptOff(networkLocationPrefix, network.name) ?? []),
+    locations: keptOff(locationPrefix, groupId)?.concat(
+      keptOff(networkLocationPrefix, network.name) ?? [],
+      ...addresses.map(({ resource: { id } }) => keptOff(`${id}-not-on-`, id) ?? []),
+    ),
     preference: prefer === undefined ? undefined : { id: 'g-xcat-prefers', rsc: groupId, node: prefer, score: '50' },
     fences: fences.map((request) => buildFence(request, fencing)),
     arbiter: buildArbiter(options, ping, existing, fencing),
@@ -210,17 +221,40 @@ function buildNetwork(options: GroupOptions) {
   };
 }
 
-/** A resource with an agent of ours. Monitors come first, as pcs sorts them: all formats give the same CIB. */
+export type AddressResource = ReturnType<typeof buildAddress>;
+
+/**
+ * A further virtual address follows the main one as xcat-network follows the data. Outside the group it starts in parallel, and can be added,
+ * restarted or deleted without restarting anything else. It starts before DNS and DHCP, which bind the addresses that they find.
+ */
+function buildAddress([id, params]: readonly [string, Record<string, string>]) {
+  const { type, actions, preset } = extraVipDefinition(id);
+  return {
+    resource: {
+      ...buildResource(id, type, params, advertisedOperations(actions)),
+      initial: Object.keys(preset) as readonly string[],
+    },
+    meta: settingSet(`${id}-meta_attributes`, { ...failureMeta, 'resource-stickiness': '0' }),
+    withVip: { id: `${id}-with-vip`, rsc: id, 'with-rsc': vip.name },
+    beforeNetwork: { id: `${id}-before-network`, first: id, next: network.name, kind: 'Optional' },
+  };
+}
+
+/** Monitors come first, as pcs sorts them: all formats give the same CIB. */
+function advertisedOperations(actions: ResourceDefinition['actions']) {
+  const advertised = ['monitor', 'start', 'stop'].flatMap((name) => actions.filter((action) => action.name === name));
+  return advertised.map(
+    ({ name, interval = 0, timeout, depth }) => [name, `${interval}s`, `${timeout}s`, depth] as const,
+  );
+}
+
+/** A resource with an agent of ours. */
 function buildOwn(definition: ResourceDefinition, options: GroupOptions): Resource {
   const { name: id, type, preset, actions } = definition;
   const given = givenParameters(definition, options);
   const valuesOf = (isDefault: boolean) =>
     Object.fromEntries(given.filter((one) => one.isDefault === isDefault).map(({ name, value }) => [name, value]));
-  const advertised = ['monitor', 'start', 'stop'].flatMap((name) => actions.filter((action) => action.name === name));
-  const operations = advertised.map(
-    ({ name, interval = 0, timeout, depth }) => [name, `${interval}s`, `${timeout}s`, depth] as const,
-  );
-  const resource = buildResource(id, type, { ...valuesOf(false), ...preset }, operations);
+  const resource = buildResource(id, type, { ...valuesOf(false), ...preset }, advertisedOperations(actions));
   return {
     ...resource,
     initial: Object.keys(preset),

@@ -29,7 +29,8 @@ export function render(model: ClusterModel, format: Format, templates?: string):
   const template = readTemplate(file);
   // First as it is, so that an error has the line number that the file has.
   fill(template);
-  const filled = fill(upgradeTemplate(template, current, format, file));
+  const unneeded = (['addresses'] as const).filter((list) => model[list].length === 0);
+  const filled = fill(upgradeTemplate(template, current, format, file, unneeded));
   // pcs adds it by itself.
   if (format !== 'pcs' && model.fences.some(({ meta }) => meta.settings.length > 0) && !filled.includes('provides')) {
     const advice = 'copy the fences block from the template shipped with xcatha';
@@ -48,6 +49,7 @@ export function valueProblem(model: ClusterModel, format: Format): string | unde
   const all = [
     ...resources,
     network.resource,
+    ...model.addresses.map(({ resource }) => resource),
     filesystem,
     ...(arbiter?.devices ?? []),
     connectivity?.ping,
@@ -140,6 +142,15 @@ export function scopeOf(model: ClusterModel, format: Format): Scope {
         stopsLast: network.stopsLast.id,
       },
     ],
+    addresses: model.addresses.map(({ resource, meta, withVip, beforeNetwork }) => ({
+      ...resourceScope(resource),
+      metaSet: meta.id,
+      meta: meta.settings,
+      vip: withVip['with-rsc'],
+      services: beforeNetwork.next,
+      withVip: withVip.id,
+      beforeNetwork: beforeNetwork.id,
+    })),
     filesystems: model.filesystem
       ? [{ ...resourceScope(model.filesystem), metaSet: model.filesystemMeta.id, meta: model.filesystemMeta.settings }]
       : [],

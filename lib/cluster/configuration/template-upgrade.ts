@@ -12,30 +12,38 @@ const locations = '{{#each locations}}';
 const additions = {
   crm: [
     ['{{#each network}}', locations],
+    ['{{#each addresses}}', locations],
     ['{{#if levels}}', locations],
   ],
   pcs: [
     ['{{#each network}}', '{{#each members}}', '{{#each pings}}'],
+    ['{{#each addresses}}', '{{#each pings}}'],
     ['{{#if levels}}', '{{#each members}}'],
     ['{{#each secrets}}', '{{#each members}}'],
   ],
   cib: [
     ['{{#each network}}', '</resources>', '</constraints>'],
+    ['{{#each addresses}}', '</resources>', '</constraints>'],
     ['{{#if levels}}', '</configuration>'],
   ],
 } as const satisfies Readonly<Record<string, Additions>>;
 
-/** A site's template, with the blocks of `current` whose variables it never uses. `file` is for messages. @throws Failure `bad-template` (2). */
+/**
+ * A site's template, with the blocks of `current` whose variables it never uses, except those that are `unneeded`. `file` is for messages.
+ * @throws Failure `bad-template` (2).
+ */
 export function upgradeTemplate(
   text: string,
   current: () => string,
   format: keyof typeof additions,
   file: string,
+  unneeded: readonly string[] = [],
 ): string {
   if (!uses(text, 'members')) return text;
   const lines = text.split('\n');
   for (const [tag, ...places] of additions[format]) {
-    if (uses(text, tag.replace(/^\S+ |\}\}$/g, ''))) continue;
+    const list = tag.replace(/^\S+ |\}\}$/g, '');
+    if (uses(text, list) || unneeded.includes(list)) continue;
     blocksOf(current(), tag).forEach((block, nth) => {
       const at = lines.findIndex((line) => line.trim() === places[nth]);
       const advice = 'copy it from the template shipped with xcatha';

@@ -2,14 +2,14 @@ import { type Cib, primitives, valuesOf, type XmlElement } from '../../host/clus
 import { splitAlias } from '../../host/network/interfaces';
 import { canonicalIp, prefixLength } from '../../host/network/ipaddress';
 import type { VirtualAddress } from '../../host/network/virtual-address';
-import { extraVipPrefix } from '../configuration/extra-vips';
+import { isExtraVipId } from '../configuration/extra-vips';
 import { groupId, provider } from '../configuration/model';
 import { vip } from '../configuration/resources';
 
 /** The resources of further virtual addresses: those of --extra-vip, and those that an administrator has added to the group. */
 export function extraVipResources(cib: Cib): XmlElement[] {
   return primitives(cib).filter(({ attributes: { id = '', provider: from, type }, parent }) => {
-    const follows = id.startsWith(extraVipPrefix) || parent?.attributes.id === groupId;
+    const follows = isExtraVipId(id) || parent?.attributes.id === groupId;
     return from === provider && type === vip.type && id !== vip.name && follows;
   });
 }
@@ -23,4 +23,11 @@ export function registeredExtraVips(cib: Cib): (VirtualAddress & { readonly id: 
     const id = resource.attributes.id ?? '';
     return [{ id, ip: canonicalIp(ip), prefix, nic: nic && splitAlias(nic).nic, hostname }];
   });
+}
+
+/** Their parameters, by resource and name. */
+export function registeredExtraVipParameters(cib: Cib): Record<string, Record<string, string>> {
+  return Object.fromEntries(
+    extraVipResources(cib).map((one) => [one.attributes.id, valuesOf(one, 'instance_attributes')]),
+  );
 }

@@ -11,9 +11,11 @@ import {
   type XmlElement,
 } from '../../host/cluster/cib';
 import { secondsOf } from '../../host/cluster/time';
+import { isExtraVipId } from '../configuration/extra-vips';
 import { filesystemId, groupId, retryAttribute } from '../configuration/model';
 import { resourceDefinitions } from '../configuration/resources';
 import { type Remedy, remedy, remedyText } from '../remedy';
+import { registeredExtraVips } from './extra-vips';
 
 /** The parameters of the registered resources, by resource and name; undefined when the group is not registered. */
 export function registeredParameters(cib: Cib): Record<string, Record<string, string>> | undefined {
@@ -29,9 +31,13 @@ export function registeredParameters(cib: Cib): Record<string, Record<string, st
 /** The ids of the group and its resources. */
 const ownIds: readonly string[] = [groupId, ...resourceDefinitions.map(({ name }) => name)];
 
+function extraVipIds(cib: Cib): string[] {
+  return registeredExtraVips(cib).map(({ id }) => id);
+}
+
 /** The group and those of its resources that are stopped by target-role. */
 export function stoppedOnPurpose(cib: Cib): string[] {
-  return ownIds.filter((id) => {
+  return [...ownIds, ...extraVipIds(cib)].filter((id) => {
     const element = findResource(cib, id);
     return element && isStoppedByRole(element);
   });
@@ -44,7 +50,11 @@ export function retriedResources(cib: Cib): string[] {
     return element && valuesOf(element, 'meta_attributes')[retryAttribute];
   };
   if (isFalse(setting(groupId))) return [];
-  return [...(isTrue(setting(filesystemId)) ? [filesystemId] : []), ...resourceDefinitions.map(({ name }) => name)];
+  return [
+    ...(isTrue(setting(filesystemId)) ? [filesystemId] : []),
+    ...resourceDefinitions.map(({ name }) => name),
+    ...extraVipIds(cib),
+  ];
 }
 
 /** A constraint that a move of the group or of one of its resources has set (cli-prefer, cli-ban), whichever tool made it. */
@@ -60,7 +70,8 @@ export interface MoveConstraint {
 
 function moveElements(cib: Cib): XmlElement[] {
   return constraints(cib).filter(
-    ({ attributes: { id = '', rsc = '' } }) => /^cli-(ban|prefer)-/.test(id) && ownIds.includes(rsc),
+    ({ attributes: { id = '', rsc = '' } }) =>
+      /^cli-(ban|prefer)-/.test(id) && (ownIds.includes(rsc) || isExtraVipId(rsc)),
   );
 }
 

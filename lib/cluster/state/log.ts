@@ -58,7 +58,7 @@ const telling = [
   'Setting (shutdown|standby|pingd|xcat-ping)',
   '"standby"|-standby',
   'cli-(ban|prefer)-(g-)?xcat',
-  'lrm_rsc_op.*xcat-[a-z]+_last_(failure_)?0',
+  'lrm_rsc_op.*xcat-[a-z0-9.-]+_last_(failure_)?0',
 ].join('|');
 
 /** Reads the log: the present file and the one before it, which may be compressed. Empty where there is none. Never throws. */

@@ -1,5 +1,6 @@
 import { type ClusterAccess, queryCib } from '../../host/cluster/access';
 import { type ClusterState, clusterState, type FailedAction, type ResourceStatus } from '../../host/cluster/crm-mon';
+import { isExtraVipId } from '../configuration/extra-vips';
 import { groupId } from '../configuration/model';
 import { network, shareddata } from '../configuration/resources';
 import { startsUnderWay } from './history';
@@ -8,7 +9,7 @@ export type { FailedAction, FencingEvent, NodeStatus, ResourceStatus } from '../
 
 /** The state of the cluster, as far as it concerns the management node. */
 export interface Situation extends ClusterState {
-  /** The resources of the group and the network resource; none when they are not registered. */
+  /** The resources of the group, the network resource and further addresses; none when they are not registered. */
   readonly resources: readonly ResourceStatus[];
   /** The node on which all of them are started. */
   readonly activeNode: string | undefined;
@@ -38,6 +39,8 @@ export async function clusterSituation(access: ClusterAccess = {}): Promise<Situ
 
 export function situationOf(state: ClusterState): Situation {
   const resources = state.resources.filter(({ group }) => group === groupId);
+  const addresses = state.resources.filter(({ id, group }) => isExtraVipId(id) && group !== groupId);
+  if (resources.length > 0) resources.splice(1, 0, ...addresses);
   const beside = state.resources.find(({ id, group }) => id === network.name && group !== groupId);
   // It starts after the data.
   if (beside && resources.length > 0)

@@ -90,6 +90,17 @@ export function hostPartProblem(ip: string, prefix: number): string | undefined 
   return host.includes('0') ? undefined : `${ip} is the broadcast address of its network (/${prefix})`;
 }
 
+/** The address of the IPv4 network of this prefix length that holds `ip`. */
+export function networkAddress(ip: string, prefix: number): string {
+  const bytes = bitsOf(ip).slice(0, prefix).padEnd(32, '0').match(/.{8}/g) ?? [];
+  return bytes.map((byte) => Number.parseInt(byte, 2)).join('.');
+}
+
+/** An IPv4 prefix length as a mask, such as 255.255.255.0. */
+export function dottedMask(prefix: number): string {
+  return networkAddress('255.255.255.255', prefix);
+}
+
 /** The address as the 32 hexadecimal digits that /proc/net/if_inet6 uses (8 for IPv4). */
 export function hexDigits(ip: string): string {
   return (bytesOf(ip) ?? []).map((byte) => byte.toString(16).padStart(2, '0')).join('');

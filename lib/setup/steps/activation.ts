@@ -16,6 +16,7 @@ import { writeManifest } from '../../xcat/data/manifest';
 import { claimant, releaseOwnership } from '../../xcat/data/owner';
 import { hostsRecord } from '../../xcat/rolestate/nodelines';
 import { keysRecord } from '../../xcat/rolestate/rootkeys';
+import { startedExtraVips, stopExtraVips } from '../extra-vips';
 import { Finding, isActiveHere, type RemovalContext, type RemovalStep, type SetupContext, type Step } from '../step';
 import { manifestOf } from './data';
 
@@ -159,6 +160,7 @@ export const deactivate: Step = {
     // The agent releases the directory.
     await hold.pause();
     await runAgent(shareddata, 'stop', setting);
+    await stopExtraVips(context.node);
     await runAgent(xcatVip, 'stop', setting);
   },
 };
@@ -186,6 +188,7 @@ export const removeLeftovers: RemovalStep = {
       progress(`stopping ${definition.name}`);
       await runAgent(definition, 'stop', settingOf(context));
     }
+    await stopExtraVips(context.node);
     await releaseUnits(ownedUnitsNow(), Deadline.in(limitMs));
     const left = await leftHere(context);
     const lasting = left.filter((text) => !text.endsWith(waits));
@@ -212,6 +215,7 @@ async function leftHere({ attachments, ip }: RemovalContext): Promise<string[]> 
     ...edited.map((path) => `${path} has lines added by xcatha`),
     ...notes.filter((path) => existsSync(path)).map((path) => `${path} exists`),
     ...addresses.filter((held) => sameIp(held.ip, ip)).map(({ nic }) => `${ip} is on ${nic}`),
+    ...startedExtraVips().map((id) => `${id} is started`),
   ];
 }
 

@@ -20,6 +20,7 @@ import {
 } from '../../xcat/references/boot-files';
 import { applyChanges, changeLines, undoChanges } from '../../xcat/references/change';
 import { corrections, readServerTables, uncorrectable } from '../../xcat/references/corrections';
+import { missingNetworks } from '../../xcat/references/extra-networks';
 import type { TableRows } from '../../xcat/references/rows';
 import { runningNodeCommands } from '../../xcat/references/running-nodes';
 import { catalogue } from '../../xcat/services/catalogue';
@@ -124,7 +125,9 @@ function changesIn({ journal }: SetupContext): WrongAttribute[] {
 async function hostReferences(context: SetupContext): Promise<References> {
   const { address, hostname, extraVips, nodes = context.clusterNodes, records, clusterAddresses } = context;
   const deadline = Deadline.in(lookMs);
-  const tables = await readServerTables(deadline);
+  const { networks = [], ...others } = await readServerTables(deadline);
+  // The plan is made before the step extra-vips adds these rows.
+  const tables = { ...others, networks: [...networks, ...missingNetworks(networks, extraVips)] };
   const virtual = [{ ...address, hostname }, ...extraVips] as const;
   const addressing = await addressingHere({ virtual, nodes, records, clusterAddresses }, tables, deadline);
   return referencesIn(tables, addressing, context);

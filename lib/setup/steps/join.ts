@@ -92,8 +92,19 @@ function recordOf(context: SetupContext): NodeRecord {
   const { ip, prefix, nic } = address;
   const { nodes, prefer, ping } = context;
   const asked = { directory, ip, prefix, nic, hostname, database, attach, after, filesystem, nodes, prefer, ping };
+  const further = context.extraVips.map(({ label: _label, registeredAs: _id, ...address }) => address);
+  const extraVips = further.length > 0 ? further : undefined;
   const tuneCluster = context.options.tuneCluster ?? context.records.find((one) => one.node === node)?.tuneCluster;
-  return { node, set, ...versions, ...asked, tuneCluster, accounts: context.accounts, addresses: context.ownAddresses };
+  return {
+    node,
+    set,
+    ...versions,
+    ...asked,
+    extraVips,
+    tuneCluster,
+    accounts: context.accounts,
+    addresses: context.ownAddresses,
+  };
 }
 
 /** This node leaves its data set. Where the data was copied back, the copy on the shared directory no longer counts as a set. */

@@ -9,6 +9,7 @@ import { messageOf } from '../../ocf/failure';
 import { knownProgress, writeCopyProgress } from '../../site/removal-progress';
 import { type ServiceName, serviceNames } from '../../xcat/services/catalogue';
 import { askedServices } from '../../xcat/services/chosen';
+import { addressesToRegister } from '../extra-vips';
 import { listOf } from '../options';
 import { Finding, type RemovalStep, type SetupContext, type Step } from '../step';
 
@@ -101,6 +102,7 @@ function requestOf(context: SetupContext): RegistrationRequest {
     ping,
     tuneCluster: options.tuneCluster ?? (!registered && records.some((record) => record.tuneCluster)),
     options: group,
+    addresses: addressesToRegister(context),
     after,
     filesystem,
     nodes,

@@ -1,3 +1,4 @@
+import { readExtraVip } from '../../cluster/configuration/extra-vips';
 import { parametersFor, type ResourceDefinition, shareddata, vip } from '../../cluster/configuration/resources';
 import { registeredExtraVips } from '../../cluster/state/extra-vips';
 import { registeredParameters } from '../../cluster/state/group';
@@ -42,11 +43,12 @@ export function settingsKnown(cib: Cib | undefined): Settings | undefined {
 }
 
 export function requestedSettings(request: Request): Settings {
-  return settingsOf(parametersFor({ ...request, attach: request.attach ?? 'bind' }));
+  const settings = settingsOf(parametersFor({ ...request, attach: request.attach ?? 'bind' }));
+  return { ...settings, extraVips: (request.extraVips ?? []).map(readExtraVip) };
 }
 
 /** The settings by the parameters of the resources. */
-function settingsOf(parameters: ReturnType<typeof parametersFor>): Settings {
+function settingsOf(parameters: ReturnType<typeof parametersFor>): Omit<Settings, 'extraVips'> {
   const valueAt = (resource: ResourceDefinition, name: string) =>
     parameters[resource.name]?.[name] ?? resource.parameters[name]?.default;
   const directory = trimSlash(valueAt(shareddata, 'directory') ?? '');
@@ -61,7 +63,6 @@ function settingsOf(parameters: ReturnType<typeof parametersFor>): Settings {
     prefix: netmask === undefined ? undefined : prefixLength(netmask),
     nic: nic === undefined ? undefined : splitAlias(nic).nic,
     hostname: valueAt(vip, 'hostname'),
-    extraVips: [],
     database,
     attach: valueAt(shareddata, 'attach') === 'bind' ? 'bind' : 'symlink',
     // Present attachments have the file system that they were made from.

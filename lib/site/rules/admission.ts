@@ -114,12 +114,16 @@ export function linkProblem(nic: string, state: string): Finding | undefined {
 const hostPrefix = 32;
 
 /** Any mask other than the network's adds an unwanted route. */
-export function maskWarning({ ip, nic, prefix }: HeldAddress, held: readonly HeldAddress[]): Finding | undefined {
+export function maskWarning(
+  { ip, nic, prefix }: HeldAddress,
+  held: readonly HeldAddress[],
+  option = '--netmask',
+): Finding | undefined {
   const network = held.find((other) => other.nic === nic && other.ip !== ip && sameNetwork(other.ip, ip, other.prefix));
   if (network === undefined || prefix === hostPrefix || prefix === network.prefix) return undefined;
   return warning(
-    `--netmask /${prefix}: ${nic} has ${network.ip}/${network.prefix}, so the kernel gets a second, overlapping route`,
-    'leave --netmask out unless that is intended',
+    `${option} /${prefix}: ${nic} has ${network.ip}/${network.prefix}, so the kernel gets a second, overlapping route`,
+    `leave ${option === '--netmask' ? option : 'the prefix length'} out unless that is intended`,
   );
 }
 

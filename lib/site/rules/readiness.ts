@@ -1,3 +1,4 @@
+import { isExtraVipId } from '../../cluster/configuration/extra-vips';
 import { cleanupOf, forResources, groupId } from '../../cluster/configuration/model';
 import { groupResources } from '../../cluster/configuration/resources';
 import { remedy } from '../../cluster/remedy';
@@ -110,10 +111,12 @@ export function unfitness({ cib, situation }: GroupState, name: string): Finding
 /** Whether a fail count has reached migration-threshold on a node. */
 export function failCountFinding(cib: Cib, name: string): Finding | undefined {
   const reached = failCounts(cib).find(
-    ({ node, resource, count }) => node === name && isInGroup(resource) && hasFailedTooOften(cib, resource, count),
+    ({ node, resource, count }) =>
+      node === name && (isInGroup(resource) || isExtraVipId(resource)) && hasFailedTooOften(cib, resource, count),
   );
-  const advice = remedy`fix the cause, then ${{ cleanup: groupId }}, or wait for failure-timeout`;
-  return reached && warning(`${name} cannot take over because of the fail count of ${reached.resource}`, advice);
+  if (!reached) return undefined;
+  const advice = remedy`fix the cause, then ${cleanupOf([reached.resource])}, or wait for failure-timeout`;
+  return warning(`${name} cannot take over because of the fail count of ${reached.resource}`, advice);
 }
 
 function isInGroup(resource: string): boolean {

@@ -61,8 +61,13 @@ export function orderOf(cib: Cib, resource: string, needed?: string): XmlElement
 
 /** What should bind a resource to the one that it needs, and does not. */
 export function missingBonds(cib: Cib, resource: string, needed?: string): string[] {
-  const isTogether = constraints(cib).some(({ name, attributes: { rsc, 'with-rsc': other, score = '' } }) => {
+  const isTogether = isColocated(cib, resource, needed);
+  return [...(orderOf(cib, resource, needed) ? [] : ['no order']), ...(isTogether ? [] : ['no colocation'])];
+}
+
+/** Whether a resource must run where another one does: `needed`, or whichever there is. */
+export function isColocated(cib: Cib, resource: string, needed?: string): boolean {
+  return constraints(cib).some(({ name, attributes: { rsc, 'with-rsc': other, score = '' } }) => {
     return name === 'rsc_colocation' && rsc === resource && other === (needed ?? other) && always.test(score);
   });
-  return [...(orderOf(cib, resource, needed) ? [] : ['no order']), ...(isTogether ? [] : ['no colocation'])];
 }

@@ -5,6 +5,7 @@ import { removeFile, replaceFile } from '../../host/files/atomicfile';
 import { jsonValue, withFields } from '../../host/files/json';
 import { readLocalFile } from '../../host/files/localfile';
 import type { HeldAddress } from '../../host/network/addresses';
+import type { VirtualAddress } from '../../host/network/virtual-address';
 import type { AttachMode } from '../../host/storage/attachment';
 import { onStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
@@ -101,6 +102,7 @@ export interface NodeRecord {
   readonly prefix: number;
   readonly nic: string;
   readonly hostname: string;
+  readonly extraVips?: readonly VirtualAddress[] | undefined;
   readonly database: string;
   readonly attach: AttachMode;
   /** The storage resource that the group has to follow, and the nodes it may run on, where the administrator said so. */

@@ -15,6 +15,9 @@ interface Network {
 export interface Addressing {
   /** The address for site.master. */
   readonly master: string;
+  /** The further virtual addresses; after a removal they are `retired`. */
+  readonly extraVips: readonly string[];
+  readonly retired: readonly string[];
   readonly exchange: Exchange;
   /** Addresses and names of single hosts in networks without a virtual address: nothing can replace them. */
   readonly stranded: readonly string[];
@@ -55,6 +58,8 @@ export function pairAddressing(pair: Pair, hostNames: readonly string[], hostAdd
   for (const name of virtual.flatMap((one) => namesOf(one, pair))) servers.delete(name);
   return {
     master,
+    extraVips: virtual.slice(1).map(({ ip }) => ip),
+    retired: [],
     exchange: new Map([...servers].flatMap(([word, server]) => (server === undefined ? [] : [[word, server]]))),
     stranded: [...servers].flatMap(([word, server]) => (server === undefined ? [word] : [])),
     networks,
@@ -76,7 +81,9 @@ export function singleHostAddressing(pair: Pair): Addressing | undefined {
   // Of two addresses with one name, the first counts.
   const exchange = new Map(pairs.reverse());
   const master = exchange.get(virtual[0].ip);
-  return master === undefined ? undefined : { master, exchange, stranded: [], networks: [], resolved: new Map() };
+  if (master === undefined) return undefined;
+  const retired = virtual.slice(1).map(({ ip }) => ip);
+  return { master, extraVips: [], retired, exchange, stranded: [], networks: [], resolved: new Map() };
 }
 
 function namesOf({ ip, hostname }: VirtualAddress, pair: Pair): string[] {

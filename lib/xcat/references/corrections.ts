@@ -4,6 +4,7 @@ import { readTable } from '../client';
 import { missingMaster, type WrongAttribute, wrongServers, wrongSiteAttributes, wrongTftpServers } from '../tables';
 import type { Addressing } from './addressing';
 import { missingServers, nodesOf, strandedNodes } from './defaults';
+import { extraNetworkServers } from './extra-networks';
 import { cellOf, exchangedAttributes, rowsByKey, type TableRows, withChanges } from './rows';
 import { serverTables } from './schema';
 
@@ -25,6 +26,7 @@ export function corrections(tables: TableRows, addressing: Addressing): WrongAtt
       ...wrongTftpServers(networks, master, single),
       ...wrongServers(networks, master, single),
     ],
+    (now) => extraNetworkServers(now, addressing),
     (now) => masterOfAll(now, addressing),
     (now) => missingServers(nodesOf(now, addressing), addressing),
   ];

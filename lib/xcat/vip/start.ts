@@ -19,6 +19,7 @@ interface Options {
   readonly cidr_netmask: string | undefined;
   readonly hostname: string | undefined;
   readonly set_hostname: boolean;
+  readonly hosts_entry: string | undefined;
   readonly set_nameserver: boolean;
   readonly check_link: boolean;
   readonly conflict_check: boolean;
@@ -32,7 +33,13 @@ export async function planAddress(ip: string, options: Options, context: ActionC
   const address = placeFor(ip, nic, options.cidr_netmask, await heldAddresses(context.deadline));
   const hostname = options.set_hostname ? hostnameOf(ip, options.hostname) : undefined;
   if (options.check_link) await awaitLink(address.nic, context);
-  const state = { address, asked: options.nic, hostname, nameserver: options.set_nameserver };
+  const state = {
+    address,
+    asked: options.nic,
+    hostname,
+    entry: options.hosts_entry,
+    nameserver: options.set_nameserver,
+  };
   vipState.remember(context.instance, state);
   return state;
 }

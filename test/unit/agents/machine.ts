@@ -43,6 +43,7 @@ export interface Machine {
     action: 'start' | 'stop' | 'monitor',
     parameters?: Readonly<Record<string, string>>,
     depth?: 0 | 10,
+    instance?: string,
   ): Promise<{ readonly code: number; readonly reason: string }>;
 }
 
@@ -137,13 +138,14 @@ export function machine(t: Test, { files = {}, programs = {}, units = {} }: Equi
     files: () => diskBelow(root),
     systemd,
     log: () => fs.readFileSync('/run/log', 'utf8'),
-    run: async (agent, action, parameters = {}, depth = 0) => {
+    run: async (agent, action, parameters = {}, depth = 0, instance = undefined) => {
       const given = Object.entries(parameters).map(([name, value]) => [`OCF_RESKEY_${name}`, value]);
       const env = {
         OCF_RESKEY_CRM_meta_on_node: 'mn1',
         OCF_RESKEY_CRM_meta_interval: action === 'monitor' ? '10000' : '0',
         OCF_CHECK_LEVEL: String(depth),
         HA_LOGFILE: '/run/log',
+        ...(instance && { OCF_RESOURCE_INSTANCE: instance }),
         ...Object.fromEntries(given),
       };
       const said: string[] = [];

@@ -91,3 +91,36 @@ test('a start with another ip removes the address of the earlier start', async (
   t.strictSame(await mn1.run(agent, 'start', { ip: '10.0.0.101', hostname: 'mn' }), well);
   t.ok(mn1.changes().includes(removal));
 });
+
+for (const order of [
+  ['xcat-vip', 'second'],
+  ['second', 'xcat-vip'],
+] as const) {
+  test(`a second IPv4 address with the same name leaves name and name server to the main one: ${order}`, async (t) => {
+    const mn1 = machine(t, { files });
+    const before = mn1.files();
+    const given = { 'xcat-vip': parameters, second: { ip: '10.0.0.101', hostname: 'MN.cluster' } };
+    for (const id of order) t.strictSame(await mn1.run(agent, 'start', given[id], 0, id), well);
+    t.notMatch(Object.values(mn1.files()).join(), '10.0.0.101');
+    for (const id of order) t.strictSame(await mn1.run(agent, 'monitor', given[id], 0, id), well, id);
+    for (const id of order) t.strictSame(await mn1.run(agent, 'stop', given[id], 0, id), well);
+    t.strictSame(mn1.files(), before);
+  });
+}
+
+test('hosts_entry names an address in /etc/hosts, and the host name stays that of the main address', async (t) => {
+  const mn1 = machine(t, { files });
+  const before = mn1.files();
+  const extra = { ip: '10.0.0.101', hosts_entry: 'mn-bmc', set_hostname: 'false', set_nameserver: 'false' };
+  t.strictSame(await mn1.run(agent, 'start', extra, 0, 'extra'), well);
+  t.strictSame(await mn1.run(agent, 'start', parameters), well);
+  t.match(mn1.files()['/etc/hosts'], '\n10.0.0.101 mn-bmc\n');
+  t.strictSame(
+    mn1.changes().filter((change) => change.startsWith('hostname')),
+    ['hostname mn'],
+  );
+  t.strictSame(await mn1.run(agent, 'stop', parameters), well);
+  t.strictSame(await mn1.run(agent, 'monitor', extra, 0, 'extra'), well);
+  t.strictSame(await mn1.run(agent, 'stop', {}, 0, 'extra'), well);
+  t.strictSame(mn1.files(), before);
+});

@@ -114,6 +114,7 @@ export async function goodLook(changes: Partial<Look> = {}, edits: Edits = {}): 
     ownSet: { known: 'set-1' },
     copiedBack: { known: undefined },
     outside: { known: [] },
+    extraVips: { known: [] },
     atWork: undefined,
     unfinished: { known: false },
     removing: { known: false },

@@ -10,7 +10,7 @@ test("the data is copied first, the copy is changed, and then this node's own se
   t.same(
     plan.map((step) => step.id),
     [
-      ...['vip-free', 'vip', 'data', 'links', 'attributes', 'database', 'policy', 'deactivate'],
+      ...['vip-free', 'vip', 'data', 'links', 'extra-vips', 'attributes', 'database', 'policy', 'deactivate'],
       ...['services', 'ssh', 'join', 'register'],
     ],
   );
@@ -57,7 +57,7 @@ test('registration waits for every node that is expected and has not joined', as
 
 test('on a node that joins, no step of the activation has anything to do', async (t) => {
   const context = sampleContext(join(t.testdir(), 'journal.json'), { mode: 'join', activeOn: 'mn1' });
-  for (const id of ['vip', 'links', 'attributes', 'policy', 'deactivate']) {
+  for (const id of ['vip', 'links', 'extra-vips', 'attributes', 'policy', 'deactivate']) {
     const step = plan.find((candidate) => candidate.id === id);
     t.equal((await step?.check(context))?.state, 'unneeded', id);
   }

@@ -1,4 +1,15 @@
-import { type Defect, goodAddresses } from './edits';
+import type { Look } from '../../../../lib/site/site';
+import { type Defect, goodAddresses, inCib } from './edits';
+
+/** A pair with a further IPv6 address, which this node does not hold. */
+const extraVip =
+  (link = 'up', bootFiles: string[] = []) =>
+  ({ settings }: Look): Partial<Look> => ({
+    settings: settings && { ...settings, extraVips: [{ ip: 'fd00::100', prefix: 64, nic: 'eth1' }] },
+    extraVips: { known: [{ ip: 'fd00::100', link: link as 'up', bootFiles }] },
+  });
+const uncolocated =
+  '<primitive id="xcat-vip-fd00--100" class="ocf" provider="xcat" type="xcat-vip"><instance_attributes id="a"><nvpair id="b" name="ip" value="fd00::100"/></instance_attributes></primitive></resources>';
 
 export const networkDefects: readonly Defect[] = [
   {
@@ -19,5 +30,38 @@ export const networkDefects: readonly Defect[] = [
     state: 'problem',
     evidence: /interfaces/,
     look: () => ({ persistent: { known: ['/etc/network/interfaces'] } }),
+  },
+  { id: 'extra-vips', state: 'problem', also: ['vip-ssh'], evidence: /fd00::100 is on no interface/, look: extraVip() },
+  {
+    id: 'extra-vips',
+    state: 'problem',
+    also: ['vip-ssh'],
+    evidence: /no interface eth1/,
+    on: 'passive',
+    look: extraVip('absent'),
+  },
+  {
+    id: 'extra-vips',
+    state: 'problem',
+    also: ['vip-ssh'],
+    evidence: /has no link/,
+    on: 'passive',
+    look: extraVip('down'),
+  },
+  {
+    id: 'extra-vips',
+    state: 'problem',
+    also: ['vip-ssh'],
+    evidence: /netplan/,
+    on: 'passive',
+    look: extraVip('up', ['/etc/netplan/a']),
+  },
+  {
+    id: 'extra-vips',
+    also: ['vip-ssh'],
+    state: 'problem',
+    evidence: /not colocated/,
+    look: extraVip(),
+    edits: inCib('</resources>', uncolocated),
   },
 ];

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { singleHostAddressing } from '../../../../lib/xcat/references/addressing';
+import { pairAddressing, singleHostAddressing } from '../../../../lib/xcat/references/addressing';
 import { changeLines } from '../../../../lib/xcat/references/change';
 import { corrections, uncorrectable } from '../../../../lib/xcat/references/corrections';
 import { type TableRows, withChanges } from '../../../../lib/xcat/references/rows';
@@ -8,7 +8,7 @@ import { addressing, pair, secondVip, vip } from './samples';
 const site = ['master', 'nameservers'].map((key) => ({ key, value: vip }));
 const networks = [
   { netname: 'main', net: '10.88.0.0', mask: '255.255.255.0', tftpserver: vip },
-  { netname: 'b', net: '10.89.0.0', mask: '255.255.255.0' },
+  { netname: 'b', net: '10.89.0.0', mask: '255.255.255.0', tftpserver: secondVip, nameservers: secondVip },
 ];
 const all = { node: 'all', xcatmaster: vip };
 
@@ -137,6 +137,8 @@ test('a removal reverses the corrections, and adds no xcatmaster', async (t) => 
     'site  master=10.88.0.1',
     'site  nameservers=10.88.0.1',
     'networks main tftpserver=10.88.0.1',
+    'networks b tftpserver=10.89.0.1',
+    'networks b nameservers=10.89.0.1',
     'noderes cn1 nfsserver=10.89.0.1',
     'nodehm cn1 conserver=10.88.0.1',
   ]);
@@ -151,4 +153,31 @@ test('the plan for 10,000 nodes is short, and shows no password', async (t) => {
     'and nodehm.conserver in 9995 more rows',
     `chtab imagename=img linuximage.pkgdir=http://user:***@${vip}/os (now http://user:***@mn1/os)`,
   ]);
+});
+
+test('a further address is entered for its network, and a removal takes it out', async (t) => {
+  const six = 'fd00::100';
+  const withSix = { ...pair, virtual: [...pair.virtual, { ip: six }] } as const;
+  const by = pairAddressing(withSix, ['mn1', 'mn2'], []);
+  const b = { netname: 'b', net: '10.89.0.0', mask: '/24' };
+  const v6 = { netname: 'v6', net: 'fd00::/64', mask: '/64' };
+  const twoServers = [
+    { key: 'master', value: vip },
+    { key: 'nameservers', value: `${vip},10.1.1.1` },
+  ];
+  t.same(corrected({ site: twoServers, networks: [{ ...b, tftpserver: '<xcatmaster>' }, v6] }, by), [
+    `networks b tftpserver=${secondVip}`,
+    `networks b nameservers=${secondVip},10.1.1.1`,
+    `networks v6 tftpserver=${six}`,
+  ]);
+  t.same(
+    corrected({ networks: [{ ...b, tftpserver: '10.89.0.9', nameservers: '10.89.0.9' }] }, by),
+    [],
+    'another host',
+  );
+  t.ok(
+    corrected({ networks: [{ ...v6, tftpserver: six }] }, singleHostAddressing(withSix)).includes(
+      'networks v6 tftpserver=<xcatmaster>',
+    ),
+  );
 });

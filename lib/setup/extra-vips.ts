@@ -1,0 +1,105 @@
+import { runAgent } from '../cluster/change/agentrun';
+import { extraVipDefinition, extraVipId, readExtraVip } from '../cluster/configuration/extra-vips';
+import { vip } from '../cluster/configuration/resources';
+import { registeredExtraVips } from '../cluster/state/extra-vips';
+import { registeredParameters } from '../cluster/state/group';
+import type { Cib } from '../host/cluster/cib';
+import type { HeldAddress } from '../host/network/addresses';
+import { isIPv4 } from '../host/network/ipaddress';
+import { type VirtualAddress, virtualAddressIn } from '../host/network/virtual-address';
+import type { Finding } from '../site/finding';
+import { maskWarning } from '../site/rules/admission';
+import { identityFinding, interfaceFinding, networkFinding, ownAddressBeside } from '../site/rules/extra-vips';
+import type { NodeRecord } from '../xcat/data/manifest';
+import { vipState } from '../xcat/vip/state';
+import type { ExtraVip, SetupContext } from './step';
+
+/** What the addresses are judged by. */
+export interface Surroundings {
+  readonly main: VirtualAddress;
+  readonly cib: Cib;
+  readonly clusterNodes: readonly string[];
+  /** Those of the other nodes. */
+  readonly records: readonly NodeRecord[];
+  /** This node's addresses, without those that xcatha has started. */
+  readonly own: readonly HeldAddress[];
+  /** The text of /etc/hosts. */
+  readonly hosts: string;
+  link(name: string): Promise<{ readonly nic: string; readonly state: string }>;
+}
+
+/** The further virtual addresses that nodes were set up with, each once. */
+export function recordedExtraVips(records: readonly NodeRecord[]): VirtualAddress[] {
+  return withoutRepeats(records.flatMap(({ extraVips = [] }) => extraVips));
+}
+
+function withoutRepeats(addresses: readonly VirtualAddress[]): VirtualAddress[] {
+  return addresses.filter(({ ip }, index) => addresses.findIndex((other) => other.ip === ip) === index);
+}
+
+/**
+ * Places the values of --extra-vip on this node, together with the addresses that the pair has already: those in the cluster or, before the
+ * group is registered, those of the other nodes. A registered address that is not given again never stops the set-up.
+ */
+export async function placeExtraVips(texts: readonly string[], surroundings: Surroundings) {
+  const { main, cib, records, own, link } = surroundings;
+  const given = texts.map(readExtraVip);
+  const registered = registeredExtraVips(cib);
+  // The interface may have another name on this node.
+  const inherited = (registeredParameters(cib) ? registered : recordedExtraVips(records)).map((one) => ({
+    ...one,
+    nic: ownAddressBeside({ ip: one.ip }, own)?.nic ?? one.nic,
+  }));
+  const all = withoutRepeats([...inherited, ...given]).map((earlier) => {
+    const now = given.find(({ ip }) => ip === earlier.ip) ?? earlier;
+    return { ...now, prefix: now.prefix ?? earlier.prefix, hostname: now.hostname ?? earlier.hostname };
+  });
+  const extraVips: ExtraVip[] = [];
+  const findings: (Finding | undefined)[] = [];
+  for (const { ip, ...wanted } of all) {
+    const { nic, state } = wanted.nic === undefined ? { nic: '', state: 'absent' } : await link(wanted.nic);
+    const address = { ...wanted, ip, nic };
+    const prefix = wanted.prefix ?? ownAddressBeside(address, own)?.prefix ?? (isIPv4(ip) ? 32 : 128);
+    const registeredAs = registered.find((one) => one.ip === ip)?.id;
+    const placed = { ip, prefix, nic, label: undefined, hostname: wanted.hostname, registeredAs };
+    extraVips.push(placed);
+    if (registeredAs !== undefined && !given.some((one) => one.ip === ip)) continue;
+    const others = [main, ...all.filter((other) => other.ip !== ip)];
+    findings.push(
+      interfaceFinding(address, state) ??
+        networkFinding(address, own) ??
+        identityFinding(address, others, surroundings) ??
+        maskWarning(placed, own, `--extra-vip ${ip}`),
+    );
+  }
+  return { extraVips, findings: findings.filter((one) => one !== undefined) };
+}
+
+/** The addresses for the cluster's model. A registered one changes only in what is given again; one in the group is the administrator's. */
+export function addressesToRegister({ extraVips, options, records, node }: SetupContext): VirtualAddress[] {
+  const others = records.filter((record) => record.node !== node);
+  const given = (options.extraVips ?? []).map((text) => readExtraVip(text).ip);
+  return extraVips.flatMap((address) => {
+    const { ip, registeredAs } = address;
+    if (registeredAs !== undefined && registeredAs !== extraVipId(ip)) return [];
+    return registeredAs === undefined || given.includes(ip) ? { ...address, nic: commonNic(address, others) } : { ip };
+  });
+}
+
+/** The interface to register for an address. None where it has another name on another node: the agent then finds it by the network. */
+function commonNic(address: ExtraVip, others: readonly NodeRecord[]): string | undefined {
+  const nicOn = ({ extraVips = [], addresses = [] }: NodeRecord) =>
+    (extraVips.find(({ ip }) => ip === address.ip) ?? addresses.find((own) => virtualAddressIn(own, [address])))?.nic;
+  return others.every((record) => (nicOn(record) ?? address.nic) === address.nic) ? address.nic : undefined;
+}
+
+/** The resources of the further virtual addresses that are started on this node. */
+export function startedExtraVips(): string[] {
+  return vipState.resources().filter((id) => id !== vip.name);
+}
+
+/** Stops those of `ids` that are started. The agent needs no parameters for that: it stops what its start has recorded. */
+export async function stopExtraVips(node: string, ids: readonly string[] = startedExtraVips()): Promise<void> {
+  for (const id of ids.filter((one) => vipState.recall(one) !== undefined))
+    await runAgent(extraVipDefinition(id), 'stop', { node, parameters: {} });
+}

@@ -1,0 +1,156 @@
+import { agentCommand, runAgent } from '../../cluster/change/agentrun';
+import { extraVipDefinition, extraVipId, extraVipParameters } from '../../cluster/configuration/extra-vips';
+import { savedCib } from '../../host/cluster/access';
+import { findResource } from '../../host/cluster/cib';
+import { addAddress, type HeldAddress, heldAddresses } from '../../host/network/addresses';
+import { otherHostAnswering } from '../../host/network/neighbours';
+import { run } from '../../host/programs/run';
+import { unitProcesses } from '../../host/programs/unitprocesses';
+import { Deadline } from '../../ocf/deadline';
+import { messageOf } from '../../ocf/failure';
+import { listText } from '../../site/finding';
+import { make, type Row, readTable } from '../../xcat/client';
+import { attachedSet } from '../../xcat/data/attached';
+import { missingNetworks } from '../../xcat/references/extra-networks';
+import { dhcpd } from '../../xcat/services/dhcpd';
+import { named } from '../../xcat/services/named';
+import type { Service } from '../../xcat/services/service';
+import { recordedExtraVips, stopExtraVips } from '../extra-vips';
+import { type ExtraVip, Finding, isActiveHere, type SetupContext, type Step } from '../step';
+import { needsActivation } from './activation';
+import { notJoined, outdatedText } from './register';
+
+const lookMs = 15_000;
+const limitMs = 120_000;
+/** makedns and makedhcp take minutes on a large site. */
+const makeMs = 1_800_000;
+
+interface Memo {
+  readonly node: string;
+  /** The resources that this step starts. */
+  readonly ids: readonly string[];
+  /** Those of their addresses that this node had before. */
+  readonly before: readonly HeldAddress[];
+  /** The networks that it adds to the tables of a running pair. Undefined on the first node, which changes only a copy of its data. */
+  readonly networks: readonly string[] | undefined;
+}
+
+/**
+ * Starts new addresses where xCAT runs, before its tables name them. On a running pair Pacemaker finds them active once they are registered,
+ * so an address that cannot start fails the set-up and not the cluster, which would move the management node.
+ */
+export const extraVips: Step<Memo> = {
+  id: 'extra-vips',
+  name: 'the further virtual addresses',
+  title: () => 'further virtual addresses are added',
+
+  async check(context) {
+    if (context.extraVips.length === 0) return Finding.unneeded('none is given');
+    const added = newAddresses(context);
+    const conflicts = (await Promise.all(added.map(conflictOf))).filter((one) => one !== undefined);
+    if (conflicts.length > 0) return Finding.impossible(...conflicts);
+    if (!needsActivation(context) && !isActiveHere(context)) return Finding.unneeded('the cluster starts them');
+    const obstacle = context.registered && added.length > 0 ? registrationObstacle(context) : undefined;
+    if (obstacle) return Finding.impossible(`--extra-vip cannot be added yet: ${obstacle}`);
+    // Where this node's own xCAT does not answer, the one on the copy will.
+    const networks = await networksToAdd(context, Deadline.in(lookMs)).catch(() => []);
+    const plan = [
+      ...added.map(({ ip }) => agentCommand(extraVipDefinition(extraVipId(ip)), 'start')),
+      ...networks.map((row) => definitionCommand(row).join(' ')),
+    ];
+    return plan.length > 0 ? Finding.todo(...plan) : Finding.done('they are managed by the cluster');
+  },
+
+  async run({ context, memo, note, progress, warn }) {
+    const { node } = context;
+    const added = newAddresses(context);
+    const parameters = extraVipParameters(added);
+    const networks = await networksToAdd(context, Deadline.in(limitMs));
+    const held = await heldAddresses(Deadline.in(lookMs));
+    await note(
+      memo ?? {
+        node,
+        ids: Object.keys(parameters),
+        before: held.filter(({ ip }) => added.some((one) => one.ip === ip)),
+        networks: isActiveHere(context) ? networks.flatMap(({ netname }) => netname ?? []) : undefined,
+      },
+    );
+    for (const id of Object.keys(parameters)) {
+      progress(`starting ${id}`);
+      await runAgent(extraVipDefinition(id), 'start', { node, parameters });
+    }
+    for (const row of networks) await make(definitionCommand(row), Deadline.in(limitMs));
+    if (!isActiveHere(context)) return;
+    await renewDns(added, progress).catch((error: unknown) =>
+      warn(`DNS may not serve the new addresses and names: ${messageOf(error)}; fix that and run makedns`),
+    );
+  },
+
+  async undo({ memo: { node, ids, before, networks } }) {
+    const cib = await savedCib();
+    if (cib && ids.some((id) => findResource(cib, id))) return; // they belong to the cluster by now
+    await stopExtraVips(node, ids);
+    const held = await heldAddresses(Deadline.in(lookMs));
+    for (const address of before.filter(({ ip }) => !held.some((other) => other.ip === ip)))
+      await addAddress(address, Deadline.in(lookMs));
+    if (networks === undefined || attachedSet() === undefined) return;
+    const rows = await readTable('networks', Deadline.in(limitMs));
+    for (const name of networks.filter((one) => rows.some(({ netname }) => netname === one)))
+      await make(['rmdef', '-t', 'network', '-o', name], Deadline.in(limitMs));
+    // A configuration that was generated meanwhile hands the addresses out.
+    if (isRunning(dhcpd)) for (const flag of ['-n', '-a']) await make(['makedhcp', flag], Deadline.in(makeMs));
+  },
+};
+
+/** Addresses that are new to the pair, on a node where xCAT does not run. */
+export function unenteredWarning(context: SetupContext): string[] {
+  if (context.mode === 'create' || isActiveHere(context)) return [];
+  const recorded = context.registered ? [] : recordedExtraVips(context.records);
+  const unentered = newAddresses(context).filter(({ ip }) => !recorded.some((one) => one.ip === ip));
+  if (unentered.length === 0) return [];
+  const list = listText(unentered.map(({ ip }) => ip));
+  return [`xCAT does not run on this node: to enter ${list} in its tables, run xcatha-setup on the active node too`];
+}
+
+function newAddresses({ extraVips: all }: SetupContext): ExtraVip[] {
+  return all.filter(({ registeredAs }) => registeredAs === undefined);
+}
+
+async function conflictOf({ ip, nic }: ExtraVip): Promise<string | undefined> {
+  const deadline = Deadline.in(lookMs);
+  const isHere = (await heldAddresses(deadline)).some((held) => held.ip === ip);
+  const other = await otherHostAnswering(ip, nic, deadline, isHere);
+  if (other === undefined) return undefined;
+  const who = other === 'unknown' ? 'another host' : `the host with hardware address ${other}`;
+  return `${ip} is in use: ${who} answers for it on ${nic}; choose another --extra-vip, or stop that host`;
+}
+
+/** An address that is started and not registered would stay behind in a failover. */
+function registrationObstacle(context: SetupContext): string | undefined {
+  const missing = notJoined(context);
+  return missing.length > 0 ? `first run xcatha-setup on ${missing.join(', ')}` : outdatedText(context);
+}
+
+async function networksToAdd({ extraVips: all }: SetupContext, deadline: Deadline): Promise<Row[]> {
+  return missingNetworks(await readTable('networks', deadline), all);
+}
+
+function definitionCommand({ netname = '', ...attributes }: Row): string[] {
+  const assignments = Object.entries(attributes).map(([name, value]) => `${name}=${value}`);
+  return ['mkdef', '-t', 'network', '-o', netname, ...assignments];
+}
+
+/** named finds a new address by itself, unless site.dnsinterfaces has made xCAT list the addresses. A new name needs makedns too. */
+async function renewDns(added: readonly ExtraVip[], progress: (text: string) => void): Promise<void> {
+  if (added.length === 0 || !isRunning(named)) return;
+  const site = await readTable('site', Deadline.in(limitMs));
+  const listsAddresses = site.some(({ key, value }) => key === 'dnsinterfaces' && value);
+  if (!listsAddresses && added.every(({ hostname }) => hostname === undefined)) return;
+  progress('makedns');
+  await make(['makedns'], Deadline.in(makeMs));
+  if (listsAddresses) await run('rndc', ['reconfig'], { timeoutMs: limitMs });
+}
+
+function isRunning(service: Service): boolean {
+  return service.units().some((unit) => unitProcesses(unit).length > 0);
+}

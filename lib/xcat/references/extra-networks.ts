@@ -1,0 +1,50 @@
+import { dottedMask, isIPv4, networkAddress, prefixLength, sameNetwork } from '../../host/network/ipaddress';
+import type { VirtualAddress } from '../../host/network/virtual-address';
+import type { Row } from '../client';
+import type { WrongAttribute } from '../tables';
+import type { Addressing } from './addressing';
+import { enabledRows, type TableRows } from './rows';
+
+// The rows of xCAT's table networks that further virtual addresses belong to.
+
+/** Whether an address is in a row's network. xCAT writes an IPv6 network as fd00::/64, with the mask /64. */
+function isInNetwork({ net = '', mask = '' }: Row, ip: string): boolean {
+  const [address = '', length = mask.replace('/', '')] = net.split('/');
+  return sameNetwork(address, ip, prefixLength(length) ?? 128);
+}
+
+/** The rows that the table lacks for these addresses, named as makenetworks would. None for IPv6, for which xCAT would configure DHCPv6. */
+export function missingNetworks(networks: readonly Row[], addresses: readonly VirtualAddress[]): Row[] {
+  const missing: Row[] = [];
+  for (const { ip, prefix = 32, nic = '' } of addresses) {
+    if (!isIPv4(ip) || prefix === 32 || [...networks, ...missing].some((row) => isInNetwork(row, ip))) continue;
+    const [net, mask] = [networkAddress(ip, prefix), dottedMask(prefix)];
+    missing.push({ netname: `${net}-${mask}`.replaceAll('.', '_'), net, mask, mgtifname: nic });
+  }
+  return missing;
+}
+
+const facing = '<xcatmaster>';
+
+/**
+ * Enters each further address as the tftpserver of its network, unless that is another host. Without nameservers of its own, the network
+ * would get the main address from the site table, which its nodes may not reach. IPv6 gets none: makedhcp writes an invalid statement for them.
+ */
+export function extraNetworkServers(tables: TableRows, { master, extraVips, retired }: Addressing): WrongAttribute[] {
+  const siteServers = enabledRows(tables, 'site').find(({ key }) => key === 'nameservers')?.value ?? '';
+  const inherited = siteServers.split(',').map((server) => server.trim());
+  return enabledRows(tables, 'networks').flatMap((row) => {
+    const { netname: object = '', tftpserver = '', nameservers } = row;
+    const change = (attribute: string, wanted: string) => [
+      { table: 'networks', object, attribute, found: row[attribute] ?? '', wanted },
+    ];
+    if (retired.includes(tftpserver)) return change('tftpserver', facing);
+    const ip = isInNetwork(row, master) ? undefined : extraVips.find((one) => isInNetwork(row, one));
+    if (ip === undefined) return [];
+    const servers = inherited.map((server) => (server === master ? ip : server)).join(',');
+    return [
+      ...(tftpserver === '' || tftpserver === facing ? change('tftpserver', ip) : []),
+      ...(!nameservers && isIPv4(ip) && inherited.includes(master) ? change('nameservers', servers) : []),
+    ];
+  });
+}

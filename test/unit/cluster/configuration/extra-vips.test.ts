@@ -1,0 +1,103 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'tap';
+import { carryOver } from '../../../../lib/cluster/change/carryover';
+import { foreignResourcesProblem, ownedObjects } from '../../../../lib/cluster/change/unregister';
+import { extraVipProblems, isExtraVipId, readExtraVip } from '../../../../lib/cluster/configuration/extra-vips';
+import { buildModel, type ClusterModel } from '../../../../lib/cluster/configuration/model';
+import { formats, render } from '../../../../lib/cluster/configuration/render';
+import { registeredExtraVips } from '../../../../lib/cluster/state/extra-vips';
+import { retriedResources } from '../../../../lib/cluster/state/group';
+import { setSelfCommand } from '../../../../lib/host/programs/self';
+import { cib, sectionOf, sourceTree, templates, usual } from '../sources';
+
+setSelfCommand([process.execPath, join(sourceTree, 'build/js/xcatha.js')]);
+
+const addresses = ['10.1.0.100/255.255.0.0, eth1, mn-bmc', 'FD00:0::100,eth0'].map(readExtraVip);
+const ids = ['xcat-vip-10.1.0.100', 'xcat-vip-fd00--100'];
+
+function registered(model: ClusterModel, edit = (xml: string) => xml) {
+  const xml = edit(render(model, 'cib', templates));
+  return cib(sectionOf(xml, 'resources'), sectionOf(xml, 'constraints'));
+}
+
+test('the values of --extra-vip are read in canonical form', async (t) => {
+  t.same(addresses, [
+    { ip: '10.1.0.100', prefix: 16, nic: 'eth1', hostname: 'mn-bmc' },
+    { ip: 'fd00::100', prefix: undefined, nic: 'eth0', hostname: undefined },
+  ]);
+  t.same([...ids, 'xcat-vip', 'xcat-vip6', 'xcat-vip-beef'].filter(isExtraVipId), ids);
+});
+
+test('each bad value is named, with what is wrong', async (t) => {
+  const problemOf = (...extraVips: string[]) => extraVipProblems({ extraVips, ip: '10.0.0.100', ping: ['10.0.0.9'] });
+  for (const [text, expected] of [
+    ['', /must be ADDRESS/],
+    ['10.1.0.100', /must be ADDRESS/],
+    ['10.1.0.100,eth1,name,more', /must be ADDRESS/],
+    ['10.1.0.100/24/8,eth1', /must be ADDRESS/],
+    ['eth1,10.1.0.100', /the address must be an IPv4 or IPv6 address/],
+    ['fe80::1,eth1', /link-local/],
+    ['10.1.0.100/33,eth1', /the prefix must be/],
+    ['10.1.0.100/,eth1', /the prefix must be/],
+    ['fd00::1/255.0.0.0,eth1', /the prefix must be/],
+    ['10.1.0.100,eth 1', /the interface/],
+    ['10.1.0.100,eth1,', /the name must be/],
+    ['10.0.0.100,eth1', /is the address of --vip/],
+    ['10.0.0.9,eth1', /is also in --ping/],
+  ] as const)
+    t.match(problemOf(text), [expected], text);
+  t.same(problemOf('fd00::1,eth0', 'FD00:0::1/64,eth1'), [
+    '--extra-vip "FD00:0::1/64,eth1" repeats fd00::1: give each address once',
+  ]);
+});
+
+test("all formats have the addresses, also by a site's copy of older templates", async (t) => {
+  const old = join(sourceTree, 'test/unit/cluster/templates-3e3a6b7');
+  for (const directory of [templates, old]) {
+    for (const format of formats) {
+      const text = render(buildModel(usual, { addresses, notOn: ['mn3'] }), format, directory);
+      for (const id of ids)
+        for (const part of ['-with-vip', '-before-network', '-not-on-mn3']) t.match(text, `${id}${part}`, format);
+      t.match(text, /hosts_entry.*mn-bmc/, format);
+    }
+  }
+});
+
+test('a template without a place for them is refused only if there are any', async (t) => {
+  const text = readFileSync(join(templates, 'group.pcs'), 'utf8')
+    .replace(/^\{\{#each addresses\}\}.*?(?=^\{\{#each pings\}\})/ms, '')
+    .replace('{{#each pings}}', '# ours {{#each pings}}');
+  const directory = t.testdir({ 'group.pcs': text });
+  t.match(render(buildModel(usual), 'pcs', directory), 'xcat-network');
+  t.throws(() => render(buildModel(usual, { addresses }), 'pcs', directory), /lacks \{\{#each addresses\}\}/);
+});
+
+test('adding an address to a registered group changes nothing else, and a second time nothing', async (t) => {
+  const model = buildModel(usual, { addresses });
+  t.same(
+    carryOver(model, await registered(buildModel(usual))).changes,
+    ids.map((id) => `add resource ${id} beside the group, where xcat-vip is`),
+  );
+  const live = await registered(model);
+  t.same(carryOver(model, live).changes, []);
+  t.same(carryOver(buildModel(usual, { addresses: [{ ip: '10.1.0.100' }] }), live).changes, []);
+  t.match(registeredExtraVips(live), addresses);
+  t.same(retriedResources(live).slice(-2), ids);
+  const loose = await registered(model, (xml) => xml.replace(/<rsc_colocation id="xcat-vip-10[^>]*>/, ''));
+  t.same(carryOver(model, loose).changes, [`add colocation: ${ids[0]} where xcat-vip is`]);
+});
+
+test('a removal takes them out of the cluster, also one that was added to the group by hand', async (t) => {
+  const member = '<primitive id="vip2" class="ocf" provider="xcat" type="xcat-vip"/>';
+  const live = await registered(buildModel(usual, { addresses, notOn: ['mn3'] }), (xml) =>
+    xml.replace('</group>', `${member}</group>`),
+  );
+  t.equal(foreignResourcesProblem(live), undefined);
+  const removed = ownedObjects(live).map(({ attributes }) => attributes.id);
+  const all = ids.flatMap((id) => ['', '-with-vip', '-before-network', '-not-on-mn3'].map((part) => `${id}${part}`));
+  t.same(
+    [...all, 'vip2'].filter((id) => !removed.includes(id)),
+    [],
+  );
+});
