@@ -9,16 +9,18 @@ import { measureMonitors, monitorReport } from './monitors';
 import { plot } from './plot';
 import { type Report, type Takeover, takeoverReport } from './results';
 import { natural, oneOf } from './settings';
+import { defineStormNodes, measureStorms } from './storm';
+import { type Storm, stormReport } from './storm-report';
 import { type Extent, measureTakeovers } from './takeovers';
 
 /**
- * Compares xcatha with the stock agents on one pair: the cost of monitors, and how long a takeover keeps clients waiting. Prints the
- * tables of docs/performance.md, and progress on standard error. Exit code 1 when a budget is missed by more than the spread.
+ * Compares xcatha with the stock agents: the cost of monitors, how long a takeover keeps clients waiting, and what it does to booting
+ * nodes. Prints the tables of docs/performance.md, and progress on standard error. Exit code 1 when a budget is missed by more than the spread.
  */
 async function bench(environment: NodeJS.ProcessEnv): Promise<number> {
   const engine = oneOf<EngineName>('DATABASE', environment.DATABASE || 'sqlite', engineNames);
   // The group of stock agents has no database server.
-  const possible = engine === 'sqlite' ? ['monitors', 'takeover'] : ['monitors'];
+  const possible = engine === 'sqlite' ? ['monitors', 'takeover', 'storm'] : ['monitors'];
   const parts = environment.PART ? [oneOf('PART', environment.PART, possible)] : possible;
   const counts = new Set((environment.NODES || '1').split(',').map((count) => natural('NODES', count)));
   const extent = {
@@ -32,27 +34,51 @@ async function bench(environment: NodeJS.ProcessEnv): Promise<number> {
     process.stderr.write(`${minutes.padStart(5)} min  ${line}\n`);
   };
   const commit = describeCommit();
-  const site = await Site.fresh('bench', say, { engine });
-  try {
-    for (const node of ['mn1', 'mn2']) await site.setUp(node);
-    // The first start regenerates DNS and DHCP, and must be over before compute nodes are defined.
-    await site.waitActive();
-    await site.waitServed();
-    const [load = 0] = loadavg();
-    if (load > 2) say(`the load average is ${load.toFixed(1)}: other work on this machine distorts the results`);
-    print(`Commit ${commit}, ${describeHardware()}, ${await describeSoftware(site)}. Rounds: ${extent.rounds}.`);
-    const reports: Report[] = [];
-    if (parts.includes('monitors')) {
-      say('measuring monitors');
-      const report = monitorReport(await measureMonitors(site, extent.rounds));
-      print(report.text);
-      reports.push(report);
+  const reports: Report[] = [];
+  const onPair = async (prepare: (site: Site) => Promise<void>, measure: (site: Site) => Promise<void>) => {
+    const site = await Site.fresh('bench', say, { engine });
+    try {
+      await prepare(site);
+      for (const node of ['mn1', 'mn2']) await site.setUp(node);
+      // The first start regenerates DNS and DHCP, and must be over before anything else.
+      await site.waitActive();
+      await site.waitServed();
+      const [load = 0] = loadavg();
+      if (load > 2) say(`the load average is ${load.toFixed(1)}: other work on this machine distorts the results`);
+      print(`Commit ${commit}, ${describeHardware()}, ${await describeSoftware(site)}. Rounds: ${extent.rounds}.`);
+      await measure(site);
+    } finally {
+      await site.lab.down();
     }
-    if (parts.includes('takeover')) reports.push(await compareTakeovers(site, extent, say));
-    return reports.every(({ passed }) => passed) ? 0 : 1;
-  } finally {
-    await site.lab.down();
+  };
+  const note = (report: Report) => {
+    print(report.text);
+    reports.push(report);
+  };
+
+  if (parts.some((part) => part !== 'storm')) {
+    await onPair(
+      async () => undefined,
+      async (site) => {
+        if (parts.includes('monitors')) {
+          say('measuring monitors');
+          note(monitorReport(await measureMonitors(site, extent.rounds)));
+        }
+        if (parts.includes('takeover')) reports.push(await compareTakeovers(site, extent, say));
+      },
+    );
   }
+  if (parts.includes('storm')) {
+    await onPair(defineStormNodes, async (site) => {
+      const storms: Storm[] = [];
+      try {
+        for await (const storm of measureStorms(site, extent.rounds, say)) storms.push(storm);
+      } finally {
+        note(stormReport(storms));
+      }
+    });
+  }
+  return reports.every(({ passed }) => passed) ? 0 : 1;
 }
 
 /** Prints the tables after an error too, with what was measured until then. */

@@ -4,7 +4,7 @@ import type { LabNode } from '../lab';
 import type { KnownName } from './watch';
 
 /** For 5 s after it has read all nodes, xcatd answers from memory, and tabrestore does not tell it that they are others now (ms). */
-const memoryMs = 6000;
+export const memoryMs = 6000;
 
 /**
  * Gives xCAT that many compute nodes, n1 and so on, in place of all that it had, and lets xCAT's own commands tell DNS and DHCP

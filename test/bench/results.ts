@@ -141,7 +141,7 @@ function section(title: string, compared: readonly [string, string], rows: reado
 }
 
 /** The median, and the range if there is more than one value. */
-function seconds(values: readonly number[]): string {
+export function seconds(values: readonly number[]): string {
   if (values.length === 0) return '';
   const range = ` (${Math.min(...values).toFixed(1)} to ${Math.max(...values).toFixed(1)})`;
   return `${median(values).toFixed(1)} s${values.length > 1 ? range : ''}`;

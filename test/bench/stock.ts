@@ -19,7 +19,10 @@ const archive = '/shared/stock-configuration.tar';
  * What a site without xcatha would register for the same management node, on SQLite: agents that come with the cluster, and
  * systemd's units. Not started: its address would be taken for the other group's.
  */
-export function stockConfiguration({ directory, engine, lab, names }: Site): string {
+export function stockConfiguration(
+  { directory, engine, lab, names }: Site,
+  unitNames: readonly string[] = ['xcatd', names.named, names.dhcpd],
+): string {
   const address = primitive('vip', 'class="ocf" provider="heartbeat" type="IPaddr2"', '10s', {
     ip: lab.vip,
     cidr_netmask: '24',
@@ -31,9 +34,7 @@ export function stockConfiguration({ directory, engine, lab, names }: Site): str
       backup_suffix: backupSuffix,
     }),
   );
-  const units = ['xcatd', names.named, names.dhcpd].map((unit) =>
-    primitive(unit, `class="systemd" type="${unit}"`, '30s', {}),
-  );
+  const units = unitNames.map((unit) => primitive(unit, `class="systemd" type="${unit}"`, '30s', {}));
   const meta = nvpairs('meta_attributes', `${stockGroup}-meta`, {
     'target-role': 'Stopped',
     'resource-stickiness': '1',

@@ -1,19 +1,10 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Site } from '../cluster/site';
 import type { LabNode } from '../lab';
-import { waitUntil } from '../lab/processes';
 import { readTuning, setToken, setTuning, tokenTimeouts } from './cluster-settings';
 import { defineComputeNodes } from './computenodes';
-import { waitIdle } from './idle';
+import { groups, isDc, limit, prepareTakeover, switchGroups, whereStarted } from './groups';
 import { computeNodes, type Event, planSeries, type Series, type Side, type Takeover } from './results';
-import {
-  keepConfiguration,
-  placeConfiguration,
-  removeLinks,
-  stockConfiguration,
-  stockGroup,
-  stockPrefix,
-} from './stock';
+import { keepConfiguration } from './stock';
 import { type KnownName, Watch } from './watch';
 
 /** What is measured: with these numbers of compute nodes, each takeover so many times. */
@@ -21,15 +12,6 @@ export interface Extent {
   readonly nodeCounts: readonly number[];
   readonly rounds: number;
 }
-
-/** The two groups by their ids in the cluster, and what the ids of their resources begin with. */
-const groups = {
-  ours: { id: 'g-xcat', prefix: 'xcat-' },
-  stock: { id: stockGroup, prefix: stockPrefix },
-} as const satisfies Record<Side, unknown>;
-
-/** A start with 10,000 nodes may take minutes (ms). */
-const limit = 900_000;
 
 /**
  * Moves the group and cuts the power of the active node, under the conditions of each series, on the same pair and the same data. The
@@ -74,10 +56,6 @@ async function nextEvents(site: Site, { side, token }: Series): Promise<Event[]>
   return isOnDc ? ['planned move', 'power cut'] : ['power cut', 'planned move'];
 }
 
-async function isDc(site: Site, node: LabNode): Promise<boolean> {
-  return (await site.lab.cluster.status())?.coordinator === node.name;
-}
-
 /** While our group runs; what xCAT's commands make of the nodes is kept for the stock agents, which call none. */
 async function defineNodes(site: Site, count: number): Promise<KnownName> {
   const active = await whereStarted(site, 'ours');
@@ -93,36 +71,17 @@ async function takeOver(
   event: Event,
   known: KnownName,
 ): Promise<Pick<Takeover, 'started' | 'dns' | 'xcat'>> {
-  let from = await whereStarted(site, side);
-  let to = site.other(from);
-  const move = (option: '--move' | '--clear', ...more: string[]) =>
-    to.run(['crm_resource', '--resource', groups[side].id, option, ...more]);
-  if (event === 'power cut' && (await isDc(site, from))) {
-    // Losing the DC adds an election, which must not depend on chance.
-    await move('--move', '--node', to.name);
-    await whereStarted(site, side, to);
-    await move('--clear');
-    [from, to] = [to, from];
-  }
-  await waitIdle(site);
+  const { to, cause, restore } = await prepareTakeover(site, side, event);
   const watch = Watch.begin(site, known);
   await watch.served(limit);
   const begin = Date.now();
-  if (event === 'power cut') {
-    await from.powerCut();
-    watch.lose(begin);
-  } else await move('--move', '--node', to.name);
+  await cause();
+  if (event === 'power cut') watch.lose(begin);
   await watch.servedAgain(begin, limit);
   await whereStarted(site, side, to);
   const started = ((await lastStart(to, side, begin)) - begin) / 1000;
   watch.end();
-  if (event === 'power cut') {
-    removeLinks(from, site);
-    await from.boot();
-    await site.lab.cluster.waitQuorate();
-  } else {
-    await move('--clear');
-  }
+  await restore();
   return { started, dns: watch.without('dns', begin), xcat: watch.without('xcat', begin) };
 }
 
@@ -139,46 +98,4 @@ async function lastStart(node: LabNode, side: Side, since: number): Promise<numb
   const last = Math.max(...times);
   if (!(last > since)) throw new Error(`the log of the cluster on ${node.name} tells of no start of ${side}`);
   return last;
-}
-
-/** Stops one group and starts the other. */
-async function switchGroups(site: Site, from: Side): Promise<void> {
-  const [node] = site.lab.nodes;
-  const setRole = (side: Side, role: 'Started' | 'Stopped') => {
-    const parameter = ['--meta', '--set-parameter', 'target-role', '--parameter-value', role];
-    return node?.run(['crm_resource', '--resource', groups[side].id, ...parameter]);
-  };
-  await setRole(from, 'Stopped');
-  const isStopped = async () => {
-    const found = await resources(site, from);
-    return found.length > 0 && found.every(({ active }) => !active);
-  };
-  await waitUntil(isStopped, limit, `all resources of ${from} are stopped`);
-  if (from === 'ours') {
-    for (const each of site.lab.nodes) await placeConfiguration(each);
-    // Only now: the cluster takes an address, or a service, that it finds running for this group's.
-    await site.lab.cluster.load(stockConfiguration(site));
-  }
-  const to = from === 'ours' ? 'stock' : 'ours';
-  await setRole(to, 'Started');
-  await whereStarted(site, to);
-}
-
-/** Waits until all resources of a group are started on one node (on that node, if told) and returns it. */
-async function whereStarted(site: Site, side: Side, node?: LabNode): Promise<LabNode> {
-  let on: string[] = [];
-  const isStarted = async () => {
-    await sleep(500);
-    const found = await resources(site, side);
-    const ready = found.every(({ role, pending, failed }) => role === 'Started' && pending !== 'Starting' && !failed);
-    on = [...new Set(found.flatMap(({ nodes }) => nodes))];
-    return ready && on.length === 1 && (node === undefined || on[0] === node.name);
-  };
-  await waitUntil(isStarted, limit, `all resources of ${side} are started${node ? ` on ${node.name}` : ''}`);
-  return site.lab.node(on[0] ?? '');
-}
-
-async function resources(site: Site, side: Side) {
-  const status = await site.lab.cluster.status();
-  return status?.resources.filter(({ id }) => id.startsWith(groups[side].prefix)) ?? [];
 }

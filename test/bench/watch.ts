@@ -81,7 +81,7 @@ export class Watch {
 }
 
 /** For how long one service did not answer: from each question without an answer to the next one. */
-export function secondsWithout(looks: readonly Look[]): number {
+export function secondsWithout(looks: readonly Omit<Look, 'service'>[]): number {
   const inOrder = looks.toSorted((one, other) => one.at - other.at);
   const gaps = inOrder.map(({ at, answered }, index) => (answered ? 0 : (inOrder[index + 1]?.at ?? at) - at));
   return gaps.reduce((sum, gap) => sum + gap, 0) / 1000;

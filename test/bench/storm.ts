@@ -1,0 +1,129 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { defineImage, provision } from '../cluster/netboot';
+import type { Site } from '../cluster/site';
+import { ComputeNodes } from '../compute-node';
+import { type BootService, bootServices, type Probe } from '../compute-node/probe';
+import { waitUntil } from '../lab/processes';
+import { memoryMs } from './computenodes';
+import { isDc, limit, prepareTakeover, switchGroups, whereStarted } from './groups';
+import type { Event, Side } from './results';
+import { keepConfiguration } from './stock';
+import { causes, type Storm } from './storm-report';
+import { secondsWithout } from './watch';
+
+/** Every second node boots with pxelinux, all by tftp; the others with xNBA, by http. Their addresses avoid the virtual one. */
+const stormNodes = Array.from({ length: 200 }, (_, index) => ({
+  name: `n${index + 1}`,
+  address: `10.88.0.${index + (index < 80 ? 20 : 21)}`,
+  mac: `52:54:00:00:01:${index.toString(16).padStart(2, '0')}`,
+  netboot: index % 2 === 0 ? 'xnba' : 'pxe',
+}));
+
+/** A node is switched on every 100 ms and works for 3 times 1.5 s by itself, so the takeover after 6 s meets nodes at every step. */
+const timing = { intervalMs: 100, pauseMs: 1500, takeoverAfterMs: 6000, limitMs: 180_000 };
+
+const probeIntervalMs = 100;
+const probeFile = 'probe';
+
+/** Makes the first host a management node in production, whose nodes boot a diskless image. */
+export async function defineStormNodes(site: Site): Promise<void> {
+  const node = site.lab.node('mn1');
+  const tables: Readonly<Record<string, readonly string[]>> = {
+    nodelist: ['#node,groups', ...stormNodes.map(({ name }) => `"${name}","compute,all"`)],
+    hosts: ['#node,ip', ...stormNodes.map(({ name, address }) => `"${name}","${address}"`)],
+    mac: ['#node,mac', ...stormNodes.map(({ name, mac }) => `"${name}","${mac}"`)],
+    noderes: ['#node,netboot', ...stormNodes.map(({ name, netboot }) => `"${name}","${netboot}"`)],
+    nodetype: ['#node,arch', '"compute","x86_64"'],
+    nodehm: ['#node,mgt', '"compute","ipmi"'],
+  };
+  for (const [table, lines] of Object.entries(tables)) {
+    await node.writeFile(`/root/${table}.csv`, `${lines.join('\n')}\n`);
+    await site.xcat(node, 'tabrestore', `/root/${table}.csv`);
+  }
+  await sleep(memoryMs);
+  await defineImage(site, node);
+  await provision(site, node, 'compute');
+  await node.writeFile(`/tftpboot/${probeFile}`, 'x\n');
+}
+
+/** Boots all nodes through moves and power cuts, of our group and then of the stock group. The set-up is done, and our group runs. */
+export async function* measureStorms(site: Site, rounds: number, say: (line: string) => void): AsyncGenerator<Storm> {
+  const nodes = await ComputeNodes.plugIn(site.lab);
+  try {
+    for (const side of ['ours', 'stock'] as const) {
+      if (side === 'stock') await switchToStock(site);
+      for (let round = 0; round < rounds; round++) {
+        const isOnDc = await isDc(site, await whereStarted(site, side));
+        const events: Event[] = isOnDc ? ['planned move', 'power cut'] : ['power cut', 'planned move'];
+        for (const event of events) {
+          const storm = await bootThrough(site, nodes, side, event);
+          const failures = storm.boots.flatMap(({ failure }) => failure ?? []);
+          say(`${side}, ${event}: ${failures.length} boots failed. ${causes(failures)}`);
+          yield storm;
+        }
+      }
+    }
+  } finally {
+    await nodes.close();
+  }
+}
+
+/** The stock group gets a web server, and starts DHCP last, so that a node with an offer finds all else. */
+async function switchToStock(site: Site): Promise<void> {
+  const { named, http, dhcpd } = site.names;
+  await keepConfiguration(await whereStarted(site, 'ours'));
+  await switchGroups(site, 'ours', ['xcatd', named, http, dhcpd]);
+  // xcatd accepts a status only from an address whose name it finds.
+  const lines = stormNodes.map(({ name, address }) => `${address} ${name} ${name}.${site.lab.domain}\n`).join('');
+  for (const node of site.lab.nodes) await node.writeFile('/etc/hosts', (await node.readFile('/etc/hosts')) + lines);
+}
+
+async function bootThrough(site: Site, nodes: ComputeNodes, side: Side, event: Event): Promise<Storm> {
+  const { to, cause, restore } = await prepareTakeover(site, side, event);
+  const mac = stormNodes[0]?.mac ?? '';
+  const { lease, failure } = await nodes.boot({ mac });
+  if (failure || !lease) throw new Error(`a node does not boot even before the ${event}: ${failure}`);
+  const watch = watchServices(nodes, { mac, lease, name: `n1.${site.lab.domain}`, file: probeFile });
+  try {
+    const { intervalMs, pauseMs, limitMs, takeoverAfterMs } = timing;
+    const booting = stormNodes.map(({ mac }, index) =>
+      nodes.boot({ mac, afterMs: index * intervalMs, pauseMs, limitMs }),
+    );
+    await sleep(takeoverAfterMs);
+    const begin = Date.now();
+    await cause();
+    const boots = await Promise.all(booting);
+    await whereStarted(site, side, to);
+    await watch.served();
+    const without = watch.without(begin);
+    watch.end();
+    await restore();
+    return { side, event, boots, without };
+  } finally {
+    watch.end();
+  }
+}
+
+/** Asks each service again and again, without retries. */
+function watchServices(nodes: ComputeNodes, question: Omit<Probe, 'service'>) {
+  const looks: { service: BootService; at: number; answered: boolean }[] = [];
+  const look = async (service: BootService) => {
+    const at = Date.now();
+    looks.push({ service, at, answered: await nodes.probe({ ...question, service }).catch(() => false) });
+  };
+  const timer = setInterval(() => bootServices.forEach(look), probeIntervalMs);
+  const since = (begin: number, wanted: BootService) =>
+    looks.filter(({ service, at }) => service === wanted && at >= begin);
+  return {
+    served() {
+      const begin = Date.now();
+      const answers = (service: BootService) => since(begin, service).some(({ answered }) => answered);
+      return waitUntil(() => bootServices.every(answers), limit, 'DNS, DHCP, tftp and http answer');
+    },
+    without: (begin: number) =>
+      Object.fromEntries(
+        bootServices.map((service) => [service, secondsWithout(since(begin, service))]),
+      ) as Storm['without'],
+    end: () => clearInterval(timer),
+  };
+}
