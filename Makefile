@@ -30,7 +30,8 @@ AGENTS   := xcat-vip xcat-shareddata xcat-db xcat-services
 COMMANDS := xcatha-setup xcatha-failover
 FENCING  := fence_xcatha
 UNITS    := xcatha-tidy.service xcatha-carry.path xcatha-carry.service xcatha-retry.timer xcatha-retry.service \
-            xcatha-compare.timer xcatha-compare.service xcatha-ssh.socket xcatha-ssh@.service
+            xcatha-compare.timer xcatha-compare.service xcatha-ssh.socket xcatha-ssh@.service \
+            xcatha-tftp.service xcatha-clients.service
 PAGES    := README.md CONTRIBUTING.md LICENSE CHANGELOG.md
 
 CHECK_CPU := sh packaging/packages/check-cpu.sh

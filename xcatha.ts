@@ -120,6 +120,13 @@ async function runInternal([role, ...args]: readonly string[]): Promise<number> 
     await (await import('./lib/xcat/vip/ssh.js')).loadSshRules();
     return 0;
   }
+  if (role === 'clients') {
+    const stop = new AbortController();
+    process.on('SIGTERM', () => stop.abort());
+    const { trackClients } = await import('./lib/xcat/services/clients.js');
+    await trackClients(stop.signal, (line) => write(1, `${line}\n`));
+    return 0;
+  }
   if (role === 'tidy') return (await import('./lib/cli/tidy.js')).runTidy();
   if (role === 'retry') {
     const { retryFailedResources } = await import('./lib/failover/retry.js');

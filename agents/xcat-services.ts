@@ -19,7 +19,7 @@ const parameters = {
     type: 'list',
     reloadable: true,
     shortdesc: 'services of the management node',
-    longdesc: `Services to run, separated by commas or spaces: ${serviceNames.join(', ')} (only one console server). By default: all that are installed, the console server in use, and nfs if /etc/exports names a shared path. xcatd need not be listed. If a service that ran on the previous active node is not installed, the others start and the resource is degraded. dhcpd means ISC dhcpd or Kea, according to site.dhcpbackend and the distribution. tftp is not listed, because xcatd runs its own server.`,
+    longdesc: `Services to run, separated by commas or spaces: ${serviceNames.join(', ')} (only one console server). By default: all that are installed, the console server in use, and nfs if /etc/exports names a shared path. xcatd need not be listed. If a service that ran on the previous active node is not installed, the others start and the resource is degraded. dhcpd means ISC dhcpd or Kea, according to site.dhcpbackend and the distribution. tftp is included with dhcpd; where it is left out, xcatd runs its own server, which returns later in a takeover.`,
     check: servicesProblem,
   },
   except: {
@@ -119,7 +119,7 @@ async function monitor(values: Values, context: ActionContext): Promise<Outcome>
   const watched = { ...state, database, services: monitoredServices(state, asked) };
   let problem = await watchServices(watched, critical, () => isDatabaseSilent(database, context), context);
   if (context.depth >= 10) {
-    if (!problem) await maintainUnits(watched.services, context);
+    if (!problem) await maintainUnits(watched, context);
     await recordServices(state, asked, context);
     problem ??= await xcatdElsewhere(context.node, watched);
   }

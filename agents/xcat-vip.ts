@@ -94,6 +94,13 @@ that program to do so, on both nodes, or set this to false.`,
     longdesc:
       'Whether an interface without link is a failure, so that the group moves. A start waits for the link until 10 s before its timeout.',
   },
+  hold_time: {
+    type: 'duration',
+    default: '60s',
+    shortdesc: 'how long clients wait for a service instead of being refused',
+    longdesc:
+      'For this long after the address has started, or xcat-services has begun to stop, other hosts get no refusal from a closed port of the address. They repeat their packets and are served once the service listens. It needs nft; 0 turns it off.',
+  },
   cut_connections: {
     type: 'boolean',
     default: 'false',
@@ -146,6 +153,7 @@ async function start(values: Values, context: ActionContext): Promise<void> {
 /** Restores the names first, where a failure is only logged, and removes the address last and checks it: two nodes must not have it. */
 async function stop(values: KnownValues<typeof parameters>, context: ActionContext): Promise<void> {
   const { restoreNames, resetConnections, takeDownAddress } = await import('../lib/xcat/vip/stop.js');
+  const { endHold } = await import('../lib/xcat/vip/hold.js');
   const state = vipState.recall(context.instance);
   // The parameter may have changed since the start.
   const ip = state?.address.ip ?? (values.ip === undefined ? undefined : canonicalIp(values.ip));
@@ -160,6 +168,7 @@ async function stop(values: KnownValues<typeof parameters>, context: ActionConte
   await restoreNames(ip, hostname, early);
   if (values.cut_connections) await resetConnections(ip, early);
   await takeDownAddress(ip, context);
+  await endHold(ip, context);
   vipState.forget(context.instance);
 }
 

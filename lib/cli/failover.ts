@@ -2,9 +2,10 @@ import type { Command } from 'commander';
 import { reportOf, statusFacts } from '../check/status/report';
 import { alone, changedNothing, disagreements, planFailover, textProblems } from '../failover/failover';
 import type { Direction, FailoverPlan } from '../failover/plan';
+import { requestsWarning, waitForRequests } from '../failover/requests';
 import { pacemakerRuns } from '../host/pacemaker';
 import { Failure, messageOf } from '../ocf/failure';
-import { flagsOf, type Options, type OptionTexts, valuesOf } from '../setup/options';
+import { flagsOf, type Options, type OptionTexts, optionTable, valuesOf } from '../setup/options';
 import { warn } from './arguments';
 import { addOptions, exit, newProgram, runProgram } from './command';
 import { interruption, newReporter } from './session';
@@ -19,6 +20,8 @@ Examples:
     xcatha-failover --activate
   Move the management node to the other node, for example before maintenance:
     xcatha-failover --deactivate
+  The same, after waiting up to 10 minutes for running xCAT commands:
+    xcatha-failover --deactivate --wait-for-requests 10min
   Take over without Pacemaker, after the active node mn1 has been powered off:
     xcatha-failover --activate --owner-is-off mn1
   Show the plan without changing anything:
@@ -57,13 +60,22 @@ async function failOver(texts: OptionTexts): Promise<number> {
     if (options.ownerIsOff !== undefined && direction === 'deactivate') {
       throw refusal('--owner-is-off can only be used with --activate');
     }
+    const badTime = texts.waitForRequests !== undefined && optionTable.waitForRequests.problem(texts.waitForRequests);
+    if (badTime) throw refusal(`--wait-for-requests: ${badTime}`);
     await alone(async () => {
-      const way = await planFailover(direction, options);
+      let way = await planFailover(direction, options);
       for (const problem of disagreements(options, way.parameters))
         throw refusal(`${problem}: omit the option, or correct it`);
       if (options.ownerIsOff !== undefined && pacemakerRuns()) {
         warn(program, '--owner-is-off has no effect while Pacemaker runs: the cluster relies on fencing');
       }
+      if (options.waitForRequests !== undefined && !options.dryRun && way.stops) {
+        await waitForRequests(way, options.waitForRequests, options.force ?? false, (line) => print(`${line}\n`));
+        // The cluster may have changed meanwhile.
+        way = await planFailover(direction, options);
+      }
+      const cutOff = await requestsWarning(way);
+      if (cutOff) warn(program, cutOff);
       if (options.dryRun || way.plan.length === 0) {
         print(`${[...way.plan, ...(way.plan.length > 0 ? [] : [`nothing to do: ${way.standing}`])].join('\n')}\n`);
         return;

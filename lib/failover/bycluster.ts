@@ -62,7 +62,10 @@ export async function byCluster(
     await clearLeftovers(work);
     return standingText(node, await move(found, own, targets, work));
   };
-  return { parameters, plan, standing, go };
+  const from =
+    direction === 'deactivate' ? node : situation.resources.flatMap(({ nodes }) => nodes).find((one) => one !== node);
+  const stops = from === undefined ? undefined : { node: from, isHere: from === node };
+  return { parameters, plan, standing, stops, go };
 }
 
 /** Moves the group, and returns how the cluster is then. @throws Failure `failover-failed`, `failover-interrupted`, as ask and clear. */

@@ -45,7 +45,8 @@ export async function byHand(
     await actOnAll(action, order, record, work);
     return lacking.length > 0 ? `${standing(activates)}, without ${packagesText(lacking)}` : standing(activates);
   };
-  return { parameters, plan: order.map((one) => agentCommand(one, action)), standing: standing(isThere), go };
+  const stops = activates ? undefined : { node: record.node ?? 'this node', isHere: true };
+  return { parameters, plan: order.map((one) => agentCommand(one, action)), standing: standing(isThere), stops, go };
 }
 
 async function requireNoOwner({ node, parameters }: AgentSetting, ownerOff: string | undefined, deadline: Deadline) {

@@ -27,6 +27,8 @@ export interface FailoverPlan {
   readonly plan: readonly string[];
   /** How things stand, when there is nothing to do. */
   readonly standing: string;
+  /** The node whose xcatd it would stop, if any. */
+  readonly stops?: { readonly node: string; readonly isHere: boolean } | undefined;
   /** Does it, and returns how things stand then. @throws Failure. */
   go(work: FailoverWork): Promise<string>;
 }

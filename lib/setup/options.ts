@@ -7,7 +7,7 @@ import { hostNameProblem } from '../host/names/hostname';
 import { interfaceProblem } from '../host/network/interfaces';
 import { familyOf, ipProblem, netmaskProblem } from '../host/network/ipaddress';
 import type { AttachMode } from '../host/storage/attachment';
-import { printable, wordsOf } from '../ocf/parameters';
+import { parseDuration, printable, wordsOf } from '../ocf/parameters';
 import { engineOf } from '../xcat/data/cfgloc';
 import { type DatabaseEngine, databaseEngines, standardPaths } from '../xcat/data/layout';
 import { installProblem } from '../xcat/installation';
@@ -209,9 +209,17 @@ export const optionTable = {
     flags: '--owner-is-off <node>',
     failover: 'without Pacemaker: confirm that the given node, which owns the shared data, is powered off',
   },
+  waitForRequests: {
+    flags: '--wait-for-requests <time>',
+    failover:
+      'wait up to this long (such as 90s or 10min) for running xCAT requests to end; refuse the move if some still run',
+    problem: (text) => (parseDuration(text) === undefined ? 'must be a time such as 90s or 10min' : undefined),
+    read: parseDuration,
+  },
   force: {
     flags: '--force',
-    failover: 'move even if the target node lacks the package of a service, or the shared disk is full',
+    failover:
+      'move even if the target node lacks the package of a service, the shared disk is full, or --wait-for-requests has timed out',
   },
   dryRun: {
     flags: '--dry-run',

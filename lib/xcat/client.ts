@@ -194,6 +194,8 @@ export interface Site {
   /** site.bindconf, and site.binddir and bindzones. */
   readonly bindConfig?: string | undefined;
   readonly zoneDirectories?: readonly string[];
+  /** The TFTP server's options, where they replace the usual ones. */
+  readonly tftpFlags?: string | undefined;
 }
 
 /** Before anybody knows, with xCAT's usual ports. */
@@ -222,6 +224,7 @@ export function siteOf(rows: readonly Row[]): Site {
     configDirectory: path('xcatconfdir'),
     bindConfig: path('bindconf'),
     zoneDirectories: [...new Set(['binddir', 'bindzones'].flatMap((key) => path(key) ?? []))],
+    tftpFlags: values.get('tftpflags') || undefined,
   };
 }
 

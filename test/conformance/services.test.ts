@@ -1,5 +1,6 @@
 import { setTimeout as setFileTimeout, test } from 'tap';
 import { agentNode, casesOf, runtimes } from './agentnode';
+import { bootFiles } from './services/boot-files';
 import { carried } from './services/carried';
 import { choice } from './services/choice';
 import { knowledge } from './services/knowledge';
@@ -18,7 +19,7 @@ for (const runtime of runtimes) {
   test(`xcat-services, built for ${runtime}`, async (t) => {
     const agents = await lab;
     await agents.install(runtime);
-    const all = { ...life, ...daemon, ...ownership, ...carried, ...knowledge, ...choice, ...nfsExports };
+    const all = { ...life, ...daemon, ...bootFiles, ...ownership, ...carried, ...knowledge, ...choice, ...nfsExports };
     await onStage(t, agents, async () => {
       for (const [name, run] of casesOf(runtime, all)) {
         if (chosen && !chosen.split('|').some((words) => name.includes(words))) continue;

@@ -15,6 +15,7 @@ vipTests('vip', {
   'an address that somebody took away': addressGone,
   'the network is told where the address is now (RA #977)': announced,
   'connections at the address hang after stop, or are cut if that is asked for': connections,
+  'a client that comes before its service waits, until the hold time has passed': earlyClient,
   'stop does what it can with bad parameters and without its memory': stopRegardless,
   'after a power cut nothing is active, and stop puts the names back': powerCut,
   'killed at any moment, it can be stopped and started again': killed,
@@ -296,6 +297,31 @@ async function connections(t: Test, agents: AgentNode): Promise<void> {
     await node.run(['systemctl', 'stop', 'waiting']);
   }
   await lab.outside.run(['ip', 'address', 'delete', 'fd00:88::250/64', 'dev', 'eth0']);
+}
+
+async function earlyClient(t: Test, agents: AgentNode): Promise<void> {
+  const { node, lab } = agents;
+  const script = 'import socket, sys; socket.create_connection((sys.argv[1], 7777))';
+  const connect = (address: string) => ['python3', '-c', script, address];
+  await lab.outside.run(['ip', 'address', 'add', 'fd00:88::250/64', 'dev', 'eth0', 'nodad']);
+  for (const parameters of [vip, vip6]) {
+    succeeds(t, await agents.call('xcat-vip', 'start', { ...parameters, hold_time: '1h' }));
+    t.match((await node.exec(connect(parameters.ip))).stderr, 'refused', "the node's own commands do not wait");
+    const early = lab.outside.exec(connect(parameters.ip), { timeoutMs: 240_000 });
+    const repeats = async () =>
+      /timer:\(on,[^,]*,[1-9]/.test(await lab.outside.run(['ss', '-Htno', 'state', 'syn-sent']));
+    await waitUntil(repeats, 120_000, 'the client has repeated its SYN');
+    await node.run(['systemd-run', '--quiet', '--unit=waiting', 'python3', '-c', waiting, parameters.ip]);
+    t.match(await early, { code: 0 }, `it is served at ${parameters.ip}`);
+    await node.run(['systemctl', 'stop', 'waiting']);
+    succeeds(t, await agents.call('xcat-vip', 'stop', parameters));
+    t.notMatch(await node.run(['nft', 'list', 'tables']), 'xcatha');
+  }
+  await lab.outside.run(['ip', 'address', 'delete', 'fd00:88::250/64', 'dev', 'eth0']);
+  succeeds(t, await agents.call('xcat-vip', 'start', { ...vip, hold_time: '1s' }));
+  const late = await lab.outside.exec(connect(ip), { timeoutMs: 240_000 });
+  t.match(late.stderr, 'refused', 'the hold ends without any action');
+  succeeds(t, await agents.call('xcat-vip', 'stop', vip));
 }
 
 async function stopRegardless(t: Test, agents: AgentNode): Promise<void> {

@@ -17,8 +17,8 @@ type StorageRequest =
   | { readonly op: 'read'; readonly path: string }
   /** What each path is; links are followed. */
   | { readonly op: 'kinds'; readonly paths: readonly string[] }
-  /** Writes a few bytes over the beginning of a file that is there. Neither durable nor in one step: for a heartbeat. */
-  | { readonly op: 'overwrite'; readonly path: string; readonly text: string }
+  /** Writes over the beginning of a file that is there. Not in one step, and durable only with `sync`: for frequent writes. */
+  | { readonly op: 'overwrite'; readonly path: string; readonly text: string; readonly sync?: boolean }
   /** Removes a file; one that is not there is already removed. */
   | { readonly op: 'remove'; readonly path: string }
   | OwnRequest;
@@ -114,7 +114,12 @@ export function toolFor(request: StorageRequest, limit: number): Tool {
       };
     case 'overwrite':
       return {
-        command: ['/bin/dd', `of=${request.path}`, 'conv=notrunc,nocreat', 'status=none'],
+        command: [
+          '/bin/dd',
+          `of=${request.path}`,
+          `conv=notrunc,nocreat${request.sync ? ',fsync' : ''}`,
+          'status=none',
+        ],
         input: request.text,
         read: (result) =>
           result.code !== 0 && isAbsence(result.stderr) ? { found: false } : orError(result, { found: true }),

@@ -28,7 +28,7 @@ import { roleStateIn } from '../../xcat/rolestate/rolestate';
 import { keepRootKeys } from '../../xcat/rolestate/rootkeys';
 import { readSavedSite } from '../../xcat/rolestate/saved-site';
 import { keepTimeConfig } from '../../xcat/rolestate/time-config';
-import { catalogue, madeFiles, serviceNames } from '../../xcat/services/catalogue';
+import { catalogue, isIndependent, madeFiles, serviceNames } from '../../xcat/services/catalogue';
 import { type Chosen, chooseServices, roleOwnedUnits, withChosenDhcp } from '../../xcat/services/chosen';
 import { isPlain, type PlainService, startService } from '../../xcat/services/start';
 import { xcatdUnit } from '../../xcat/services/xcatd';
@@ -191,7 +191,7 @@ export const ownServices: RemovalStep = {
     const site = await readSite(deadline);
     await tryOrWarn('names in /etc/hosts', keepNames(site, roleState));
     const told = knownProgress(context.set)?.services;
-    const asked = { names: told ?? serviceNames, areRequired: false };
+    const asked = { names: (told ?? serviceNames).filter(isIndependent), areRequired: false };
     const chosen = await chooseServices(asked, roleState, deadline);
     for (const service of withChosenDhcp(chosen, site, log).filter(isPlain)) {
       if (told === undefined && !ranBefore(service, context)) continue;

@@ -5,17 +5,20 @@ import { http } from './http';
 import { named } from './named';
 import { exportsBelongToRole, nfs } from './nfs';
 import { ntp } from './ntp';
+import { tftp } from './tftp';
 import { xcatd } from './xcatd';
 
-/**
- * All services by their names, in starting order: the one list of them, which parameters and texts follow. tftp is missing on purpose:
- * xcatd runs its own in.tftpd and ends every other one.
- */
-export const catalogue = { xcatd, named, dhcpd, conserver, goconserver, http, nfs, ntp } as const;
+/** All services by their names: the one list of them, which parameters and texts follow. */
+export const catalogue = { xcatd, named, dhcpd, conserver, goconserver, http, nfs, ntp, tftp } as const;
 
 export type ServiceName = keyof typeof catalogue;
 
 export const serviceNames = Object.keys(catalogue) as readonly ServiceName[];
+
+/** Whether a service needs software of its own on a node: xcatd cannot provide it. */
+export function isIndependent(name: ServiceName): boolean {
+  return !catalogue[name].replacesXcatds;
+}
 
 export function unitsOf(name: ServiceName): string[] {
   return catalogue[name].units();

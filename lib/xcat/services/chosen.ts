@@ -7,7 +7,15 @@ import { wordsOf } from '../../ocf/parameters';
 import { ReturnCode } from '../../ocf/returncodes';
 import type { Site } from '../client';
 import type { RoleState } from '../rolestate/rolestate';
-import { belongsToRole, catalogue, rivalsOf, type ServiceName, serviceNames, unitsOf } from './catalogue';
+import {
+  belongsToRole,
+  catalogue,
+  isIndependent,
+  rivalsOf,
+  type ServiceName,
+  serviceNames,
+  unitsOf,
+} from './catalogue';
 import { consoleServerInUse, isConsoleServer } from './consoles';
 import { chooseDhcp, dhcpUnits } from './dhcpd';
 import { roleIsExported } from './nfs';
@@ -32,10 +40,11 @@ export interface ServiceOptions extends Asking {
   readonly database: string;
 }
 
-/** Reads the parameters `services` and `except`. Where services are named xcatd is one of them all the same. */
+/** Reads the parameters `services` and `except`. Where services are named xcatd is one of them all the same, and tftp goes with dhcpd. */
 export function askedServices({ services = [], except = [] }: Asking): AskedServices {
   const areRequired = services.length > 0;
-  const isMeant = (name: ServiceName) => !areRequired || name === 'xcatd' || services.includes(name);
+  const named = [...services, 'xcatd', ...(services.includes('dhcpd') ? ['tftp'] : [])];
+  const isMeant = (name: ServiceName) => !areRequired || named.includes(name);
   const isLeftOut = (name: ServiceName) => except.includes(name) || except.includes(catalogue[name].family);
   return { names: serviceNames.filter((name) => isMeant(name) && !isLeftOut(name)), areRequired };
 }
@@ -109,7 +118,8 @@ export async function chooseServices(
   const consoleServer = isToChoose ? await consoleServerInUse(roleState, deadline) : undefined;
   const isHere = (name: ServiceName) =>
     name === 'xcatd' || (isPresent(name) && (!isConsoleServer(name) || name === consoleServer));
-  return (areRequired ? names : names.filter(isHere)).map((name) => {
+  const isWanted = (name: ServiceName) => (areRequired && isIndependent(name)) || isHere(name);
+  return names.filter(isWanted).map((name) => {
     const units = unitsOf(name);
     if (units.length > 0) return { name, units };
     const candidates = catalogue[name].candidates();
@@ -171,11 +181,12 @@ export function ownedUnitNames(services: readonly Chosen[]): string[] {
  */
 function settingsFor(unit: string): string[] {
   const name = serviceNames.find((each) => unitsOf(each).includes(unit));
-  const { supervisor, settings, data }: Partial<Service> = name ? catalogue[name] : {};
+  const { supervisor, settings, data, stopsAtOnce }: Partial<Service> = name ? catalogue[name] : {};
   return [
     // Also after SIGTERM, which is no failure to systemd.
     ...(supervisor === 'systemd' ? ['Restart=always', 'RestartSec=1s'] : []),
     ...(data && data.directories.length > 0 ? ['ExecStop='] : []),
+    ...(stopsAtOnce ? ['ExecStop=', 'KillSignal=SIGTERM'] : []),
     ...(settings?.[unit] ?? []),
   ];
 }

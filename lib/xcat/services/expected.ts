@@ -3,7 +3,7 @@ import type { Outcome } from '../../ocf/agent';
 import { ReturnCode } from '../../ocf/returncodes';
 import type { Site } from '../client';
 import type { RoleState } from '../rolestate/rolestate';
-import { catalogue, type ServiceName, serviceNames, unitsOf } from './catalogue';
+import { catalogue, isIndependent, type ServiceName, serviceNames, unitsOf } from './catalogue';
 import type { AskedServices, Expected } from './chosen';
 import { isConsoleServer, savedConsoleServer } from './consoles';
 import { dhcpUnits, wantedDhcp } from './dhcpd';
@@ -44,7 +44,7 @@ export function writeServiceRecord(resource: string, record: ServiceRecord, role
 
 /** The services that this node has the software for, once for each unit. */
 export function installedServices(): Expected[] {
-  return serviceNames.flatMap((name) => unitsOf(name).map((unit) => ({ name, unit })));
+  return serviceNames.filter(isIndependent).flatMap((name) => unitsOf(name).map((unit) => ({ name, unit })));
 }
 
 /** The expected services that are still asked for and are not installed. */

@@ -13,8 +13,9 @@ export const http: Service = {
   supervisor: 'systemd',
   tcp: [usualPort],
   portOf: ({ httpPort }) => httpPort,
-  // Red Hat's unit has a stop wait until the last download has ended.
-  settings: { httpd: ['KillSignal=SIGTERM'] },
+  // The distributions' units wait until the last download has ended.
+  stopsAtOnce: true,
+  servesBootFiles: true,
   ask: installProblem,
 };
 

@@ -7,7 +7,7 @@ import type { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { wordsOf } from '../../ocf/parameters';
 import { openRoleState } from '../rolestate/rolestate';
-import { catalogue, serviceNames, unitsOf } from './catalogue';
+import { catalogue, isIndependent, serviceNames, unitsOf } from './catalogue';
 import type { AskedServices, Expected } from './chosen';
 import { installedServices, writeServiceRecord } from './expected';
 import type { Running } from './running';
@@ -75,7 +75,7 @@ function servicesOf(known: Running, asked: AskedServices): Record<'expected' | '
       .slice(0, 1)
       .map((unit) => ({ name, unit })),
   );
-  const isAsked = ({ name }: Expected) => asked.names.includes(name);
+  const isAsked = ({ name }: Expected) => asked.names.includes(name) && isIndependent(name);
   const runs = ({ name, unit }: Expected) => unmade.includes(name) || catalogue[name].inKernel || hasProcess(unit);
   const own = [...started, ...later].filter(isAsked);
   return { expected: [...own, ...missing.filter(isAsked)], running: own.filter(runs) };

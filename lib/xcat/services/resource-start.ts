@@ -3,6 +3,7 @@ import { identify } from '../../host/programs/processes';
 import { unitProcesses } from '../../host/programs/unitprocesses';
 import { disableAtBoot } from '../../host/programs/units';
 import type { ActionContext } from '../../ocf/agent';
+import { inTime } from '../../ocf/deadline';
 import { Failure, messageOf } from '../../ocf/failure';
 import { readSite, type Site, unknownSite } from '../client';
 import { restoreNames } from '../rolestate/rolenames';
@@ -23,6 +24,7 @@ import {
   serviceNamesOf,
   withChosenDhcp,
 } from './chosen';
+import { startClientTracking } from './clients-unit';
 import { saveConsoleServer } from './consoles';
 import { missingAtStart, missingReason, readServiceRecord } from './expected';
 import { nfsRuns } from './nfs';
@@ -41,9 +43,13 @@ import {
   stopRivals,
   unmadeOf,
 } from './start';
+import { updateTftp } from './tftp';
 import { runsTftp, xcatdIsUp } from './xcatd';
 
 // The steps of a start of xcat-services. start.ts has the start of a single service.
+
+/** How long DHCP waits for a server of boot files whose start hangs, ms. */
+const bootFilesLimitMs = 30_000;
 
 interface Startup {
   readonly options: ServiceOptions;
@@ -96,9 +102,15 @@ export async function prepareStart(options: ServiceOptions, context: ActionConte
 /** Services that do not need xcatd start at once, on their data from the previous node. Meanwhile xcatd starts, then what depends on it. */
 export async function startServices(startup: Startup): Promise<void> {
   const plain = startup.services.filter(isPlain);
-  const restored = restoreAll(plain, startup);
+  const bootServers = plain.filter(({ name }) => catalogue[name].servesBootFiles);
+  const others = plain.filter((service) => !bootServers.includes(service));
+  const { bootServersUp, bootFiles } = startBootServers(bootServers, startup);
+  const restored = restoreAll(others, startup);
   const results = await Promise.allSettled([
-    restored.then(() => startAll(plain.filter(needsNoXcatd), startup)),
+    bootServersUp,
+    restored.then(() => startAll(others.filter(needsNoXcatd), startup, bootFiles)),
+    // It resets the previous node's connections, whose clients then find the web server up.
+    startup.roleState && bootFiles.then(() => startClientTracking(startup.asked, startup.context)),
     hasXcatd(startup) ? startXcatdAndConsoles(restored, startup) : undefined,
   ]);
   for (const result of results) if (result.status === 'rejected') throw result.reason;
@@ -111,6 +123,16 @@ async function followTimeConfig({ services, roleState, context: { log } }: Start
   await restoreTimeConfig(roleState, log).catch((error: unknown) =>
     log.warning(`the configuration of makentp was not installed: ${messageOf(error)}`),
   );
+}
+
+/** `bootFiles` is what DHCP waits for: a server that fails or hangs does not hold it back. */
+function startBootServers(services: readonly PlainService[], startup: Startup) {
+  let onRetry = () => {};
+  const failedOnce = new Promise<void>((resolve) => {
+    onRetry = resolve;
+  });
+  const bootServersUp = startAll(services, { ...startup, retry: { ...startup.retry, onRetry } });
+  return { bootServersUp, bootFiles: inTime(Promise.race([bootServersUp, failedOnce]), bootFilesLimitMs, undefined) };
 }
 
 /** Has xCAT generate the configurations that were not in the shared data; where it must not, the services start on what there is. */
@@ -178,11 +200,15 @@ async function restoreAll(services: readonly PlainService[], { options, context,
   note(instance, () => ({ unmade: pendingConfig[options.regenerate] }));
 }
 
-/** Starts in parallel the services that xCAT need not configure. Where one fails on its old configuration, xCAT makes a new one. */
-async function startAll(services: readonly PlainService[], startup: Startup): Promise<void> {
+/**
+ * Starts in parallel the services that xCAT need not configure; DHCP once `bootFiles` are served. Where one fails on its old
+ * configuration, xCAT makes a new one.
+ */
+async function startAll(services: readonly PlainService[], startup: Startup, bootFiles?: Promise<void>): Promise<void> {
   const { options, context, retry, failures } = startup;
   const { instance, log } = context;
   const startOne = async (service: PlainService) => {
+    if (service.name === 'dhcpd') await bootFiles;
     const canRegenerate = catalogue[service.name].making !== undefined && options.regenerate !== 'never';
     const { site = unknownSite, missing = [] } = recallRunning(instance) ?? {};
     try {
@@ -245,6 +271,7 @@ async function startXcatdAndConsoles(restored: Promise<void>, startup: Startup):
   const { site, hasWrongMaster } = await learnSite(told, context);
   note(instance, () => ({ databaseHost }));
   if (roleState) await saveSite(site, roleState);
+  await updateTftp(site, deadline).catch((error: unknown) => log.warning(messageOf(error)));
   const makehosts = hasWrongMaster ? 'never' : options.regenerate;
   const { settled = false } = running.recall(instance) ?? {};
   const names = restoreNames(site, makehosts, settled, roleState, deadline);

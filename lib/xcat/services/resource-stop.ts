@@ -9,8 +9,20 @@ import { dropRoleLines } from '../rolestate/nodelines';
 import { openRoleState, type RoleState } from '../rolestate/rolestate';
 import { restoreOwnRootKeys } from '../rolestate/rootkeys';
 import { restoreOwnTimeConfig, saveTimeConfig } from '../rolestate/time-config';
-import { askedOf, type Chosen, ownedUnitNames, type ServiceOptions, serviceNamesOf, servicesToStop } from './chosen';
+import { holdClients } from '../vip/hold';
+import { vipState } from '../vip/state';
+import {
+  type AskedServices,
+  askedOf,
+  type Chosen,
+  ownedUnitNames,
+  type ServiceOptions,
+  serviceNamesOf,
+  servicesToStop,
+} from './chosen';
+import { stopClientTracking } from './clients-unit';
 import { lastRecorded } from './reports';
+import { requestsText, runningRequests } from './requests';
 import { forgetSite, type Running, recallRunning, running } from './running';
 import { type ServiceContext, serviceContext } from './runservice';
 import { saveBeforeStop, saveTrigger } from './save-state';
@@ -25,6 +37,7 @@ interface Shutdown {
   readonly state: Running | undefined;
   readonly roleState: RoleState | undefined;
   readonly storageAnswers: boolean;
+  readonly asked: AskedServices;
   /** What is to be stopped: xcatd (one or none), and the other services. */
   readonly xcatd: readonly Chosen[];
   readonly others: readonly Chosen[];
@@ -36,7 +49,7 @@ interface Shutdown {
 export async function prepareStop(options: ServiceOptions, context: ActionContext): Promise<Shutdown> {
   const { deadline, log, instance } = context;
   // A process that waits for dead storage does not end by itself.
-  const storageAnswers = await sharedStorageAnswers();
+  const [storageAnswers] = await Promise.all([sharedStorageAnswers(), holdClients(vipState.all(), context)]);
   const retry = { ...serviceContext(options, context), hurried: !storageAnswers };
   const state = recallRunning(instance);
   if (state?.settled) await stopTrigger(saveTrigger, deadline);
@@ -45,29 +58,40 @@ export async function prepareStop(options: ServiceOptions, context: ActionContex
   running.leave(instance);
   const started = state?.services ?? [];
   const ofOtherResources = running.all().flatMap((other) => other.services);
-  const services = servicesToStop(askedOf(options, context, state?.asked), started, ofOtherResources);
+  const asked = askedOf(options, context, state?.asked);
+  const services = servicesToStop(asked, started, ofOtherResources);
   const active = started.filter(
     ({ name, units }) =>
       serviceNamesOf(services).includes(name) && units.some((unit) => unitProcesses(unit).length > 0),
   );
   const xcatd = services.filter(({ name }) => name === 'xcatd');
   const others = services.filter(({ name }) => name !== 'xcatd');
-  return { context, retry, state, roleState, storageAnswers, xcatd, others, active };
+  return { context, retry, state, roleState, storageAnswers, asked, xcatd, others, active };
 }
 
-/** Stops the services in parallel; all of them, even if one does not stop. @throws Failure `services-stay`. */
+/** Stops the services; all of them, even if one does not stop. @throws Failure `services-stay`. */
 export async function stopServices(shutdown: Shutdown, isDatabaseSilent: () => Promise<boolean>): Promise<void> {
-  const { retry, state, storageAnswers, xcatd, others } = shutdown;
+  const { context, retry, state, storageAnswers, asked, xcatd, others } = shutdown;
   const stopAll = async (services: readonly Chosen[], how = retry) => {
     const results = await Promise.allSettled(services.map((one) => stopService(one, state?.nfsRanBefore ?? true, how)));
     return results.flatMap((result) => (result.status === 'rejected' ? [messageOf(result.reason)] : []));
   };
+  const stopOthers = async () => {
+    // DHCP first, so that no node gets an offer for a boot file that is no longer served. Dead storage serves none anyway.
+    const first = others.filter(({ name }) => name === 'dhcpd' && storageAnswers);
+    const rest = others.filter((service) => !first.includes(service));
+    const failures = await stopAll(first);
+    const [more] = await Promise.all([stopAll(rest), stopClientTracking(state?.asked ?? asked, context)]);
+    return [...failures, ...more];
+  };
   const stopXcatd = async () => {
+    const requests = xcatd.length > 0 ? runningRequests() : undefined;
+    if (requests?.count) context.log.warning(`stopping xcatd while it is running ${requestsText(requests)}`);
     // When it ends, xcatd waits for its database; where that is silent there is nothing to wait for.
     const hurried = !storageAnswers || (xcatd.length > 0 && (await isDatabaseSilent()));
     return stopAll(xcatd, { ...retry, hurried });
   };
-  const failures = (await Promise.all([stopAll(others), stopXcatd()])).flat();
+  const failures = (await Promise.all([stopOthers(), stopXcatd()])).flat();
   if (failures.length === 0) failures.push(...(await stopAll(await restartedMeanwhile(others, retry.deadline))));
   // The cluster fences the node then.
   if (failures.length > 0) throw new Failure('services-stay', failures.join('; '));

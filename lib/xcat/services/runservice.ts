@@ -15,6 +15,8 @@ export interface ServiceContext {
   readonly retryDelayMs: number;
   /** A service to stop gets little time to end by itself. */
   readonly hurried?: boolean;
+  /** Called when a try has failed and another will follow. */
+  readonly onRetry?: () => void;
 }
 
 export function serviceContext(options: ServiceOptions, { deadline, log }: ActionContext): ServiceContext {
@@ -28,7 +30,7 @@ export function serviceContext(options: ServiceOptions, { deadline, log }: Actio
 export async function runService<T>(
   what: string,
   work: (deadline: Deadline) => Promise<T>,
-  { deadline, log, retries, retryDelayMs }: ServiceContext,
+  { deadline, log, retries, retryDelayMs, onRetry }: ServiceContext,
 ): Promise<T> {
   for (let attempt = 1; ; attempt++) {
     try {
@@ -45,6 +47,7 @@ export async function runService<T>(
       const failed = `${what}: try ${attempt} of ${retries} failed: ${messageOf(error)}`;
       log.warning(failed);
       noteRetry(failed);
+      onRetry?.();
       await deadline.sleep(retryDelayMs);
     }
   }

@@ -37,6 +37,12 @@ export interface Service {
   readonly inKernel?: boolean;
   /** Lines for the unit's [Service] section while the cluster owns it, by unit name. */
   readonly settings?: Readonly<Record<string, readonly string[]>>;
+  /** While the cluster owns its unit, a stop does not wait for its clients. */
+  readonly stopsAtOnce?: boolean;
+  /** A DHCP offer sends nodes to it: it starts before the DHCP server and stops after it. It has no `data`. */
+  readonly servesBootFiles?: boolean;
+  /** Without the cluster, xcatd provides it. It is therefore never required of a node, and not left running by a removal. */
+  readonly replacesXcatds?: boolean;
   /** How long each of its units may take to end by itself, ms; 20 s unless given. */
   readonly politeMs?: number;
   /** Its data, which moves with the management node. */
@@ -49,6 +55,8 @@ export interface Service {
   readonly elsewhere?: (site: Site) => string | undefined;
   /** Why there is nothing for it to do on this node, if so. */
   readonly idle?: () => string | undefined;
+  /** What has to be done before its unit starts. Returns why there is nothing for it to do, if so. */
+  readonly prepare?: (site: Site, deadline: Deadline) => Promise<string | undefined>;
   /** Units beside the first that are to run when xCAT's commands do not start them. */
   readonly beside?: () => string[];
   /** What else has to be done once it runs. */

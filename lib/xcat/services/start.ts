@@ -105,7 +105,7 @@ async function bringUp(
   basis: Basis,
   deadline: Deadline,
 ): Promise<string | undefined> {
-  const { idle, beside, elsewhere, finish, inKernel } = catalogue[service.name];
+  const { idle, beside, elsewhere, finish, inKernel, prepare } = catalogue[service.name];
   const provided = elsewhere?.(site);
   if (provided !== undefined) return provided;
   const making = basis === 'asItIs' ? undefined : catalogue[service.name].making;
@@ -119,7 +119,7 @@ async function bringUp(
     await making.beforeRenewal?.(deadline, site);
   }
   const unmade = making && (await configure(making, site, basis, deadline));
-  const reason = unmade ?? idle?.();
+  const reason = unmade ?? idle?.() ?? (await prepare?.(site, deadline));
   if (reason) return reason;
   // Before the server itself: Kea sends the name of a lease to its DDNS server only once, by UDP.
   if (!making)

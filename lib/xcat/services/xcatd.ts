@@ -31,7 +31,7 @@ export const xcatdTitles = [
 
 const lastTitles = [xcatdTitles[0], xcatdTitles[1]];
 
-const tftpPort = 69;
+export const tftpPort = 69;
 /** How long a new xcatd may take until all of it is there, its in.tftpd last, s. */
 const arrivalSeconds = 5;
 
@@ -39,7 +39,7 @@ const arrivalSeconds = 5;
  * What is wrong with xcatd by what /proc shows: its processes, by title, and its ports. systemd reports the unit as
  * active whichever child has died or is stopped, so it is not asked. As a rule all of them are in the unit; xCAT's own
  * restartxcatd starts a new one where that command runs, which takes the ports over from the old one. `tftp`: it was seen to run its
- * in.tftpd, as it does unless the table servicenode says otherwise.
+ * in.tftpd, as it does unless the service tftp has the port or the table servicenode says otherwise.
  */
 export function xcatdProblem(site: Site, tftp: boolean, listening = listeningPorts()): Failure | undefined {
   const problem = problemAmong(unitProcesses(xcatdUnit), site, tftp, listening);

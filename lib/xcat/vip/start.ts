@@ -11,6 +11,7 @@ import { Failure, messageOf } from '../../ocf/failure';
 import { attachedSet } from '../data/attached';
 import { localSet } from '../data/manifest';
 import { endXcatdOnOwnData } from '../services/stop';
+import { holdClients } from './hold';
 import { hostnamesOf, nameSettingsOf, type VipState, vipState } from './state';
 
 /** The parameters of xcat-vip that a start needs. */
@@ -25,6 +26,7 @@ interface Options {
   readonly conflict_check: boolean;
   readonly announce_count: number;
   readonly announce_interval: number;
+  readonly hold_time: number;
 }
 
 /** Chooses the interface, prefix and host name, and records them. @throws Failure `link-down`, or as placeFor and hostnameOf. */
@@ -39,6 +41,7 @@ export async function planAddress(ip: string, options: Options, context: ActionC
     hostname,
     entry: options.hosts_entry,
     nameserver: options.set_nameserver,
+    holdMs: options.hold_time,
   };
   vipState.remember(context.instance, state);
   return state;
@@ -64,7 +67,8 @@ export async function stopStrayXcatd({ deadline, log }: ActionContext): Promise<
 export async function bringUpAddress(state: VipState, options: Options, context: ActionContext): Promise<void> {
   const { instance, deadline, log } = context;
   const { address } = state;
-  const added = await claimAddress(address, await heldAddresses(deadline), options.conflict_check, deadline);
+  const [held] = await Promise.all([heldAddresses(deadline), holdClients([state], context)]);
+  const added = await claimAddress(address, held, options.conflict_check, deadline);
   if (added && options.conflict_check) vipState.remember(instance, { ...state, askedAt: uptimeSeconds() });
   if (added) log.info(`added ${address.ip}/${address.prefix} to ${address.nic}`);
   await announceInBackground(address, options.announce_count, options.announce_interval).catch((error: unknown) =>

@@ -15,6 +15,8 @@ export interface VipState {
   readonly askedAt?: number;
   /** Whether the address is a name server of this node. */
   readonly nameserver?: boolean;
+  /** The parameter hold_time, ms. */
+  readonly holdMs?: number;
 }
 
 export const vipState = new ResourceMemory<VipState>('vip', 'xcat-vip', { address: 'object' });

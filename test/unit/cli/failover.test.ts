@@ -24,6 +24,10 @@ test('wrong words get exit code 2 and one clear line each', async (t) => {
       ['-d', '--owner-is-off', 'mn1'],
       'xcatha-failover: --owner-is-off can only be used with --activate [bad-option]\n',
     ],
+    ...['soon', '', '1.5h'].map((time): [string[], string] => [
+      ['-d', '--wait-for-requests', time],
+      'xcatha-failover: --wait-for-requests: must be a time such as 90s or 10min [bad-option]\n',
+    ]),
   ];
   for (const [args, line] of cases) t.same(runFailover(...args), { status: 2, stdout: '', stderr: line });
 });

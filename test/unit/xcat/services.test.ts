@@ -67,6 +67,8 @@ test('which services are asked for', async (t) => {
   };
   t.equal(read(''), `what there is of ${serviceNames.join(' ')}`);
   t.equal(read('named http'), 'all of xcatd named http', 'xcatd is always one of them');
+  t.equal(read('dhcpd'), 'all of xcatd dhcpd tftp', 'tftp goes with dhcpd');
+  t.equal(read('dhcpd', 'tftp'), 'all of xcatd dhcpd');
   t.equal(read('', 'network'), 'what there is of xcatd conserver goconserver');
   const rest = read('', 'xcatd consoles ntp');
   t.match(rest, /^what there is of named dhcpd http nfs\b/);

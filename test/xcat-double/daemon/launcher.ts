@@ -14,7 +14,7 @@ Usage: xcatd [-p pidfile]`;
 
 /** Loading its modules, and then the plugins, takes the real daemon this long (ms). */
 const LOADING = 600;
-const STARTING = 1700;
+const STARTING = 700;
 /** How often the real daemon tries to open the site table, and how long it waits in between (ms). */
 const TRIES = 200;
 const INTERVAL = 1000;

@@ -50,6 +50,8 @@ async function endInOrder(
   hurry: AbortSignal,
 ): Promise<void> {
   server.close();
+  // The ports for compute nodes close at once, however long the requests take.
+  for (const worker of workers) if (worker.spawnargs[0] === titles.installMonitor) void end(worker);
   await requests.allDone();
   // A worker that does not end (stopped, say) holds everything up: systemd kills it all after its own time limit.
   await Promise.all(workers.map(end));

@@ -1,0 +1,50 @@
+import { Deadline } from '../ocf/deadline';
+import { Failure } from '../ocf/failure';
+import { publishedRequests, type Requests, requestsText, runningRequests } from '../xcat/services/requests';
+import type { FailoverPlan } from './plan';
+
+/** The active node publishes its requests every second. */
+const everyMs = 1000;
+
+type Stopping = NonNullable<FailoverPlan['stops']>;
+
+/** The xCAT requests that the move would cut off; undefined where the active node does not report them. */
+async function requestsOn({ node, isHere }: Stopping): Promise<Requests | undefined> {
+  return isHere ? runningRequests() : publishedRequests(node, Deadline.in(5000));
+}
+
+/** The warning for a move that would cut off requests, if it would. */
+export async function requestsWarning({ stops }: FailoverPlan): Promise<string | undefined> {
+  const requests = stops && (await requestsOn(stops));
+  if (!stops || !requests?.count) return undefined;
+  const effect =
+    'the move cuts off what has not ended 30 s after xcatd is told to stop; --wait-for-requests waits first';
+  return `${stops.node} is running ${requestsText(requests)}; ${effect}`;
+}
+
+/**
+ * Waits up to `limitMs` until the active node runs no request. With `force` the move goes ahead in any case.
+ * @throws Failure `requests-running`, `requests-unknown`.
+ */
+export async function waitForRequests(
+  { stops }: FailoverPlan,
+  limitMs: number,
+  force: boolean,
+  say: (line: string) => void,
+): Promise<void> {
+  if (!stops) return;
+  const deadline = Deadline.in(limitMs);
+  let requests = await requestsOn(stops);
+  if (requests?.count) say(`waiting up to ${limitMs / 1000} s: ${stops.node} is running ${requestsText(requests)}`);
+  while (requests?.count && !deadline.passed()) {
+    await deadline.sleep(everyMs);
+    requests = await requestsOn(stops);
+  }
+  if (force || requests?.count === 0) return;
+  if (!requests) {
+    const advice = `run xcatha-failover --deactivate on ${stops.node}, or add --force`;
+    throw new Failure('requests-unknown', `${stops.node} does not report its xCAT requests: ${advice}`);
+  }
+  const text = `after ${limitMs / 1000} s, ${stops.node} is still running ${requestsText(requests)}`;
+  throw new Failure('requests-running', `${text}; nothing was moved: try again later, or add --force`);
+}

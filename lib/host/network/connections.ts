@@ -1,0 +1,75 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { networkInterfaces } from 'node:os';
+import { attempt } from '../../ocf/failure';
+import { failureText, run } from '../programs/run';
+import { canonicalIp, familyOf } from './ipaddress';
+
+/** A TCP connection as tickle_tcp reads it: `LOCAL:PORT REMOTE:PORT`, IPv6 without brackets. */
+export type Connection = string;
+
+/** States of /proc/net/tcp in which no peer waits for data: FIN_WAIT2, TIME_WAIT, CLOSE and LISTEN. */
+const finishedStates = ['05', '06', '07', '0A'];
+
+/** The open connections with other hosts. They include closed sockets whose last data the peer has not received yet. */
+export function openConnections(): Connection[] {
+  return ['tcp', 'tcp6'].flatMap((table) =>
+    parseConnections(attempt(() => readFileSync(`/proc/net/${table}`, 'utf8')) ?? ''),
+  );
+}
+
+/** The same from the text of /proc/net/tcp or tcp6. */
+export function parseConnections(table: string): Connection[] {
+  return [...table.matchAll(/^ *\d+: (\w+):(\w+) (\w+):(\w+) (\w+) /gm)].flatMap(
+    ([, local = '', localPort = '', remote = '', remotePort = '', state = '']) => {
+      if (local === remote || finishedStates.includes(state)) return [];
+      return [`${endpoint(local, localPort)} ${endpoint(remote, remotePort)}`];
+    },
+  );
+}
+
+/** The kernel prints an address as 32-bit words in the host's byte order. */
+function endpoint(address: string, port: string): string {
+  const words = Uint32Array.from(address.match(/.{8}/g) ?? [], (word) => Number.parseInt(word, 16));
+  const bytes = Buffer.from(words.buffer);
+  const hex = bytes.toString('hex');
+  const isIPv4 = bytes.length === 4 || /^0{20}ffff/.test(hex);
+  const ip = isIPv4 ? [...bytes.subarray(-4)].join('.') : canonicalIp(hex.replace(/.{4}(?=.)/g, '$&:'));
+  return `${ip}:${Number.parseInt(port, 16)}`;
+}
+
+/** How many connections the kernel has accepted since boot. Far cheaper to read than the list. */
+export function acceptedCount(): number {
+  const [names = [], values = []] = (readFileSync('/proc/net/snmp', 'utf8').match(/^Tcp: .*/gm) ?? []).map((line) =>
+    line.split(' '),
+  );
+  return Number(values[names.indexOf('PassiveOpens')]);
+}
+
+/** The well-formed connections whose local address this node holds now. */
+export function atOwnAddresses(connections: readonly Connection[]): Connection[] {
+  const own = Object.values(networkInterfaces()).flatMap((nic) => nic?.map(({ address }) => address) ?? []);
+  return connections.filter((connection) => {
+    const [, local = '', remote = ''] = /^(\S+):\d{1,5} (\S+):\d{1,5}$/.exec(connection) ?? [];
+    return own.includes(local) && familyOf(remote) === familyOf(local);
+  });
+}
+
+/** Where distributions put the tool of the resource-agents' portblock. */
+const ticklers = ['/usr/libexec', '/usr/lib', '/usr/lib64'].map((directory) => `${directory}/heartbeat/tickle_tcp`);
+
+/**
+ * Sends each peer an out-of-window ACK. The peer answers it, and where this node does not have the connection, its kernel replies with a
+ * reset. A connection that this node does have is unaffected. @throws Error if tickle_tcp is missing or fails.
+ */
+export async function tickle(connections: readonly Connection[]): Promise<void> {
+  const program = ticklers.find((path) => existsSync(path));
+  if (program === undefined) throw new Error('tickle_tcp of the package resource-agents is not installed');
+  for (let rest = connections; rest.length > 0; ) {
+    const result = await run(program, [], { input: `${rest.join('\n')}\n`, timeoutMs: 5000 });
+    if (result.code === 0) return;
+    // It gives up at the first peer that it cannot send to.
+    const failed = rest.indexOf(/from '(\S+)' to '(\S+)'/.exec(result.stderr)?.slice(1).join(' ') ?? '');
+    if (failed < 0) throw new Error(failureText(result));
+    rest = rest.slice(failed + 1);
+  }
+}

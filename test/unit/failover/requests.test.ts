@@ -1,0 +1,37 @@
+import { test } from 'tap';
+import { requestsText } from '../../../lib/xcat/services/requests';
+
+const request = (title: string) => ({ pid: 1, title, began: 0 });
+const noRequests = { count: 0, oldest: [] };
+const one = { count: 1, oldest: [request('updatenode to cn1 for root@localhost')] };
+const plan = { stops: { node: 'mn1', isHere: false } };
+
+/** The module, with an active node that gives these answers in turn, and then the last one. */
+function withAnswers(t, ...answers: unknown[]) {
+  const publishedRequests = async () => (answers.length > 1 ? answers.shift() : answers[0]);
+  return t.mockRequire('../../../lib/failover/requests', {
+    '../../../lib/xcat/services/requests': { publishedRequests, requestsText },
+  });
+}
+
+test('requests are named in one printable line', async (t) => {
+  t.match(
+    requestsText({ count: 7, oldest: [request('xdsh to a\nb'), request('rpower')] }),
+    /^7 xCAT requests: xdsh to a\?b \(running for \d+ s\), rpower \(running for \d+ s\), and 5 more$/,
+  );
+});
+
+test('there is a warning only for known requests of a node that will be stopped', async (t) => {
+  t.match(await withAnswers(t, one).requestsWarning(plan), /^mn1 is running 1 xCAT request: updatenode to cn1/);
+  t.equal(await withAnswers(t, one).requestsWarning({}), undefined);
+  for (const answer of [noRequests, undefined]) t.equal(await withAnswers(t, answer).requestsWarning(plan), undefined);
+});
+
+test('a wait that fails refuses the move, unless it is forced', async (t) => {
+  const wait = (limitMs: number, force: boolean, ...answers: unknown[]) =>
+    withAnswers(t, ...answers).waitForRequests(plan, limitMs, force, () => undefined);
+  await t.resolves(wait(600_000, false, one, noRequests));
+  await t.rejects(wait(0, false, one), { id: 'requests-running' });
+  await t.rejects(wait(600_000, false, undefined), { id: 'requests-unknown' });
+  for (const answer of [one, undefined]) await t.resolves(wait(0, true, answer));
+});
