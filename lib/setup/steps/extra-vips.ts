@@ -4,7 +4,6 @@ import { savedCib } from '../../host/cluster/access';
 import { findResource } from '../../host/cluster/cib';
 import { addAddress, type HeldAddress, heldAddresses } from '../../host/network/addresses';
 import { otherHostAnswering } from '../../host/network/neighbours';
-import { run } from '../../host/programs/run';
 import { unitProcesses } from '../../host/programs/unitprocesses';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
@@ -54,9 +53,10 @@ export const extraVips: Step<Memo> = {
     if (obstacle) return Finding.impossible(`--extra-vip cannot be added yet: ${obstacle}`);
     // Where this node's own xCAT does not answer, the one on the copy will.
     const networks = await networksToAdd(context, Deadline.in(lookMs)).catch(() => []);
+    const dns = await dnsCommands(context, Deadline.in(lookMs)).catch(() => []);
     const plan = [
       ...added.map(({ ip }) => agentCommand(extraVipDefinition(extraVipId(ip)), 'start')),
-      ...networks.map((row) => definitionCommand(row).join(' ')),
+      ...[...networks.map(definitionCommand), ...dns].map((words) => words.join(' ')),
     ];
     return plan.length > 0 ? Finding.todo(...plan) : Finding.done('they are managed by the cluster');
   },
@@ -80,10 +80,13 @@ export const extraVips: Step<Memo> = {
       await runAgent(extraVipDefinition(id), 'start', { node, parameters });
     }
     for (const row of networks) await make(definitionCommand(row), Deadline.in(limitMs));
-    if (!isActiveHere(context)) return;
-    await renewDns(added, progress).catch((error: unknown) =>
-      warn(`DNS may not serve the new addresses and names: ${messageOf(error)}; fix that and run makedns`),
-    );
+    for (const command of await dnsCommands(context, Deadline.in(limitMs))) {
+      const text = command.join(' ');
+      progress(text);
+      await make(command, Deadline.in(makeMs)).catch((error: unknown) =>
+        warn(`DNS may not serve the new addresses and names: ${messageOf(error)}; fix that and run ${text}`),
+      );
+    }
   },
 
   async undo({ memo: { node, ids, before, networks } }) {
@@ -140,15 +143,19 @@ function definitionCommand({ netname = '', ...attributes }: Row): string[] {
   return ['mkdef', '-t', 'network', '-o', netname, ...assignments];
 }
 
-/** named finds a new address by itself, unless site.dnsinterfaces has made xCAT list the addresses. A new name needs makedns too. */
-async function renewDns(added: readonly ExtraVip[], progress: (text: string) => void): Promise<void> {
-  if (added.length === 0 || !isRunning(named)) return;
-  const site = await readTable('site', Deadline.in(limitMs));
-  const listsAddresses = site.some(({ key, value }) => key === 'dnsinterfaces' && value);
-  if (!listsAddresses && added.every(({ hostname }) => hostname === undefined)) return;
-  progress('makedns');
-  await make(['makedns'], Deadline.in(makeMs));
-  if (listsAddresses) await run('rndc', ['reconfig'], { timeoutMs: limitMs });
+/**
+ * What a running name server needs for the addresses that this node was not yet set up with. It finds a new address by itself, unless
+ * site.dnsinterfaces has made xCAT list the addresses.
+ */
+async function dnsCommands(context: SetupContext, deadline: Deadline): Promise<string[][]> {
+  const recorded = context.records.find(({ node }) => node === context.node)?.extraVips ?? [];
+  const changed = context.extraVips.filter(
+    ({ ip, hostname }) => !recorded.some((one) => one.ip === ip && one.hostname === hostname),
+  );
+  if (changed.length === 0 || !isActiveHere(context) || !isRunning(named)) return [];
+  const site = await readTable('site', deadline);
+  if (site.some(({ key, value }) => key === 'dnsinterfaces' && value)) return [['makedns'], ['rndc', 'reconfig']];
+  return changed.some(({ hostname }) => hostname !== undefined) ? [['makedns']] : [];
 }
 
 function isRunning(service: Service): boolean {

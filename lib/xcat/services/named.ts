@@ -3,6 +3,8 @@ import { replaceFile } from '../../host/files/atomicfile';
 import { readLocalFile } from '../../host/files/localfile';
 import { isBelow } from '../../host/files/paths';
 import { isHostnameFixed } from '../../host/names/hostname';
+import type { HeldAddress } from '../../host/network/addresses';
+import { sameNetwork } from '../../host/network/ipaddress';
 import { askNameServer } from '../../host/network/talk';
 import { run } from '../../host/programs/run';
 import { restartUnit } from '../../host/programs/units';
@@ -10,6 +12,7 @@ import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import type { Site } from '../client';
 import { standingAttachments } from '../data/attached';
+import { virtualAddressesHere } from '../vip/state';
 import { isOfXcat, runBy, type Service } from './service';
 
 const configurations = ['/etc/named.conf', '/etc/bind/named.conf'];
@@ -79,10 +82,20 @@ async function listenAt(site: Site, deadline: Deadline): Promise<void> {
   for (const path of configurationsAt(site)) {
     const text = readLocalFile(path) ?? '';
     const [list] = /\blisten-on \{[^}]*\}/.exec(text) ?? [];
-    if (list === undefined || !isOfXcat(text) || list.includes(`\t${master};`)) continue;
-    await replaceFile(path, text.replace(list, list.replace('{', `{\n\t\t${master};`)), 0o640);
+    if (list === undefined || !isOfXcat(text)) continue;
+    const missing = unlistedAddresses(list, master, virtualAddressesHere());
+    if (missing.length === 0) continue;
+    const lines = missing.map((ip) => `\n\t\t${ip};`).join('');
+    await replaceFile(path, text.replace(list, list.replace('{', `{${lines}`)), 0o640);
     for (const unit of named.units().slice(0, 1)) await restartUnit(unit, deadline);
   }
+}
+
+/** The virtual addresses that a listen-on list lacks: the main one, and the others in networks where named listens. */
+export function unlistedAddresses(list: string, master: string, virtual: readonly HeldAddress[]): string[] {
+  const listed: readonly string[] = list.match(/[\d.]+(?=;)/g) ?? [];
+  const served = virtual.filter(({ ip, prefix }) => listed.some((other) => sameNetwork(other, ip, prefix)));
+  return [...new Set([master, ...served.map(({ ip }) => ip)])].filter((ip) => !listed.includes(ip));
 }
 
 /**
