@@ -8,8 +8,8 @@ import { type KnownValues, type ParameterTable, type ParameterValues, parseDurat
 import { ReturnCode } from '../lib/ocf/returncodes';
 import { logAssumptions } from '../lib/xcat/assumptions';
 import { attachedBy, attachedSets, forgetAttached } from '../lib/xcat/data/attached';
-import { attachmentsOf, databaseEngines, standardPaths } from '../lib/xcat/data/layout';
-import { fullDisk, fullOutcome, keepReserve, pathsOutcome } from '../lib/xcat/data/monitor';
+import { configuredAttachments, databaseEngines, standardPaths } from '../lib/xcat/data/layout';
+import { fullDisk, fullOutcome, keepReserve, leftOutOutcome, pathsOutcome } from '../lib/xcat/data/monitor';
 import { claimantFor, renewOwnership, requireOwnership, takeOwnership } from '../lib/xcat/data/owner';
 
 const parameters = {
@@ -34,6 +34,14 @@ const parameters = {
     shortdesc: 'paths to attach to the shared directory',
     longdesc:
       "Local paths whose data is on the shared directory, separated by commas or spaces. Default: /install, /etc/xcat, /root/.xcat, /tftpboot and the database's directories on this distribution (such as /var/lib/pgsql, or /var/lib/mysql and on Debian and Ubuntu /etc/mysql). The data of /install is in DIRECTORY/install, and so on.",
+    check: absolutePathListProblem,
+  },
+  shares: {
+    type: 'list',
+    reloadable: true,
+    shortdesc: "the site's own paths on the shared directory",
+    longdesc:
+      'Further directories and files to attach, always as bind mounts. Add one with xcatha-setup --share, which copies its data first and needs no restart. A path that has not been copied stays local, and the resource is degraded.',
     check: absolutePathListProblem,
   },
   attach: {
@@ -102,17 +110,19 @@ async function start(values: Values, context: ActionContext): Promise<void> {
     );
   }
   const directory = trimSlash(values.directory);
-  const attachments = attachmentsOf(directory, values.links ?? standardPaths(values.database));
+  const configured = configuredAttachments(directory, values.links ?? standardPaths(database), values.shares);
   logAssumptions(log);
-  await steps.requireSet(directory, database, attachments, context);
-  for (const attachment of attachments) checkAttachable(attachment, values.attach);
+  const manifest = await steps.requireSet(directory, database, context);
+  const selection = await steps.selectPaths(directory, manifest, configured, deadline);
+  for (const attachment of selection.attachments) checkAttachable(attachment, values.attach);
   // Some time is reserved for attaching.
   const me = claimantFor(context.node);
   await takeOwnership(directory, me, values.owner_timeout, deadline.keeping(10_000), log, database);
   const serverAccount = database === 'sqlite' ? undefined : serverKinds[database].account;
   await steps.prepareRoom(directory, database, serverAccount, context);
   const stopDatabase = (by: Deadline) => databaseFor(database).stop({ deadline: by, log, statementTimeoutMs: 0 });
-  await steps.attachPaths(directory, attachments, values.attach, stopDatabase, context);
+  await steps.recordAddedPaths(directory, manifest, selection.attachments, context);
+  await steps.attachPaths(directory, selection, values.attach, stopDatabase, context);
 }
 
 /** Uses only the local disk and the mount table; where the storage is gone, the owner record stays as it is. */
@@ -126,10 +136,10 @@ async function stop(values: KnownValues<typeof parameters>, context: ActionConte
     throw new Failure('bad-parameter', text, ReturnCode.configured);
   }
   if (known) await steps.takeInNewer(known, context);
-  const attachments = known?.attachments ?? [];
+  const attachments = [...(known?.attachments ?? []), ...(known?.adding ? [known.adding] : [])];
   const others = attachedSets(context.instance);
   const taken = [...attachments, ...others.flatMap((set) => set.attachments)];
-  const configured = attachmentsOf(directory, values.links ?? standardPaths(values.database));
+  const configured = configuredAttachments(directory, values.links ?? standardPaths(values.database), values.shares);
   const all = [...attachments, ...configured.filter((own) => !taken.some((other) => other.path === own.path))];
   await steps.detachPaths(all, deadline.keeping(7000), log);
   steps.requireDetached(all);
@@ -158,11 +168,12 @@ async function monitor(values: Values, context: ActionContext): Promise<Outcome>
   if (paths.status === 'rejected') throw paths.reason;
   // A file system that never overwrites in place, such as that of a filer with snapshots, needs room for that too.
   if (renewed.status === 'rejected') return fullOutcome(renewed.reason);
-  if (context.depth < 10) return paths.value;
+  const outcome = paths.value.reason ? paths.value : (leftOutOutcome(set, values.shares) ?? paths.value);
+  if (context.depth < 10) return outcome;
   await requireOwnership(set.directory, me, context.deadline);
   // Busy storage has written once: a second write would wait as long, and for longer than there is time.
-  if (performance.now() - began > busyMs) return paths.value;
+  if (performance.now() - began > busyMs) return outcome;
   const full = await fullDisk(set.directory, context.deadline);
-  if (performance.now() - began > busyMs) return full ?? paths.value;
-  return (await keepReserve(set, values.database, context.deadline)) ?? full ?? paths.value;
+  if (performance.now() - began > busyMs) return full ?? outcome;
+  return (await keepReserve(set, values.database, context.deadline)) ?? full ?? outcome;
 }

@@ -153,6 +153,21 @@
       </primitive>
 {{/each}}
     </group>
+{{#each units}}
+{{! A unit of the site (--unit). With critical=false its failures do not move the management node. }}
+    <primitive id="{{id}}" class="systemd" type="{{type}}">
+      <meta_attributes id="{{metaSet}}">
+{{#each meta}}
+        <nvpair id="{{id}}" name="{{name}}" value="{{value}}"/>
+{{/each}}
+      </meta_attributes>
+      <operations>
+{{#each operations}}
+        <op id="{{id}}" name="{{name}}" interval="{{interval}}" timeout="{{timeout}}"/>
+{{/each}}
+      </operations>
+    </primitive>
+{{/each}}
 {{#each pings}}
 {{! Counts how many of the ping addresses each node can reach. }}
     <clone id="{{clone}}">
@@ -187,6 +202,12 @@
 {{! A further address runs where the main one is. When everything starts, it starts before the network services. }}
     <rsc_colocation id="{{withVip}}" score="INFINITY" rsc="{{id}}" with-rsc="{{vip}}"/>
     <rsc_order id="{{beforeNetwork}}" kind="Optional" first="{{id}}" first-action="start" then="{{services}}" then-action="start"/>
+{{/each}}
+{{#each units}}
+{{#each unitOrders}}
+    <rsc_order id="{{id}}" kind="{{kind}}" first="{{first}}" first-action="start" then="{{next}}" then-action="start"/>
+{{/each}}
+    <rsc_colocation id="{{withXcat}}" score="INFINITY" rsc="{{id}}" with-rsc="{{with}}"/>
 {{/each}}
 {{! The storage is started or promoted before the group starts, and stopped or demoted after the group stops. }}
 {{#each orders}}

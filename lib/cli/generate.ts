@@ -3,12 +3,15 @@ import { extraVipProblems, readExtraVip } from '../cluster/configuration/extra-v
 import { buildModel } from '../cluster/configuration/model';
 import { type Format, render } from '../cluster/configuration/render';
 import { type GroupOptions, optionProblems } from '../cluster/configuration/resources';
+import { mergeUnits, readUnit } from '../cluster/configuration/site-units';
 import { fileSystemOf, fileSystemProblems, readStorage, type Storage } from '../cluster/configuration/storage';
 import { resolveStorage } from '../cluster/state/storage';
 import { queryCib } from '../host/cluster/access';
+import { trimSlash } from '../host/files/paths';
 import { Failure, messageOf } from '../ocf/failure';
 import { printable } from '../ocf/parameters';
 import { ReturnCode } from '../ocf/returncodes';
+import { extrasProblems } from '../setup/extra-options';
 import { fenceProblems, flagsOf, type OptionTexts, optionTable, valuesOf } from '../setup/options';
 import { addOptions } from './command';
 import { fencingToGenerate } from './generate-fencing';
@@ -53,7 +56,7 @@ export async function generate(texts: OptionTexts): Promise<string> {
     const given = wrong.text ? ` ${printable(wrong.text)}` : '';
     throw badOption(`${flagsOf(wrong.option)}${given}: ${wrong.problem}`);
   }
-  const [problem] = [...fileSystemProblems(options), ...extraVipProblems(options)];
+  const [problem] = [...fileSystemProblems(options), ...extraVipProblems(options), ...extrasProblems(options)];
   if (problem) throw badOption(problem);
   const storage = options.after === undefined ? undefined : await storageOf(options.after);
   for (const name of ['notOn', 'prefer', 'ping'] as const) {
@@ -67,12 +70,15 @@ export async function generate(texts: OptionTexts): Promise<string> {
   for (const warning of warnings) process.stderr.write(`xcatha-setup: warning: ${warning}\n`);
   // As xcatha-setup registers it.
   const { ip = '', directory = '', attach = 'bind' } = options;
-  const group: GroupOptions = { ...options, ip, directory, attach };
+  const shareList = options.shares && [...new Set(options.shares.map(trimSlash))].join(',');
+  const siteUnits = mergeUnits((options.units ?? []).map(readUnit));
+  const group: GroupOptions = { ...options, shareList, ip, directory, attach };
   const filesystem = fileSystemOf(options);
   const addresses = options.extraVips?.map(readExtraVip);
   const surroundings = {
     ...options,
     addresses,
+    siteUnits,
     storage,
     filesystem,
     noFencing: options.fencing === false,

@@ -42,6 +42,10 @@ export function describeStatus(report: StatusReport, terminal: Terminal, now: Da
     ['nodes', nodes.map(({ name, state }) => `${name} ${state}${name === thisNode ? ' (this node)' : ''}`)],
     ['resources', members.map(resourceLine)],
     ['services', serviceLines(report, terminal)],
+    [
+      'site units',
+      report.units.map(({ unit, role, node }) => `${unit.padEnd(16)} ${role}${node ? ` on ${node}` : ''}`),
+    ],
     ['data', dataLines(report, terminal)],
     ['retry timer', report.retry ? [retryTexts[report.retry]] : []],
     ['last move', move ? moveLines(move) : []],

@@ -1,10 +1,14 @@
 import { groupId } from '../cluster/configuration/model';
 import { resourceDefinitions } from '../cluster/configuration/resources';
+import { unitTimeouts } from '../cluster/configuration/site-units';
 import { isSameMove, moveConstraints } from '../cluster/state/group';
+import { unitStates } from '../cluster/state/site-units';
 import { clusterSituation, failedText, isInTransition, type Situation } from '../cluster/state/situation';
 import { clusterAtRest, queryCib } from '../host/cluster/access';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
+import { findingText } from '../site/finding';
+import { unitFindings } from '../site/rules/site-units';
 import {
   ask,
   clear,
@@ -25,7 +29,7 @@ const silenceMs = 30_000;
 const limitMs = resourceDefinitions
   .flatMap(({ actions }) => actions)
   .filter(({ name }) => name === 'start' || name === 'stop')
-  .reduce((sum, { timeout }) => sum + 1000 * timeout, 60_000);
+  .reduce((sum, { timeout }) => sum + 1000 * timeout, 60_000 + 1000 * (unitTimeouts.start + unitTimeouts.stop));
 
 /**
  * The failover where Pacemaker runs: Pacemaker is asked to move the group, and waited for. The constraint is cleared in any case: one
@@ -60,7 +64,10 @@ export async function byCluster(
   const go = async (work: FailoverWork) => {
     for (const target of unchecked) work.show.say(`${target} does not report its packages: it may lack a service`);
     await clearLeftovers(work);
-    return standingText(node, await move(found, own, targets, work));
+    const now = await move(found, own, targets, work);
+    const findings = now.units.length > 0 ? unitFindings({ cib: found.cib, situation: now }) : [];
+    for (const finding of findings) work.show.warn(findingText(finding));
+    return standingText(node, now);
   };
   const from =
     direction === 'deactivate' ? node : situation.resources.flatMap(({ nodes }) => nodes).find((one) => one !== node);
@@ -131,6 +138,10 @@ async function failed(before: Found, now: Situation, own: OwnConstraint, targets
   const why = now.failures
     .filter((one) => now.resources.some(({ id }) => id === one.resource) && !isOld(one))
     .map(failedText);
+  const critical = unitStates(before.cib, now).filter((unit) => unit.critical);
+  why.push(
+    ...critical.flatMap(({ failures }) => failures.filter(({ node }) => targets.includes(node)).map(failedText)),
+  );
   if (!moveConstraints(await queryCib()).some((constraint) => isSameMove(constraint, own))) {
     why.push('the move constraint was cleared or replaced by someone else');
   }

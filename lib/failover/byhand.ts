@@ -1,18 +1,22 @@
 import { type AgentSetting, agentCommand, runAgent } from '../cluster/change/agentrun';
 import { extraVipDefinition, extraVipParameters } from '../cluster/configuration/extra-vips';
 import { parametersFor, type ResourceDefinition, resourceDefinitions } from '../cluster/configuration/resources';
+import type { SiteUnit } from '../cluster/configuration/site-units';
 import { registeredExtraVipParameters } from '../cluster/state/extra-vips';
 import { registeredParameters } from '../cluster/state/group';
+import { registeredUnits } from '../cluster/state/site-units';
 import { savedCib } from '../host/cluster/access';
 import type { Deadline } from '../ocf/deadline';
 import { Failure, messageOf } from '../ocf/failure';
 import { ReturnCode } from '../ocf/returncodes';
 import { Journal } from '../site/journal';
+import { standardPaths } from '../xcat/data/layout';
 import { type NodeRecord, readManifest, readNodeRecord } from '../xcat/data/manifest';
 import { claimantFor, readOwner } from '../xcat/data/owner';
 import { packagesText } from '../xcat/services/expected';
 import { missingHere, refuseMissing } from './missing-services';
 import type { Direction, FailoverOptions, FailoverPlan, FailoverWork } from './plan';
+import { startSiteUnits, stopSiteUnits, unitsToChange } from './site-units';
 
 /**
  * The failover where Pacemaker does not run on this node: the agents' own start actions, in order, or their stop actions, in reverse.
@@ -41,12 +45,23 @@ export async function byHand(
   const order = activates ? missing : [...resources].reverse();
   const action = activates ? 'start' : 'stop';
   const standing = (active: boolean) => `this node is ${active ? '' : 'not '}the management node`;
+  const units = await unitsToChange(action, record.units, deadline);
   const go = async (work: FailoverWork) => {
+    if (!activates) await stopSiteUnits(units, work);
     await actOnAll(action, order, record, work);
+    if (activates) await startSiteUnits(units, work);
     return lacking.length > 0 ? `${standing(activates)}, without ${packagesText(lacking)}` : standing(activates);
   };
   const stops = activates ? undefined : { node: record.node ?? 'this node', isHere: true };
-  return { parameters, plan: order.map((one) => agentCommand(one, action)), standing: standing(isThere), stops, go };
+  const ofAgents = order.map((one) => agentCommand(one, action));
+  const ofUnits = units.map(({ name }) => `systemctl ${action} ${name}`);
+  return {
+    parameters,
+    plan: activates ? [...ofAgents, ...ofUnits] : [...ofUnits, ...ofAgents],
+    standing: standing(isThere),
+    stops,
+    go,
+  };
 }
 
 async function requireNoOwner({ node, parameters }: AgentSetting, ownerOff: string | undefined, deadline: Deadline) {
@@ -123,14 +138,21 @@ async function takeBack(begun: readonly ResourceDefinition[], record: AgentSetti
  * What was registered on this node last, with all that an administrator has changed since; where the group was never registered,
  * what this node said of itself when it was set up. @throws Failure `not-set-up`, `storage-*`.
  */
-async function recorded(deadline: Deadline): Promise<Recorded> {
+async function recorded(deadline: Deadline): Promise<Recorded & { readonly units: readonly SiteUnit[] }> {
   const journal = Journal.read();
   const cib = await savedCib();
   const registered = cib && registeredParameters(cib);
-  if (registered) return withExtraVips(journal?.node, registered, registeredExtraVipParameters(cib));
+  if (registered)
+    return {
+      ...withExtraVips(journal?.node, registered, registeredExtraVipParameters(cib)),
+      units: registeredUnits(cib),
+    };
   const record = journal && (await readNodeRecord(journal.options.directory, journal.node, deadline));
   if (!record) throw new Failure('not-set-up', 'this node has not been set up: run xcatha-setup on both nodes first');
-  return withExtraVips(record.node, parametersOf(record), extraVipParameters(record.extraVips ?? []));
+  const manifest = await readManifest(record.directory, deadline);
+  const shares = manifest?.paths.filter((path) => !standardPaths(manifest.database).includes(path));
+  const setting = withExtraVips(record.node, parametersOf(record, shares), extraVipParameters(record.extraVips ?? []));
+  return { ...setting, units: record.units ?? [] };
 }
 
 interface Recorded extends AgentSetting {
@@ -143,6 +165,9 @@ function withExtraVips(node: string | undefined, own: AgentSetting['parameters']
 }
 
 /** The parameters that the group would be registered with for this node. */
-export function parametersOf({ prefix, ...record }: NodeRecord): AgentSetting['parameters'] {
-  return parametersFor({ ...record, netmask: String(prefix) });
+export function parametersOf(
+  { prefix, ...record }: NodeRecord,
+  shares: readonly string[] = [],
+): AgentSetting['parameters'] {
+  return parametersFor({ ...record, netmask: String(prefix), shareList: shares.join(',') });
 }

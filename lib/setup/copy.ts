@@ -1,5 +1,5 @@
 import { statSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { findProcesses, killProcess } from '../host/programs/processes';
 import { failureText, type RunOptions, run, runOk } from '../host/programs/run';
 import { bytesText } from '../host/storage/directory';
@@ -90,22 +90,51 @@ export async function endOrphanCopies(directory: string): Promise<void> {
   throw new Failure('copy-stays', `rsync from an earlier run cannot be killed (process ${orphans().join(', ')})`);
 }
 
-/** Copies a local directory below an incoming place; one that this node does not have becomes an empty one. @throws as mirrorTree. */
+/** Copies a local directory or file below an incoming place; one that this node does not have becomes an empty one. @throws as mirrorTree. */
 export async function copyTree(path: string, place: string, copying: Copying, checksum: boolean): Promise<void> {
+  if (isFile(path)) return copyFile(path, await targetIn(place, dirname(path)), basename(path), copying);
   const target = await targetIn(place, path);
   if (isDirectory(path)) await mirrorTree(path, target, copying, checksum);
 }
 
-/** What rsync ends with when all is well, or when some files could not be copied or vanished: others work there, and copyTree() copies those. */
-const goodEnough = [0, 23, 24];
+/** rsync's exit codes when some files could not be copied, and when some have vanished. */
+const incomplete = 23;
+const vanished = 24;
 
-/** Copies most of a local directory while others still write to it, so that copyTree() has little left to do. @throws Failure `command-failed`. */
-export async function copyAhead(path: string, place: string, copying: Copying): Promise<void> {
-  if (!isDirectory(path)) return;
+/** With `isLast`, files that could not be copied are an error: no copy follows. */
+interface Pass {
+  readonly checksum?: boolean;
+  readonly isLast?: boolean;
+}
+
+/** Copies most of a local directory while others still write to it, so that little is left to do. @throws Failure `command-failed`. */
+export async function copyAhead(
+  path: string,
+  place: string,
+  copying: Copying,
+  { checksum, isLast }: Pass = {},
+): Promise<void> {
+  if (!isDirectory(path)) return isLast ? copyTree(path, place, copying, true) : undefined;
   const target = await targetIn(place, path);
-  const flags = [...flagsFor(target), ...mountFilters(path, target)];
+  const flags = [...flagsFor(target), ...mountFilters(path, target), ...(checksum ? ['--checksum'] : [])];
   const result = await run('rsync', [...flags, ...shown, `${path}/`, `${target}/`], copyOptions(copying));
-  if (!goodEnough.includes(result.code ?? -1)) throw new Failure('command-failed', failureText(result));
+  if (![0, vanished, ...(isLast ? [] : [incomplete])].includes(result.code ?? -1))
+    throw new Failure('command-failed', failureText(result));
+}
+
+/** Copies a single file to a name in a directory, with everything kept. @throws Failure `command-failed`. */
+export async function copyFile(from: string, directory: string, name: string, copying: Copying): Promise<void> {
+  const flags = flagsBetween(from, directory).filter((flag) => flag !== '--delete');
+  await runOk('rsync', [...flags, '--checksum', from, join(directory, name)], copyOptions(copying));
+}
+
+/** One of the two is on the shared directory. */
+function flagsBetween(from: string, to: string): string[] {
+  return flagsFor(from).length < flagsFor(to).length ? flagsFor(from) : flagsFor(to);
+}
+
+export function isFile(path: string): boolean {
+  return statSync(path, { throwIfNoEntry: false })?.isFile() ?? false;
 }
 
 async function targetIn(place: string, path: string): Promise<string> {
@@ -145,9 +174,7 @@ export async function mirrorTree(
   const { progress, stop, keepIn } = copying;
   const trees = [`${from}/`, `${to}/`];
   const kept = keepIn === undefined ? [] : ['--backup', `--backup-dir=${keepIn}`, '--exclude=/*.xcatha-before*'];
-  // One of the two is on the shared directory.
-  const own = flagsFor(from).length < flagsFor(to).length ? flagsFor(from) : flagsFor(to);
-  const flags = [...own, ...kept, ...mountFilters(from, to), ...(checksum ? ['--checksum'] : [])];
+  const flags = [...flagsBetween(from, to), ...kept, ...mountFilters(from, to), ...(checksum ? ['--checksum'] : [])];
   await runOk('rsync', [...flags, ...shown, ...trees], copyOptions(copying));
   progress('verifying');
   const compare = await runOk('rsync', [...flags, '--dry-run', '--itemize-changes', ...trees], {

@@ -52,11 +52,12 @@ import { releaseFinding } from '../site/rules/release';
 import { exportsFinding } from '../site/rules/services';
 import { accessFindings, directoryFinding, symlinkFinding } from '../site/rules/storage';
 import { setupQuestions } from '../site/site';
-import { attachmentsOf, standardPaths } from '../xcat/data/layout';
+import { configuredAttachments, standardPaths } from '../xcat/data/layout';
 import { notInstalled } from '../xcat/installation';
 import { virtualAddressesHere } from '../xcat/vip/state';
 import { databasePassword } from './database-password';
 import { placeExtraVips } from './extra-vips';
+import { settleExtras } from './extras';
 import { reviewFencing } from './fencing';
 import { Hold } from './hold';
 import type { SetupOptions } from './options';
@@ -126,8 +127,14 @@ export async function lookAround(options: SetupOptions, earlier: Journal | undef
   const versions = problems.length > 0 ? undefined : await tried(async () => known(await site.versions()));
   if (!settled || !versions) throw new Refusal(problems);
 
-  const attachments = attachmentsOf(directory, standardPaths(database));
   const isBegun = earlier?.unfinished ?? false;
+  const interrupted = isBegun ? earlier : undefined;
+  const extras = await settleExtras(
+    { options, cluster, manifest, realDirectory: storage.real, records, interrupted, needed: [] },
+    deadline,
+  );
+  // Once there is a data set, the step "shares" looks after the site's own paths.
+  const attachments = configuredAttachments(directory, standardPaths(database), manifest ? [] : extras.shares);
   const localSet = required(await site.ownSet());
   const registeredNic = parameters?.['xcat-vip']?.nic;
   const registeredAttach = parameters?.['xcat-shareddata']?.attach as AttachMode | undefined;
@@ -202,6 +209,7 @@ export async function lookAround(options: SetupOptions, earlier: Journal | undef
   ];
   return {
     ...compared,
+    ...extras,
     options,
     database,
     clusterNodes,
@@ -211,7 +219,11 @@ export async function lookAround(options: SetupOptions, earlier: Journal | undef
     activeOn,
     hasWatchdog: hasWatchdog(cluster.cib),
     addsLaterResources: examined.addsLaterResources || extraVips.some((one) => one.registeredAs === undefined),
-    warnings: [...findings.flatMap((one) => (one?.remedy ? [findingText(one)] : [])), ...examined.fencingWarnings],
+    warnings: [
+      ...findings.flatMap((one) => (one?.remedy ? [findingText(one)] : [])),
+      ...examined.fencingWarnings,
+      ...extras.warnings,
+    ],
     address,
     extraVips,
     manifest,

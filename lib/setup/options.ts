@@ -11,6 +11,7 @@ import { parseDuration, printable, wordsOf } from '../ocf/parameters';
 import { engineOf } from '../xcat/data/cfgloc';
 import { type DatabaseEngine, databaseEngines, standardPaths } from '../xcat/data/layout';
 import { installProblem } from '../xcat/installation';
+import { extrasProblems } from './extra-options';
 import { Refusal } from './refusal';
 
 /** A command, by the name that rows have for it; `setup` and `failover` are the programs themselves. */
@@ -118,6 +119,22 @@ export const optionTable = {
     generate: 'how paths are attached to the shared directory: symlink, bind',
     problem: (text) => oneOf('symlink', 'bind')(text.toLowerCase()),
     read: (text: string) => text.toLowerCase(),
+  },
+  // What may be wrong with the next two depends on other options: extrasProblems.
+  shares: {
+    flags: '--share <path>',
+    setup:
+      'a directory or file of your own that follows the management node, such as /var/spool/slurmctld (repeatable)',
+    generate: 'a directory or file that xcatha-setup --share has copied to the shared directory (repeatable)',
+    repeats: true,
+  },
+  units: {
+    flags: '--unit <name>',
+    setup:
+      'a systemd service of your own that runs on the active node; its failure moves xCAT only with NAME:critical (repeatable)',
+    generate:
+      'a systemd service that runs on the active node; its failure moves xCAT only with NAME:critical (repeatable)',
+    repeats: true,
   },
   after: {
     flags: '--after <resource>',
@@ -310,7 +327,12 @@ export function readOptions(texts: OptionTexts): SetupOptions {
   });
   const defaults: OptionTexts = Object.fromEntries(rows.map(([name, row]) => [name, row.default]));
   const values = valuesOf({ ...defaults, ...texts });
-  problems.push(...fileSystemProblems(values), ...fenceProblems(values), ...extraVipProblems(values));
+  problems.push(
+    ...fileSystemProblems(values),
+    ...fenceProblems(values),
+    ...extraVipProblems(values),
+    ...extrasProblems(values),
+  );
   if (values.ip !== undefined && values.ping?.includes(values.ip)) {
     problems.push(`--ping "${texts.ping}" must not name the virtual address: the active node always reaches it`);
   }
@@ -323,7 +345,12 @@ export function essenceOf(options: SetupOptions): string {
   const names = ['directory', 'nic', 'ip', 'hostname', 'netmask', 'database', 'attach'] as const;
   const given = names.filter((name) => options[name] !== undefined);
   const extraVips = (options.extraVips ?? []).map((text) => `--extra-vip ${text}`).sort();
-  return [...given.map((name) => `${flagsOf(name).split(',')[0]} ${options[name]}`), ...extraVips].join(' ');
+  const repeated = (['shares', 'units'] as const).flatMap((name) =>
+    (options[name] ?? []).map((text) => `${flagsOf(name)} ${text}`),
+  );
+  return [...given.map((name) => `${flagsOf(name).split(',')[0]} ${options[name]}`), ...extraVips, ...repeated].join(
+    ' ',
+  );
 }
 
 /** Where no shared storage is: the system's own, and what is gone after a boot. */

@@ -8,7 +8,9 @@ import { join, leave } from './steps/join';
 import { policy } from './steps/policy';
 import { register, removeGroup } from './steps/register';
 import { ownFiles, ownServices, ownUnits, services } from './steps/services';
+import { shares } from './steps/shares';
 import { removeSsh, ssh } from './steps/ssh';
+import { units } from './steps/units';
 
 /**
  * The set-up of a node. The first one copies its data, and changes only the copy: until the step "services" its own xCAT is as it was,
@@ -18,6 +20,8 @@ export const plan: readonly Step[] = [
   vipFree,
   vip,
   data,
+  units,
+  shares,
   links,
   extraVips,
   attributes,

@@ -1,8 +1,12 @@
+import { shareddata } from '../cluster/configuration/resources';
 import { registeredExtraVips } from '../cluster/state/extra-vips';
 import { registeredParameters } from '../cluster/state/group';
+import { type Cib, primitives, valuesOf } from '../host/cluster/cib';
+import { isBelow, trimSlash } from '../host/files/paths';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import type { Log } from '../ocf/log';
+import { wordsOf } from '../ocf/parameters';
 import { required } from '../site/fact';
 import { requiredCluster } from '../site/facts/cluster';
 import { Journal } from '../site/journal';
@@ -10,7 +14,9 @@ import { knownProgress } from '../site/removal-progress';
 import { isReplaced, type Place, removalProblem } from '../site/rules/removal';
 import { siteQuestions } from '../site/site';
 import { attachmentsOf, standardPaths } from '../xcat/data/layout';
+import type { Manifest } from '../xcat/data/manifest';
 import { knownDirectories } from '../xcat/services/servicedata';
+import { treeThere } from './copy';
 import { recordedExtraVips } from './extra-vips';
 import { Hold } from './hold';
 import { Refusal } from './refusal';
@@ -49,6 +55,7 @@ async function contextOf(log: Log): Promise<RemovalContext | undefined> {
   // The data has been used since by the node that it was copied back to in the end: a removal that was begun here is void.
   const isElsewhere = copiedBack === set && noted?.claim !== owner?.claim;
   const progress = isElsewhere ? undefined : noted;
+  const paths = manifest ? await pathsOf(manifest, directory, cib) : standardPaths(database);
   const copied = progress?.paths;
   const place: Place = {
     node,
@@ -57,8 +64,7 @@ async function contextOf(log: Log): Promise<RemovalContext | undefined> {
     found: manifest?.set,
     copiedBack,
     registered,
-    copyingBack:
-      copied !== undefined && (manifest?.paths ?? standardPaths(database)).some((path) => !copied.includes(path)),
+    copyingBack: copied !== undefined && paths.some((path) => !copied.includes(path)),
     active,
     lastOwner,
   };
@@ -81,8 +87,31 @@ async function contextOf(log: Log): Promise<RemovalContext | undefined> {
     claim: owner?.claim,
     // Where all has been copied the shared directory need not be there any more.
     takesData: own === undefined ? manifest === undefined && progress?.claim !== undefined : holder === node,
-    attachments: attachmentsOf(directory, [...(own?.paths ?? standardPaths(database)), ...services]),
+    attachments: attachmentsOf(directory, outermost([...(own ? paths : standardPaths(database)), ...services])),
+    linked: own ? paths.filter((path) => !own.paths.includes(path)) : [],
     journal,
     hold: new Hold(directory, node, log),
   };
+}
+
+/** All paths whose data is on the shared directory, also those that an administrator has added to the parameter `links` by hand. */
+async function pathsOf(manifest: Manifest, directory: string, cib: Cib): Promise<string[]> {
+  const links = primitives(cib)
+    .filter(({ attributes }) => attributes.type === shareddata.type)
+    .map((resource) => valuesOf(resource, 'instance_attributes'))
+    .filter((parameters) => trimSlash(parameters.directory ?? '') === directory)
+    .flatMap((parameters) => wordsOf(parameters.links).map(trimSlash));
+  const standard = standardPaths(manifest.database);
+  // DIRECTORY/etc, for example, exists without being a copy of /etc.
+  const added = links.filter((path) => !standard.some((own) => isBelow(own, [path])));
+  const paths: string[] = [];
+  for (const path of new Set([...manifest.paths, ...added])) {
+    if (standard.includes(path) || (await treeThere(directory, `${directory}${path}`))) paths.push(path);
+  }
+  return paths;
+}
+
+/** Each path once, and none that is inside another one. */
+function outermost(paths: readonly string[]): string[] {
+  return [...new Set(paths)].filter((path) => !paths.some((other) => path.startsWith(`${other}/`)));
 }

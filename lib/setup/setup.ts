@@ -86,7 +86,10 @@ export async function prepare(options: SetupOptions, log: Log): Promise<Prepared
   if (context.mode === 'create' && !context.manifest && !isInstalled('rsync')) {
     throw new Refusal(["rsync is not installed, but is needed to copy xCAT's data: install the package rsync"]);
   }
-  const checked = await checkPlan(plan, context);
+  const checked = await checkPlan(
+    plan.filter((step) => step.applies?.(context) ?? true),
+    context,
+  );
   return { context, checked, warnings: warningsOf(context) };
 }
 

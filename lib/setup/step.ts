@@ -1,3 +1,4 @@
+import type { SiteUnit } from '../cluster/configuration/site-units';
 import type { Accounts } from '../host/accounts';
 import type { HeldAddress } from '../host/network/addresses';
 import type { VirtualAddress } from '../host/network/virtual-address';
@@ -61,8 +62,18 @@ interface NodeContext {
   readonly hold: Hold;
 }
 
+/** The site's own paths and units (--share, --unit). */
+export interface Extras {
+  /** The paths beside xCAT's standard ones that are shared when this run ends. */
+  readonly shares: readonly string[];
+  /** Those of them that this run copies from this node. */
+  readonly newShares: readonly string[];
+  /** The units that run with the management node when this run ends, in start order. */
+  readonly units: readonly SiteUnit[];
+}
+
 /** What the steps of a set-up work with: the options, completed, and what was found before anything was changed. */
-export interface SetupContext extends NodeContext, Settled {
+export interface SetupContext extends NodeContext, Settled, Extras {
   readonly options: SetupOptions;
   /** The nodes of the cluster, without remote ones. */
   readonly clusterNodes: readonly string[];
@@ -118,6 +129,8 @@ export interface RemovalContext extends NodeContext {
   readonly extraVips: readonly VirtualAddress[];
   /** This node's set on the shared directory; undefined when it was copied back to another node. */
   readonly manifest: Manifest | undefined;
+  /** Paths that an administrator has added to the parameter `links`, and that the manifest does not list yet. */
+  readonly linked: readonly string[];
   /** This node's set was copied back to another node. */
   readonly isElsewhere: boolean;
   /** The set that has replaced it there. */
@@ -152,6 +165,8 @@ export interface Step<Memo = unknown> {
   readonly name: string;
   /** What is true when the step is done. */
   title(context: SetupContext): string;
+  /** False leaves the step out of the plan: it belongs to an option that the site does not use. */
+  applies?(context: SetupContext): boolean;
   check(context: SetupContext): Promise<Finding>;
   run?(work: Work<Memo>): Promise<void>;
   /**

@@ -13,6 +13,8 @@ export type StepId =
   | 'vip-free'
   | 'vip'
   | 'data'
+  | 'units'
+  | 'shares'
   | 'links'
   | 'extra-vips'
   | 'attributes'
@@ -112,6 +114,11 @@ export class Journal {
     return this.text.past.find((entry) => entry.step === step)?.memo as Memo | undefined;
   }
 
+  /** What a step noted in all of them. */
+  pastMemos<Memo>(step: StepId): Memo[] {
+    return this.text.past.flatMap((entry) => (entry.step === step && entry.memo ? [entry.memo as Memo] : []));
+  }
+
   isDone(step: StepId): boolean {
     return this.entry(step)?.state === 'done';
   }
@@ -140,11 +147,11 @@ export class Journal {
     this.remove();
   }
 
-  /** The run is complete; what undo would need is kept, of each step the oldest. Throws system errors. */
+  /** The run is complete; what undo would need is kept, of each step the oldest, but each run may add units. Throws system errors. */
   async complete(): Promise<void> {
     const { entries, past } = this.text;
     if (entries.length === 0) return;
-    const added = entries.filter((entry) => !past.some((older) => older.step === entry.step));
+    const added = entries.filter((entry) => entry.step === 'units' || !past.some((older) => older.step === entry.step));
     await this.write({ ...this.text, state: 'complete', entries: [], past: [...past, ...added] });
   }
 

@@ -19,13 +19,20 @@ export interface CopyProgress {
   readonly claim?: string;
   /** The services that were configured for the management node; undefined where there was none. */
   readonly services?: readonly ServiceName[];
+  /** The site's own units that ran with it. */
+  readonly units?: readonly string[];
 }
 
 /** What of a data set has been copied back, as long as `claim` is still the one on the shared directory. */
 export function readCopyProgress(set: string, claim: string | undefined): CopyProgress {
   const known = knownProgress(set);
   if (known?.claim !== undefined && known.claim === claim) return known;
-  return { set, paths: [], ...(known?.services && { services: known.services }) };
+  return {
+    set,
+    paths: [],
+    ...(known?.services && { services: known.services }),
+    ...(known?.units && { units: known.units }),
+  };
 }
 
 /** Writes it durably, and returns it. Throws system errors. */

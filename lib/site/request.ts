@@ -19,4 +19,5 @@ export interface Request {
   readonly nodes?: string[];
   readonly prefer?: string;
   readonly ping?: string[];
+  readonly shares?: readonly string[];
 }

@@ -36,6 +36,7 @@ import { addressingHere, clusterAddresses } from './facts/references';
 import { roleServiceFacts } from './facts/services';
 import { requestedSettings, type Settings, settingsKnown } from './facts/settings';
 import { fileOwners, type StorageFacts, storageFacts } from './facts/shared';
+import { siteUnitFacts } from './facts/site-units';
 import { toolFacts } from './facts/tools';
 import { versionsHere } from './facts/versions';
 import { certificateFacts, cfglocText, requireXcatd, tableFacts } from './facts/xcat';
@@ -165,7 +166,7 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
     /** Whose files are in the shared data. */
     owners: ofData(async (_, directory) => {
       if (directory === undefined) throw new Error('there is no data set');
-      return fileOwners(directory, seen(await storage())?.origin, deadline);
+      return fileOwners(directory, seen(await storage()) ?? {}, deadline);
     }),
     /** Files of this node that would bring the virtual address up at boot. */
     persistent: ofSetup(({ ip }) => host.filesWithAddress(ip)),
@@ -174,6 +175,7 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
       host.nameFacts((await role()) === 'active' ? await settings() : undefined, seen(await addresses())),
     ),
     units: fact(async () => host.unitFacts((await settings())?.database ?? 'sqlite', deadline)),
+    siteUnits: fact(async () => siteUnitFacts(seen(await cluster())?.cib, deadline)),
     services: fact(host.serviceFacts),
     roleServices: ofXcat(async (_, directory) => roleServiceFacts(seen(await cluster()), directory, deadline)),
     time: fact(() => host.timeFacts(deadline)),

@@ -21,12 +21,11 @@ export interface Difference {
 export function ownersCommand(paths: readonly string[], depth?: number): string[] {
   const down = depth === undefined ? [] : ['-maxdepth', String(depth)];
   const notRoots = ['(', '!', '-uid', '0', '-o', '!', '-gid', '0', ')'];
-  const trees = paths.map((path) => `${path}/`);
   const pseudo = paths.flatMap((path) =>
     pseudoPathsIn(path).flatMap((below) => ['-path', literalPattern(path + below), '-prune', '-o']),
   );
   const pruned = [...pseudo, '-name', 'rootimg', '-prune', '-o'];
-  return ['find', ...trees, ...down, ...pruned, ...notRoots, '-printf', '%U %G\\n'];
+  return ['find', '-H', ...paths, ...down, ...pruned, ...notRoots, '-printf', '%U %G\\n'];
 }
 
 /** What that command has printed. */

@@ -5,6 +5,7 @@ import { definition as shareddata } from '../../agents/xcat-shareddata';
 const offers: Readonly<Record<string, string>> = {
   directory: 'compopt -o dirnames; COMPREPLY=()',
   file: 'compopt -o default; COMPREPLY=()',
+  path: 'compopt -o default; COMPREPLY=()',
   interface: 'words=$(command ls /sys/class/net 2>/dev/null)',
   engine: `words="${oneOf('database')}"`,
   method: `words="${oneOf('attach')}"`,

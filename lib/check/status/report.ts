@@ -6,6 +6,7 @@ import { remedy } from '../../cluster/remedy';
 import { type MoveConstraint, moveConstraints, retriedResources } from '../../cluster/state/group';
 import { failCounts, groupStarts, latest, type Operated, operations } from '../../cluster/state/history';
 import { clusterLog, emptyLog, wholeHistory } from '../../cluster/state/log';
+import { unitStates } from '../../cluster/state/site-units';
 import { failedText, isInTransition, type NodeStatus } from '../../cluster/state/situation';
 import { fencingState } from '../../host/cluster/cib';
 import { localTime, localTimeOf } from '../../host/cluster/time';
@@ -19,6 +20,7 @@ import type { Finding } from '../../site/finding';
 import { type OwnRuns, unfinishedRun } from '../../site/rules/host';
 import { groupObstacles, nodeFinding, successors } from '../../site/rules/readiness';
 import { groupFailures } from '../../site/rules/running';
+import { unitFindings } from '../../site/rules/site-units';
 import { isGroupInTransition, siteQuestions } from '../../site/site';
 import { packagesText } from '../../xcat/services/expected';
 import { retryUnderWay } from '../../xcat/services/runservice';
@@ -117,6 +119,14 @@ export function reportOf(found: StatusFacts) {
     hostname: settings?.hostname,
     nodes: (situation?.nodes ?? []).map((node) => ({ name: node.name, state: nodeState(node) })),
     members,
+    /** The site's own units. */
+    units: (facts ? unitStates(facts.cib, facts.situation) : []).map(({ id, name, critical, role, node }) => ({
+      id,
+      unit: name,
+      critical,
+      role,
+      node,
+    })),
     /** Those of this node, when it is the management node. */
     services: seen(found.services) ?? [],
     directory: settings?.directory,
@@ -225,6 +235,7 @@ function notesOf(cluster: Cluster, found: StatusFacts): Note[] {
   return [
     ...groupObstacles(cluster),
     ...fencingGaps(cluster, found),
+    ...unitFindings(cluster),
     ...(hasGivenUp ? [givenUp] : []),
     ...moveConstraints(cluster.cib).map((constraint) => moveNote(constraint, cluster)),
     ...(next?.fit.length === 0

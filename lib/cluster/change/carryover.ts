@@ -36,8 +36,10 @@ import {
   type SettingSet,
   settingSet,
   sorted,
+  type UnitResource,
 } from '../configuration/model';
 import { services } from '../configuration/resources';
+import { unitPrefix } from '../configuration/site-units';
 import { arbiterResources, type Edits, editDevices, editLevels } from './fencing-changes';
 import { withSiteAttribute } from './ping-attribute';
 
@@ -68,6 +70,7 @@ export function carryOver(model: ClusterModel, cib: Cib): CarriedOver {
   const resources = model.resources.map((resource) => keepResource(resource, findResource(cib, resource.id), notes));
   const network = keepNetwork(model.network, meta, cib, notes);
   const addresses = model.addresses.map((address) => keepAddress(address, cib, notes));
+  const units = model.units.map((unit) => keepUnit(unit, cib, notes));
   const filesystem = model.filesystem && keepFilesystem(model.filesystem, cib, notes);
   // Once registered, its meta attributes belong to the administrator.
   const filesystemMeta = findResource(cib, filesystemId)
@@ -92,6 +95,7 @@ export function carryOver(model: ClusterModel, cib: Cib): CarriedOver {
     resources,
     network,
     addresses,
+    units,
     filesystem,
     filesystemMeta,
     fences,
@@ -191,6 +195,30 @@ function keepAddress(wanted: AddressResource, cib: Cib, notes: Notes): AddressRe
   keepConstraint(beforeNetwork, orderText, cib, notes);
   const kept = keepSettings(meta, live, 'meta_attributes', resource.id, notes);
   return { ...wanted, resource: mergeResource(resource, live, notes), meta: kept };
+}
+
+/** A unit can be made critical later. Only an administrator takes that back. */
+function keepUnit(wanted: UnitResource, cib: Cib, notes: Notes): UnitResource {
+  const { resource, critical, orders, colocation } = wanted;
+  const live = liveHelper(resource, cib);
+  const effect = critical ? 'moves' : 'does not move';
+  if (!live)
+    notes.changes.push(`add resource ${resource.id} (systemd:${resource.type}), whose failure ${effect} ${groupId}`);
+  const about = live ? notes : { ...notes, changes: [] };
+  for (const order of orders) keepConstraint(order, orderText, cib, about);
+  keepConstraint(colocation, colocationText, cib, about);
+  if (!live) return wanted;
+  const isRaised = critical && isFalse(valuesOf(live, 'meta_attributes').critical);
+  if (isRaised) notes.changes.push(`set ${resource.id} critical=true`);
+  const meta = keepSettings(
+    wanted.meta,
+    live,
+    'meta_attributes',
+    resource.id,
+    isRaised ? { ...notes, kept: [] } : notes,
+  );
+  const settings = meta.settings.map((one) => (isRaised && one.name === 'critical' ? { ...one, value: 'true' } : one));
+  return { ...wanted, resource: mergeResource(resource, live, notes), meta: { ...meta, settings } };
 }
 
 /** Parameters that an administrator has set on the former resource, such as a list of services, apply to this one too. */
@@ -397,7 +425,8 @@ function keepLocations(wanted: readonly Constraint[] | undefined, cib: Cib, note
     const isOurs =
       id.startsWith(locationPrefix) ||
       id.startsWith(networkLocationPrefix) ||
-      isExtraVipId(/^(.*?)-not-on-/.exec(id)?.[1] ?? '');
+      isExtraVipId(/^(.*?)-not-on-/.exec(id)?.[1] ?? '') ||
+      (id.startsWith(unitPrefix) && id.includes('-not-on-'));
     if (!isOurs || wanted.some((location) => location.id === id)) continue;
     notes.changes.push(`remove ${locationText(live.attributes)}`);
     notes.outdated.push(live);

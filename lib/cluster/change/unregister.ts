@@ -16,6 +16,7 @@ import { groupResources, network, resourceDefinitions } from '../configuration/r
 import { isArbitrated, isGenerated } from '../fencing/plan';
 import { remedyText } from '../remedy';
 import { extraVipResources } from '../state/extra-vips';
+import { registeredUnits } from '../state/site-units';
 import { clusterSituation } from '../state/situation';
 import { applyPatch, backUp, backupDirectory, draftPatch, merge } from './change';
 import { addedParameters, arbiterResources, levelXml } from './fencing-changes';
@@ -66,10 +67,11 @@ export function ownedObjects(cib: Cib): XmlElement[] {
   const addresses = extraVipResources(cib);
   const ping = pingResource(cib);
   const inside = ping ? [ping, ...descendants(ping, 'primitive')].flatMap(({ attributes }) => attributes.id ?? []) : [];
-  const ids = new Set([groupId, ...resourceDefinitions.map((definition) => definition.name), ...inside]);
+  const units = registeredUnits(cib).map(({ id }) => id);
+  const ids = new Set([groupId, ...units, ...resourceDefinitions.map((definition) => definition.name), ...inside]);
   for (const { attributes } of addresses) ids.add(attributes.id ?? '');
   const about = constraints(cib).filter(
-    (constraint) => isOurs(constraint.attributes.id ?? '') || (group !== undefined && namesAny(constraint, ids)),
+    (constraint) => isOurs(constraint.attributes.id ?? '') || namesAny(constraint, group ? ids : new Set(units)),
   );
   const staying = remainingLevels(cib).map(({ id }) => id);
   const levels = levelElements(cib).filter(({ attributes: { id = '' } }) => !staying.includes(id));
@@ -78,6 +80,7 @@ export function ownedObjects(cib: Cib): XmlElement[] {
     ...addedParameters(cib),
     ...arbiterResources(cib),
     ...addresses,
+    ...units.map((id) => findResource(cib, id)),
     ping,
     beside,
     group,

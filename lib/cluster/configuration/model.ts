@@ -16,6 +16,7 @@ import {
   shareddata,
   vip,
 } from './resources';
+import { type SiteUnit, unitResourceId, unitTimeouts } from './site-units';
 import type { FileSystemRequest, Storage } from './storage';
 
 /** What else a site decides about the cluster around the group. */
@@ -39,6 +40,8 @@ export interface Surroundings {
   readonly existing?: Fencing | undefined;
   /** Addresses that a node with a working network reaches. */
   readonly ping?: readonly string[] | undefined;
+  /** The site's own services, in start order. */
+  readonly siteUnits?: readonly SiteUnit[] | undefined;
 }
 
 /** A name and its value, an nvpair of the CIB. */
@@ -89,6 +92,7 @@ export interface ClusterModel {
   readonly meta: SettingSet;
   readonly network: NetworkResource;
   readonly addresses: readonly AddressResource[];
+  readonly units: readonly UnitResource[];
   /** What mounts the shared directory, where that is registered with the group. */
   readonly filesystem: Resource | undefined;
   readonly filesystemMeta: SettingSet;
@@ -161,6 +165,7 @@ export function buildModel(options: GroupOptions, surroundings: Surroundings = {
   const keptOff = (prefix: string, rsc: string) =>
     notOn?.map((node) => ({ id: `${prefix}${node}`, rsc, node, score: '-INFINITY', 'resource-discovery': 'never' }));
   const addresses = Object.entries(extraVipParameters(surroundings.addresses ?? [])).map(buildAddress);
+  const units = (surroundings.siteUnits ?? []).map(buildUnit);
   // crm and pcs translate the role's name by themselves, cibadmin does not.
   const promoted = surroundings.storage?.oldRoles ? 'Master' : 'Promoted';
   return {
@@ -169,6 +174,7 @@ export function buildModel(options: GroupOptions, surroundings: Surroundings = {
     meta: settingSet(`${groupId}-meta_attributes`, groupMeta),
     network: buildNetwork(options),
     addresses,
+    units,
     filesystem: filesystem && buildFilesystem(filesystem, options.directory),
     filesystemMeta: settingSet(`${filesystemId}-meta_attributes`, {
       'failure-timeout': failureMeta['failure-timeout'],
@@ -189,6 +195,7 @@ export function buildModel(options: GroupOptions, surroundings: Surroundings = {
     locations: keptOff(locationPrefix, groupId)?.concat(
       keptOff(networkLocationPrefix, network.name) ?? [],
       ...addresses.map(({ resource: { id } }) => keptOff(`${id}-not-on-`, id) ?? []),
+      units.flatMap(({ resource: { id } }) => keptOff(`${id}-not-on-`, id) ?? []),
     ),
     preference: prefer === undefined ? undefined : { id: 'g-xcat-prefers', rsc: groupId, node: prefer, score: '50' },
     fences: fences.map((request) => buildFence(request, fencing)),
@@ -218,6 +225,37 @@ function buildNetwork(options: GroupOptions) {
     afterData: { id: `${id}-after-data`, first: data, next: id },
     withData: { id: `${id}-with-data`, rsc: id, 'with-rsc': data },
     stopsLast: { id: `${id}-stops-last`, first: db.name, 'first-action': 'stop', next: id, kind: 'Optional' },
+  };
+}
+
+export type UnitResource = ReturnType<typeof buildUnit>;
+
+/**
+ * A unit of the site starts after the group, and after the unit before it where both start. With critical=false Pacemaker ignores its
+ * failures in placing the resource that it is colocated with, but only while that resource is active. So it is colocated with the
+ * address, which stays active when other members restart.
+ */
+function buildUnit({ name, critical }: SiteUnit, index: number, all: readonly SiteUnit[]) {
+  const id = unitResourceId(name);
+  const previous = all[index - 1];
+  const operations = Object.entries(unitTimeouts).map(
+    ([action, timeout]) => [action, action === 'monitor' ? '30s' : '0s', `${timeout}s`] as const,
+  );
+  return {
+    resource: buildResource(id, name, {}, operations),
+    critical,
+    meta: settingSet(`${id}-meta_attributes`, {
+      critical: String(critical),
+      ...failureMeta,
+      'resource-stickiness': '0',
+    }),
+    orders: [
+      { id: `${id}-after-xcat`, first: groupId, next: id, kind: 'Mandatory' },
+      ...(previous
+        ? [{ id: `${id}-after-unit`, first: unitResourceId(previous.name), next: id, kind: 'Optional' }]
+        : []),
+    ],
+    colocation: { id: `${id}-with-xcat`, rsc: id, 'with-rsc': vip.name },
   };
 }
 

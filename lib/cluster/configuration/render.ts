@@ -29,7 +29,7 @@ export function render(model: ClusterModel, format: Format, templates?: string):
   const template = readTemplate(file);
   // First as it is, so that an error has the line number that the file has.
   fill(template);
-  const unneeded = (['addresses'] as const).filter((list) => model[list].length === 0);
+  const unneeded = (['addresses', 'units'] as const).filter((list) => model[list].length === 0);
   const filled = fill(upgradeTemplate(template, current, format, file, unneeded));
   // pcs adds it by itself.
   if (format !== 'pcs' && model.fences.some(({ meta }) => meta.settings.length > 0) && !filled.includes('provides')) {
@@ -150,6 +150,14 @@ export function scopeOf(model: ClusterModel, format: Format): Scope {
       services: beforeNetwork.next,
       withVip: withVip.id,
       beforeNetwork: beforeNetwork.id,
+    })),
+    units: model.units.map(({ resource, meta, orders, colocation: { id, 'with-rsc': other } }) => ({
+      ...resourceScope(resource),
+      metaSet: meta.id,
+      meta: meta.settings,
+      unitOrders: orders,
+      withXcat: id,
+      with: other,
     })),
     filesystems: model.filesystem
       ? [{ ...resourceScope(model.filesystem), metaSet: model.filesystemMeta.id, meta: model.filesystemMeta.settings }]

@@ -55,6 +55,7 @@ export interface GroupOptions {
   readonly database?: string | undefined;
   readonly attach?: string | undefined;
   readonly links?: string | undefined;
+  readonly shareList?: string | undefined;
 }
 
 /** The resources that each option sets a parameter of: defined here only. */
@@ -67,11 +68,13 @@ const destinations: Readonly<Record<keyof GroupOptions, readonly ResourceDefinit
   database: [shareddata, db, services],
   attach: [shareddata],
   links: [shareddata],
+  shareList: [shareddata],
 };
 
-/** The parameter has the option's name, but for one. */
+/** The parameter has the option's name, but for two. */
 function parameterOf(option: keyof GroupOptions): string {
-  return option === 'netmask' ? 'cidr_netmask' : option;
+  if (option === 'netmask') return 'cidr_netmask';
+  return option === 'shareList' ? 'shares' : option;
 }
 
 const optionNames = Object.keys(destinations) as (keyof GroupOptions)[];

@@ -14,17 +14,20 @@ const additions = {
     ['{{#each network}}', locations],
     ['{{#each addresses}}', locations],
     ['{{#if levels}}', locations],
+    ['{{#each units}}', locations],
   ],
   pcs: [
     ['{{#each network}}', '{{#each members}}', '{{#each pings}}'],
     ['{{#each addresses}}', '{{#each pings}}'],
     ['{{#if levels}}', '{{#each members}}'],
     ['{{#each secrets}}', '{{#each members}}'],
+    ['{{#each units}}', '{{#each pings}}'],
   ],
   cib: [
     ['{{#each network}}', '</resources>', '</constraints>'],
     ['{{#each addresses}}', '</resources>', '</constraints>'],
     ['{{#if levels}}', '</configuration>'],
+    ['{{#each units}}', '</resources>', '</constraints>'],
   ],
 } as const satisfies Readonly<Record<string, Additions>>;
 

@@ -3,6 +3,7 @@ import { type ClusterState, clusterState, type FailedAction, type ResourceStatus
 import { isExtraVipId } from '../configuration/extra-vips';
 import { groupId } from '../configuration/model';
 import { network, shareddata } from '../configuration/resources';
+import { unitPrefix } from '../configuration/site-units';
 import { startsUnderWay } from './history';
 
 export type { FailedAction, FencingEvent, NodeStatus, ResourceStatus } from '../../host/cluster/crm-mon';
@@ -11,6 +12,8 @@ export type { FailedAction, FencingEvent, NodeStatus, ResourceStatus } from '../
 export interface Situation extends ClusterState {
   /** The resources of the group, the network resource and further addresses; none when they are not registered. */
   readonly resources: readonly ResourceStatus[];
+  /** The resources of the site's own units. */
+  readonly units: readonly ResourceStatus[];
   /** The node on which all of them are started. */
   readonly activeNode: string | undefined;
 }
@@ -45,7 +48,8 @@ export function situationOf(state: ClusterState): Situation {
   // It starts after the data.
   if (beside && resources.length > 0)
     resources.splice(resources.findIndex(({ id }) => id === shareddata.name) + 1, 0, beside);
-  return { ...state, resources, activeNode: placeOf(resources) };
+  const units = state.resources.filter(({ id }) => id.startsWith(unitPrefix));
+  return { ...state, resources, units, activeNode: placeOf(resources) };
 }
 
 /** The one node where every resource is started, or undefined. */

@@ -1,4 +1,13 @@
-import { lstatSync, mkdirSync, readdirSync, renameSync, rmdirSync, symlinkSync, unlinkSync } from 'node:fs';
+import {
+  lstatSync,
+  mkdirSync,
+  readdirSync,
+  renameSync,
+  rmdirSync,
+  symlinkSync,
+  unlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
 import { errnoOf, Failure } from '../../ocf/failure';
@@ -15,7 +24,9 @@ import type { Say } from './unmounting';
 export interface Attachment {
   readonly path: string;
   readonly source: string;
-  /** How it was attached, and the file system that the source was on then; see located. */
+  /** The source is a single file. */
+  readonly isFile?: boolean;
+  /** How it was attached or has to be, and the file system that the source was on then; see located. */
   readonly by?: AttachMode;
   readonly device?: string | undefined;
   /** The mount that was at the path before, and is there again afterwards: a file system of this host's own. */
@@ -65,7 +76,7 @@ export function located(
     const siteMounts = earlier ? (earlier.siteMounts ?? []) : storageMountedBelow(mounts, source);
     return {
       ...attachment,
-      by,
+      by: attachment.by ?? by,
       device: mountOf(mounts, source)?.device,
       ...(over === undefined ? {} : { over }),
       ...(siteMounts.length === 0 ? {} : { siteMounts }),
@@ -138,17 +149,17 @@ export function notAttached(attachments: readonly Attachment[]): Attachment[] {
  * like any directory. @throws Failure `path-foreign` or `path-mounted`, naming the path and the way out.
  */
 export function checkAttachable(attachment: Attachment, mode: AttachMode): void {
-  const { path } = attachment;
+  const { path, by = mode } = attachment;
   const state = attachmentState(attachment);
   if (state === 'attached') return;
   if (mountAt(readMounts(), path)) {
-    if (mode === 'bind') return;
+    if (by === 'bind') return;
     throw new Failure('path-mounted', `${path} is a mount point, which a link cannot replace; use attach=bind`);
   }
   if (state === 'foreign') {
     const there = resolve(dirname(path), linkTarget(path) ?? '');
     const mount = `rm ${path} && mkdir ${path} && mount --bind ${there} ${path}, and the same in /etc/fstab`;
-    const way = mode === 'bind' ? `have a mount lead there instead: ${mount}` : 'put a directory in its place';
+    const way = by === 'bind' ? `have a mount lead there instead: ${mount}` : 'put a directory in its place';
     throw new Failure('path-foreign', `${path} is a link to ${there}, which is not in this shared directory; ${way}`);
   }
 }
@@ -161,9 +172,10 @@ export async function attach(
   say: Say = () => undefined,
 ): Promise<void> {
   if (attachmentState(attachment) === 'attached') return;
-  const { path, source } = attachment;
-  if (mode === 'bind') {
-    makeDirectory(path);
+  const { path, source, isFile, by = mode } = attachment;
+  if (by === 'bind') {
+    makeDirectory(isFile ? dirname(path) : path);
+    if (isFile && !isThere(path)) writeFileSync(path, '', { mode: 0o600 });
     if (mountAt(readMounts(), path)) await separate(path, deadline);
     const result = await run('mount', ['--bind', source, path], { deadline, timeoutMs: 15_000 });
     if (result.code !== 0) throw new Failure('bind', `cannot attach ${path}: ${failureText(result)}`);

@@ -101,7 +101,17 @@ export function needsActivation({ mode, journal }: SetupContext): boolean {
 function settingNow(context: SetupContext): AgentSetting {
   const { address, hostname, directory, database, attach, node } = context;
   const { ip, prefix, nic } = address;
-  const parameters = parametersFor({ ip, netmask: String(prefix), nic, hostname, directory, database, attach });
+  const shareList = context.shares.join(',');
+  const parameters = parametersFor({
+    ip,
+    netmask: String(prefix),
+    nic,
+    hostname,
+    directory,
+    database,
+    attach,
+    shareList,
+  });
   const { name } = xcatVip;
   return { node, parameters: { ...parameters, [name]: { ...parameters[name], set_nameserver: 'false' } } };
 }

@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, renameSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { syncDirectory } from '../../host/files/atomicfile';
 import { freeName } from '../../host/files/paths';
+import { pauseLoggers, reopenLogs, resumeLoggers } from '../../host/programs/loggers';
 import { run } from '../../host/programs/run';
 import { unitProcesses } from '../../host/programs/unitprocesses';
 import { startUnit } from '../../host/programs/units';
@@ -41,11 +42,13 @@ import { knownDirectories } from '../../xcat/services/servicedata';
 import { xcatdUnit } from '../../xcat/services/xcatd';
 import {
   copyAhead,
+  copyFile,
   copyTree,
   endOrphanCopies,
   flagsFor,
   flushStorage,
   incomingPlace,
+  isFile,
   leftOutText,
   makeParents,
   mirrorTree,
@@ -58,6 +61,7 @@ import {
 } from '../copy';
 import { stopTestedServer, testStoppedServer } from '../database-preflight';
 import { Finding, type RemovalContext, type RemovalStep, type SetupContext, type Step, type Work } from '../step';
+import { runningSiteUnits, stopUnits } from './units';
 
 const smallMs = 15_000;
 /** Long enough for a look at every file. */
@@ -102,15 +106,17 @@ export const data: Step<DataMemo> = {
     ];
     const problems = found.filter((problem) => problem !== undefined);
     if (problems.length > 0) return Finding.impossible(...problems);
-    const size = await localSize(context);
+    const size = await localSize(attachments);
     const shortage = await roomProblem(context, size);
     if (shortage) return Finding.impossible(shortage);
     const flags = flagsFor(directory).map((flag) => (flag.includes(' ') ? `'${flag}'` : flag));
     return Finding.todo(
       `use the xCAT data of ${node}: ${inventoryText(context.inventory)}`,
       `stop xCAT's services`,
+      ...(await runningSiteUnits(context)).toReversed().map((unit) => `systemctl stop ${unit}`),
       ...attachments.map(
-        ({ path, source }) => `rsync ${flags.join(' ')} ${path}/ ${source}/ (via ${incomingPlace(directory, node)})`,
+        ({ path, source }) =>
+          `rsync ${flags.join(' ')} ${operands(path, source)} (via ${incomingPlace(directory, node)})`,
       ),
       ...attachments.flatMap(({ path }) => mountsPlan(path)),
       `${bytesText(size.bytes)} in ${size.inodes} files; write ${directory}/.xcatha/manifest.json`,
@@ -121,7 +127,8 @@ export const data: Step<DataMemo> = {
     const { context, note, progress, stop } = work;
     const { directory, node, attachments, hold } = context;
     const incoming = incomingPlace(directory, node);
-    const memo: DataMemo = work.memo ?? { directory, node, running: runningServices(context.database), moved: [] };
+    const running = [...runningServices(context.database), ...(await runningSiteUnits(context))];
+    const memo: DataMemo = work.memo ?? { directory, node, running, moved: [] };
     await note(memo);
     await testStoppedServer(context, async (testedUnit) => {
       progress(`starting ${testedUnit} to test access to it`);
@@ -130,16 +137,19 @@ export const data: Step<DataMemo> = {
     await endOrphanCopies(directory);
     await hold.take();
     // The bulk of it, while xCAT still serves: what changes meanwhile is copied again.
-    if (memo.moved.length === 0) {
-      await copyAhead('/install', incoming, {
-        progress: (text) => progress(`pre-copying /install: ${text}`),
+    const large = ['/install', ...(await largePaths(context.shares))];
+    for (const path of memo.moved.length === 0 ? large : []) {
+      await copyAhead(path, incoming, {
+        progress: (text) => progress(`pre-copying ${path}: ${text}`),
         stop,
       });
     }
     hold.require();
+    await stopUnits(await runningSiteUnits(context), progress);
     progress("stopping xCAT's services");
     await stopServices(context.database, progress);
-    await copyAll(work, memo);
+    await pauseLoggers(context.shares, Deadline.in(smallMs));
+    await copyAll(work, memo, large).finally(() => resumeLoggers(Deadline.in(smallMs)));
     const moved: string[] = [...memo.moved];
     for (const { path, source } of attachments) {
       hold.require();
@@ -170,6 +180,7 @@ export const data: Step<DataMemo> = {
     const busy = attachmentsOf(directory, moved).find((attachment) => attachmentState(attachment) === 'attached');
     if (busy) throw new Error(`${busy.path} is still attached to the shared directory`);
     await endOrphanCopies(directory);
+    await resumeLoggers(Deadline.in(smallMs));
     if (memo.testedUnit !== undefined) await stopTestedServer(memo.testedUnit);
     for (const unit of running) {
       progress(`starting ${unit}`);
@@ -189,6 +200,11 @@ export const data: Step<DataMemo> = {
   },
 };
 
+/** rsync's source and target, for a plan. */
+function operands(from: string, to: string): string {
+  return isFile(from) ? `${from} ${to}` : `${from}/ ${to}/`;
+}
+
 /** Where this node's own xCAT runs again, as after a reboot, what it is told is not in the copy. */
 function checkCopy({ node, attachments }: SetupContext): Finding {
   const runsOnOwnData = unitProcesses(xcatdUnit).length > 0 && notAttached(attachments).length > 0;
@@ -205,7 +221,7 @@ export function manifestOf({ set, database, versions, attachments }: SetupContex
 /** For nodes that join. The database's own files are given to its account by each start. */
 async function originOf({ context, stop }: Work<DataMemo>): Promise<Origin> {
   const { node, inventory } = context;
-  const [program = '', ...args] = ownersCommand(standardPaths('sqlite'));
+  const [program = '', ...args] = ownersCommand([...standardPaths('sqlite'), ...context.shares]);
   const { stdout } = await run(program, args, { timeoutMs: walkMs, stop });
   // xCAT says it when it runs on the copy.
   const interfaces = { dhcp: '', networks: [] };
@@ -218,7 +234,11 @@ async function isOurs({ directory, node, moved }: DataMemo): Promise<boolean> {
   return owner ? owner.node === node : moved.length > 0;
 }
 
-async function copyAll({ context, progress, stop }: Work<DataMemo>, memo: DataMemo): Promise<void> {
+async function copyAll(
+  { context, progress, stop }: Work<DataMemo>,
+  memo: DataMemo,
+  large: readonly string[],
+): Promise<void> {
   const { directory, node, attachments, hold, options } = context;
   const incoming = incomingPlace(directory, node);
   for (const [index, { path }] of attachments.entries()) {
@@ -226,7 +246,7 @@ async function copyAll({ context, progress, stop }: Work<DataMemo>, memo: DataMe
     hold.require();
     const where = `${path} (${index + 1} of ${attachments.length})`;
     // xCAT may have worked on a copy that was taken back, and its tables often keep their size. /install is large, and has none.
-    const checksum = options.checksum || path !== '/install';
+    const checksum = options.checksum || !large.includes(path);
     const copying = { progress: (text: string) => progress(`copying ${where}: ${text}`), stop };
     await copyTree(path, incoming, copying, checksum);
   }
@@ -294,7 +314,7 @@ async function strangeData({ directory, attachments, journal }: SetupContext): P
 const nothing: TreeSize = { bytes: 0, inodes: 0 };
 
 /** The size of the data to copy. Where a link has replaced a path, its local original is beside it. */
-async function localSize({ attachments }: SetupContext): Promise<TreeSize> {
+export async function localSize(attachments: readonly Attachment[]): Promise<TreeSize> {
   const deadline = Deadline.in(walkMs);
   let { bytes, inodes } = nothing;
   for (const { path } of attachments) {
@@ -308,7 +328,15 @@ async function localSize({ attachments }: SetupContext): Promise<TreeSize> {
   return { bytes, inodes };
 }
 
-async function roomProblem({ directory, node }: SetupContext, size: TreeSize): Promise<string | undefined> {
+/** From this size on, a path of the site is copied ahead and compared by size and time, like /install. */
+const largeBytes = 256 * 1024 * 1024;
+
+export async function largePaths(paths: readonly string[]): Promise<string[]> {
+  const sizes = await Promise.all(paths.map((path) => treeSize(path, Deadline.in(walkMs)).catch(() => nothing)));
+  return paths.filter((_path, index) => (sizes[index]?.bytes ?? 0) >= largeBytes);
+}
+
+export async function roomProblem({ directory, node }: SetupContext, size: TreeSize): Promise<string | undefined> {
   const deadline = Deadline.in(walkMs);
   const free = await freeRoom(directory, deadline);
   const there = await treeSize(incomingPlace(directory, node), deadline).catch(() => nothing);
@@ -351,8 +379,8 @@ export const copyBack: RemovalStep = {
         .map(({ path, source }) => {
           const now = hasOwnFileSystem({ path, source })
             ? `replaced files are saved in ${join(path, keptIn(path, set))}`
-            : `the current directory is renamed to ${former(path)}`;
-          return `rsync ${source}/ ${path}/ (${now})`;
+            : `the current ${isFile(source) ? 'file' : 'directory'} is renamed to ${former(path)}`;
+          return `rsync ${operands(source, path)} (${now})`;
         }),
       ...attachments.flatMap(({ path, source }) =>
         left.includes(path) ? pseudoMountsBelow(source).map(leftOutText) : [],
@@ -383,8 +411,9 @@ export const copyBack: RemovalStep = {
         continue;
       }
       if (copied.placing !== path) {
-        mkdirSync(growing(path), { recursive: true });
-        await mirrorTree(source, growing(path), copying);
+        mkdirSync(isFile(source) ? dirname(path) : growing(path), { recursive: true });
+        if (isFile(source)) await copyFile(source, dirname(path), basename(growing(path)), copying);
+        else await mirrorTree(source, growing(path), copying);
         await flushStorage(growing(path));
         hold.require();
         copied = await writeCopyProgress({ ...copied, placing: path });
@@ -393,6 +422,7 @@ export const copyBack: RemovalStep = {
       const { placing: _placed, ...rest } = copied;
       copied = await writeCopyProgress({ ...rest, paths: [...copied.paths, path] });
     }
+    await reopenLogs([...copied.paths, ...copied.paths.map(former)], Deadline.in(smallMs));
   },
 };
 

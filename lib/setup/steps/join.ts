@@ -102,6 +102,7 @@ function recordOf(context: SetupContext): NodeRecord {
     ...asked,
     extraVips,
     tuneCluster,
+    units: context.units,
     accounts: context.accounts,
     addresses: context.ownAddresses,
   };

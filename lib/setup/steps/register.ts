@@ -3,10 +3,12 @@ import { foreignResourcesProblem, ownedObjects, unregister } from '../../cluster
 import { fencesOf } from '../../cluster/configuration/fencing';
 import { network, services as xcatServices } from '../../cluster/configuration/resources';
 import { registeredParameters } from '../../cluster/state/group';
+import { registeredUnits } from '../../cluster/state/site-units';
 import { queryCib } from '../../host/cluster/access';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { knownProgress, writeCopyProgress } from '../../site/removal-progress';
+import { addToManifest } from '../../xcat/data/manifest';
 import { type ServiceName, serviceNames } from '../../xcat/services/catalogue';
 import { askedServices } from '../../xcat/services/chosen';
 import { addressesToRegister } from '../extra-vips';
@@ -101,7 +103,9 @@ function requestOf(context: SetupContext): RegistrationRequest {
     prefer,
     ping,
     tuneCluster: options.tuneCluster ?? (!registered && records.some((record) => record.tuneCluster)),
-    options: group,
+    // For a registered group, the step "shares" sets the parameter together with attaching the paths.
+    options: { ...group, shareList: (!registered && context.shares.join(',')) || undefined },
+    siteUnits: context.units,
     addresses: addressesToRegister(context),
     after,
     filesystem,
@@ -128,10 +132,13 @@ export const removeGroup: RemovalStep = {
 
   async run({ context, progress, say }) {
     if (context.takesData) {
-      const { set } = context;
-      const services = servicesTold(registeredParameters(await queryCib({ deadline: Deadline.in(lookMs) })));
+      const { set, directory, linked } = context;
+      const cib = await queryCib({ deadline: Deadline.in(lookMs) });
+      const services = servicesTold(registeredParameters(cib));
+      const units = registeredUnits(cib).map(({ name }) => name);
       // Before the cluster forgets them.
-      await writeCopyProgress(knownProgress(set) ?? { set, paths: [], services });
+      await addToManifest(directory, linked, Deadline.in(lookMs));
+      await writeCopyProgress(knownProgress(set) ?? { set, paths: [], services, units });
     }
     progress('stopping g-xcat');
     const { removed, backup } = await unregister({ stopBy: Deadline.in(stopMs) });

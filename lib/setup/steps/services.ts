@@ -43,6 +43,7 @@ import {
   type Step,
 } from '../step';
 import type { DataMemo } from './data';
+import type { UnitsMemo } from './units';
 
 const limitMs = 60_000;
 /** For one unit, and for all that is configured anew, when the set-up is removed: with 10,000 nodes xCAT needs most of an hour. */
@@ -247,6 +248,12 @@ export function unitsBefore(context: RemovalContext): Required<Omit<ServicesMemo
     const servers = databaseFor(context.database).bootUnits();
     // Of several installed versions, the one that xCAT uses.
     for (const unit of [...(servers.length > 1 ? servers.filter(runs) : servers), xcatdUnit]) enabled.add(unit);
+  }
+  // The site's own units start last. Where the data goes, they go on as they did in the cluster.
+  const kept = takesData ? (knownProgress(set)?.units ?? []) : [];
+  for (const site of [{ enabled: kept, running: kept }, ...journal.pastMemos<UnitsMemo>('units')]) {
+    for (const unit of site.enabled) enabled.add(unit);
+    for (const unit of site.running) running.add(unit);
   }
   return { enabled: [...enabled], running: [...running], idle: takesData ? [] : (services?.idle ?? []) };
 }

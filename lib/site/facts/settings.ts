@@ -10,7 +10,7 @@ import type { VirtualAddress } from '../../host/network/virtual-address';
 import type { AttachMode, Attachment } from '../../host/storage/attachment';
 import { wordsOf } from '../../ocf/parameters';
 import { standingAttachments } from '../../xcat/data/attached';
-import { attachmentsOf, type DatabaseEngine, standardPaths } from '../../xcat/data/layout';
+import { configuredAttachments, type DatabaseEngine, standardPaths } from '../../xcat/data/layout';
 import { Journal } from '../journal';
 import type { Request } from '../request';
 
@@ -43,7 +43,9 @@ export function settingsKnown(cib: Cib | undefined): Settings | undefined {
 }
 
 export function requestedSettings(request: Request): Settings {
-  const settings = settingsOf(parametersFor({ ...request, attach: request.attach ?? 'bind' }));
+  const settings = settingsOf(
+    parametersFor({ ...request, shareList: request.shares?.join(','), attach: request.attach ?? 'bind' }),
+  );
   return { ...settings, extraVips: (request.extraVips ?? []).map(readExtraVip) };
 }
 
@@ -66,9 +68,10 @@ function settingsOf(parameters: ReturnType<typeof parametersFor>): Omit<Settings
     database,
     attach: valueAt(shareddata, 'attach') === 'bind' ? 'bind' : 'symlink',
     // Present attachments have the file system that they were made from.
-    attachments: attachmentsOf(
+    attachments: configuredAttachments(
       directory,
       links === undefined ? standardPaths(database) : [...new Set(wordsOf(links))],
+      wordsOf(valueAt(shareddata, 'shares')),
     ).map((one) => standing.find((other) => other.path === one.path && other.source === one.source) ?? one),
     setHostname: valueAt(vip, 'set_hostname') !== 'false',
     setNameserver: valueAt(vip, 'set_nameserver') !== 'false',

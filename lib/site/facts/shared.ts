@@ -5,6 +5,7 @@ import type { Deadline } from '../../ocf/deadline';
 import { recordsDirectory, standardPaths } from '../../xcat/data/layout';
 import {
   type FileOwners,
+  type Manifest,
   type NodeRecord,
   type Origin,
   readManifest,
@@ -61,8 +62,14 @@ const lookSeconds = '3';
  * Whose files are there, by number: as noted when the data was taken, and what a short look shows of later ones. `from`: the node that
  * it was taken from, whose names for the numbers are meant; undefined where an older xcatha took it. @throws Failure `storage-*`.
  */
-export async function fileOwners(directory: string, origin: Origin | undefined, deadline: Deadline) {
-  const paths = standardPaths('sqlite').map((path) => join(directory, path));
+export async function fileOwners(
+  directory: string,
+  { origin, manifest }: { readonly origin?: Origin | undefined; readonly manifest?: Manifest | undefined },
+  deadline: Deadline,
+) {
+  // The database's own files are given to its account by each start.
+  const shares = manifest?.paths.filter((path) => !standardPaths(manifest.database).includes(path)) ?? [];
+  const paths = [...shares, ...standardPaths('sqlite')].map((path) => join(directory, path));
   // It ends by itself: one that is late would be taken for storage that hangs.
   const words = ['/usr/bin/timeout', lookSeconds, ...ownersCommand(paths, depth)];
   const seen = ownersIn((await programOnStorage(directory, words, deadline, storageLimitMs)).stdout);

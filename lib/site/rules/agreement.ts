@@ -168,7 +168,7 @@ export function joinProblems(
   for (const other of others.length > 0 ? others : [made])
     problems.push(...versionProblems(versions, other, other.node));
   const paths = standardPaths(database);
-  if (manifest.paths.length !== paths.length || manifest.paths.some((path) => !paths.includes(path))) {
+  if (paths.some((path) => !manifest.paths.includes(path))) {
     const both = `${manifest.paths.join(', ')}, expected ${paths.join(', ')}`;
     problems.push(problem(`${directory} holds ${both}`, 'use the same version of xcatha on all nodes'));
   }

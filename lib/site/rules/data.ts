@@ -36,7 +36,11 @@ export const dataChecks: readonly Check[] = [
     'the paths lead to the shared directory on the management node, and are local on the passive node',
     (look) => {
       const active = isActive(look);
-      const paths = known(look.paths);
+      // A path that was never copied is reported by data-set.
+      const copied = seen(look.storage)?.manifest?.paths;
+      const paths = known(look.paths).filter(
+        ({ path, state }) => state === 'attached' || (copied?.includes(path) ?? true),
+      );
       const wrong = paths.filter(({ state }) => (state === 'attached') !== active);
       if (wrong.length === 0) return ok(paths.map(({ path }) => path).join(', '));
       if (active) {
@@ -121,5 +125,8 @@ function contentFinding(look: Look, manifest: Manifest): Finding {
   }
   const missing = attachments.filter(({ path }) => !manifest.paths.includes(path)).map(({ path }) => path);
   if (missing.length === 0) return ok(manifest.paths.join(', '));
-  return problem(`not in the set: ${missing.join(', ')}`, 'correct the parameter links, or put the data there');
+  return problem(
+    `not in the set: ${missing.join(', ')}`,
+    `run xcatha-setup on the active node again, with --share ${missing.join(' --share ')}; or correct the parameter links or shares`,
+  );
 }

@@ -2,6 +2,7 @@ import { packagesText } from '../../xcat/services/expected';
 import { known, NotApplicable } from '../fact';
 import { type Finding, listText, ok, problem, warning } from '../finding';
 import { type Check, check, isActive, theSettings, theStorage } from '../site';
+import { siteUnitsCheck } from './site-units';
 
 /** The services of the management node: the cluster's alone to start and stop. */
 export const serviceChecks: readonly Check[] = [
@@ -41,6 +42,7 @@ export const serviceChecks: readonly Check[] = [
       'install what is missing; to give a service up, add it to the parameter except of its resource',
     );
   }),
+  siteUnitsCheck,
   check('exports-fsid', 'NFS exports of the shared data have a file system id', (look) => {
     theSettings(look);
     const without = known(look.exportsWithoutFsid);

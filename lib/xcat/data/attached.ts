@@ -26,6 +26,10 @@ export interface AttachedSet {
   readonly attachments: readonly Attachment[];
   /** Since when all of it is attached, in seconds after boot; undefined until then, and where an older xcatha attached it. */
   readonly since?: number | undefined;
+  /** Configured paths that stay local, because their data has never been copied to the shared directory. */
+  readonly leftOut?: readonly string[] | undefined;
+  /** A path that xcatha-setup is just adding: not yet monitored, but detached by a stop. */
+  readonly adding?: Attachment | undefined;
 }
 
 /** Remembers what a resource is about to attach, or that all of it is attached since a moment. Throws system errors. */

@@ -25,6 +25,21 @@ export function attachmentsOf(directory: string, paths: readonly string[]): Atta
   return paths.map(trimSlash).map((path) => ({ path, source: join(directory, path) }));
 }
 
+/** The same for a site's own paths. They are always bind mounts: programs that replace a file would silently replace a link. */
+export function shareAttachments(directory: string, paths: readonly string[]): Attachment[] {
+  return attachmentsOf(directory, paths).map((attachment) => ({ ...attachment, by: 'bind' }));
+}
+
+/** All that xcat-shareddata attaches by its parameters `links` and `shares`. */
+export function configuredAttachments(
+  directory: string,
+  links: readonly string[],
+  shares: readonly string[] = [],
+): Attachment[] {
+  const own = shareAttachments(directory, shares);
+  return [...attachmentsOf(directory, links).filter(({ path }) => !own.some((one) => one.path === path)), ...own];
+}
+
 /** Where xcatha keeps its own records on the shared directory. */
 export function recordsDirectory(directory: string): string {
   return join(directory, '.xcatha');

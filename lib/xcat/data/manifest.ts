@@ -87,6 +87,13 @@ export function writeManifest(directory: string, manifest: Manifest, deadline: D
   return writeShared(directory, manifestPath(directory), manifest, deadline);
 }
 
+/** Records that the shared directory holds these paths too, so that a removal copies them back. @throws as readManifest. */
+export async function addToManifest(directory: string, paths: readonly string[], deadline: Deadline): Promise<void> {
+  const manifest = paths.length > 0 ? await readManifest(directory, deadline) : undefined;
+  if (!manifest || paths.every((path) => manifest.paths.includes(path))) return;
+  await writeManifest(directory, { ...manifest, paths: [...new Set([...manifest.paths, ...paths])] }, deadline);
+}
+
 /** What a node that has joined says of itself on the shared directory, so that the others can be compared with it. */
 export interface NodeRecord {
   readonly node: string;
@@ -117,6 +124,8 @@ export interface NodeRecord {
   readonly ping?: readonly string[] | undefined;
   /** Whether its set-up was run with --tune-cluster. */
   readonly tuneCluster?: boolean | undefined;
+  /** The site's own units (--unit). Undefined where the node's xcatha knows neither them nor --share. */
+  readonly units?: readonly { readonly name: string; readonly critical: boolean }[];
   /** Its own accounts, by which it reads the numbers of files, and its own addresses; an older xcatha did not say. */
   readonly accounts?: Accounts;
   readonly addresses?: readonly OwnAddress[];

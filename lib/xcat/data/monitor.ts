@@ -1,4 +1,5 @@
 import { uptimeSeconds } from '../../host/clock';
+import { trimSlash } from '../../host/files/paths';
 import { notAttached } from '../../host/storage/attachment';
 import { replacementAt } from '../../host/storage/replacement';
 import { onStorage } from '../../host/storage/storage';
@@ -75,4 +76,16 @@ export async function pathsOutcome({ directory, attachments }: AttachedSet, dept
   }
   const text = `${paths}: newer content on the local disk; this restart copies it into the shared data`;
   throw new Failure('path-replaced', text);
+}
+
+/** "Degraded" where a configured path is still local. */
+export function leftOutOutcome(
+  { attachments, leftOut = [] }: AttachedSet,
+  shares: readonly string[] = [],
+): Outcome | undefined {
+  const configured = new Set([...leftOut, ...shares.map(trimSlash)]);
+  const local = [...configured].filter((path) => !attachments.some((attachment) => attachment.path === path));
+  if (local.length === 0) return undefined;
+  const reason = `${local.join(', ')} is not shared yet: run xcatha-setup on this node again, with --share ${local.join(' --share ')}`;
+  return { code: ReturnCode.degraded, id: 'path-not-shared', reason };
 }

@@ -1,4 +1,5 @@
 import { pacemakerRuns } from '../../host/pacemaker';
+import { pauseLoggers, resumeLoggers } from '../../host/programs/loggers';
 import { type Attachment, attachmentState, detach } from '../../host/storage/attachment';
 import { replacementAt, takeIn } from '../../host/storage/replacement';
 import type { ActionContext } from '../../ocf/agent';
@@ -32,9 +33,14 @@ export async function takeInNewer({ directory, attachments }: AttachedSet, conte
 /** Detaches all paths, also when one of them fails. @throws the first failure. */
 export async function detachPaths(attachments: readonly Attachment[], deadline: Deadline, log: Log): Promise<void> {
   const failures: unknown[] = [];
+  const attached = attachments.filter((attachment) => attachmentState(attachment) === 'attached');
+  const places = attached.flatMap(({ path, source }) => [path, source]);
+  const warn = (error: unknown) => log.warning(`system logger: ${messageOf(error)}`);
+  await pauseLoggers(places, deadline).catch(warn);
   for (const attachment of [...attachments].reverse()) {
     await detach(attachment, deadline, log.warning).catch((error: unknown) => failures.push(error));
   }
+  await resumeLoggers(deadline).catch(warn);
   if (failures.length > 0) throw failures[0];
 }
 

@@ -1,3 +1,4 @@
+import fs from 'node:fs';
 import { test } from 'tap';
 import { agent } from '../../../agents/xcat-shareddata';
 import { type Machine, machine } from './machine';
@@ -91,4 +92,33 @@ test('a set that a set-up on another node has not finished is none; on that node
   };
   t.match(await on('mn2').run(agent, 'start', parameters), { code: 1, reason: /^\[no-manifest\]/ });
   t.strictSame(await on('mn1').run(agent, 'start', parameters), well);
+});
+
+const standardLinks = '/install /etc/xcat /root/.xcat /tftpboot';
+
+test('a path that was added by hand and never copied stays local, and xCAT runs', async (t) => {
+  const mn1 = machine(t, { files: { ...files, '/srv/site/state': 'own', '/shared/var/lib/dhcp/leases': 'shared' } });
+  for (const [added, path] of [
+    [{ links: `${standardLinks} /srv/site` }, '/srv/site'],
+    [{ shares: '/srv/site' }, '/srv/site'],
+    [{ shares: '/var/lib' }, '/var/lib'],
+  ] as const) {
+    const given = { ...parameters, ...added };
+    t.strictSame(await mn1.run(agent, 'start', given), well);
+    t.strictSame(mn1.changes(), [...claim, ...attached]);
+    const reason = new RegExp(`^\\[path-not-shared\\] ${path} .* --share ${path}$`);
+    for (const depth of [0, 10] as const) t.match(await mn1.run(agent, 'monitor', given, depth), { code: 190, reason });
+    t.strictSame(await mn1.run(agent, 'stop', given), well);
+    t.strictSame(mn1.changes(), [...detached, release]);
+  }
+});
+
+test('a path that was copied and added by hand is entered in the manifest, and is required from then on', async (t) => {
+  const mn1 = machine(t, { files: { ...files, '/shared/srv/site/state': 'shared' } });
+  const given = { ...parameters, links: `${standardLinks} /srv/site` };
+  t.strictSame(await mn1.run(agent, 'start', given), well);
+  t.strictSame(JSON.parse(mn1.files()['/shared/.xcatha/manifest.json'] ?? '').paths, ['/srv/site']);
+  t.strictSame(await mn1.run(agent, 'stop', given), well);
+  fs.rmSync('/shared/srv/site', { recursive: true });
+  t.match(await mn1.run(agent, 'start', given), { code: 1, reason: /^\[data-missing\] .*\/shared\/srv\/site$/ });
 });

@@ -7,7 +7,14 @@ import type { Defect } from './defects/edits';
 import { checked, goodLook, passiveLook, record } from './samples';
 
 /** What does not apply to a management node on SQLite whose directory the cluster does not mount. */
-const skippedOnActive = ['group-storage', 'group-device', 'database-clients', 'database-durable', 'database-version'];
+const skippedOnActive = [
+  'group-storage',
+  'group-device',
+  'database-clients',
+  'database-durable',
+  'database-version',
+  'site-units',
+];
 
 const skippedOnPassive = [
   ...[
@@ -19,7 +26,7 @@ const skippedOnPassive = [
     'database-clients',
     'database-durable',
   ],
-  ...['database-version', 'xcatd-answers', 'tables-address', 'boot-files', 'site-domain', 'policy-trust'],
+  ...['database-version', 'xcatd-answers', 'tables-address', 'boot-files', 'site-domain', 'policy-trust', 'site-units'],
 ];
 
 function idsOf(results: ReturnType<typeof checked>, ...wanted: Severity[]): string[] {

@@ -10,7 +10,19 @@ test("the data is copied first, the copy is changed, and then this node's own se
   t.same(
     plan.map((step) => step.id),
     [
-      ...['vip-free', 'vip', 'data', 'links', 'extra-vips', 'attributes', 'database', 'policy', 'deactivate'],
+      ...[
+        'vip-free',
+        'vip',
+        'data',
+        'units',
+        'shares',
+        'links',
+        'extra-vips',
+        'attributes',
+        'database',
+        'policy',
+        'deactivate',
+      ],
       ...['services', 'ssh', 'join', 'register'],
     ],
   );

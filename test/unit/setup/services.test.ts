@@ -9,7 +9,7 @@ import { Journal } from '../../../lib/site/journal';
 const memo = { enabled: ['xcatd', 'isc-dhcp-server'], running: ['xcatd', 'isc-dhcp-server'], idle: ['named'] };
 
 function parting(takesData: boolean): RemovalContext {
-  const journal = { pastMemo: (id: string) => (id === 'services' ? memo : undefined) };
+  const journal = { pastMemo: (id: string) => (id === 'services' ? memo : undefined), pastMemos: () => [] };
   return { journal, takesData, set: 'set-1', database: 'sqlite' } as unknown as RemovalContext;
 }
 

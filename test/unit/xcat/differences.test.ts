@@ -25,7 +25,7 @@ test('accounts and their numbers, as /etc/passwd and /etc/group have them', asyn
 test('who owns something: each number once, root aside; images of compute nodes are not looked into', async (t) => {
   t.strictSame(ownersIn('33 33\n0 33\n1001 0\n33 33\nfind: odd words\n'), { users: [33, 1001], groups: [33] });
   t.strictSame(ownersIn(''), { users: [], groups: [] });
-  t.match(ownersCommand(['/install'], 3).join(' '), /^find \/install\/ -maxdepth 3 -name rootimg -prune -o /);
+  t.match(ownersCommand(['/install'], 3).join(' '), /^find -H \/install -maxdepth 3 -name rootimg -prune -o /);
 });
 
 test('numbers that mean the same everywhere, or harm nobody, are no difference', async (t) => {

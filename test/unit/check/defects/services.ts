@@ -1,5 +1,27 @@
 import type { Defect } from './edits';
 
+const unitId = 'xcat-unit-slurmctld';
+const unitOrder = `<rsc_order id="o" first="g-xcat" then="${unitId}"/>`;
+const unitColocation = `<rsc_colocation id="c" score="INFINITY" rsc="${unitId}" with-rsc="xcat-vip"/>`;
+const unitFailure = `<failures><failure op_key="${unitId}_start_0" node="mn1" exitstatus="error" exitcode="1" task="start"/></failures>`;
+
+/** A pair with slurmctld as a unit of the site. */
+function withUnit(local: object, { role = 'Started', constraints = unitOrder + unitColocation, failures = '' } = {}) {
+  const unit = { name: 'slurmctld', realName: 'slurmctld', installed: true, enabled: false, running: false, ...local };
+  return {
+    id: 'site-units',
+    look: () => ({ siteUnits: { known: [unit] } }),
+    edits: {
+      cib: (cib: string) =>
+        cib
+          .replace('</resources>', `<primitive id="${unitId}" class="systemd" type="slurmctld"/></resources>`)
+          .replace('</constraints>', `${constraints}</constraints>`),
+      mon: (mon: string) =>
+        mon.replace('</resources>', `<resource id="${unitId}" role="${role}"/></resources>${failures}`),
+    },
+  };
+}
+
 export const servicesDefects: readonly Defect[] = [
   {
     id: 'services-at-boot',
@@ -32,6 +54,16 @@ export const servicesDefects: readonly Defect[] = [
       return { roleServices: { known: { running: named, missing: named } } };
     },
   },
+  { ...withUnit({ installed: false }), state: 'problem', evidence: /^slurmctld is not installed/, on: 'passive' },
+  { ...withUnit({ enabled: true }), state: 'problem', evidence: /^slurmctld is enabled at boot$/ },
+  { ...withUnit({ running: true }), state: 'problem', evidence: /^slurmctld runs outside/, on: 'passive' },
+  { ...withUnit({}, { constraints: unitOrder }), state: 'problem', evidence: /^no colocation of xcat-unit-slurmctld/ },
+  {
+    ...withUnit({}, { role: 'Stopped', failures: unitFailure }),
+    state: 'problem',
+    evidence: /does not run on mn\d: start of/,
+  },
+  { ...withUnit({}, { failures: unitFailure }), state: 'warning', evidence: /^start of xcat-unit-slurmctld on mn1/ },
   {
     id: 'exports-fsid',
     state: 'warning',

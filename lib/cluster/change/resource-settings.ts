@@ -1,0 +1,24 @@
+import { clusterAtRest, runToolOk } from '../../host/cluster/access';
+
+/** Longer than the stop or the start of any resource, ms. */
+const settleMs = 900_000;
+
+/** Sets a parameter of a registered resource, and waits until the cluster has acted on it. @throws Failure `cluster-refused`. */
+export async function setParameter(resource: string, name: string, value: string): Promise<void> {
+  await runToolOk('crm_resource', ['--resource', resource, '--set-parameter', name, '--parameter-value', value], {});
+  await clusterAtRest(settleMs);
+}
+
+/**
+ * Has the cluster stop resources, or lets it start them again, and waits for that. Without --force, crm_resource would change the
+ * target-role of a resource's group where that has one. @throws Failure `cluster-refused`.
+ */
+export async function setStopped(resources: readonly string[], isStopped: boolean): Promise<void> {
+  const change = isStopped
+    ? ['--set-parameter', 'target-role', '--parameter-value', 'Stopped']
+    : ['--delete-parameter', 'target-role'];
+  for (const resource of resources) {
+    await runToolOk('crm_resource', ['--resource', resource, '--meta', '--force', ...change], {});
+  }
+  if (resources.length > 0) await clusterAtRest(settleMs);
+}

@@ -1,0 +1,45 @@
+import { type SiteUnit, unitTimeouts } from '../cluster/configuration/site-units';
+import { startUnit, stopUnit } from '../host/programs/units';
+import { Deadline } from '../ocf/deadline';
+import { messageOf } from '../ocf/failure';
+import { localUnits } from '../site/facts/site-units';
+import type { FailoverWork } from './plan';
+
+// The site's own units in a failover without Pacemaker: they start after the management node, and stop before it.
+
+/** Those that are not running, or for a stop those that are, in the order in which to act on them. */
+export async function unitsToChange(
+  action: 'start' | 'stop',
+  units: readonly SiteUnit[],
+  deadline: Deadline,
+): Promise<SiteUnit[]> {
+  const local = await localUnits(
+    units.map(({ name }) => name),
+    deadline,
+  );
+  const found = units.filter((_unit, at) => local[at]?.running === (action === 'stop'));
+  return action === 'start' ? found : found.toReversed();
+}
+
+/** Starts all of them. @throws Failure `unit-start` for the first critical one that failed; the management node stays up. */
+export async function startSiteUnits(units: readonly SiteUnit[], { show }: FailoverWork): Promise<void> {
+  const failures: unknown[] = [];
+  for (const { name, critical } of units) {
+    try {
+      await startUnit(name, Deadline.in(1000 * unitTimeouts.start));
+      show.say(`started ${name}`);
+    } catch (error) {
+      if (critical) failures.push(error);
+      else show.warn(messageOf(error));
+    }
+  }
+  if (failures.length > 0) throw failures[0];
+}
+
+/** @throws Failure `unit-stop`. */
+export async function stopSiteUnits(units: readonly SiteUnit[], { show }: FailoverWork): Promise<void> {
+  for (const { name } of units) {
+    await stopUnit(name, Deadline.in(1000 * unitTimeouts.stop), 500 * unitTimeouts.stop);
+    show.say(`stopped ${name}`);
+  }
+}

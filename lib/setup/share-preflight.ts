@@ -1,0 +1,96 @@
+import { loggerUnits } from '../host/programs/loggers';
+import { run } from '../host/programs/run';
+import { writersOf } from '../host/programs/writers';
+import { attachmentState, checkAttachable } from '../host/storage/attachment';
+import { onStorage } from '../host/storage/storage';
+import { Deadline } from '../ocf/deadline';
+import { messageOf } from '../ocf/failure';
+import { localPath } from '../site/facts/local-path';
+import { bootUnits, runningServices } from '../site/local-services';
+import { shareAttachments } from '../xcat/data/layout';
+import { storageLimitMs } from '../xcat/data/manifest';
+import { accountDifferences, ownersCommand, ownersIn } from '../xcat/differences';
+import type { SetupContext } from './step';
+
+// What would keep the site's own paths from working on this node, or lose writes while they are copied.
+
+const lookMs = 60_000;
+const walkMs = 3600_000;
+
+/** All problems, one sentence each. */
+export async function shareProblems(context: SetupContext): Promise<string[]> {
+  return [...(await obstacles(context)), ...(await ownerProblems(context)), ...writerProblems(context)];
+}
+
+/** Where the paths that are shared already cannot be attached here. */
+async function obstacles({ directory, shares, newShares, manifest }: SetupContext): Promise<string[]> {
+  const shared = shareAttachments(directory, manifest ? shares.filter((path) => !newShares.includes(path)) : []);
+  const detached = shared.filter((attachment) => attachmentState(attachment) !== 'attached');
+  if (detached.length === 0) return [];
+  const request = { op: 'kinds', paths: detached.map(({ source }) => source) } as const;
+  const { kinds } = await onStorage(directory, request, Deadline.in(lookMs), storageLimitMs);
+  return detached.flatMap((attachment, at) => {
+    const { path, source } = attachment;
+    try {
+      checkAttachable(attachment, 'bind');
+    } catch (error) {
+      return [messageOf(error)];
+    }
+    const { kind, real } = localPath(path);
+    if (kinds[at] === 'absent') return [`${source} is missing: restore it from a backup`];
+    if (real !== path)
+      return [`${path} leads to ${real} through a symbolic link on this node: replace the link by a directory`];
+    return kind === 'absent' || kind === kinds[at]
+      ? []
+      : [`${path} is not a ${kinds[at]} on this node, as ${source} is: move it away`];
+  });
+}
+
+/**
+ * Files store numeric ids: where an owner has another id on one node, its service cannot read its data there, and another account can.
+ * Refused for a path that --share adds and on a node that joins; later, `check` reports it.
+ */
+async function ownerProblems(context: SetupContext): Promise<string[]> {
+  const { directory, node, accounts, records, shares, newShares, options, isNew, origin } = context;
+  const others = records.flatMap((one) =>
+    one.node !== node && one.accounts ? [{ node: one.node, accounts: one.accounts }] : [],
+  );
+  if (others.length === 0) return [];
+  const isGiven = (path: string) => options.shares?.some((text) => [path, `${path}/`].includes(text)) ?? false;
+  const isOfUnit = (path: string) => isGiven(path) || context.units.length > 0;
+  const problems: string[] = [];
+  for (const { path, source } of shareAttachments(directory, shares)) {
+    const isAdded = newShares.includes(path);
+    if (!(isAdded ? isGiven(path) : isNew && isOfUnit(path))) continue;
+    const [program = '', ...words] = ownersCommand([isAdded ? path : source]);
+    const owners = ownersIn((await run(program, words, { timeoutMs: walkMs })).stdout);
+    // The names of the node that the files come from count.
+    const from = isAdded ? node : origin?.node;
+    const nodes = [...others, { node, accounts }].sort(
+      (one, other) => Number(other.node === from) - Number(one.node === from),
+    );
+    const differences = accountDifferences(owners, nodes, directory);
+    problems.push(
+      ...differences.map(
+        ({ text, advice }) => `${path}: ${text}: ${advice}; then run xcatha-setup again where you did`,
+      ),
+    );
+  }
+  return problems;
+}
+
+/** The processes that write to the paths to copy, and that the set-up does not stop by itself. */
+function writerProblems({ directory, newShares, units, database }: SetupContext): string[] {
+  const own = [...units.map(({ name }) => name), ...loggerUnits, ...bootUnits(database), ...runningServices(database)];
+  const local = shareAttachments(directory, newShares).filter(
+    (attachment) => attachmentState(attachment) !== 'attached',
+  );
+  const writers = writersOf(local.map(({ path }) => path)).filter(
+    ({ pid, unit = '' }) => pid !== process.pid && !own.includes(unit),
+  );
+  return writers.map(({ program, pid, unit, place }) => {
+    const advice =
+      unit === undefined ? 'end it, or leave that directory' : `add --unit ${unit}, or stop that service first`;
+    return `${program} (${pid}) uses ${place}, and its writes would not reach the shared copy: ${advice}`;
+  });
+}

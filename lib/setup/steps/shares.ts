@@ -1,0 +1,214 @@
+import { join } from 'node:path';
+import { setParameter, setStopped } from '../../cluster/change/resource-settings';
+import { db, shareddata } from '../../cluster/configuration/resources';
+import { registeredParameters } from '../../cluster/state/group';
+import { registeredUnits } from '../../cluster/state/site-units';
+import { databaseFor } from '../../database/engines';
+import { queryCib } from '../../host/cluster/access';
+import { pauseLoggers, resumeLoggers } from '../../host/programs/loggers';
+import { writersOf } from '../../host/programs/writers';
+import { type Attachment, attachmentState } from '../../host/storage/attachment';
+import { bytesText } from '../../host/storage/directory';
+import { Deadline } from '../../ocf/deadline';
+import { wordsOf } from '../../ocf/parameters';
+import { attachedBy } from '../../xcat/data/attached';
+import { recordsDirectory, shareAttachments } from '../../xcat/data/layout';
+import { addToManifest, readManifest } from '../../xcat/data/manifest';
+import { attachAnother } from '../../xcat/data/start';
+import { running as startedServices } from '../../xcat/services/running';
+import {
+  copyAhead,
+  endOrphanCopies,
+  flushStorage,
+  incomingPlace,
+  makeParents,
+  moveTree,
+  removeIncoming,
+  treeThere,
+} from '../copy';
+import { attachWithLateChanges } from '../late-changes';
+import { shareProblems } from '../share-preflight';
+import { Finding, type SetupContext, type Step, type Work } from '../step';
+import { largePaths, localSize, roomProblem } from './data';
+import { runningSiteUnits, startUnits, stopUnits } from './units';
+
+const limitMs = 60_000;
+
+/** What is stopped while the paths are switched. */
+interface Paused {
+  /** Units of the site that are not in the cluster yet. */
+  readonly units: readonly string[];
+  readonly resources: readonly string[];
+}
+
+interface SharesMemo extends Paused {
+  readonly directory: string;
+  readonly node: string;
+  /** Paths whose copy has been, or is just being, put into its place. */
+  readonly moved: readonly string[];
+}
+
+/**
+ * Adds paths of the site to a management node that runs here, without restarting it: only what writes to them is stopped for the last
+ * copy. On the first node the step "data" has copied them with xCAT's own.
+ */
+export const shares: Step<SharesMemo> = {
+  id: 'shares',
+  name: "the site's paths",
+  title: ({ shares: all, directory }) => `${directory} holds ${all.join(', ')}`,
+  applies: ({ shares: all }) => all.length > 0,
+
+  async check(context) {
+    const { directory, node, newShares, manifest, journal } = context;
+    const problems = await shareProblems(context);
+    if (problems.length > 0) return Finding.impossible(...problems);
+    if (!manifest) return Finding.unneeded("copied with xCAT's data");
+    const memo = journal.entry('shares')?.memo as SharesMemo | undefined;
+    if (newShares.length === 0) {
+      return memo && !journal.isDone('shares')
+        ? Finding.todo('start what an interrupted run has stopped')
+        : Finding.done('shared already');
+    }
+    if (attachedBy(shareddata.name)?.since === undefined) {
+      return Finding.impossible(`${shareddata.name} is not started on ${node}: wait until the management node runs`);
+    }
+    const local = localAmong(directory, newShares);
+    for (const { path, source } of local) {
+      if (memo?.moved.includes(path) || !(await treeThere(directory, source))) continue;
+      return Finding.impossible(`${source} already exists, and may differ from ${path}: move it away`);
+    }
+    const size = await localSize(local);
+    const shortage = await roomProblem(context, size);
+    if (shortage) return Finding.impossible(shortage);
+    const { units, resources } = await toPause(context, local);
+    const paused = [...units, ...resources].join(', ');
+    return Finding.todo(
+      ...(paused ? [`stop ${paused} for the last copy, and start again afterwards`] : []),
+      ...local.map(({ path, source }) => `copy ${path} of ${node} to ${source}, and mount that over it`),
+      `${bytesText(size.bytes)} in ${size.inodes} files; set ${shareddata.name} shares=${context.shares.join(',')}`,
+    );
+  },
+
+  async run(work) {
+    const { context, note, progress, stop, warn } = work;
+    const { directory, node } = context;
+    if (work.memo) await finish(work.memo, warn);
+    const local = localAmong(directory, context.newShares);
+    const incoming = incomingPlace(directory, node);
+    const large = await largePaths(local.map(({ path }) => path));
+    for (const path of large) {
+      await copyAhead(path, incoming, { progress: (text) => progress(`pre-copying ${path}: ${text}`), stop });
+    }
+    const memo: SharesMemo = { directory, node, moved: context.newShares, ...(await toPause(context, local)) };
+    await note(memo);
+    await pause(memo, local, progress);
+    for (const attachment of local) await switchOver(attachment, large.includes(attachment.path), work);
+    await removeIncoming(context.newShares, incoming);
+    await finish(memo, warn);
+    await note({ ...memo, moved: [], units: [], resources: [] });
+  },
+
+  /** A path that is attached has been written to since: it stays shared. */
+  async undo({ memo, warn }) {
+    for (const path of await finish(memo, warn)) warn(`${path} stays shared`);
+  },
+};
+
+/** Those that are not attached: an interrupted run may have attached some. */
+function localAmong(directory: string, paths: readonly string[]): Attachment[] {
+  return shareAttachments(directory, paths).filter((attachment) => attachmentState(attachment) !== 'attached');
+}
+
+/** All units of the site, since they may write at any time, and the resources whose services have files open in the paths. */
+async function toPause(context: SetupContext, local: readonly Attachment[]): Promise<Paused> {
+  if (local.length === 0) return { units: [], resources: [] };
+  const running = await runningSiteUnits(context);
+  const registered = registeredUnits(await queryCib()).filter(({ name }) => running.includes(name));
+  const writers = writersOf(local.map(({ path }) => path));
+  const writes = (units: readonly string[]) => writers.some(({ unit = '' }) => units.includes(unit));
+  const unitsOf = (resource: string) => startedServices.recall(resource)?.services.flatMap(({ units }) => units) ?? [];
+  return {
+    units: running.filter((unit) => !registered.some(({ name }) => name === unit)),
+    resources: [
+      ...registered.map(({ id }) => id),
+      ...startedServices.resources().filter((resource) => writes(unitsOf(resource))),
+      ...(writes(databaseFor(context.database).runningUnits()) ? [db.name] : []),
+    ],
+  };
+}
+
+async function pause(
+  { units, resources }: Paused,
+  local: readonly Attachment[],
+  progress: (text: string) => void,
+): Promise<void> {
+  const paths = local.map(({ path }) => path);
+  await stopUnits(units, progress);
+  if (resources.length > 0) progress(`stopping ${resources.join(', ')}`);
+  await setStopped(resources, true);
+  await pauseLoggers(paths, Deadline.in(limitMs));
+  // A short-lived writer is gone at the second look.
+  const lasting = () => writersOf(paths).filter(({ pid }) => pid !== process.pid);
+  const first = lasting();
+  const writer = first.length > 0 && lasting().find(({ pid }) => first.some((one) => one.pid === pid));
+  if (writer) throw new Error(`${writer.program} (${writer.pid}) still uses ${writer.place}`);
+}
+
+/** Copies a path for the last time, and attaches the copy. */
+async function switchOver(attachment: Attachment, isLarge: boolean, work: Work<SharesMemo>): Promise<void> {
+  const { context, progress, stop, warn } = work;
+  const { directory, node, options } = context;
+  const { path, source } = attachment;
+  const incoming = incomingPlace(directory, node);
+  const copiedAt = Date.now();
+  const copying = { progress: (text: string) => progress(`copying ${path}: ${text}`), stop };
+  await copyAhead(path, incoming, copying, { checksum: options.checksum || !isLarge, isLast: true });
+  await makeParents(path, directory);
+  await moveTree(join(incoming, path), source);
+  await flushStorage(directory);
+  const keepIn = join(recordsDirectory(directory), 'kept', `shares-${new Date().toISOString().replace(/[:.]/g, '-')}`);
+  const attach = () => attachAnother(shareddata.name, attachment, Deadline.in(limitMs));
+  for (const kept of await attachWithLateChanges(attachment, copiedAt, keepIn, attach)) {
+    warn(`a file in ${path} was changed both before and after the switch: its earlier version is kept as ${kept}`);
+  }
+}
+
+/**
+ * Brings the step to an end from wherever it stands. Attached paths are registered and returned, the copies of others are put aside for the
+ * next attempt, and what was stopped is started again.
+ */
+async function finish(
+  { directory, node, moved, units, resources }: SharesMemo,
+  warn: (text: string) => void,
+): Promise<string[]> {
+  try {
+    await endOrphanCopies(directory);
+    const registered = wordsOf(registeredParameters(await queryCib())?.[shareddata.name]?.shares);
+    const attached: string[] = [];
+    for (const attachment of shareAttachments(directory, moved)) {
+      const { path, source } = attachment;
+      if (attachmentState(attachment) === 'attached') {
+        await attachAnother(shareddata.name, attachment, Deadline.in(limitMs));
+        attached.push(path);
+      } else if (!(await isInUse(directory, path, registered)) && (await treeThere(directory, source))) {
+        await moveTree(source, join(incomingPlace(directory, node), path));
+      }
+    }
+    await addToManifest(directory, attached, Deadline.in(limitMs));
+    const added = attached.filter((path) => !registered.includes(path));
+    if (added.length > 0) await setParameter(shareddata.name, 'shares', [...registered, ...added].join(','));
+    return attached;
+  } finally {
+    await resumeLoggers(Deadline.in(limitMs));
+    await setStopped(resources, false);
+    // Where the management node has moved meanwhile, they would work on local data.
+    if (attachedBy(shareddata.name)) await startUnits(units, warn);
+  }
+}
+
+/** Whether the cluster attaches a path, here or on another node. */
+async function isInUse(directory: string, path: string, registered: readonly string[]): Promise<boolean> {
+  return (
+    registered.includes(path) && ((await readManifest(directory, Deadline.in(limitMs)))?.paths.includes(path) ?? false)
+  );
+}

@@ -1,0 +1,28 @@
+import { existsSync, realpathSync, statSync } from 'node:fs';
+import { isBelow } from '../../host/files/paths';
+import { isNetworkMount, mountOf, readMounts } from '../../host/storage/mounts';
+import { pathBehindLinks } from '../../host/storage/storage';
+
+/** A path of this node that is not attached. */
+export interface LocalPath {
+  readonly path: string;
+  readonly kind: 'directory' | 'file' | 'other' | 'absent';
+  /** Where it is when all links on the way are followed. */
+  readonly real: string;
+  /** The type of its file system, where that is on another host. It is not looked at then. */
+  readonly remoteType?: string;
+  /** The mount points at and below it. */
+  readonly mounts: readonly string[];
+}
+
+/** Throws system errors. */
+export function localPath(path: string): LocalPath {
+  const all = readMounts();
+  const mounts = all.map(({ mountPoint }) => mountPoint).filter((mountPoint) => isBelow(mountPoint, [path]));
+  const home = mountOf(all, pathBehindLinks(all, path));
+  if (home && isNetworkMount(home)) return { path, kind: 'other', real: path, remoteType: home.type, mounts };
+  if (!existsSync(path)) return { path, kind: 'absent', real: path, mounts };
+  const stats = statSync(path);
+  const kind = stats.isDirectory() ? 'directory' : stats.isFile() ? 'file' : 'other';
+  return { path, kind, real: realpathSync(path), mounts };
+}

@@ -1,0 +1,38 @@
+import { registeredUnits } from '../../cluster/state/site-units';
+import type { Cib } from '../../host/cluster/cib';
+import { run } from '../../host/programs/run';
+import type { Deadline } from '../../ocf/deadline';
+
+/** A service unit on this node. */
+export interface LocalUnit {
+  readonly name: string;
+  /** The name that systemd knows it by; another one where `name` is an alias. */
+  readonly realName: string;
+  /** systemd can start it: it has a valid unit file, and is not masked. */
+  readonly installed: boolean;
+  readonly enabled: boolean;
+  readonly running: boolean;
+}
+
+/** Asks systemd. */
+export function localUnits(names: readonly string[], deadline: Deadline): Promise<LocalUnit[]> {
+  return Promise.all(
+    names.map(async (name) => {
+      const words = ['show', '--property=Id,LoadState,ActiveState,UnitFileState', `${name}.service`];
+      const { stdout } = await run('systemctl', words, { deadline, timeoutMs: 15_000 });
+      return {
+        name,
+        realName: /^Id=(.+)\.service$/m.exec(stdout)?.[1] ?? name,
+        installed: /^LoadState=loaded$/m.test(stdout),
+        enabled: /^UnitFileState=enabled/m.test(stdout),
+        running: /^ActiveState=(active|activating|reloading)$/m.test(stdout),
+      };
+    }),
+  );
+}
+
+/** The units that were registered with --unit, as they are on this node. */
+export function siteUnitFacts(cib: Cib | undefined, deadline: Deadline): Promise<LocalUnit[]> {
+  const names = (cib ? registeredUnits(cib) : []).map(({ name }) => name);
+  return localUnits(names, deadline);
+}

@@ -1,0 +1,68 @@
+import { absolutePathProblem, isBelow, trimSlash } from '../../host/files/paths';
+import { type DatabaseEngine, standardPaths } from '../../xcat/data/layout';
+import { catalogue } from '../../xcat/services/catalogue';
+import type { LocalPath } from '../facts/local-path';
+
+// Which of a site's own paths may be shared.
+
+const below = (top: string, names: string): string[] => names.split(' ').map((name) => `${top}/${name}`);
+
+/** What each host needs of its own to boot, to let root in and to run the cluster. Nothing in or above these can be shared. */
+const hostPaths: readonly string[] = [
+  ...below('', '.xcatha bin boot dev lib lib32 lib64 proc run sbin sys tmp opt/xcat root/.ssh'),
+  ...below('/usr', 'bin sbin lib lib64 libexec share/xcatha share/pacemaker local/lib/xcatha'),
+  ...below('/etc', 'passwd shadow group gshadow sudoers pam.d security selinux ssh machine-id fstab exports'),
+  ...below('/etc', 'hosts hostname resolv.conf nsswitch.conf network netplan NetworkManager systemd xcatha.conf'),
+  ...below('/etc', 'corosync pacemaker drbd.d lvm default/pacemaker default/sbd'),
+  ...below('/etc/sysconfig', 'network network-scripts pacemaker sbd'),
+  ...below('/var', 'run lock tmp'),
+  ...below('/var/lib', 'corosync pacemaker pcsd xcatha systemd dpkg rpm nfs'),
+  ...below('/var/log', 'cluster corosync pacemaker pcsd journal audit'),
+];
+
+/** What a path is judged against. */
+export interface SharedPlaces {
+  readonly directory: string;
+  readonly database: DatabaseEngine;
+  /** The other paths that are shared, beside xCAT's standard ones. */
+  readonly shares: readonly string[];
+}
+
+/** Why a path cannot be shared, by its name alone; to be read behind the path. */
+export function sharePathProblem(text: string, { directory, database, shares }: SharedPlaces): string | undefined {
+  const malformed = absolutePathProblem(text);
+  if (malformed) return malformed;
+  const path = trimSlash(text);
+  if (path.includes('.xcatha-')) return 'has a name that xcatha uses for its own copies';
+  const overlap = (others: readonly string[], what: string): string | undefined => {
+    if (others.includes(path)) return `is ${what}`;
+    const outer = others.find((other) => isBelow(path, [other]));
+    const inner = others.find((other) => isBelow(other, [path]));
+    if (outer) return `is inside ${outer}, which is ${what}`;
+    return inner && `contains ${inner}, which is ${what}`;
+  };
+  const ofServices = Object.values(catalogue).flatMap(({ data }) => [
+    ...(data?.directories ?? []),
+    ...(data?.files ?? []),
+  ]);
+  return (
+    overlap(hostPaths, 'needed by each host for itself') ??
+    overlap([directory], 'the shared directory') ??
+    overlap([...standardPaths(database), ...ofServices, ...shares], 'shared already')
+  );
+}
+
+/** Why a path cannot be copied from this node and then be covered by the copy; to be read behind the path. */
+export function localPathProblem({ path, kind, real, remoteType }: LocalPath): string | undefined {
+  if (remoteType) return `is on network storage (${remoteType}): mount that on both nodes instead`;
+  if (kind === 'absent') return 'does not exist on this node: create it first, with the right owner';
+  if (real !== path) return `leads to ${real} through a symbolic link: give that path`;
+  return kind === 'other' ? 'is neither a directory nor a regular file' : undefined;
+}
+
+/** A file system that the site has mounted may be shared storage of its own, or too large to copy. */
+export function mountPointProblem({ path, mounts: [mount] }: LocalPath): string | undefined {
+  if (mount === undefined) return undefined;
+  const what = mount === path ? 'is a mount point' : `contains the mount point ${mount}`;
+  return `${what}: unmount it, or share a directory inside it`;
+}

@@ -1,0 +1,94 @@
+import { groupId } from '../../cluster/configuration/model';
+import { vip } from '../../cluster/configuration/resources';
+import { unitResourceId } from '../../cluster/configuration/site-units';
+import { remedy } from '../../cluster/remedy';
+import { type UnitState, unitStates } from '../../cluster/state/site-units';
+import { failedText, isInTransition } from '../../cluster/state/situation';
+import { type Cib, primitives } from '../../host/cluster/cib';
+import { loggerUnits } from '../../host/programs/loggers';
+import type { DatabaseEngine } from '../../xcat/data/layout';
+import { catalogue, serviceNames, unitsOf } from '../../xcat/services/catalogue';
+import { known, NotApplicable } from '../fact';
+import type { Cluster } from '../facts/cluster';
+import type { LocalUnit } from '../facts/site-units';
+import { type Finding, ok, problem, together, warning } from '../finding';
+import { type Check, check, isActive, registeredCluster, theSettings } from '../site';
+import { missingBonds } from './registration';
+
+// The site's own services, which run with the management node (--unit).
+
+/** What each host needs to boot, to let root in and to run the cluster. */
+const hostUnits =
+  /^(xcatha-.*|pacemaker.*|corosync.*|pcsd.*|sbd|dlm|drbd.*|systemd-.*|dbus.*|sshd?|network|networking|NetworkManager|wicked.*|iscsid?|multipathd)$/;
+
+const databaseUnits = { sqlite: undefined, postgresql: /^postgresql/, mariadb: /^(mariadb|mysqld?)$/ } as const;
+
+/** Why the cluster cannot run a unit for the site; to be read behind its name. Without a `cib`, by the name alone. */
+export function unitRefusal(name: string, database: DatabaseEngine, cib?: Cib): string | undefined {
+  if (hostUnits.test(name) || loggerUnits.includes(name)) return 'is needed on each host';
+  const managed = serviceNames.flatMap((service) => [...catalogue[service].candidates(), ...unitsOf(service)]);
+  if (managed.includes(name) || databaseUnits[database]?.test(name)) return 'is managed by xcatha already';
+  if (/^a?tftp(d|d-hpa)?$/.test(name)) return 'would conflict with the TFTP server that xcatd runs';
+  const other = (cib ? primitives(cib) : []).find(({ attributes: { id, class: standard = '', type = '' } }) => {
+    const isService = ['systemd', 'service', 'lsb'].includes(standard);
+    return isService && type.replace(/\.service$/, '') === name && id !== unitResourceId(name);
+  });
+  return other && `is run by the cluster already, as the resource ${other.attributes.id}: delete that first`;
+}
+
+/** What is wrong with the units as the cluster runs them. One that an administrator has stopped is in order. */
+export function unitFindings({ cib, situation }: Pick<Cluster, 'cib' | 'situation'>): Finding[] {
+  const findingOf = ({ id, name, role, disabled, failures }: UnitState): Finding[] => {
+    const advice = remedy`journalctl -u ${name} on that node says why; after the repair: ${{ cleanup: id }}`;
+    const failed = failures.map(failedText).join('; ');
+    const { activeNode } = situation;
+    const isDown = activeNode !== undefined && role !== 'Started' && !disabled && !isInTransition({ role });
+    if (isDown && failed) return [problem(`${name} does not run on ${activeNode}: ${failed}`, advice)];
+    if (isDown)
+      return [warning(`${name} does not run on ${activeNode}`, 'unless it is about to start, see crm_mon -1rf')];
+    return failed ? [warning(failed, advice)] : [];
+  };
+  return unitStates(cib, situation).flatMap(findingOf);
+}
+
+function localFinding({ name, installed, enabled, running }: LocalUnit, isActiveNode: boolean): Finding {
+  if (!installed)
+    return problem(
+      `${name} is not installed on this node, or is masked`,
+      'install it, then run xcatha-setup here again',
+    );
+  if (enabled || (running && !isActiveNode)) {
+    const how = enabled ? 'is enabled at boot' : 'runs outside of the cluster';
+    return problem(`${name} ${how}`, "it would work on this node's local data: run xcatha-setup here again");
+  }
+  return ok(name);
+}
+
+function constraintFinding(cib: Cib, { id }: UnitState): Finding | undefined {
+  const missing = [
+    ...missingBonds(cib, id, groupId).filter((bond) => bond === 'no order'),
+    ...missingBonds(cib, id, vip.name).filter((bond) => bond === 'no colocation'),
+  ];
+  if (missing.length === 0) return undefined;
+  return problem(
+    `${missing.join(' and ')} of ${id} and ${groupId}`,
+    'it may run without its data: run xcatha-setup again',
+  );
+}
+
+export const siteUnitsCheck: Check = check(
+  'site-units',
+  "the site's own units run with the management node only",
+  (look) => {
+    theSettings(look);
+    const cluster = registeredCluster(look);
+    const states = unitStates(cluster.cib, cluster.situation);
+    if (states.length === 0) throw new NotApplicable('none was given with --unit');
+    const isActiveNode = isActive(look);
+    return together(
+      ...known(look.siteUnits).map((unit) => localFinding(unit, isActiveNode)),
+      ...states.map((state) => constraintFinding(cluster.cib, state)),
+      ...unitFindings(cluster),
+    );
+  },
+);
