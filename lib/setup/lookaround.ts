@@ -8,8 +8,9 @@ import { missingReader } from '../database/moving';
 import { provisionFor } from '../database/provisions';
 import { findResource } from '../host/cluster/cib';
 import { arbiterId, hasWatchdog } from '../host/fencing/devices';
+import type { HeldAddress } from '../host/network/addresses';
 import { placeFor } from '../host/network/claim';
-import { isIPv4 } from '../host/network/ipaddress';
+import { isIPv4, sameNetwork } from '../host/network/ipaddress';
 import type { AttachMode } from '../host/storage/attachment';
 import { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
@@ -53,6 +54,7 @@ import { exportsFinding } from '../site/rules/services';
 import { accessFindings, directoryFinding, symlinkFinding } from '../site/rules/storage';
 import { setupQuestions } from '../site/site';
 import { configuredAttachments, standardPaths } from '../xcat/data/layout';
+import type { OwnAddress } from '../xcat/data/manifest';
 import { notInstalled } from '../xcat/installation';
 import { virtualAddressesHere } from '../xcat/vip/state';
 import { databasePassword } from './database-password';
@@ -185,7 +187,7 @@ export async function lookAround(options: SetupOptions, earlier: Journal | undef
   const journal =
     earlier && isBegun ? earlier : Journal.begin({ options, mode, node, set: manifest?.set ?? randomUUID() }, former);
   const { address } = placed;
-  const ownAddresses = placed.ownAddresses.filter((own) => !extraVips.some((one) => one.ip === own.ip));
+  const ownAddresses = ownAddressesOf(placed.held, [address, ...extraVips]);
   const compared = {
     node,
     directory,
@@ -277,15 +279,20 @@ async function examineCluster(site: Site, options: SetupOptions, deadline: Deadl
   };
 }
 
-/** Finds the place of the virtual address on this node, and the addresses that stay with the node. @throws Refusal. */
+/** Finds the place of the virtual address on this node. @throws Refusal. */
 async function placeVip(site: Site, { ip, nic, netmask }: SetupOptions) {
   const link = await site.link(nic);
   const held = known(await site.addresses());
   refuseProblems(linkProblem(link.nic, link.state) ?? placeProblem(ip, link.nic, netmask, held));
-  const ownAddresses = held
-    .filter((other) => other.ip !== ip && other.nic !== 'lo' && !other.secondary && isIPv4(other.ip))
-    .map((other) => ({ nic: other.nic, ip: other.ip, prefix: other.prefix }));
-  return { address: placeFor(ip, link.text, netmask, held), held, ownAddresses };
+  return { address: placeFor(ip, link.text, netmask, held), held };
+}
+
+/** This node's first address in each network. The kernel's primary one may be a former address of the host that becomes virtual. */
+function ownAddressesOf(held: readonly HeldAddress[], virtual: readonly { readonly ip: string }[]): OwnAddress[] {
+  const own = held.filter(({ ip, nic }) => nic !== 'lo' && isIPv4(ip) && !virtual.some((one) => one.ip === ip));
+  const firstBeside = ({ nic, ip, prefix }: HeldAddress) =>
+    own.find((other) => other.nic === nic && other.prefix === prefix && sameNetwork(other.ip, ip, prefix));
+  return own.filter((address) => firstBeside(address) === address).map(({ nic, ip, prefix }) => ({ nic, ip, prefix }));
 }
 
 /** @throws Refusal where the shared directory is missing or unusable; Failure `storage-*`. */
