@@ -127,6 +127,11 @@ async function runInternal([role, ...args]: readonly string[]): Promise<number> 
     await trackClients(stop.signal, (line) => write(1, `${line}\n`));
     return 0;
   }
+  if (role === 'dhcp') {
+    const { correctDhcpConfiguration } = await import('./lib/xcat/dhcp/configuration.js');
+    for (const line of await correctDhcpConfiguration(args[0])) write(1, `${line}\n`);
+    return 0;
+  }
   if (role === 'tidy') return (await import('./lib/cli/tidy.js')).runTidy();
   if (role === 'retry') {
     const { retryFailedResources } = await import('./lib/failover/retry.js');

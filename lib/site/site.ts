@@ -21,6 +21,8 @@ import { attachedSet } from '../xcat/data/attached';
 import { cfglocFile, parseCfgloc } from '../xcat/data/cfgloc';
 import type { DatabaseEngine } from '../xcat/data/layout';
 import { readCopiedBack, localSet as readLocalSet } from '../xcat/data/manifest';
+import { runningDhcp } from '../xcat/dhcp/configuration';
+import { activePlacement } from '../xcat/dhcp/placement';
 import { missingOfXcat } from '../xcat/installation';
 import { bootPlaces, findBootFiles } from '../xcat/references/boot-files';
 import { sshState } from '../xcat/vip/ssh';
@@ -211,6 +213,13 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
       const shared = attachments.map(({ path }) => path);
       return findBootFiles(bootPlaces(known(await tables()), shared), known(await addressing()).exchange, deadline);
     }),
+    /** The interfaces of all nodes; undefined where the virtual address is not started. */
+    placement: ofXcat(async (_, directory) =>
+      directory === undefined ? undefined : activePlacement(seen(await cluster())?.node, directory, deadline),
+    ),
+    dhcp: ofXcat(async (_, directory) =>
+      directory !== undefined && (await role()) === 'active' ? runningDhcp(directory, deadline) : undefined,
+    ),
     outside: ofSetup(async ({ directory }) =>
       outsidePlaces(sitePlaces(known(await tables()).site), { directory, isAttached: true }, deadline),
     ),

@@ -1,8 +1,8 @@
 import { sameNetwork } from '../host/network/ipaddress';
 import { literalPattern, pseudoPathsIn } from '../host/storage/submounts';
-import { wordsOf } from '../ocf/parameters';
 import type { Row } from './client';
 import type { FileOwners, NamedInterfaces, NodeRecord, OwnAddress } from './data/manifest';
+import { nicOf, type Part, partsOf } from './dhcp/interfaces';
 
 type AccountsOfNode = Required<Pick<NodeRecord, 'node' | 'accounts'>>;
 
@@ -109,20 +109,6 @@ function isRemote(name: string): boolean {
   return name.includes('!remote!');
 }
 
-/** A part of such an attribute of the site: `eth0,eth1` for every host, or `mn1|eth0`, `service|bond0` for a node or group. */
-interface Part {
-  readonly whose: string | undefined;
-  readonly names: readonly string[];
-}
-
-function partsOf(text: string): Part[] {
-  return text.split(';').flatMap((part) => {
-    const [first = '', second] = part.split('|');
-    const names = wordsOf(second ?? first);
-    return names.length === 0 ? [] : [{ whose: second === undefined ? undefined : first.trim(), names }];
-  });
-}
-
 /**
  * The interfaces that xCAT's tables name and a node has not: there the DHCP server does not start, or serves nobody, and named listens
  * only to the host itself. The advice is the form with a part for each node. `hostname`: the management node's own name, which is every
@@ -174,11 +160,6 @@ function lackingInterfaces(
     text: `${where} names ${lacking.map(({ name, node }) => `${name}, which has no address on ${node}`).join('; ')}`,
     advice: `chdef -t site '${attribute}=${value}'`,
   };
-}
-
-/** `eth1:noboot` is eth1, to which no kernel is sent for discovery. */
-function nicOf(name: string): string {
-  return name.split(':')[0] ?? name;
 }
 
 function has(addresses: readonly OwnAddress[], name: string): boolean {

@@ -18,7 +18,7 @@ export interface WrongAttribute {
 }
 
 /** What xCAT replaces by the address of the server that a node sees: also of a service node. */
-const facing = '<xcatmaster>';
+export const facing = '<xcatmaster>';
 
 /**
  * Site attributes that do not name the virtual address and should. Other name servers beside it stay, and with site.externaldns, or with
@@ -61,7 +61,7 @@ function exchanged(servers: string, ownAddresses: readonly string[], other: stri
 }
 
 /** Whether an address is in a network of xCAT's table, which writes a mask dotted, or as /24; without one, a network is its address alone. */
-function holds({ net, mask = '' }: Row, address: string): boolean {
+export function holds({ net, mask = '' }: Row, address: string): boolean {
   return net !== undefined && isIPv4(address) && sameNetwork(net, address, prefixLength(mask.replace('/', '')) ?? 32);
 }
 

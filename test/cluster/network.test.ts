@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { setTimeout as setFileTimeout, test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
+import { getLease, namesOnly, renewLease } from './dhcp-client';
 import { allowStrangers, askForAddress, learnLate } from './late';
 import { Observer } from './observer';
 import { Site } from './site';
@@ -55,6 +56,9 @@ test('after a power cut, DNS and DHCP answer while the database recovers', async
   await site.xcat(dead, 'chtab', 'net=10.88.0.0', 'networks.nameservers=<xcatmaster>');
   await allowStrangers(site, dead);
   const late = await learnLate(site, dead);
+  const cn7 = '52:54:00:00:00:17';
+  const leased = await getLease(site, cn7);
+  namesOnly(t, leased, site.lab.vip, 'after makedhcp -n, Kea names the virtual address only');
   await sleep(1000);
   // Holds the server's recovery.
   const hold = "until pkill -STOP -f '^postgres: .*startup'; do :; done";
@@ -76,6 +80,7 @@ test('after a power cut, DNS and DHCP answer while the database recovers', async
     );
   };
   await t.resolves(waitUntil(isNameKnown, 90_000, 'DHCP tells the name of a lease to this DNS'));
+  t.same(await renewLease(site, cn7, leased), leased, 'a renewal is answered');
   t.notOk(await site.client.xcatAnswers(), 'the database is not there yet');
   t.equal(observer.outage('dns', since), 0, 'and DNS has answered all that time');
   await next.run(['pkill', '-CONT', '-f', '^postgres: .*startup']);

@@ -20,6 +20,7 @@ const layers: Readonly<Record<string, Layer>> = {
       'lib/xcat/data/pendingwrites.ts',
       'lib/xcat/comparison/refresh.ts',
       'lib/xcat/services/clients.ts',
+      'lib/xcat/dhcp/configuration.ts',
       'lib/xcat/services/save-state.ts',
       'lib/xcat/vip/ssh.ts',
       'lib/failover/is-active.ts',

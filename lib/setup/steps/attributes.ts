@@ -1,5 +1,6 @@
 import { databaseFor } from '../../database/engines';
 import { isBelow } from '../../host/files/paths';
+import { heldAddresses } from '../../host/network/addresses';
 import { releaseUnits } from '../../host/programs/ownedunits';
 import { unitProcesses } from '../../host/programs/unitprocesses';
 import { Deadline } from '../../ocf/deadline';
@@ -9,6 +10,8 @@ import { startXcatd } from '../../site/local-services';
 import { make } from '../../xcat/client';
 import { attachedSet } from '../../xcat/data/attached';
 import { cfglocFile } from '../../xcat/data/cfgloc';
+import { withoutVirtualAddresses, wrongGateways, wrongInterfaces } from '../../xcat/dhcp/attributes';
+import { forwardsPackets, readPlacement } from '../../xcat/dhcp/placement';
 import { type Addressing, singleHostAddressing } from '../../xcat/references/addressing';
 import {
   bootPlaces,
@@ -130,17 +133,20 @@ async function hostReferences(context: SetupContext): Promise<References> {
   const tables = { ...others, networks: [...networks, ...missingNetworks(networks, extraVips)] };
   const virtual = [{ ...address, hostname }, ...extraVips] as const;
   const addressing = await addressingHere({ virtual, nodes, records, clusterAddresses }, tables, deadline);
-  return referencesIn(tables, addressing, context);
+  const placement = await readPlacement(context, virtual, deadline, context.mode === 'create' ? nodes : []);
+  const ofDhcp = [...wrongInterfaces(tables, placement), ...wrongGateways(tables, placement)];
+  return referencesIn(tables, addressing, ofDhcp, context);
 }
 
 async function referencesIn(
   tables: TableRows,
   addressing: Addressing,
+  ofDhcp: WrongAttribute[],
   { attachments }: SetupContext | RemovalContext,
 ): Promise<References> {
   const shared = attachments.map(({ path }) => path);
   const files = await findBootFiles(bootPlaces(tables, shared), addressing.exchange, Deadline.in(lookMs));
-  return { addressing, tables, changes: corrections(tables, addressing), files, shared };
+  return { addressing, tables, changes: corrections(tables, addressing, ofDhcp), files, shared };
 }
 
 function planOf(found: References): string[] {
@@ -187,7 +193,7 @@ function unsharedExports({ changes, shared, addressing }: References): string[] 
 /** The commands that bring the running DHCP and console servers up to date with changed tables. */
 function regeneration(changes: readonly WrongAttribute[]): string[][] {
   const affects = (service: 'dhcpd' | 'conserver', ...tables: string[]) =>
-    changes.some(({ table }) => tables.includes(table)) &&
+    changes.some(({ table, attribute }) => tables.includes(table) && attribute !== 'mgtifname') &&
     catalogue[service].units().some((unit) => unitProcesses(unit).length > 0);
   return [
     ...(affects('dhcpd', 'site', 'networks') ? [['makedhcp', '-n']] : []),
@@ -242,7 +248,9 @@ export const ownXcat: RemovalStep = {
     const tables = await readServerTables(Deadline.in(lookMs));
     const addressing = await ownAddressing(context, tables);
     if (addressing === undefined) throw new Error(noOwnAddress(context));
-    await correct(await referencesIn(tables, addressing, context), work);
+    const host = { node: context.node, addresses: await heldAddresses(Deadline.in(unitMs)) };
+    const ofDhcp = withoutVirtualAddresses(tables, [context, ...context.extraVips], host, forwardsPackets());
+    await correct(await referencesIn(tables, addressing, ofDhcp, context), work);
     // It was started under the cluster's settings; systemd controls it from now on.
     await releaseUnits(databaseFor(database).runningUnits(), Deadline.in(unitMs));
   },

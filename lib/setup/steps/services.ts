@@ -15,7 +15,14 @@ import {
   updateOwnedUnits,
 } from '../../host/programs/ownedunits';
 import { unitProcesses } from '../../host/programs/unitprocesses';
-import { disableAtBoot, enableAtBoot, isEnabledAtBoot, startUnit, stopUnit } from '../../host/programs/units';
+import {
+  disableAtBoot,
+  enableAtBoot,
+  isEnabledAtBoot,
+  restartUnit,
+  startUnit,
+  stopUnit,
+} from '../../host/programs/units';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { type Log, noLog } from '../../ocf/log';
@@ -23,6 +30,7 @@ import { bootUnits, idleUnits, runningServices, stopServices } from '../../site/
 import { knownProgress } from '../../site/removal-progress';
 import { readSite, type Site } from '../../xcat/client';
 import { localSet } from '../../xcat/data/manifest';
+import { runningDhcp } from '../../xcat/dhcp/configuration';
 import { keepNames } from '../../xcat/rolestate/rolenames';
 import { roleStateIn } from '../../xcat/rolestate/rolestate';
 import { keepRootKeys } from '../../xcat/rolestate/rootkeys';
@@ -77,13 +85,15 @@ export const services: Step<ServicesMemo> = {
     const enabled = await enabledAmong(bootUnits(context.database));
     const keeps = isToKeep(context);
     const isOutdated = hasOutdatedDropIns();
-    if (running.length === 0 && enabled.length === 0 && !keeps && !isOutdated)
+    const dhcp = await dhcpToRestart(context);
+    if (running.length === 0 && enabled.length === 0 && !keeps && !isOutdated && !dhcp)
       return Finding.done(bootUnits(context.database).join(', '));
     return Finding.todo(
       ...[...running].reverse().map((unit) => `systemctl stop ${unit}`),
       ...enabled.map((unit) => `systemctl disable ${unit}`),
       ...(keeps ? ["back up this node's DNS, DHCP and console configuration"] : []),
       ...(isOutdated ? ['update the systemd drop-ins of an earlier release'] : []),
+      ...(dhcp ? [`systemctl restart ${dhcp}, so that DHCP hands out the virtual addresses`] : []),
     );
   },
 
@@ -100,6 +110,8 @@ export const services: Step<ServicesMemo> = {
     // Now and at each boot: a reload of systemd would slow down a takeover.
     await takeOverUnits(roleOwnedUnits(), Deadline.in(limitMs));
     await updateOwnedUnits(Deadline.in(limitMs));
+    const dhcp = await dhcpToRestart(context);
+    if (dhcp) await restartUnit(dhcp, Deadline.in(limitMs));
     const disabled = await disableAtBoot(bootUnits(context.database), Deadline.in(limitMs));
     progress(`disabled at boot: ${disabled.join(', ') || 'none was enabled'}`);
     const still = await enabledAmong(bootUnits(context.database));
@@ -117,6 +129,12 @@ export const services: Step<ServicesMemo> = {
     for (const unit of running) await startUnit(unit, Deadline.in(limitMs));
   },
 };
+
+/** The unit of a DHCP server that an earlier release has started, and that still names this node's own address. */
+async function dhcpToRestart(context: SetupContext): Promise<string | undefined> {
+  const dhcp = isActiveHere(context) ? await runningDhcp(context.directory, Deadline.in(limitMs)) : undefined;
+  return dhcp?.faults.length ? dhcp.unit : undefined;
+}
 
 /** Before the node can be the management node: later, these files are what xCAT's commands have made of them. */
 function isToKeep({ set }: SetupContext): boolean {

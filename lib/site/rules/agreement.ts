@@ -212,7 +212,7 @@ export function clockProblems(records: readonly NodeRecord[], now: number): Find
 
 /**
  * What the shared data needs to be the same on all nodes, and is not on this one. The management node still runs, except for
- * DHCP; xCAT's tables can only be changed while xcatd runs.
+ * DNS; xCAT's tables can only be changed while xcatd runs.
  */
 export function differenceWarnings(context: {
   origin: Origin | undefined;
@@ -237,7 +237,8 @@ export function differenceWarnings(context: {
     origin.interfaces,
     [...addressesOf, { node, addresses: ownAddresses }],
     hostname,
-  );
+    // The first start corrects the interfaces of DHCP.
+  ).filter(({ source }) => source === 'site.dnsinterfaces');
   return [
     ...accountDifferences(origin.owners, [...accountsOf, { node, accounts }], directory).map((one) =>
       warning(one.text, one.advice),

@@ -9,6 +9,7 @@ import type { Versions } from '../facts/versions';
 import { type Finding, listText, ok, problem, together, warning } from '../finding';
 import { type Check, check, type Look, requireActive, theCluster, theSettings, theStorage } from '../site';
 import { versionProblems } from './agreement';
+import { interfaceFindings } from './dhcp';
 
 /** Compares what the nodes have recorded of themselves on the shared directory. */
 export const nodeChecks: readonly Check[] = [
@@ -87,10 +88,12 @@ export const nodeChecks: readonly Check[] = [
     const nodes = ofAllNodes(look, ({ addresses }) => addresses && { addresses }, { addresses: own });
     const named = namedInterfaces(site, networks);
     const different = interfaceDifferences(named, nodes, hostname);
-    if (different.length === 0) return ok(named.dhcp || named.networks.join(', ') || 'none is named');
+    // A name that a node lacks is the cause of whatever else is wrong with DHCP.
+    const rest = different.some(({ source }) => source === 'site.dhcpinterfaces') ? [] : interfaceFindings(look);
+    if (different.length + rest.length === 0) return ok(named.dhcp || named.networks.join(', ') || 'none is named');
     // Of the networks' interfaces only Kea makes use.
     const judge = ({ source }: Difference) => (source === 'networks.mgtifname' ? warning : problem);
-    return together(...different.map((one) => judge(one)(one.text, one.advice)));
+    return together(...different.map((one) => judge(one)(one.text, one.advice)), ...rest);
   }),
 ];
 

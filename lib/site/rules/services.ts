@@ -2,6 +2,7 @@ import { packagesText } from '../../xcat/services/expected';
 import { known, NotApplicable } from '../fact';
 import { type Finding, listText, ok, problem, warning } from '../finding';
 import { type Check, check, isActive, theSettings, theStorage } from '../site';
+import { dhcpFinding } from './dhcp';
 import { siteUnitsCheck } from './site-units';
 
 /** The services of the management node: the cluster's alone to start and stop. */
@@ -43,6 +44,7 @@ export const serviceChecks: readonly Check[] = [
     );
   }),
   siteUnitsCheck,
+  check('dhcp-addresses', 'DHCP hands out virtual addresses only', dhcpFinding),
   check('exports-fsid', 'NFS exports of the shared data have a file system id', (look) => {
     theSettings(look);
     const without = known(look.exportsWithoutFsid);

@@ -14,12 +14,16 @@ export async function readServerTables(deadline: Deadline): Promise<TableRows> {
   return Object.fromEntries(await Promise.all([...serverTables, 'nodelist', 'hosts'].map(read)));
 }
 
-/** The attributes that must change so that compute nodes use only the addresses of `addressing`. The site table comes first. */
-export function corrections(tables: TableRows, addressing: Addressing): WrongAttribute[] {
+/**
+ * The attributes that must change so that compute nodes use only the addresses of `addressing`. The site table comes first. `first`: changes
+ * that the rules start from.
+ */
+export function corrections(tables: TableRows, addressing: Addressing, first: WrongAttribute[] = []): WrongAttribute[] {
   const { master, exchange, stranded } = addressing;
   const single = [...exchange.keys(), ...stranded];
   // Each rule sees what those before it have changed.
   const rules: ((now: TableRows) => WrongAttribute[])[] = [
+    () => first,
     (now) => exchangedAttributes(now, exchange),
     ({ site = [], noderes = [], networks = [] }) => [
       ...wrongSiteAttributes(site, noderes, master, single),

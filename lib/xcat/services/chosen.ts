@@ -181,12 +181,13 @@ export function ownedUnitNames(services: readonly Chosen[]): string[] {
  */
 function settingsFor(unit: string): string[] {
   const name = serviceNames.find((each) => unitsOf(each).includes(unit));
-  const { supervisor, settings, data, stopsAtOnce }: Partial<Service> = name ? catalogue[name] : {};
+  const { supervisor, settings, hooks, data, stopsAtOnce }: Partial<Service> = name ? catalogue[name] : {};
   return [
     // Also after SIGTERM, which is no failure to systemd.
     ...(supervisor === 'systemd' ? ['Restart=always', 'RestartSec=1s'] : []),
     ...(data && data.directories.length > 0 ? ['ExecStop='] : []),
     ...(stopsAtOnce ? ['ExecStop=', 'KillSignal=SIGTERM'] : []),
     ...(settings?.[unit] ?? []),
+    ...(hooks?.(unit) ?? []),
   ];
 }

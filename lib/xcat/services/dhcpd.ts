@@ -1,4 +1,5 @@
 import { talk } from '../../host/network/talk';
+import { selfCommand } from '../../host/programs/self';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import type { Site } from '../client';
@@ -31,6 +32,7 @@ export const dhcpd: Service = {
   udp: [67],
   // Of Debian's, a script of System V, systemd would not notice the end.
   settings: { 'isc-dhcp-server': ['PIDFile=/run/dhcpd.pid', 'RemainAfterExit=no'] },
+  hooks: correctionHooks,
   data: {
     directories: ['/etc/dhcp', '/var/lib/dhcp', '/var/lib/dhcpd', ...kea.directories],
     // ISC dhcpd flushes its leases itself.
@@ -51,6 +53,19 @@ export const dhcpd: Service = {
   beside: kea.beside,
   ask: silence,
 };
+
+/** makedhcp restarts ISC dhcpd and reloads Kea. Before either reads its configuration, the virtual addresses are put into it. */
+function correctionHooks(unit: string): string[] {
+  const correct = (backend: DhcpBackend) => {
+    const words = selfCommand(['dhcp', backend]).map((word) => JSON.stringify(word).replace(/[%$]/g, '$&$&'));
+    // -: the server starts even if this fails. +: as root. Through env: under SELinux, systemd may not execute a file in a library directory.
+    return `-+/usr/bin/env ${words.join(' ')}`;
+  };
+  if (unitNames(iscUnit).includes(unit)) return [`ExecStartPre=${correct('isc')}`];
+  if (!unitNames(kea.server).includes(unit)) return [];
+  const reload = ['', correct('kea'), '/bin/kill -HUP $MAINPID'];
+  return [`ExecStartPre=${correct('kea')}`, ...reload.map((command) => `ExecReload=${command}`)];
+}
 
 /** The units of a DHCP server that this node has, the one that serves IPv4 first; none when that one is not installed. */
 export function dhcpUnits(backend: DhcpBackend): string[] {

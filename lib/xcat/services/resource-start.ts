@@ -6,6 +6,7 @@ import type { ActionContext } from '../../ocf/agent';
 import { inTime } from '../../ocf/deadline';
 import { Failure, messageOf } from '../../ocf/failure';
 import { readSite, type Site, unknownSite } from '../client';
+import { adoptInterfaces } from '../dhcp/takeover';
 import { restoreNames } from '../rolestate/rolenames';
 import { openRoleState, type RoleState, restore } from '../rolestate/rolestate';
 import { restoreRootKeys } from '../rolestate/rootkeys';
@@ -151,6 +152,12 @@ export async function generateMissingConfig(startup: Startup): Promise<void> {
     return startAll(own, { ...startup, options: { ...options, regenerate: 'never' } });
   }
   const { services = [] } = running.recall(instance) ?? {};
+  if (roleState) {
+    const regeneratesDhcp = running.all().some((resource) => resource.unmade?.includes('dhcpd'));
+    await adoptInterfaces(roleState, regeneratesDhcp, context).catch((error: unknown) =>
+      log.warning(`xCAT's tables may not name this node's interfaces: ${messageOf(error)}`),
+    );
+  }
   const made = await makeConfigurations(site, roleState, retry);
   for (const [name, problem] of made) {
     if (problem === undefined) continue;

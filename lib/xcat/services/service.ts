@@ -37,6 +37,8 @@ export interface Service {
   readonly inKernel?: boolean;
   /** Lines for the unit's [Service] section while the cluster owns it, by unit name. */
   readonly settings?: Readonly<Record<string, readonly string[]>>;
+  /** More such lines, which run xcatha itself: unlike `settings`, they do not stay after a removal. */
+  readonly hooks?: (unit: string) => readonly string[];
   /** While the cluster owns its unit, a stop does not wait for its clients. */
   readonly stopsAtOnce?: boolean;
   /** A DHCP offer sends nodes to it: it starts before the DHCP server and stops after it. It has no `data`. */

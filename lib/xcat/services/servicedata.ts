@@ -1,10 +1,12 @@
 import { chownSync, existsSync, mkdirSync } from 'node:fs';
+import { networkInterfaces } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type Accounts, localAccounts } from '../../host/accounts';
 import { endOfLinks, replaceFile } from '../../host/files/atomicfile';
 import { readLocalFile } from '../../host/files/localfile';
 import { isBelow } from '../../host/files/paths';
-import { interfaceNames } from '../../host/network/interfaces';
+import { interfaceNames, splitAlias } from '../../host/network/interfaces';
+import { sameNetwork } from '../../host/network/ipaddress';
 import { errorLine } from '../../host/programs/error-line';
 import { type Attachment, attach, attachmentState, detach, located } from '../../host/storage/attachment';
 import { copyIn } from '../../host/storage/replacement';
@@ -13,7 +15,7 @@ import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import { attachmentsOf, recordsDirectory } from '../data/layout';
-import { readShared, storageLimitMs } from '../data/manifest';
+import { type OwnAddress, readShared, storageLimitMs } from '../data/manifest';
 import type { RoleState } from '../rolestate/rolestate';
 import { readSavedSite } from '../rolestate/saved-site';
 import { catalogue, type ServiceName, serviceNames } from './catalogue';
@@ -31,6 +33,8 @@ interface Note {
   readonly madeFor?: string;
   /** The interfaces that the configuration names. */
   readonly interfaces?: readonly string[];
+  /** Their addresses on that node: on another one, the same name may face another network. */
+  readonly addresses?: readonly OwnAddress[];
   /** The numbers that the files in the directories belong to. */
   readonly accounts?: Accounts;
   /** The texts of single files, by path. */
@@ -128,7 +132,9 @@ async function restoreOne(
   }
   await Promise.all(places.map((place) => attach(place, 'bind', deadline)));
   const nics = interfaceNames();
-  const isForHere = note.madeFor === sortOf(service) && (note.interfaces ?? []).every((name) => nics.includes(name));
+  const hasInterfaces =
+    (note.interfaces ?? []).every((name) => nics.includes(name)) && !note.addresses?.some(isOnOtherNic);
+  const isForHere = note.madeFor === sortOf(service) && hasInterfaces;
   const fits = making === undefined || isForHere;
   const { namesNode = [], directories, serversIn } = data;
   const servers = namesNode.length > 0 ? await formerServers() : new Map();
@@ -228,7 +234,8 @@ export async function noteMade(service: Chosen, roleState: RoleState): Promise<v
   const words = new Set(texts.flatMap((text) => text?.split(/[\s",;{}]+/) ?? []));
   const note = await readNote(roleState, service.name);
   const interfaces = interfaceNames().filter((name) => words.has(name));
-  const made = { madeFor: sortOf(service), interfaces, accounts: accountsOf(data), files: filesOf(data) };
+  const addresses = addressesHere().filter(({ nic }) => interfaces.includes(nic));
+  const made = { madeFor: sortOf(service), interfaces, addresses, accounts: accountsOf(data), files: filesOf(data) };
   await writeNote(roleState, service.name, note, { ...note, ...made });
 }
 
@@ -280,6 +287,20 @@ export async function detachServiceData(
 /** What sort of node a configuration is for: another program or distribution has its own. */
 function sortOf({ name, units }: Chosen): string {
   return [units[0], here(catalogue[name].data?.directories)[0]].join(' ');
+}
+
+function addressesHere(): OwnAddress[] {
+  return Object.entries(networkInterfaces()).flatMap(([name, infos = []]) =>
+    infos
+      .filter(({ family, internal }) => family === 'IPv4' && !internal)
+      .map(({ address, cidr }) => ({ nic: splitAlias(name).nic, ip: address, prefix: Number(cidr?.split('/')[1]) })),
+  );
+}
+
+/** Whether this node is in the network of another node's address, but not through an interface of the same name. */
+function isOnOtherNic({ nic, ip, prefix }: OwnAddress): boolean {
+  const facing = addressesHere().filter((own) => sameNetwork(own.ip, ip, prefix));
+  return facing.length > 0 && !facing.some((own) => own.nic === nic);
 }
 
 function here(paths: readonly string[] = []): string[] {

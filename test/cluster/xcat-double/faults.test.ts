@@ -153,12 +153,14 @@ test('site.master is an address that is not here', async (t) => {
   t.equal((await node.exec(['pgrep', '-f', '^xcatd SSL: makedns'])).code, 1, 'a lost client takes its command with it');
 });
 
-test('with the address here, everything points to it', async (t) => {
+test('with the address here, what names it works', async (t) => {
   await node.run(['ip', 'address', 'add', `${lab.vip}/24`, 'dev', 'eth0', 'label', 'eth0:0']);
   t.match(await xcat(node, ['makedns', '-n']), { code: 0, stdout: /DNS setup is completed\n$/ });
   t.equal(await node.run(['dig', '+short', `@${lab.vip}`, 'xcatmn.xl.test']), `${lab.vip}\n`);
   await xcat(node, ['makedhcp', '-n']);
-  t.match(await node.readFile('/etc/dhcp/dhcpd.conf'), `next-server  ${lab.vip};`);
+  const dhcp = await node.readFile('/etc/dhcp/dhcpd.conf');
+  t.match(dhcp, `domain-name-servers  ${lab.vip};`);
+  t.match(dhcp, 'next-server  10.88.0.1;', 'site.master does not count');
   t.equal((await xcat(node, ['makeconservercf'])).code, 0);
 });
 

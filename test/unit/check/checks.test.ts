@@ -27,6 +27,7 @@ const skippedOnPassive = [
     'database-durable',
   ],
   ...['database-version', 'xcatd-answers', 'tables-address', 'boot-files', 'site-domain', 'policy-trust', 'site-units'],
+  'dhcp-addresses',
 ];
 
 function idsOf(results: ReturnType<typeof checked>, ...wanted: Severity[]): string[] {

@@ -195,12 +195,29 @@ export async function goodLook(changes: Partial<Look> = {}, edits: Edits = {}): 
           { key: 'nameservers', value: '10.88.0.100' },
           { key: 'domain', value: 'xl.test' },
         ],
-        networks: [{ netname: 'net', net: '10.88.0.0', mask: '255.255.255.0', tftpserver: '10.88.0.100' }],
+        networks: [
+          { netname: 'net', net: '10.88.0.0', mask: '255.255.255.0', tftpserver: '10.88.0.100', mgtifname: 'eth0:0' },
+        ],
         noderes: [{ node: 'all', xcatmaster: '10.88.0.100' }],
         hosts: [{ node: 'cn1', ip: '10.88.0.11' }],
         policy: ['mn1', 'mn2', 'xcatmn'].map((name) => ({ name, rule: 'trusted' })),
       },
     },
+    placement: {
+      known: {
+        hosts: [
+          { node: 'mn2', addresses: [own] },
+          { node: 'mn1', addresses: [{ ...own, ip: '10.88.0.1' }] },
+        ],
+        virtual: [vip],
+        hostname: 'xcatmn',
+        probed: 'eth0:0',
+        bridges: [],
+        forwards: true,
+        backends: { isc: 'isc', kea: 'kea', auto: 'isc' },
+      },
+    },
+    dhcp: { known: { unit: 'dhcpd', faults: [] } },
     certificates: {
       known: ['/etc/xcat/cert/server-cert.pem', '/etc/xcat/cert/ca.pem', '/root/.xcat/client-cred.pem'].map((file) => ({
         file,

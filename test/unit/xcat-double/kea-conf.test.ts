@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { servedSubnets } from '../../xcat-double/services/dhcp-networks';
+import { guessedInterfaces, namedInterfaces, servedSubnets } from '../../xcat-double/services/dhcp-networks';
 import { findReservation, keaConfiguration, withoutHosts, withReservations } from '../../xcat-double/services/kea-conf';
 
 const networks = [
@@ -10,17 +10,31 @@ const addresses = [
   { interface: 'eth0', address: '10.88.0.1' },
   { interface: 'eth0', address: '10.88.0.100' },
 ];
-const subnets = servedSubnets(networks, '10.88.0.100', addresses);
+const node = { addresses, forwards: true };
+const site = new Map(['master', 'nameservers'].map((key) => [key, '10.88.0.100']));
+const subnets = servedSubnets(networks, site, ['eth0'], node);
 const empty = keaConfiguration({ domain: 'xl.test', leaseTime: '43200', timezone: 'Universal', subnets });
 const cn1 = { hostname: 'cn1', 'hw-address': '52:54:00:00:00:11', 'ip-address': '10.88.0.11' };
 
-test('a network is served where this node has an address, and faced by site.master if that is here', async (t) => {
-  t.match(subnets, [{ network: { net: '10.88.0.0' }, facing: { address: '10.88.0.100' } }]);
+test("a network is served on the given interfaces, by the node's first address wherever the tables name no other", async (t) => {
+  t.match(subnets, [{ network: { net: '10.88.0.0' }, nextServer: '10.88.0.1', nameServers: '10.88.0.100' }]);
   t.equal(subnets.length, 1, 'the other one is no network of this node');
-  t.match(servedSubnets(networks, '10.88.0.200', addresses), [{ facing: { address: '10.88.0.1' } }]);
+  t.same(servedSubnets(networks, site, ['eth1'], node), []);
+  const routed = [{ ...networks[0], gateway: '<xcatmaster>', tftpserver: '10.88.0.100' }];
+  t.match(servedSubnets(routed, site, ['eth0'], node), [{ gateway: '10.88.0.1', nextServer: '10.88.0.100' }]);
+  t.equal(servedSubnets(routed, site, ['eth0'], { ...node, forwards: false })[0]?.gateway, '');
 });
 
-test('a new configuration: the subnet with its pool, everything but the time service is at the facing address, no hosts', async (t) => {
+test('interfaces are named for all hosts or for some, or else guessed', async (t) => {
+  const isHere = async (host: string) => host === 'mn1';
+  t.same(await namedInterfaces('mn2|br1;sn1,mn1|br0:noboot;eth3', isHere), ['br0', 'eth3']);
+  const names = ['br0', 'bond0', 'ens3', 'prov'];
+  const host = { forwards: false, addresses: names.map((name) => ({ interface: name, address: '10.88.0.1' })) };
+  t.same(guessedInterfaces('isc', [], host), ['bond0', 'ens3']);
+  t.same(guessedInterfaces('kea', [{ mgtifname: 'br0' }, { mgtifname: 'ens3:0' }], host), ['br0']);
+});
+
+test('a new configuration: the subnet with its pool and servers, no hosts', async (t) => {
   t.match(empty.Dhcp4, {
     'interfaces-config': { interfaces: ['eth0'] },
     'valid-lifetime': 43200,
@@ -28,7 +42,7 @@ test('a new configuration: the subnet with its pool, everything but the time ser
       {
         id: 1,
         subnet: '10.88.0.0/24',
-        'next-server': '10.88.0.100',
+        'next-server': '10.88.0.1',
         pools: [{ pool: '10.88.0.150 - 10.88.0.170' }],
         reservations: [],
       },

@@ -1,9 +1,9 @@
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { siteValue, siteValues } from '../database/site';
 import { chooseBackend } from '../services/dhcp-backend';
 import { iscServer } from '../services/dhcp-isc';
 import { keaServer } from '../services/dhcp-kea';
-import { hasForeignGateway, servedSubnets } from '../services/dhcp-networks';
+import { guessedInterfaces, hasForeignGateway, namedInterfaces, servedSubnets } from '../services/dhcp-networks';
 import type { DhcpHost, DhcpServer } from '../services/dhcp-server';
 import { sharedSecret } from '../services/omapi-key';
 import { localAddresses, resolve } from '../system/addresses';
@@ -28,7 +28,7 @@ export async function makeDhcp(context: Context): Promise<void> {
   const backend = chooseBackend(site.get('dhcpbackend') ?? '', readOsRelease(), isInstalled);
   const secret = await sharedSecret(context.database);
   const server = backend === 'kea' ? keaServer(secret) : iscServer(secret);
-  if (context.args.includes('-n')) return makeConfiguration(context, site, server);
+  if (context.args.includes('-n')) return makeConfiguration(context, site, backend, server);
   try {
     await manageHosts(context, server);
   } catch (error) {
@@ -40,9 +40,23 @@ export async function makeDhcp(context: Context): Promise<void> {
 async function makeConfiguration(
   { database, output }: Context,
   site: ReadonlyMap<string, string>,
+  backend: 'isc' | 'kea',
   server: DhcpServer,
 ): Promise<void> {
-  const subnets = servedSubnets(await database.rows('networks'), site.get('master') ?? '', localAddresses());
+  const networks = await database.rows('networks');
+  const forwards = readFileSync('/proc/sys/net/ipv4/ip_forward', 'utf8').trim() === '1';
+  const node = { addresses: localAddresses(), forwards };
+  const isHere = async (host: string) => {
+    const ip = await resolve(host);
+    return node.addresses.some(({ address }) => address === ip);
+  };
+  const named = await namedInterfaces(site.get('dhcpinterfaces') ?? '', isHere);
+  const interfaces = named.length > 0 ? named : guessedInterfaces(backend, networks, node);
+  if (backend === 'kea' && interfaces.length === 0) {
+    const advice = 'Set site.dhcpinterfaces to the intended provisioning interface.';
+    throw new Error(`Unable to infer local Kea DHCP interfaces. ${advice}`);
+  }
+  const subnets = servedSubnets(networks, site, interfaces, node);
   for (const { network } of subnets) {
     if (network.dynamicrange) continue;
     const advice = 'If hardware discovery is being used, a dynamic range is required.';

@@ -24,7 +24,7 @@ export function iscServer(secret: string): DhcpServer {
     async configure(setup, output) {
       setAside(CONFIGURATION, output);
       writeFileSync(CONFIGURATION, dhcpdConf(setup, secret), { mode: 0o644 });
-      setInterfaces([...new Set(setup.subnets.map(({ facing }) => facing.interface))]);
+      setInterfaces([...new Set(setup.subnets.map((subnet) => subnet.interface))]);
       await pause(REST_OF_NEW);
       if (!(await systemctl('restart', unit))) throw new Error('Failed to start dhcpd.');
     },

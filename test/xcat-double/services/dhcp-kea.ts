@@ -67,7 +67,8 @@ export function keaServer(secret: string): DhcpServer {
 async function serve(part: Part): Promise<void> {
   const unit = unitOf(part);
   if (!(await systemctl('enable', unit))) throw new Error(`Failed to enable ${unit}.`);
-  if ((await isActive(unit)) && (await (part === 'kea-dhcp4' ? reload() : systemctl('reload', unit)))) return;
+  if ((await isActive(unit)) && ((await systemctl('reload', unit)) || (part === 'kea-dhcp4' && (await reload()))))
+    return;
   await systemctl('reset-failed', unit);
   if (!(await systemctl('restart', unit))) throw new Error(`Failed to restart ${unit}.`);
 }

@@ -34,11 +34,11 @@ function sharedNetwork(nic: string, subnets: readonly Subnet[], setup: DhcpSetup
   return `shared-network ${nic} {\n${subnets.map((subnet) => subnetStatement(subnet, setup)).join('')}} # ${nic} nic_end\n`;
 }
 
-function subnetStatement({ network, facing, first }: Subnet, { domain, leaseTime }: DhcpSetup): string {
-  const { net = '', mask = '', gateway = '', dynamicrange = '', mtu = '' } = network;
-  const me = facing.address;
+function subnetStatement(subnet: Subnet, { domain, leaseTime }: DhcpSetup): string {
+  const { network, nextServer: me, gateway, nameServers, timeServers, logServers } = subnet;
+  const { net = '', mask = '', dynamicrange = '', mtu = '' } = network;
   const optional = [
-    /^[\d.]+$/.test(gateway) && `option routers  ${gateway};`,
+    gateway && `option routers  ${gateway};`,
     mtu && `option interface-mtu ${mtu};`,
     ...dynamicrange.split(';').map((range) => range && `range dynamic-bootp ${range.split(/[-,]/).join(' ')};`),
   ].filter(Boolean);
@@ -49,13 +49,13 @@ function subnetStatement({ network, facing, first }: Subnet, { domain, leaseTime
     min-lease-time ${leaseTime};
     default-lease-time ${leaseTime};
     next-server  ${me};
-    option log-servers ${first};
-    option ntp-servers ${first};
+    option log-servers ${logServers};
+    option ntp-servers ${timeServers};
     option domain-name "${domain}";
-    option domain-name-servers  ${me};
+    option domain-name-servers  ${nameServers};
 ${optional.map((line) => `    ${line}\n`).join('')}    option domain-search  "${domain}";
     option cumulus-provision-url "http://${me}/install/postscripts/cumulusztp";
-${zones.map((zone) => `    zone ${zone} {\n       primary ${me}; key ${KEY_NAME}; \n    }\n`).join('')}\
+${zones.map((zone) => `    zone ${zone} {\n       primary ${nameServers.split(',')[0]}; key ${KEY_NAME}; \n    }\n`).join('')}\
     if option user-class-identifier = "xNBA" and option client-architecture = 00:00 {
         filename = "http://${me}/tftpboot/xcat/xnba/nets/${net}_${prefixLength(mask)}";
     } else if option client-architecture = 00:07 {
@@ -72,7 +72,7 @@ function byInterface(subnets: readonly Subnet[]): Map<string, Subnet[]> {
   for (const subnet of subnets.toSorted(
     (one, other) => toNumber(one.network.net ?? '') - toNumber(other.network.net ?? ''),
   )) {
-    const nic = subnet.facing.interface;
+    const nic = subnet.interface;
     groups.set(nic, [...(groups.get(nic) ?? []), subnet]);
   }
   return groups;

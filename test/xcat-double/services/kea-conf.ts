@@ -26,7 +26,7 @@ interface KeaSubnet {
 export function keaConfiguration({ domain, leaseTime, subnets }: DhcpSetup): KeaConfiguration {
   return {
     Dhcp4: {
-      'interfaces-config': { interfaces: [...new Set(subnets.map(({ facing }) => facing.interface))] },
+      'interfaces-config': { interfaces: [...new Set(subnets.map((subnet) => subnet.interface))] },
       'control-socket': { 'socket-type': 'unix', 'socket-name': CONTROL_SOCKET },
       'lease-database': { type: 'memfile', name: '/var/lib/kea/kea-leases4.csv' },
       'valid-lifetime': Number(leaseTime),
@@ -43,29 +43,30 @@ export function keaConfiguration({ domain, leaseTime, subnets }: DhcpSetup): Kea
 
 /** The configuration of kea-dhcp-ddns, which enters the names of leases at the name server of the first network. */
 export function ddnsConfiguration({ domain, subnets }: DhcpSetup, key: { readonly name: string }): object {
-  const domains = subnets.slice(0, 1).map(({ network, facing, first }) => ({
+  const domains = subnets.slice(0, 1).map(({ nameServers }) => ({
     name: `${domain}.`,
     'key-name': key.name,
-    'dns-servers': [{ 'ip-address': network.nameservers === '<xcatmaster>' ? first : facing.address }],
+    'dns-servers': [{ 'ip-address': nameServers.split(',')[0] }],
   }));
   return { DhcpDdns: { 'tsig-keys': [key], 'forward-ddns': { 'ddns-domains': domains } } };
 }
 
-function keaSubnet({ network, facing, first }: Subnet, id: number, domain: string): KeaSubnet {
-  const { net = '', mask = '', gateway = '', dynamicrange = '' } = network;
+function keaSubnet(subnet: Subnet, id: number, domain: string): KeaSubnet {
+  const { network, nextServer, gateway, nameServers, timeServers, logServers } = subnet;
+  const { net = '', mask = '', dynamicrange = '' } = network;
   const options: Record<string, string> = {
-    ...(/^[\d.]+$/.test(gateway) && { routers: gateway }),
+    ...(gateway && { routers: gateway }),
     'domain-name': domain,
     'domain-search': domain,
-    'domain-name-servers': facing.address,
-    'log-servers': first,
-    'ntp-servers': first,
+    'domain-name-servers': nameServers,
+    'log-servers': logServers,
+    'ntp-servers': timeServers,
   };
   return {
     id,
     subnet: `${net}/${prefixLength(mask)}`,
-    interface: facing.interface,
-    'next-server': facing.address,
+    interface: subnet.interface,
+    'next-server': nextServer,
     'boot-file-name': 'xcat/xnba.kpxe',
     'option-data': Object.entries(options).map(([name, data]) => ({ name, data })),
     pools: dynamicrange

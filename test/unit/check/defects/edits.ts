@@ -31,6 +31,11 @@ export const site = (changes: Record<string, string>) => (good: Look) => {
   const kept = rows.filter(({ key }) => changes[key ?? ''] === undefined);
   return tables({ site: [...kept, ...Object.entries(changes).map(([key, value]) => ({ key, value }))] })(good);
 };
+/** Changes the provisioning network. */
+export const provisioning = (changes: Record<string, string>) => (good: Look) => {
+  const [row] = 'known' in good.tables ? good.tables.known.networks : [];
+  return tables({ networks: [{ ...row, ...changes }] })(good);
+};
 export const inCib = (pattern: RegExp | string, text: string): Edits => ({ cib: (cib) => cib.replace(pattern, text) });
 export const inMon = (pattern: RegExp | string, text: string): Edits => ({ mon: (mon) => mon.replace(pattern, text) });
 export const constraint = (text: string) => inCib('</constraints>', `${text}</constraints>`);

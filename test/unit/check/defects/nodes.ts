@@ -1,5 +1,5 @@
 import { record } from '../samples';
-import { constraint, type Defect, names, site, storage, tables } from './edits';
+import { constraint, type Defect, names, provisioning, site, storage, tables } from './edits';
 
 /** The other node's interface has another name. */
 const strangers = [record('mn1', { addresses: [{ nic: 'ens3', ip: '10.88.0.1', prefix: 24 }] }), record('mn2')];
@@ -81,5 +81,17 @@ export const nodesDefects: readonly Defect[] = [
       ...tables({ networks: [{ netname: 'n', mgtifname: 'eth0' }] })(good),
       ...storage({ records: strangers })(good),
     }),
+  },
+  {
+    id: 'nodes-interfaces',
+    state: 'warning',
+    evidence: /^networks\.mgtifname is eth0 for net: xcatprobe/,
+    look: provisioning({ mgtifname: 'eth0' }),
+  },
+  {
+    id: 'nodes-interfaces',
+    state: 'warning',
+    evidence: /^site\.dhcpinterfaces is mn2\|eth0: makedhcp -n would miss/,
+    look: site({ dhcpinterfaces: 'mn2|eth0' }),
   },
 ];

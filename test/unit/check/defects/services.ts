@@ -1,4 +1,5 @@
-import type { Defect } from './edits';
+import { known } from '../../../../lib/site/fact';
+import { type Defect, provisioning, tables } from './edits';
 
 const unitId = 'xcat-unit-slurmctld';
 const unitOrder = `<rsc_order id="o" first="g-xcat" then="${unitId}"/>`;
@@ -64,6 +65,32 @@ export const servicesDefects: readonly Defect[] = [
     evidence: /does not run on mn\d: start of/,
   },
   { ...withUnit({}, { failures: unitFailure }), state: 'warning', evidence: /^start of xcat-unit-slurmctld on mn1/ },
+  {
+    id: 'dhcp-addresses',
+    state: 'warning',
+    evidence: /^dhcpd\.conf names 10\.88\.0\.2/,
+    look: () => ({ dhcp: { known: { unit: 'dhcpd', faults: ['dhcpd.conf names 10.88.0.2 instead of 10.88.0.100'] } } }),
+  },
+  {
+    id: 'dhcp-addresses',
+    state: 'warning',
+    evidence: /^network net has gateway=<xcatmaster>/,
+    look: provisioning({ gateway: '<xcatmaster>' }),
+  },
+  {
+    id: 'dhcp-addresses',
+    state: 'warning',
+    evidence: /^network bmc has a dynamic range and no virtual address, so its clients are sent to 10\.89\.0\.2$/,
+    look: (good) => {
+      const bmc = { netname: 'bmc', net: '10.89.0.0', mask: '255.255.255.0', dynamicrange: '10.89.0.200-10.89.0.220' };
+      const placement = known(good.placement);
+      const addresses = [...(placement?.hosts[0].addresses ?? []), { nic: 'eth1', ip: '10.89.0.2', prefix: 24 }];
+      return {
+        ...tables({ networks: [...known(good.tables).networks, bmc] })(good),
+        placement: { known: placement && { ...placement, hosts: [{ node: 'mn2', addresses }] } },
+      };
+    },
+  },
   {
     id: 'exports-fsid',
     state: 'warning',

@@ -1,0 +1,58 @@
+import { wrongGateways, wrongInterfaces } from '../../xcat/dhcp/attributes';
+import { commandText } from '../../xcat/references/change';
+import { enabledRows } from '../../xcat/references/rows';
+import { holds, type WrongAttribute } from '../../xcat/tables';
+import { known, NotApplicable, seen } from '../fact';
+import { type Finding, ok, together, warning } from '../finding';
+import { type Look, requireActive } from '../site';
+
+const setUpAgain = 'run xcatha-setup on this node again';
+
+/** What DHCP tells its clients about the management node. */
+export function dhcpFinding(look: Look): Finding {
+  requireActive(look);
+  const dhcp = known(look.dhcp);
+  if (!dhcp) throw new NotApplicable('no DHCP server runs on this node');
+  const advice = `after a failover, clients would depend on this host until their leases end: ${setUpAgain}`;
+  const findings = [...dhcp.faults.map((fault) => warning(fault, advice)), ...networkFindings(look)];
+  return findings.length === 0 ? ok(dhcp.unit) : together(...findings);
+}
+
+function networkFindings(look: Look): Finding[] {
+  const tables = seen(look.tables);
+  const placement = seen(look.placement);
+  if (!tables || !placement) return [];
+  const withoutAddress = enabledRows(tables, 'networks').flatMap((row) => {
+    const own = placement.hosts[0].addresses.find(({ ip }) => holds(row, ip));
+    const isOurs = row.dynamicrange && [undefined, '', own?.ip, placement.virtual[0].ip].includes(row.dhcpserver);
+    if (!own || !isOurs || placement.virtual.some(({ ip }) => holds(row, ip))) return [];
+    return warning(
+      `network ${row.netname} has a dynamic range and no virtual address, so its clients are sent to ${own.ip}`,
+      `${setUpAgain} with --extra-vip ADDRESS,${own.nic}`,
+    );
+  });
+  const gateways = wrongGateways(tables, placement).map((wrong) =>
+    warning(
+      `network ${wrong.object} has gateway=${wrong.found}, which xCAT resolves to this host's own address for BMCs and static routes`,
+      command(wrong),
+    ),
+  );
+  return [...withoutAddress, ...gateways];
+}
+
+/** Interfaces that makedhcp or xcatprobe would not find. */
+export function interfaceFindings(look: Look): Finding[] {
+  const placement = known(look.placement);
+  return (placement ? wrongInterfaces(known(look.tables), placement) : []).map((wrong) => {
+    const value = `${wrong.table}.${wrong.attribute} is ${wrong.found || 'not set'}`;
+    const evidence =
+      wrong.attribute === 'dhcpinterfaces'
+        ? `${value}: makedhcp -n would miss a network on at least one node`
+        : `${value} for ${wrong.object}: xcatprobe xcatmn fails its network check`;
+    return warning(evidence, command(wrong));
+  });
+}
+
+function command(wrong: WrongAttribute): string {
+  return `${commandText(wrong)}, or ${setUpAgain}`;
+}
