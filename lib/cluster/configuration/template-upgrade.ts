@@ -18,7 +18,7 @@ const additions = {
   ],
   pcs: [
     ['{{#each network}}', '{{#each members}}', '{{#each pings}}'],
-    ['{{#each addresses}}', '{{#each pings}}'],
+    ['{{#each addresses}}', '{{#each members}}', '{{#each pings}}'],
     ['{{#if levels}}', '{{#each members}}'],
     ['{{#each secrets}}', '{{#each members}}'],
     ['{{#each units}}', '{{#each pings}}'],

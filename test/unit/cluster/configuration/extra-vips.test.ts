@@ -60,13 +60,15 @@ test("all formats have the addresses, also by a site's copy of older templates",
       for (const id of ids)
         for (const part of ['-with-vip', '-before-network', '-not-on-mn3']) t.match(text, `${id}${part}`, format);
       t.match(text, /hosts_entry.*mn-bmc/, format);
+      if (format === 'pcs')
+        t.match(text, /create xcat-vip-fd00--100 .*create xcat-vip /s, 'before the group, as in crm');
     }
   }
 });
 
 test('a template without a place for them is refused only if there are any', async (t) => {
   const text = readFileSync(join(templates, 'group.pcs'), 'utf8')
-    .replace(/^\{\{#each addresses\}\}.*?(?=^\{\{#each pings\}\})/ms, '')
+    .replace(/^\{\{#each addresses\}\}.*?^\{\{\/each\}\}\n(?! {2}meta)/gms, '')
     .replace('{{#each pings}}', '# ours {{#each pings}}');
   const directory = t.testdir({ 'group.pcs': text });
   t.match(render(buildModel(usual), 'pcs', directory), 'xcat-network');
