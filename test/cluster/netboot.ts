@@ -5,13 +5,13 @@ import type { Site } from './site';
 export const image = { name: 'diskless', directory: '/install/netboot/diskless' } as const;
 
 /** The boot loaders in /tftpboot, which xCAT's packages would bring. */
-export const loaders = { pxe: 'pxelinux.0', xnba: 'xcat/xnba.kpxe' } as const;
+const loaders = ['pxelinux.0', 'xcat/pxelinux.0', 'xcat/xnba.kpxe'];
 
 /** Defines the image. Its files and the boot loaders are 64 KiB of zeros, which is enough for nodeset and for simulated nodes. */
 export async function defineImage(site: Site, node: LabNode): Promise<void> {
   const files = ['kernel', 'initrd-stateless.gz', 'rootimg.cpio.gz'].map((file) => `${image.directory}/${file}`);
   await node.run(['mkdir', '-p', image.directory, '/tftpboot/xcat']);
-  await node.run(['truncate', '--size=64K', ...files, ...Object.values(loaders).map((file) => `/tftpboot/${file}`)]);
+  await node.run(['truncate', '--size=64K', ...files, ...loaders.map((file) => `/tftpboot/${file}`)]);
   const system = ['imagetype=linux', 'osname=Linux', 'osvers=rhels8.6', 'osarch=x86_64', 'profile=compute'];
   await site.xcat(
     node,
