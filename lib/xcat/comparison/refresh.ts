@@ -104,11 +104,9 @@ async function currentScope(deadline: Deadline): Promise<Scope | undefined> {
   if (directory === undefined || !isServing) return undefined;
   const limit = deadline.within(limitMs / 2);
   try {
-    return await readScope(
-      { site: await readTable('site', limit), policy: await readTable('policy', limit) },
-      directory,
-      limit,
-    );
+    const read = (table: string) => readTable(table, limit);
+    const tables = { site: await read('site'), osimage: await read('osimage'), policy: await read('policy') };
+    return await readScope(tables, directory, limit);
   } catch {
     return undefined;
   }

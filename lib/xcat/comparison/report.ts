@@ -14,7 +14,7 @@ const reportAttribute = 'xcatha-compare';
 /** Apart from the report, which is long and seldom changes: Pacemaker logs every new value. */
 const timeAttribute = 'xcatha-compare-time';
 const curve = 'prime256v1';
-const limitMs = 3000;
+const limitMs = 15_000;
 
 /** What a node tells the others about its local files and settings. */
 export interface Report {

@@ -2,9 +2,9 @@ import { join } from 'node:path';
 import { isBelow } from '../../host/files/paths';
 import { programOnStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
-import { isSet, type Row, readTable } from '../client';
 import { attachedSets } from '../data/attached';
 import { storageLimitMs } from '../data/manifest';
+import { enabledRows, type TableRows } from '../references/rows';
 import { timeConfigFiles } from '../rolestate/time-config';
 import { catalogue } from '../services/catalogue';
 import { synclistSources } from '../synclist';
@@ -30,31 +30,25 @@ const roleFiles = [
   ...Object.values(timeConfigFiles),
 ];
 
-/** Reads the scope on the active node. @throws Failure `storage-*`, or as readTable. */
-export async function readScope(
-  { site, policy }: Readonly<Record<'site' | 'policy', readonly Row[]>>,
-  directory: string,
-  deadline: Deadline,
-): Promise<Scope> {
-  const images = await readTable('osimage', deadline);
-  const installdir = site.find(({ key }) => key === 'installdir')?.value || '/install';
+/** Finds the scope on the active node, from the rows of three tables. @throws Failure `storage-*`. */
+export async function readScope(tables: TableRows, directory: string, deadline: Deadline): Promise<Scope> {
+  const installdir = enabledRows(tables, 'site').find(({ key }) => key === 'installdir')?.value || '/install';
   const defaults = (await defaultSynclists(installdir, directory, deadline)).map((path) => ({ path, environment: '' }));
   const texts = new Map<string, string>();
   const sources: string[] = [];
-  for (const { path, environment } of [...imageSynclists(images), ...defaults]) {
+  for (const { path, environment } of [...imageSynclists(tables), ...defaults]) {
     const text = texts.get(path) ?? (await readSynclist(path, directory, deadline));
     texts.set(path, text);
     sources.push(path, ...synclistSources(text, environment));
   }
   const following = followingPaths();
   const local = sources.filter((path) => !isBelow(path, following));
-  return { sources: sorted(local), users: sorted(policyUsers(policy)), following };
+  return { sources: sorted(local), users: sorted(policyUsers(tables)), following };
 }
 
 /** The synclists of the enabled images, each with the variables of its image. */
-export function imageSynclists(images: readonly Row[]): { readonly path: string; readonly environment: string }[] {
-  return images
-    .filter(isEnabled)
+export function imageSynclists(tables: TableRows): { readonly path: string; readonly environment: string }[] {
+  return enabledRows(tables, 'osimage')
     .flatMap(({ synclists = '', environvar: environment = '' }) =>
       synclists.split(',').map((path) => ({ path: path.trim(), environment })),
     )
@@ -62,14 +56,10 @@ export function imageSynclists(images: readonly Row[]): { readonly path: string;
 }
 
 /** Names of hosts are among them, but have no account and so no credentials. */
-export function policyUsers(policy: readonly Row[]): string[] {
-  return policy
-    .filter((row) => isEnabled(row) && !/deny/i.test(row.rule ?? ''))
+export function policyUsers(tables: TableRows): string[] {
+  return enabledRows(tables, 'policy')
+    .filter(({ rule = '' }) => !/deny/i.test(rule))
     .flatMap(({ name = '' }) => (name !== 'root' && /^\w[\w.@-]*$/.test(name) ? [name] : []));
-}
-
-function isEnabled({ disable }: Row): boolean {
-  return !isSet(disable) || /^no$/i.test(disable ?? '');
 }
 
 /** Where xCAT looks for the synclist of a node that has no image. */

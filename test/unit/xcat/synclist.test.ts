@@ -43,7 +43,7 @@ test("an image's variables are replaced, and a path that is still unknown is lef
 
 test('an image may have several synclists, and a disabled one has none', async (t) => {
   const images = [{ synclists: '/a.synclist, /b.synclist', environvar: 'X=1' }, { synclists: '/c', disable: '1' }, {}];
-  t.strictSame(imageSynclists(images), [
+  t.strictSame(imageSynclists({ osimage: images }), [
     { path: '/a.synclist', environment: 'X=1' },
     { path: '/b.synclist', environment: 'X=1' },
   ]);
@@ -56,5 +56,5 @@ test('the users of the policy table, without root and those who are denied or di
     { name: 'carol', rule: 'allow', disable: 'yes' },
     { name: 'dave', rule: 'allow', disable: 'no' },
   ];
-  t.strictSame(policyUsers(rows), ['alice', 'dave']);
+  t.strictSame(policyUsers({ policy: rows }), ['alice', 'dave']);
 });
