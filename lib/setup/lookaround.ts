@@ -50,7 +50,7 @@ import { bootAddressFinding } from '../site/rules/network';
 import { engineProblem, leftBehindProblem } from '../site/rules/own-xcat';
 import { quorumFinding, startupFinding } from '../site/rules/readiness';
 import { releaseFinding } from '../site/rules/release';
-import { exportsFinding } from '../site/rules/services';
+import { exportsFinding, namedVariantFinding } from '../site/rules/services';
 import { accessFindings, directoryFinding, symlinkFinding } from '../site/rules/storage';
 import { setupQuestions } from '../site/site';
 import { configuredAttachments, standardPaths } from '../xcat/data/layout';
@@ -150,6 +150,7 @@ export async function lookAround(options: SetupOptions, earlier: Journal | undef
     add(nicProblem(registeredNic, placed.address.nic));
   if (settled.after && !manifest && storage.ownFileSystem && !activeOn)
     add(notMountedProblem(directory, settled.after));
+  add(namedVariantFinding(seen(await site.namedVariants()) ?? []));
   add(symlinkFinding(directory, storage, registeredAttach ?? settled.attach));
   if (settled.filesystem && !registered) add(...mountProblems(settled.filesystem, directory, await site.mounts()));
   if (manifest) add(databaseProblem(options, manifest));

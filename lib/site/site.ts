@@ -32,6 +32,7 @@ import { comparisonFacts } from './facts/comparison';
 import { clientsWithoutAccess, databaseAnswer, databaseFilesOutside, databaseMisfit } from './facts/database';
 import { extraVipFacts } from './facts/extra-vips';
 import * as host from './facts/host';
+import { namedVariantsInUse } from './facts/named-variants';
 import { outsidePlaces, sitePlaces } from './facts/outside';
 import { engineHere, inventoryHere } from './facts/own-xcat';
 import { addressingHere, clusterAddresses } from './facts/references';
@@ -39,6 +40,7 @@ import { roleServiceFacts } from './facts/services';
 import { requestedSettings, type Settings, settingsKnown } from './facts/settings';
 import { fileOwners, type StorageFacts, storageFacts } from './facts/shared';
 import { siteUnitFacts } from './facts/site-units';
+import { siteSettings } from './facts/site-table';
 import { toolFacts } from './facts/tools';
 import { versionsHere } from './facts/versions';
 import { certificateFacts, cfglocText, requireXcatd, tableFacts } from './facts/xcat';
@@ -109,6 +111,8 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
       return look(database, directory);
     });
 
+  /** Also on the passive node, which cannot read the tables. */
+  const siteTable = ofXcat((_, directory) => siteSettings(directory, deadline));
   const tables = ofXcat(() => tableFacts(deadline));
   const addressing = ofSetup(async (own) => {
     const here = seen(await cluster());
@@ -180,6 +184,13 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
     siteUnits: fact(async () => siteUnitFacts(seen(await cluster())?.cib, deadline)),
     services: fact(host.serviceFacts),
     roleServices: ofXcat(async (_, directory) => roleServiceFacts(seen(await cluster()), directory, deadline)),
+    namedVariants: fact(async () =>
+      namedVariantsInUse(
+        seen(await cluster())?.cib,
+        async () => seen(await siteTable())?.externalDns ?? false,
+        deadline,
+      ),
+    ),
     time: fact(() => host.timeFacts(deadline)),
     room: fact(() => host.localRoom(deadline)),
     tools: fact(toolFacts),

@@ -45,6 +45,11 @@ export const serviceChecks: readonly Check[] = [
   }),
   siteUnitsCheck,
   check('dhcp-addresses', 'DHCP hands out virtual addresses only', dhcpFinding),
+  check(
+    'services-named',
+    'BIND does not run as named-chroot or under another unit than named',
+    (look) => namedVariantFinding(known(look.namedVariants)) ?? ok('no such unit runs or starts at boot'),
+  ),
   check('exports-fsid', 'NFS exports of the shared data have a file system id', (look) => {
     theSettings(look);
     const without = known(look.exportsWithoutFsid);
@@ -54,6 +59,15 @@ export const serviceChecks: readonly Check[] = [
     return exportsFinding(without, type) ?? ok(`${type} has an id that is the same on both nodes`);
   }),
 ];
+
+/** `units`: the other units of BIND that are in use. */
+export function namedVariantFinding(units: readonly string[]): Finding | undefined {
+  if (units.length === 0) return undefined;
+  return problem(
+    `${listText(units)} is not supported: xCAT and the cluster run BIND as named.service, which needs the same port`,
+    `systemctl disable --now ${units.join(' ')}; if site.bindconf, binddir or bindzones point into the chroot, remove them and run makedns -n`,
+  );
+}
 
 /** `without`: the exported paths that have no fsid; `type`: their file system, which may have a UUID that serves instead. */
 export function exportsFinding(without: readonly string[], type: string): Finding | undefined {

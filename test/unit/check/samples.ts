@@ -228,6 +228,7 @@ export async function goodLook(changes: Partial<Look> = {}, edits: Edits = {}): 
     ssh: { known: { state: 'serving', addresses: ['10.88.0.100'] } },
     dumps: { known: ['/etc/cron.d/xcat'] },
     exportsWithoutFsid: { known: [] },
+    namedVariants: { known: [] },
     fenceTraits: { known: {} },
     clusterUnits: { known: [{ unit: 'pacemaker', enabled: true, running: true }] },
   };

@@ -92,6 +92,13 @@ export const servicesDefects: readonly Defect[] = [
     },
   },
   {
+    id: 'services-named',
+    state: 'problem',
+    evidence: /^named-chroot is not supported/,
+    on: 'passive',
+    look: () => ({ namedVariants: { known: ['named-chroot'] } }),
+  },
+  {
     id: 'exports-fsid',
     state: 'warning',
     evidence: /\/install/,

@@ -1,0 +1,28 @@
+import { databaseFor } from '../../database/engines';
+import { unitProcesses } from '../../host/programs/unitprocesses';
+import type { Deadline } from '../../ocf/deadline';
+import { type Row, readTable, readTableFile, type Site, siteOf } from '../../xcat/client';
+import { roleStateIn } from '../../xcat/rolestate/rolestate';
+import { readSavedSite } from '../../xcat/rolestate/saved-site';
+import { xcatdUnit } from '../../xcat/services/xcatd';
+import { engineHere } from './own-xcat';
+
+/** A set-up does not hang on an xcatd that does, ms. */
+const lookMs = 30_000;
+
+/** A table of the xCAT on this node, through xcatd or without it. @throws Error where its database is stopped; Failure as readTable. */
+export async function readOwnTable(table: string, deadline: Deadline): Promise<Row[]> {
+  const limit = deadline.within(lookMs);
+  if (unitProcesses(xcatdUnit).length > 0) return readTable(table, limit);
+  const engine = engineHere();
+  if (engine === 'sqlite' || (engine !== 'other' && databaseFor(engine).runningUnits().length > 0))
+    return readTableFile(table, limit);
+  throw new Error("xCAT's database does not run on this node");
+}
+
+/** The settings of the site table: as saved on the shared `directory`, or without one, those of this node's xCAT. @throws as above. */
+export async function siteSettings(directory: string | undefined, deadline: Deadline): Promise<Site> {
+  return directory === undefined
+    ? siteOf(await readOwnTable('site', deadline))
+    : readSavedSite(roleStateIn(directory, deadline));
+}
