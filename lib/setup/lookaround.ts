@@ -43,7 +43,7 @@ import {
   withoutLost,
 } from '../site/rules/agreement';
 import { conflicts, nodeNamesFinding, quorumDeviceFinding } from '../site/rules/cluster';
-import { outsideFinding } from '../site/rules/data';
+import { unsharedFinding } from '../site/rules/data';
 import { unsafeRepairProblem } from '../site/rules/device';
 import { mountProblems } from '../site/rules/mounts';
 import { bootAddressFinding } from '../site/rules/network';
@@ -131,8 +131,12 @@ export async function lookAround(options: SetupOptions, earlier: Journal | undef
 
   const isBegun = earlier?.unfinished ?? false;
   const interrupted = isBegun ? earlier : undefined;
+  // Only the first node, and later the active one, has the tables and the data that they name.
+  const takesData = manifest ? activeOn === node : !interrupted?.isDone('data');
+  const outside = takesData ? await site.outside() : { known: [] };
+  const needed = (seen(outside) ?? []).flatMap(({ path, found }) => (found === 'data' ? [path] : []));
   const extras = await settleExtras(
-    { options, cluster, manifest, realDirectory: storage.real, records, interrupted, needed: [] },
+    { options, cluster, manifest, realDirectory: storage.real, records, interrupted, needed },
     deadline,
   );
   // Once there is a data set, the step "shares" looks after the site's own paths.
@@ -202,7 +206,7 @@ export async function lookAround(options: SetupOptions, earlier: Journal | undef
     ...examined.findings,
     maskWarning(address, placed.held),
     // These may be corrected after the set-up, so they do not stop it.
-    manifest ? undefined : outsideFinding(seen(await site.outside()) ?? [], cluster.cib),
+    manifest ? undefined : unsharedFinding(outside, { directory, database, shares: extras.shares }),
     bootAddressFinding(ip, seen(await site.persistent()) ?? []),
     ...ofExtraVips,
     ...extraVips.map((one) => bootAddressFinding(one.ip, filesWithAddress(one.ip))),

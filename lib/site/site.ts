@@ -15,15 +15,16 @@ import { readMounts } from '../host/storage/mounts';
 import type { Deadline } from '../ocf/deadline';
 import { ReturnCode } from '../ocf/returncodes';
 import { assumptions } from '../xcat/assumptions';
-import { databaseInUse } from '../xcat/client';
+import { databaseInUse, type Row, readTable } from '../xcat/client';
 import { readScope } from '../xcat/comparison/scope';
 import { attachedSet } from '../xcat/data/attached';
 import { cfglocFile, parseCfgloc } from '../xcat/data/cfgloc';
-import type { DatabaseEngine } from '../xcat/data/layout';
+import { type DatabaseEngine, standardPaths } from '../xcat/data/layout';
 import { readCopiedBack, localSet as readLocalSet } from '../xcat/data/manifest';
 import { runningDhcp } from '../xcat/dhcp/configuration';
 import { activePlacement } from '../xcat/dhcp/placement';
 import { missingOfXcat } from '../xcat/installation';
+import { namedPlaces } from '../xcat/places';
 import { bootPlaces, findBootFiles } from '../xcat/references/boot-files';
 import { sshState } from '../xcat/vip/ssh';
 import { type Answers, fact, known, NotApplicable, once, required, seen } from './fact';
@@ -33,14 +34,14 @@ import { clientsWithoutAccess, databaseAnswer, databaseFilesOutside, databaseMis
 import { extraVipFacts } from './facts/extra-vips';
 import * as host from './facts/host';
 import { namedVariantsInUse } from './facts/named-variants';
-import { outsidePlaces, sitePlaces } from './facts/outside';
+import { outsidePlaces } from './facts/outside';
 import { engineHere, inventoryHere } from './facts/own-xcat';
 import { addressingHere, clusterAddresses } from './facts/references';
 import { roleServiceFacts } from './facts/services';
 import { requestedSettings, type Settings, settingsKnown } from './facts/settings';
 import { fileOwners, type StorageFacts, storageFacts } from './facts/shared';
+import { readOwnTable, siteSettings } from './facts/site-table';
 import { siteUnitFacts } from './facts/site-units';
-import { siteSettings } from './facts/site-table';
 import { toolFacts } from './facts/tools';
 import { versionsHere } from './facts/versions';
 import { certificateFacts, cfglocText, requireXcatd, tableFacts } from './facts/xcat';
@@ -231,10 +232,15 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
     dhcp: ofXcat(async (_, directory) =>
       directory !== undefined && (await role()) === 'active' ? runningDhcp(directory, deadline) : undefined,
     ),
-    outside: ofSetup(async ({ directory }) =>
-      outsidePlaces(sitePlaces(known(await tables()).site), { directory, isAttached: true }, deadline),
+    outside: ofSetup(async ({ directory, attachments }) => {
+      const rows: Partial<Record<string, readonly Row[]>> = known(await tables());
+      const places = await namedPlaces(async (table) => rows[table] ?? readTable(table, deadline));
+      const paths = attachments.map(({ path }) => path);
+      return outsidePlaces(places, { directory, paths, isAttached: true, cib: seen(await cluster())?.cib }, deadline);
+    }),
+    certificates: ofData(async (_, directory) =>
+      certificateFacts(directory, deadline, directory && seen(await siteTable())?.configDirectory),
     ),
-    certificates: ofData((_, directory) => certificateFacts(directory, deadline)),
     /** What the nodes report of the files and settings that stay on each. */
     comparison: ofSetup(async () => comparisonFacts(seen(await cluster()), seen(await scope()), deadline)),
     ssh: ofSetup(() => sshState(deadline)),
@@ -256,9 +262,16 @@ export function setupQuestions(deadline: Deadline, request: Request) {
     ownCfgloc,
     ownEngine,
     inventory,
-    outside: fact(async () =>
-      outsidePlaces((await inventory())?.places ?? [], { ...request, isAttached: false }, deadline),
-    ),
+    /** Where this node's xCAT leads out of the standard paths: the first node's own, or that of the management node. */
+    outside: fact(async () => {
+      const places = await namedPlaces((table) => readOwnTable(table, deadline));
+      const shared = {
+        directory: request.directory,
+        paths: standardPaths(request.database),
+        isAttached: attachedSet() !== undefined,
+      };
+      return outsidePlaces(places, { ...shared, cib: seen(await site.cluster())?.cib }, deadline);
+    }),
     /** An xcatd that is starting does not answer yet: then the node's record does. */
     versions: fact(async () => {
       const node = seen(await site.cluster())?.node;

@@ -1,67 +1,109 @@
-import { statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { filesystemsOf } from '../../cluster/state/storage';
+import type { Cib } from '../../host/cluster/cib';
 import { isBelow } from '../../host/files/paths';
-import { isNetworkMount, mountOf, readMounts } from '../../host/storage/mounts';
-import { programOnStorage } from '../../host/storage/storage';
+import { isNetworkMount, type Mount, mountOf, ownFileSystem, readMounts } from '../../host/storage/mounts';
+import { pathBehindLinks, programOnStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { attempt } from '../../ocf/failure';
-import type { Row } from '../../xcat/client';
 import { configurationDirectory } from '../../xcat/data/layout';
 import { storageLimitMs } from '../../xcat/data/manifest';
+import type { NamedPlace } from '../../xcat/places';
+import { catalogue } from '../../xcat/services/catalogue';
+import { localPath } from './local-path';
 
-/** A directory that xCAT uses and that is not part of the shared data. */
+/** A path that xCAT uses and that is not part of the shared data. */
 export interface OutsidePlace {
-  /** The site table, or the path of a symbolic link. */
+  /** A setting, or the path of a symbolic link. */
   readonly namedBy: string;
   readonly path: string;
+  /** It is on other storage that both nodes can have: on the network, or mounted by the cluster. */
   readonly isRemote: boolean;
+  /** Else, what is there on this node. `data`: a directory of xCAT's data, which can be shared as it is. */
+  readonly found?: 'data' | 'other' | 'absent';
 }
 
-/**
- * Where `places` of the site table, or a link near the top of `trees`, leads out of the shared data. `directory`: the shared one; `isAttached`: the
- * trees are on it. @throws Failure `storage-*`.
- */
+/** What a place is compared with. */
+export interface SharedData {
+  readonly directory: string;
+  /** The paths that are shared. */
+  readonly paths: readonly string[];
+  /** They lead to the shared directory now. */
+  readonly isAttached: boolean;
+  readonly cib?: Cib | undefined;
+}
+
+/** Packages put the same files there on both nodes. */
+const packaged = ['/opt/xcat', '/usr/share'];
+/** A setting may name these, but they are the host's. */
+const generalDirectories = ['/home', '/media', '/mnt', '/srv'];
+
+/** Where `places`, or a link near the top of `trees`, leads out of the shared data. @throws Failure `storage-*`. */
 export async function outsidePlaces(
-  places: readonly string[],
-  { directory, isAttached }: { readonly directory: string; readonly isAttached: boolean },
+  places: readonly NamedPlace[],
+  shared: SharedData,
   deadline: Deadline,
-  trees = ['/install', '/tftpboot'],
+  trees = servedTrees(places, shared),
 ): Promise<OutsidePlace[]> {
   const mounts = readMounts();
-  const outside = (namedBy: string, path: string): OutsidePlace[] =>
-    isBelow(path, [...trees, directory, '/opt/xcat', '/usr'])
-      ? []
-      : [{ namedBy, path, isRemote: isNetworkMount(mountOf(mounts, path)) }];
+  const ofServices = Object.values(catalogue).flatMap(({ data }) => data?.directories ?? []);
+  const inside = [shared.directory, ...shared.paths, ...ofServices, ...packaged];
+  const outside = ({ namedBy, path, kind }: NamedPlace): OutsidePlace[] => {
+    if (isBelow(path, inside)) return [];
+    const real = pathBehindLinks(mounts, path);
+    if (isBelow(real, inside)) return [];
+    // Not looked at: network storage that is gone would not answer.
+    if (isOnOtherStorage(real, shared, mounts)) return [{ namedBy, path, isRemote: true }];
+    const local = attempt(() => localPath(path), 'ELOOP', 'ENAMETOOLONG');
+    const isData =
+      kind === 'data' && local?.kind === 'directory' && local.real === path && !generalDirectories.includes(path);
+    const found = isData ? 'data' : local === undefined || local.kind === 'absent' ? 'absent' : 'other';
+    return [{ namedBy, path, isRemote: false, found }];
+  };
+  const named = places.flatMap((place) =>
+    outside(place).filter(({ found }) => !(place.mayBeElsewhere && found === 'absent')),
+  );
+  const linked = (await linksIn(trees, shared, deadline))
+    .filter(({ path }) => !isBelow(path, ['/usr']))
+    .flatMap(outside)
+    .filter(({ path, found }) => found === undefined || (found !== 'absent' && localPath(path).kind === 'directory'));
+  return [...named, ...linked];
+}
+
+/** The directories from which nodes boot and install. */
+function servedTrees(places: readonly NamedPlace[], { paths }: SharedData): string[] {
+  const named = places.filter(({ namedBy, path }) => /^site\.(install|tftp)dir$/.test(namedBy) && paths.includes(path));
+  return [...new Set(['/install', '/tftpboot', ...named.map(({ path }) => path)])];
+}
+
+function isOnOtherStorage(path: string, { directory, cib }: SharedData, mounts: readonly Mount[]): boolean {
+  const mount = mountOf(mounts, path);
+  if (isNetworkMount(mount) || mount?.type === 'autofs') return true;
+  const isBeside = mount?.device === mountOf(mounts, directory)?.device && ownFileSystem(mounts, path) === undefined;
+  return isBeside || (cib !== undefined && filesystemsOf(cib, path).length > 0);
+}
+
+async function linksIn(
+  trees: readonly string[],
+  { directory, isAttached }: SharedData,
+  deadline: Deadline,
+): Promise<NamedPlace[]> {
+  const links = ['-H', ...trees, '-maxdepth', '2', '-type', 'l', '-printf', '%p\\0%l\\0'];
   // It ends by itself: a child that is late would be taken for storage that hangs.
-  const find = [
-    '/usr/bin/timeout',
-    '3',
-    'find',
-    '-H',
-    ...trees,
-    '-maxdepth',
-    '2',
-    '-type',
-    'l',
-    '-printf',
-    '%p\\0%l\\0',
-  ];
+  const find = ['/usr/bin/timeout', '3', 'find', ...links];
   const { stdout } = await programOnStorage(
     isAttached ? directory : configurationDirectory,
     find,
     deadline,
     storageLimitMs,
   );
-  const links = [...stdout.matchAll(/([^\0]+)\0([^\0]+)\0/g)]
-    .flatMap(([, link = '', target = '']) => outside(link, resolve(dirname(link), target)))
-    // Network storage that is gone would not answer.
-    .filter(
-      ({ path, isRemote }) => isRemote || attempt(() => statSync(path).isDirectory(), 'ENOENT', 'ENOTDIR', 'ELOOP'),
-    );
-  const named = places.flatMap((path) => outside('the site table', resolve('/', path)));
-  return [...named, ...links.sort((one, other) => one.namedBy.localeCompare(other.namedBy))];
-}
-
-export function sitePlaces(site: readonly Row[]): string[] {
-  return site.flatMap(({ key = '', value }) => (['installdir', 'tftpdir'].includes(key) && value) || []);
+  return [...stdout.matchAll(/([^\0]+)\0([^\0]+)\0/g)]
+    .map(
+      ([, link = '', target = '']): NamedPlace => ({
+        namedBy: link,
+        path: resolve(dirname(link), target),
+        kind: 'input',
+      }),
+    )
+    .sort((one, other) => one.namedBy.localeCompare(other.namedBy));
 }

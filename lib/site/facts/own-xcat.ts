@@ -7,7 +7,6 @@ import { readTable, readTableFile } from '../../xcat/client';
 import { cfglocFile, parseCfgloc } from '../../xcat/data/cfgloc';
 import { configurationDirectory, type DatabaseEngine } from '../../xcat/data/layout';
 import { xcatdUnit } from '../../xcat/services/xcatd';
-import { sitePlaces } from './outside';
 
 /* The xCAT that this node has before the set-up: what it holds, and the database that it is on. */
 
@@ -18,8 +17,6 @@ export interface Inventory {
   readonly rows: Readonly<Record<string, number>>;
   /** When one of its tables was last changed, in ISO 8601; known with SQLite only. */
   readonly changed?: string;
-  /** Where site.installdir and site.tftpdir lead, if set. */
-  readonly places?: readonly string[];
 }
 
 /** Where a site's own work is; the first has a row for each node. */
@@ -41,8 +38,7 @@ export async function inventoryHere(
   try {
     const found = await Promise.all(asked.map(async (table) => [table, await read(table, limit)] as const));
     const rows = Object.fromEntries(found.flatMap(([table, { length }]) => (length > 0 ? [[table, length]] : [])));
-    const site = found.find(([table]) => table === 'site')?.[1] ?? [];
-    return { nodes: rows.nodelist ?? 0, rows, places: sitePlaces(site), ...(engine === 'sqlite' && lastChange()) };
+    return { nodes: rows.nodelist ?? 0, rows, ...(engine === 'sqlite' && lastChange()) };
   } catch {
     return undefined;
   }

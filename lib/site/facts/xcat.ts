@@ -39,11 +39,6 @@ export function requireXcatd(): void {
   if (unitProcesses(xcatdUnit).length === 0) throw new Error('xcatd does not run on this node');
 }
 
-const authority = '/etc/xcat/cert/ca.pem';
-
-/** Certificates that are refused once they have expired. */
-const certificateFiles = ['/etc/xcat/cert/server-cert.pem', authority, '/root/.xcat/client-cred.pem'];
-
 /** A certificate of xCAT's. */
 export interface CertificateFacts {
   readonly file: string;
@@ -53,8 +48,15 @@ export interface CertificateFacts {
   readonly trusted: boolean | undefined;
 }
 
-/** xCAT's certificates, those that are there. @throws Failure `storage-*`; Error for one that cannot be read as such. */
-export async function certificateFacts(directory: string | undefined, deadline: Deadline): Promise<CertificateFacts[]> {
+/** xCAT's certificates, those that are there. xcatd has its own in `configDirectory`. @throws Failure `storage-*`; Error for one that cannot be read as such. */
+export async function certificateFacts(
+  directory: string | undefined,
+  deadline: Deadline,
+  configDirectory = configurationDirectory,
+): Promise<CertificateFacts[]> {
+  const authority = join(configDirectory, 'cert/ca.pem');
+  // Each is refused once it has expired.
+  const certificateFiles = [join(configDirectory, 'cert/server-cert.pem'), authority, '/root/.xcat/client-cred.pem'];
   const found: { readonly file: string; readonly certificate: X509Certificate }[] = [];
   for (const file of certificateFiles) {
     const text = await textOf(directory, file, deadline);

@@ -53,7 +53,7 @@ export const certificateChecks: readonly Check[] = [
 /** Whether all certificates are signed by xCAT's authority. */
 export function authorityFinding(look: Look): Finding {
   const all = known(look.certificates);
-  const authority = '/etc/xcat/cert/ca.pem';
+  const authority = all.find(({ file }) => file.endsWith('/ca.pem'))?.file ?? '/etc/xcat/cert/ca.pem';
   if (all.every(({ trusted }) => trusted === undefined)) throw new NotApplicable(`${authority} is not there`);
   const strange = all.filter(({ trusted }) => trusted === false).map(({ file }) => file);
   if (strange.length === 0) return ok(authority);

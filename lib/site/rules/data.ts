@@ -1,9 +1,8 @@
-import { filesystemsOf } from '../../cluster/state/storage';
-import type { Cib } from '../../host/cluster/cib';
+import { isBelow } from '../../host/files/paths';
 import type { Manifest } from '../../xcat/data/manifest';
-import { known, NotApplicable, seen } from '../fact';
+import { type Fact, known, NotApplicable, seen } from '../fact';
 import type { OutsidePlace } from '../facts/outside';
-import { type Finding, ok, problem, together, warning } from '../finding';
+import { type Finding, listText, ok, problem, together, warning } from '../finding';
 import {
   type Check,
   check,
@@ -15,6 +14,7 @@ import {
   theSettings,
   theStorage,
 } from '../site';
+import { type SharedPlaces, sharePathProblem } from './shares';
 
 /** xCAT's data: the right set, attached where it has to be and nowhere else. */
 export const dataChecks: readonly Check[] = [
@@ -81,22 +81,45 @@ export const dataChecks: readonly Check[] = [
     if (obstacles.length === 0) return ok(paths.map(({ path }) => path).join(', '));
     return problem(obstacles.join('; '), 'the management node cannot start on this node before it is gone');
   }),
-  check('data-outside', 'site.installdir, site.tftpdir and links in /install stay within the shared data', (look) => {
+  check('data-outside', "the paths in xCAT's tables and links in /install stay within the shared data", (look) => {
     requireActive(look);
     if (!seen(look.tables)) throw new NotApplicable('the tables cannot be read, see xcatd-answers');
-    return outsideFinding(known(look.outside), seen(look.cluster)?.cib) ?? ok('nothing leads elsewhere');
+    return outsideFinding(known(look.outside), theSettings(look)) ?? ok('nothing leads elsewhere');
   }),
 ];
 
+/** For the set-up of the first node: what it leaves outside the shared data. */
+export function unsharedFinding(outside: Fact<readonly OutsidePlace[]>, shared: SharedPlaces): Finding | undefined {
+  if ('known' in outside)
+    return outsideFinding(
+      outside.known.filter(({ path }) => !isBelow(path, shared.shares)),
+      shared,
+    );
+  return warning(
+    `directories that xCAT's tables name, such as site.tftpdir, are not shared by this run: ${outside.why}`,
+    'afterwards, run xcatha-setup check on the active node',
+  );
+}
+
 /** Only a reminder where the other node can have the place too: on network storage, or mounted by the cluster. */
-export function outsideFinding(places: readonly OutsidePlace[], cib: Cib | undefined): Finding | undefined {
+export function outsideFinding(
+  places: readonly OutsidePlace[],
+  settings: Omit<SharedPlaces, 'shares'>,
+): Finding | undefined {
   if (places.length === 0) return undefined;
-  const isLocal = ({ path, isRemote }: OutsidePlace) => !isRemote && !(cib && filesystemsOf(cib, path).length > 0);
-  return {
-    severity: places.some(isLocal) ? 'warning' : 'ok',
-    evidence: `not in the shared data: ${places.map(({ namedBy, path }) => `${namedBy} leads to ${path}`).join(', ')}`,
-    remedy: 'mount the same storage there on the other node, or move the content into /install or /tftpboot',
-  };
+  const local = places.filter(({ isRemote }) => !isRemote);
+  const described = ({ namedBy, path, found }: OutsidePlace) =>
+    `${namedBy} leads to ${path}${found === 'absent' ? ', which does not exist on this node' : ''}`;
+  const evidence = `not in the shared data: ${(local.length > 0 ? local : places).map(described).join('; ')}`;
+  if (local.length === 0) return { severity: 'ok', evidence, remedy: 'mount the same storage there on the other node' };
+  const shareable = local.filter(
+    ({ path, found }) => found === 'data' && !sharePathProblem(path, { ...settings, shares: [] }),
+  );
+  const bySetup = `run xcatha-setup again on the active node, which shares ${listText(shareable.map(({ path }) => path))}`;
+  const byHand =
+    'move the content into /install and correct the setting or link, or share its directory with xcatha-setup --share';
+  if (shareable.length === 0) return warning(evidence, byHand);
+  return warning(evidence, shareable.length === local.length ? bySetup : `${bySetup}; for the others, ${byHand}`);
 }
 
 /** Whether this node belongs to the set that is there. */

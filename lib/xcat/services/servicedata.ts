@@ -131,6 +131,7 @@ async function restoreOne(
     });
   }
   await Promise.all(places.map((place) => attach(place, 'bind', deadline)));
+  await createSiteDirectories(data, absent, accounts, roleState);
   const nics = interfaceNames();
   const hasInterfaces =
     (note.interfaces ?? []).every((name) => nics.includes(name)) && !note.addresses?.some(isOnOtherNic);
@@ -154,6 +155,29 @@ async function restoreOne(
   }
   await writeNote(roleState, service.name, note, { ...note, accounts });
   return fits;
+}
+
+/** Directories that were `copied` from this node at the first start lack a subdirectory that the site has made on the other one. */
+async function createSiteDirectories(
+  { siteDirectories = [] }: ServiceData,
+  copied: readonly Attachment[],
+  { groups }: Accounts,
+  { directory, deadline }: RoleState,
+): Promise<void> {
+  const inside = attachmentsOf(directory, siteDirectories).filter(({ source }) =>
+    isBelow(
+      source,
+      copied.map((one) => one.source),
+    ),
+  );
+  const [group = 0] = Object.values(groups);
+  for (const { source } of await sharedAs('absent', inside, directory, deadline)) {
+    await workOn(
+      directory,
+      ['/usr/bin/install', '--directory', `--group=${group}`, '--mode=0775', '--', source],
+      deadline,
+    );
+  }
 }
 
 /** A file that is new on this node goes to the service's group, which has to read it. */

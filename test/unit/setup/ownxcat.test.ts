@@ -43,10 +43,17 @@ test('what the site has put elsewhere is named: the copy does not have it', asyn
   symlinkSync('../../data/rhels8', join(install, 'images/old'));
   for (const harmless of ['rhels9', '/usr', '/nowhere'])
     symlinkSync(harmless, join(install, `to${basename(harmless)}`));
-  const places = ['/data/install', `${install}/images`, '/shared/more'];
-  const found = await outsidePlaces(places, { directory: '/shared', isAttached: false }, Deadline.in(60_000), [
-    install,
-  ]);
+  const places = ['/data/install', `${install}/images`, '/proc/shared/more'].map((path) => ({
+    namedBy: 'the site table',
+    path,
+    kind: 'data' as const,
+  }));
+  const found = await outsidePlaces(
+    places,
+    { directory: '/proc/shared', paths: [install], isAttached: false },
+    Deadline.in(60_000),
+    [install],
+  );
   t.strictSame(
     found.map(({ namedBy, path }) => `${namedBy} leads to ${path}`),
     [

@@ -1,0 +1,68 @@
+import { resolve } from 'node:path';
+import { isEnabled, type Row } from './client';
+
+// The settings by which xCAT keeps data elsewhere than in its standard directories (docs/xcat.md, section 6).
+
+/** A path in one of xCAT's tables. */
+export interface NamedPlace {
+  /** For messages: `site.tftpdir`, `linuximage.rootimgdir of compute`. */
+  readonly namedBy: string;
+  readonly path: string;
+  /** `data`: a directory that xCAT fills or serves. `input`: a file that it only reads, or a directory that another program has in use. */
+  readonly kind: 'data' | 'input';
+  /** It may be a path on another host, such as a service node. */
+  readonly mayBeElsewhere?: boolean;
+}
+
+/**
+ * By table: the columns with paths, or in the site table the keys. Not listed: site.bindconf, which xcat-services saves, and
+ * osimage.synclists, which the nodes compare.
+ */
+const settings = {
+  site: {
+    data: ['installdir', 'tftpdir', 'tftpflags', 'xcatconfdir', 'binddir', 'bindzones', 'masterimgdir'],
+    input: ['namedincludes', 'iscsidir'],
+  },
+  noderes: { data: ['tftpdir'], input: [] },
+  linuximage: {
+    data: ['rootimgdir', 'pkgdir', 'otherpkgdir', 'kerneldir'],
+    input: ['template', 'pkglist', 'otherpkglist', 'exlist', 'postinstall', 'partitionfile', 'driverupdatesrc'],
+  },
+  osimage: { data: ['cfmdir'], input: [] },
+} as const;
+
+export type PlaceTable = keyof typeof settings;
+
+/** All paths in these tables, each once. */
+export async function namedPlaces(read: (table: PlaceTable) => Promise<readonly Row[]>): Promise<NamedPlace[]> {
+  const tables = Object.keys(settings) as PlaceTable[];
+  const found = await Promise.all(tables.map(async (table) => placesIn(table, await read(table))));
+  const byPath = new Map<string, NamedPlace>();
+  for (const place of found.flat()) if (!byPath.has(place.path)) byPath.set(place.path, place);
+  return [...byPath.values()];
+}
+
+function placesIn(table: PlaceTable, rows: readonly Row[]): NamedPlace[] {
+  return rows.filter(isEnabled).flatMap((row) => {
+    const values: Row = table === 'site' ? { [row.key ?? '']: row.value ?? '' } : row;
+    const owner = row.imagename ?? row.node;
+    return (['data', 'input'] as const).flatMap((kind) =>
+      settings[table][kind].flatMap((name) =>
+        pathsIn(name, values[name] ?? '').map((path) => ({
+          namedBy: `${table}.${name}${owner ? ` of ${owner}` : ''}`,
+          path: resolve(path),
+          kind,
+          ...(table === 'noderes' && { mayBeElsewhere: true }),
+        })),
+      ),
+    );
+  });
+}
+
+/** A value is a list of paths and URLs. A path may have a prefix, as in `s:/root/partitions.sh` and `rpm:/root/driver.rpm`. */
+function pathsIn(name: string, value: string): string[] {
+  // The operands of in.tftpd are its directories; the options here take a file.
+  if (name === 'tftpflags')
+    return value.replace(/(^|\s)(-m|--map-?file|-P|--pidfile)\s+\S+/g, ' ').match(/(?<!\S)\/\S+/g) ?? [];
+  return value.split(',').flatMap((entry) => /^(?:\w+:)*(\/(?!\/).*)$/.exec(entry.trim())?.[1] ?? []);
+}

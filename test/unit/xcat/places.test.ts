@@ -1,0 +1,79 @@
+import { symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'tap';
+import { Deadline } from '../../../lib/ocf/deadline';
+import { type OutsidePlace, outsidePlaces } from '../../../lib/site/facts/outside';
+import { findingText } from '../../../lib/site/finding';
+import { outsideFinding } from '../../../lib/site/rules/data';
+import type { Row } from '../../../lib/xcat/client';
+import { namedPlaces } from '../../../lib/xcat/places';
+
+const placesIn = (tables: Record<string, Row[]>) => namedPlaces(async (table) => tables[table] ?? []);
+
+test("the paths in xCAT's tables", async (t) => {
+  const places = await placesIn({
+    site: [
+      { key: 'tftpdir', value: '/srv/tftp/' },
+      { key: 'tftpflags', value: '-v -l -s /srv/boot -m /etc/tftpmapfile4xcat.conf' },
+      { key: 'binddir', value: '/srv/old', disable: '1' },
+      { key: 'databaseloc', value: '/var/lib' },
+    ],
+    noderes: [{ node: 'rack1', tftpdir: '/srv//tftp' }],
+    linuximage: [
+      {
+        imagename: 'gpu',
+        pkgdir: '/srv/base, http://mirror/updates jammy main,file:///srv/url,/srv/more',
+        partitionfile: 's:d:/root/disks.sh',
+      },
+    ],
+  });
+  t.strictSame(
+    places.map(({ namedBy, path, kind }) => `${namedBy}: ${path} ${kind}`),
+    [
+      'site.tftpdir: /srv/tftp data',
+      'site.tftpflags: /srv/boot data',
+      'linuximage.pkgdir of gpu: /srv/base data',
+      'linuximage.pkgdir of gpu: /srv/more data',
+      'linuximage.partitionfile of gpu: /root/disks.sh input',
+    ],
+  );
+});
+
+test('only a plain local directory of data can be shared as it is', async (t) => {
+  const top = t.testdir({ shared: { image: {} }, image: {}, luns: {}, pkglist: '' });
+  symlinkSync(join(top, 'image'), join(top, 'link'));
+  const places = await placesIn({
+    site: [
+      { key: 'iscsidir', value: `${top}/luns` },
+      { key: 'binddir', value: '/var/named/zones' },
+    ],
+    noderes: [{ node: 'rack1', tftpdir: `${top}/on-a-service-node` }],
+    linuximage: [
+      {
+        imagename: 'a',
+        rootimgdir: `${top}/image`,
+        pkgdir: `${top}/link`,
+        otherpkgdir: `${top}/gone`,
+        pkglist: `${top}/pkglist`,
+      },
+      { imagename: 'b', rootimgdir: `${top}/shared/image`, template: '/opt/xcat/share/xcat/install/rh/compute.tmpl' },
+    ],
+  });
+  const shared = { directory: '/proc/shared', paths: [`${top}/shared`], isAttached: false };
+  const found = await outsidePlaces(places, shared, Deadline.in(60_000), [`${top}/shared`]);
+  t.strictSame(
+    found.map(({ path, found }) => `${path.slice(top.length)} ${found}`),
+    ['/luns other', '/image data', '/link other', '/gone absent', '/pkglist other'],
+  );
+});
+
+test('the remedy is the set-up only for what it can share', async (t) => {
+  const text = (path: string, found: OutsidePlace['found']) => {
+    const place = { namedBy: 'site.tftpdir', path, isRemote: false, ...(found && { found }) };
+    const finding = outsideFinding([place], { directory: '/shared', database: 'sqlite' });
+    return finding && findingText(finding);
+  };
+  t.match(text('/srv/tftp', 'data'), /run xcatha-setup again on the active node/);
+  t.match(text('/srv/tftp', 'absent'), /which does not exist on this node.*--share/);
+  t.notMatch(text('/var/lib', 'data'), /again/);
+});
