@@ -30,6 +30,7 @@ export const extended: readonly string[] = [
   'sweep/setup',
   'conformance/vip-addresses',
   'cluster/size',
+  'cluster/own-services',
   'cluster/life-sqlite',
   'cluster/life-mariadb',
   // The lab and the stand-in for xCAT themselves, except for the comparison with recordings of the real xCAT.

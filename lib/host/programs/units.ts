@@ -224,7 +224,7 @@ function bootLinks(): ReadonlySet<string> {
 
 /** Lets units start at boot again, where they are still installed. @throws Failure as runOk. */
 export async function enableAtBoot(units: readonly string[], deadline: Deadline): Promise<void> {
-  for (const unit of units.filter((each) => installedUnit([each]) !== undefined)) {
+  for (const unit of units.filter((each) => installedUnit([each, each.replace(/@.*/, '@')]) !== undefined)) {
     await runOk('systemctl', ['enable', `${unit}.service`], { deadline, timeoutMs: 30_000 });
   }
 }

@@ -70,7 +70,9 @@ export const shares: Step<SharesMemo> = {
         : Finding.done('shared already');
     }
     if (attachedBy(shareddata.name)?.since === undefined) {
-      return Finding.impossible(`${shareddata.name} is not started on ${node}: wait until the management node runs`);
+      return Finding.impossible(
+        `${shareddata.name} is not started on ${node}, or was started by an earlier release: wait for it, or restart it`,
+      );
     }
     const local = localAmong(directory, newShares);
     for (const { path, source } of local) {

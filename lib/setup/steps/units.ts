@@ -24,7 +24,9 @@ export const units: Step<UnitsMemo> = {
   applies: ({ units: all }) => all.length > 0,
 
   async check(context) {
-    const { enabled, running } = await toChange(context);
+    const { enabled, running: now } = await toChange(context);
+    // On the first node, the step "data" stops them.
+    const running = context.manifest || context.journal.isDone('data') ? now : [];
     if (enabled.length + running.length === 0) return Finding.done('not enabled at boot');
     return Finding.todo(
       ...running.toReversed().map((unit) => `systemctl stop ${unit}`),
