@@ -20,6 +20,7 @@ export const otherDistributions: readonly string[] = [
   'cluster/pcs-move',
   'lab/rhel9',
   'cluster/life-rhel9',
+  'cluster/pgdg',
   'cluster/xcat-double/rhel9',
 ];
 
