@@ -55,6 +55,7 @@ const longestFirst: readonly string[] = [
   'cluster/life-postgresql',
   'cluster/life-sqlite',
   'cluster/failover',
+  'cluster/adoption',
   'conformance/db-postgresql',
   'conformance/db-mariadb',
   'sweep/bounded',

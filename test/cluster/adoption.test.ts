@@ -1,0 +1,180 @@
+import { cpSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as setFileTimeout, type Test, teardown, test } from 'tap';
+import { waitIdle } from '../bench/idle';
+import { ComputeNodes } from '../compute-node';
+import { bootQemuNode, ensureQemuImage } from '../compute-node/qemu';
+import { type LabNode, secondNetwork } from '../lab';
+import { network } from '../lab/network';
+import { waitFor } from '../lab/processes';
+import { problemsOf } from './findings';
+import { defineImage, image, provision } from './netboot';
+import { Site } from './site';
+
+// A site in production adopts xcatha, and gives it up again. After each step its compute nodes boot, with no manual step in between.
+// With LAB_XCAT and LAB_QEMU=1, one of them is a virtual machine.
+const withQemu = Boolean(process.env.LAB_QEMU);
+setFileTimeout(withQemu ? 3_600_000 : 1_200_000);
+
+/** `network` is 0 for the first network and 1 for the second. */
+const computeNodes = [
+  { name: 'cn1', network: 0, ip: '10.88.0.11', mac: '52:54:00:00:00:11', netboot: 'xnba', groups: 'all,compute' },
+  { name: 'login1', network: 0, ip: '10.88.0.12', mac: '52:54:00:00:00:12', netboot: 'pxe', groups: 'login' },
+  { name: 'cn3', network: 1, ip: '10.89.0.13', mac: '52:54:00:00:00:13', netboot: 'pxe', groups: 'all,compute' },
+] as const;
+const qemuNode = { name: 'cn4', ip: '10.88.0.14', mac: '52:54:00:00:00:14', netboot: 'pxe', groups: 'all,compute' };
+
+const virtualAddresses = [network.vip, secondNetwork.vip];
+const ownAddresses = ({ address }: LabNode) => [address, address.replace('10.88.', '10.89.')];
+
+/** The site's own service, which keeps its state in a directory of its own. */
+const scheduler = { unit: 'scheduler', directory: '/var/spool/scheduler' };
+const schedulerUnit = `[Service]
+ExecStartPre=test -d ${scheduler.directory}
+ExecStart=sleep infinity
+[Install]
+WantedBy=multi-user.target
+`;
+
+let site: Site;
+let active: LabNode;
+const networks: ComputeNodes[] = [];
+const jobs: string[] = [];
+
+teardown(async () => {
+  await Promise.all(networks.map((nodes) => nodes.close()));
+  await site?.lab.down();
+});
+
+test("a site in production, under its first host's own addresses", async (t) => {
+  const words = ['--extra-vip', `${secondNetwork.vip},eth1`, '--share', scheduler.directory, '--unit', scheduler.unit];
+  site = await Site.fresh('adoption', (line) => t.comment(line), { secondNetwork: true, words });
+  active = site.lab.node('mn1');
+  for (const bridge of [network.bridge, secondNetwork.bridge])
+    networks.push(await ComputeNodes.plugIn(site.lab, bridge));
+
+  const all = [...computeNodes, ...(withQemu ? [qemuNode] : [])];
+  for (const { name, ip, mac, netboot, groups } of all) {
+    const attributes = Object.entries({ ip, mac, netboot, groups, arch: 'x86_64' }).map((pair) => pair.join('='));
+    await site.xcat(active, 'chdef', '-t', 'node', name, ...attributes);
+  }
+  await site.xcat(active, 'chtab', 'node=cn1', 'nodehm.conserver=mn1');
+  await defineImage(site, active);
+  if (withQemu) await installQemuImage(t);
+  await provision(site, active, all.map(({ name }) => name).join(','));
+
+  for (const node of site.lab.nodes)
+    await node.writeFile(`/etc/systemd/system/${scheduler.unit}.service`, schedulerUnit);
+  await active.run(['mkdir', scheduler.directory]);
+  await active.run(['systemctl', 'enable', '--now', scheduler.unit]);
+  await nodesBoot(t, ownAddresses(active));
+  await schedulerRuns(t);
+  await qemuNodeBoots(t);
+});
+
+test('after the set-up', async (t) => {
+  for (const node of site.lab.nodes) await site.setUp(node.name);
+  await clusterServes(t);
+  for (const node of site.lab.nodes) t.strictSame(await problemsOf(node), [], `check on ${node.name}`);
+});
+
+test('after a move', async (t) => {
+  const to = site.other(active);
+  await to.run(['xcatha-failover', '--activate'], { timeoutMs: 300_000 });
+  await clusterServes(t, to);
+});
+
+test('after a power cut', async (t) => {
+  const lost = active;
+  await lost.powerCut();
+  await clusterServes(t, site.other(lost));
+  await lost.boot();
+  await site.lab.cluster.waitQuorate();
+  await waitIdle(site);
+});
+
+test('after the removal', async (t) => {
+  for (const node of [active, site.other(active)]) await node.run(['xcatha-setup', 'remove'], { timeoutMs: 600_000 });
+  t.strictSame(site.holders(), [], 'the virtual address is gone');
+  await nodesBoot(t, ownAddresses(active));
+  await consoleServerIs(t, [active.name, active.address]);
+  await schedulerRuns(t);
+  await qemuNodeBoots(t);
+});
+
+async function clusterServes(t: Test, node?: LabNode): Promise<void> {
+  active = await site.waitActive(node?.name);
+  await site.lab.cluster.waitActive(`xcat-unit-${scheduler.unit}`, { node: active.name });
+  await waitIdle(site);
+  await nodesBoot(t, virtualAddresses);
+  await consoleServerIs(t, [site.lab.vipHostname, site.lab.vip]);
+  await schedulerRuns(t);
+  await qemuNodeBoots(t);
+}
+
+/** Each node boots from the address in its own network, and DHCP tells it of no address but these. */
+async function nodesBoot(t: Test, addresses: readonly string[]): Promise<void> {
+  await resetStatus(computeNodes.map(({ name }) => name));
+  for (const { name, mac, ip, network } of computeNodes) {
+    // Firmware gives up after seconds, which a busy machine may exceed.
+    const boot = async () => networks[network]?.boot({ mac, limitMs: 40_000 });
+    const { lease, servers } = (await waitFor(boot, (result) => !result?.failure, `${name} boots`)) ?? {};
+    t.equal(lease?.address, ip);
+    t.strictSame(servers, [addresses[network]], `${name} uses only ${addresses[network]}`);
+    const { serverId, nextServer, router, nameServer, timeServer, logServer } = lease ?? {};
+    const told = Object.entries({ serverId, nextServer, router, nameServer, timeServer, logServer });
+    t.strictSame(
+      told.filter(([, address]) => address && !addresses.includes(address)),
+      [],
+      `DHCP tells ${name} of no other host`,
+    );
+    await waitFor(
+      () => statusOf(name),
+      (status) => status === 'booted',
+      `xCAT knows that ${name} has booted`,
+    );
+  }
+}
+
+async function qemuNodeBoots(t: Test): Promise<void> {
+  if (!withQemu) return;
+  await resetStatus([qemuNode.name]);
+  const consoleText = await bootQemuNode(site.lab, qemuNode.mac);
+  t.equal(await statusOf(qemuNode.name), 'booted', 'the virtual machine has booted', { consoleText });
+}
+
+async function consoleServerIs(t: Test, names: readonly string[]): Promise<void> {
+  const server = /conserver=(\S+)/.exec(await site.xcat(active, 'lsdef', 'cn1', '-i', 'conserver'))?.[1];
+  t.ok(names.includes(server ?? ''), `the console server of cn1 is ${server}`);
+}
+
+/** It runs on the active node alone, with all jobs so far, and gets one more. */
+async function schedulerRuns(t: Test): Promise<void> {
+  for (const node of site.lab.nodes.filter((each) => each.hasPower())) {
+    const { code } = await node.exec(['systemctl', 'is-active', scheduler.unit]);
+    t.equal(code === 0, node === active, `the scheduler ${node === active ? 'runs' : 'does not run'} on ${node.name}`);
+  }
+  t.strictSame(
+    (await active.run(['ls', `${scheduler.directory}/`])).split('\n').filter(Boolean),
+    jobs,
+    'it has all jobs',
+  );
+  jobs.push(`job${jobs.length}`);
+  await active.run(['touch', `${scheduler.directory}/${jobs.at(-1)}`]);
+}
+
+async function resetStatus(names: readonly string[]): Promise<void> {
+  await site.xcat(active, 'chdef', '-t', 'node', names.join(','), 'status=powering-on');
+}
+
+async function statusOf(name: string): Promise<string | undefined> {
+  return /status=(\S+)/.exec(await site.xcat(active, 'lsdef', name, '-i', 'status'))?.[1];
+}
+
+/** Replaces the placeholders with a real boot loader, kernel and initrd. */
+async function installQemuImage(t: Test): Promise<void> {
+  cpSync(await ensureQemuImage((line) => t.comment(line)), join(site.lab.sharedDirectory, 'qemu'), { recursive: true });
+  await active.run(['cp', '/shared/qemu/kernel', '/shared/qemu/initrd-stateless.gz', image.directory]);
+  await active.run(['cp', '/shared/qemu/pxelinux.0', '/shared/qemu/ldlinux.c32', '/tftpboot']);
+  await site.xcat(active, 'chdef', '-t', 'node', qemuNode.name, 'addkcmdline=quiet console=ttyS0');
+}
