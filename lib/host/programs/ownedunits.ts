@@ -54,11 +54,11 @@ export async function takeOverUnits(units: readonly OwnedUnit[], deadline: Deadl
   await replaceFile(loadedUnitsFile, JSON.stringify(read));
 }
 
-/** Updates the drop-ins that an earlier release has written, and keeps their settings. @throws as takeOverUnits. */
-export function updateOwnedUnits(deadline: Deadline): Promise<void> {
+/** Updates the drop-ins that an earlier release has written. Units that are not `known` keep their settings. @throws as takeOverUnits. */
+export function updateOwnedUnits(deadline: Deadline, known: readonly OwnedUnit[] = []): Promise<void> {
   const units = ownedUnitsNow().map((unit) => {
     const lines = (readLocalFile(dropInFile(unit)) ?? '').trimEnd().split('\n');
-    return { unit, settings: lines.slice(lines.indexOf(noRestart) + 1) };
+    return known.find((one) => one.unit === unit) ?? { unit, settings: lines.slice(lines.indexOf(noRestart) + 1) };
   });
   return takeOverUnits(units, deadline);
 }

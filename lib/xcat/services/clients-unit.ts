@@ -2,6 +2,7 @@ import { hasUnitFile, startUnit, stopUnit } from '../../host/programs/units';
 import type { ActionContext } from '../../ocf/agent';
 import { messageOf } from '../../ocf/failure';
 import { type AskedServices, needsNoXcatd } from './chosen';
+import { running } from './running';
 
 // xcatha-clients.service (clients.ts) runs with the network services. The management node works without it, so it fails no action.
 
@@ -19,7 +20,8 @@ export async function startClientTracking(asked: AskedServices, { deadline, log 
   );
 }
 
+/** Call it after the resource has left `running`: the unit stays while another resource needs it. */
 export async function stopClientTracking(asked: AskedServices, { deadline, log }: ActionContext): Promise<void> {
-  if (!runsWith(asked)) return;
+  if (!runsWith(asked) || running.all().some((other) => other.asked && runsWith(other.asked))) return;
   await stopUnit(unit, deadline, stopLimitMs).catch((error: unknown) => log.warning(messageOf(error)));
 }

@@ -2,7 +2,7 @@ import { updateOwnedUnits } from '../../host/programs/ownedunits';
 import { disableAtBoot } from '../../host/programs/units';
 import type { ActionContext } from '../../ocf/agent';
 import { messageOf } from '../../ocf/failure';
-import { ownedUnitNames, serviceNamesOf } from './chosen';
+import { ownedUnitNames, roleOwnedUnits, serviceNamesOf } from './chosen';
 import type { Running } from './running';
 import { updateTftp } from './tftp';
 
@@ -20,7 +20,7 @@ export async function maintainUnits({ services, site }: Running, { deadline, log
   }
   if (!serviceNamesOf(services).includes('xcatd')) return;
   // After an upgrade of xcatha, services that keep running have the drop-ins of the earlier release.
-  await updateOwnedUnits(deadline).catch((error: unknown) =>
+  await updateOwnedUnits(deadline, roleOwnedUnits()).catch((error: unknown) =>
     log.warning(`the drop-ins of the cluster's units were not updated: ${messageOf(error)}`),
   );
 }

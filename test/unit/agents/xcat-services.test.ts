@@ -1,4 +1,4 @@
-import { appendFileSync, readFileSync } from 'node:fs';
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { agent as database } from '../../../agents/xcat-db';
 import { agent } from '../../../agents/xcat-services';
@@ -111,6 +111,17 @@ test('without xcatd the start fails after all its tries; the stop ends what it h
   t.equal(work(mn1).chain.filter((change) => change === start).length, 3);
   t.strictSame(mn1.systemd.running(), ['apache2']);
   t.strictSame([await mn1.run(agent, 'stop'), mn1.systemd.running()], [well, []]);
+});
+
+test('the deep monitor gives a running web server the settings of this release', async (t) => {
+  const mn1 = await node(t);
+  await mn1.run(agent, 'start');
+  const file = '/run/systemd/system/apache2.service.d/50-xcatha.conf';
+  const current = readFileSync(file, 'utf8');
+  t.match(current, 'ExecStop=\nKillSignal=SIGTERM\n');
+  writeFileSync(file, current.replace('ExecStop=\nKillSignal=SIGTERM\n', ''));
+  t.strictSame(await mn1.run(agent, 'monitor', {}, 10), well);
+  t.equal(readFileSync(file, 'utf8'), current);
 });
 
 test('a service that is lost: a failure where it is critical, else only a note', async (t) => {
