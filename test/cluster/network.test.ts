@@ -3,6 +3,7 @@ import { setTimeout as setFileTimeout, test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { getLease, namesOnly, renewLease } from './dhcp-client';
+import { stalledDownload } from './download';
 import { allowStrangers, askForAddress, learnLate } from './late';
 import { Observer } from './observer';
 import { Site } from './site';
@@ -59,6 +60,7 @@ test('after a power cut, DNS and DHCP answer while the database recovers', async
   const cn7 = '52:54:00:00:00:17';
   const leased = await getLease(site, cn7);
   namesOnly(t, leased, site.lab.vip, 'after makedhcp -n, Kea names the virtual address only');
+  const download = await stalledDownload(site, dead);
   await sleep(1000);
   // Holds the server's recovery.
   const hold = "until pkill -STOP -f '^postgres: .*startup'; do :; done";
@@ -66,6 +68,7 @@ test('after a power cut, DNS and DHCP answer while the database recovers', async
   await dead.powerCut();
   await held;
   await site.lab.cluster.waitActive('xcat-network', { node: next.name, timeoutMs: 120_000 });
+  await t.resolves(download.untilReset(), 'a download that was under way is reset');
   const since = observer.now();
   // Kea sends each name once, by UDP, and gives up on a name server that is slow to answer.
   let guest = 0;
