@@ -3,6 +3,7 @@ import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { checkStories, isFresh } from './check';
 import { generousMs } from './client';
+import { stalledDownload } from './download';
 import { serviceUnits } from './names';
 import { Roles } from './roles';
 import { members, Site } from './site';
@@ -49,6 +50,38 @@ test('--deactivate gives it to the other node, --activate takes it back', async 
   active = await site.waitActive(home.name, 1000);
   t.same(await moveConstraints(), []);
   t.match(await failover(home, '-a'), { code: 0, stdout: `nothing to do: ${home.name} is the management node\n` });
+});
+
+test('running requests are named and waited for; a download is reset by the move', async (t) => {
+  const [home, next] = [active, site.other(active)];
+  const download = await stalledDownload(site, home);
+  // A request that lasts until it is continued.
+  const signal = (name: string) => `pkill -${name} -f '^xcatd SSL: rpower'`;
+  const held = home.run(['timeout', '120', 'sh', '-c', `until ${signal('STOP')}; do sleep 0.1; done`], {
+    timeoutMs: 130_000,
+  });
+  const request = site.xcat(home, 'rpower', 'cn1', 'stat').catch(String);
+  await held;
+  const named = `${home.name} is running .*rpower .*for root@`;
+  const isPublished = async () => new RegExp(named).test((await failover(next, '-a', '--dry-run')).stderr);
+  await waitUntil(isPublished, 120_000, 'the passive node names the request');
+  t.match(await failover(home, '-d', '--dry-run'), { code: 0, stdout: /^crm_resource/, stderr: new RegExp(named) });
+  t.match(await failover(next, '-a', '--wait-for-requests', '1s'), {
+    code: 2,
+    stderr: /is still running .*rpower .* \[requests-running\]\n$/,
+  });
+  t.same(await moveConstraints(), []);
+  let output = '';
+  const onOutput = (piece: string) => {
+    output += piece;
+  };
+  const moved = next.run(['xcatha-failover', '-a', '--wait-for-requests', '5min'], { timeoutMs: 600_000, onOutput });
+  await waitUntil(async () => output.includes('waiting up to 300 s'), 120_000, 'the move waits');
+  await home.run(['sh', '-c', signal('CONT')]);
+  t.match(await request, /cn1: .*timeout/, 'the request ran to its end');
+  t.match(await moved, `done: ${next.name} is the management node`);
+  active = await site.waitActive(next.name);
+  await t.resolves(download.untilReset());
 });
 
 test('from a node that is degraded: done means that the services answer, not that they are being started', async (t) => {
