@@ -31,6 +31,7 @@ export const extended: readonly string[] = [
   'sweep/setup',
   'conformance/vip-addresses',
   'cluster/size',
+  'cluster/extra-vips',
   'cluster/own-services',
   'cluster/life-sqlite',
   'cluster/life-mariadb',
