@@ -1,0 +1,73 @@
+import { setTimeout as setFileTimeout, type Test, test } from 'tap';
+import { ComputeNodes } from '../compute-node';
+import type { LabNode } from '../lab';
+import { waitFor } from '../lab/processes';
+import { check, problemsOf } from './findings';
+import { defineImage, provision } from './netboot';
+import { Site } from './site';
+
+// The first route of docs/guide/adopting.md: the address and name that xCAT has always had become the virtual ones.
+setFileTimeout(1_200_000);
+
+let site: Site;
+let nodes: ComputeNodes;
+let first: LabNode;
+let before: string;
+
+/** What compute nodes use and trust. */
+const state = (node: LabNode) =>
+  site.xcat(node, 'sh', '-ec', 'cat /tftpboot/pxelinux.cfg/cn1 /etc/xcat/cert/*.pem; tabdump nodehm; tabdump chain');
+
+test("the old address is the host's first one, and its new address the second", async (t) => {
+  site = await Site.fresh('old-address', (line) => t.comment(line));
+  first = site.lab.node('mn1');
+  nodes = await ComputeNodes.plugIn(site.lab);
+  const { vip, vipHostname } = site.lab;
+  const add = (ip: string) => `address add ${ip}/24 dev eth0`;
+  await first.run(['systemctl', 'stop', 'pacemaker', 'corosync'], { timeoutMs: 120_000 });
+  await first.run(['ip', '-batch', '-'], { input: `address flush dev eth0\n${add(vip)}\n${add(first.address)}\n` });
+  await first.run(['hostname', vipHostname]);
+  await site.xcat(first, 'chdef', '-t', 'site', `master=${vip}`, `nameservers=${vip}`);
+  await site.xcat(first, 'xcatconfig', '-c');
+  await site.xcat(first, 'chdef', 'cn1', 'netboot=pxe', `conserver=${vipHostname}`);
+  await defineImage(site, first);
+  await provision(site, first, 'cn1');
+  await first.run(['hostname', first.name]);
+  await first.run(['systemctl', 'start', 'pacemaker'], { timeoutMs: 120_000 });
+  await site.lab.cluster.waitQuorate();
+  before = await state(first);
+  await boots(t);
+});
+
+test('the set-up takes the address over, and has nothing to change for the nodes', async (t) => {
+  t.notMatch(await site.setUp('mn1'), /xdsh/);
+  t.match(await first.run(['ip', '-brief', 'address', 'show', 'eth0']), `${first.address}/24`, 'the new address stays');
+  const record = JSON.parse(await first.readFile(`${site.directory}/.xcatha/nodes/mn1.json`));
+  t.same(record.addresses, [{ nic: 'eth0', ip: first.address, prefix: 24 }]);
+  await site.setUp('mn2');
+  await site.waitActive();
+  await first.run(['crm_resource', '--wait', '--timeout=240s'], { timeoutMs: 300_000 });
+});
+
+test('the other host serves them under the same address, name and certificate', async (t) => {
+  const active = await site.move('mn2');
+  await site.waitServed();
+  await active.run(['crm_resource', '--wait', '--timeout=240s'], { timeoutMs: 300_000 });
+  t.equal(await state(active), before);
+  await boots(t);
+  for (const node of site.lab.nodes) t.same(await problemsOf(node), [], node.name);
+  const ids = ['tables-address', 'boot-files', 'certificates-name', 'policy-trust'];
+  const results = (await check(active)).filter(({ id }) => ids.includes(id));
+  t.same(
+    results.map((one) => one.state),
+    ids.map(() => 'ok'),
+  );
+  await nodes.close();
+  await site.lab.down();
+});
+
+async function boots(t: Test): Promise<void> {
+  const boot = () => nodes.boot({ mac: '52:54:00:00:00:11', limitMs: 40_000 });
+  const { servers } = await waitFor(boot, ({ failure }) => !failure, 'cn1 boots');
+  t.strictSame(servers, [site.lab.vip]);
+}
