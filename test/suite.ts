@@ -31,6 +31,7 @@ export const extended: readonly string[] = [
   'sweep/setup',
   'conformance/vip-addresses',
   'cluster/size',
+  'cluster/places',
   'cluster/old-address',
   'cluster/extra-vips',
   'cluster/own-services',
