@@ -58,4 +58,5 @@ async function enableApacheConf(node: LabNode): Promise<void> {
   const source = '/etc/apache2/conf-available/xcat.conf.apach24';
   await node.run(['ln', '-s', '-f', source, '/etc/apache2/conf-enabled/xcat.conf']);
   await node.run(['a2enmod', '-q', 'headers']);
+  await node.run(['systemctl', 'try-reload-or-restart', 'apache2']);
 }
