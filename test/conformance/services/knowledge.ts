@@ -60,20 +60,23 @@ async function madeAt({ node }: AgentNode): Promise<string> {
 async function otherInterfaces(t: Test, agents: AgentNode): Promise<void> {
   const { node } = agents;
   succeeds(t, await act(agents, 'start', few));
-  succeeds(t, await act(agents, 'stop', few));
   const note = `${notes}/service-dhcpd.json`;
   t.match(await node.readFile(note), '"interfaces":["eth0"]');
-  await node.run(['sed', '-i', 's/eth0/ens9/', note]);
-  const before = await node.run(['stat', '-c', '%y', `${sharedDirectory}/etc/dhcp/dhcpd.conf`]);
-  await stopBelow(t, agents);
-  await startBelow(t, agents);
-  succeeds(t, await act(agents, 'start', few));
-  t.not(
-    await node.run(['stat', '-c', '%y', '/etc/dhcp/dhcpd.conf']),
-    before,
-    'the configuration is made for this node',
-  );
-  t.match(await node.readFile(note), '"interfaces":["eth0"]');
+  const others = {
+    'that this node lacks': 's/eth0/ens9/',
+    'that faces another network here': 's/eth0/lo/g',
+  };
+  for (const [which, edit] of Object.entries(others)) {
+    succeeds(t, await act(agents, 'stop', few));
+    await node.run(['sed', '-i', edit, note]);
+    const before = await node.run(['stat', '-c', '%y', `${sharedDirectory}/etc/dhcp/dhcpd.conf`]);
+    await stopBelow(t, agents);
+    await startBelow(t, agents);
+    succeeds(t, await act(agents, 'start', few));
+    const after = await node.run(['stat', '-c', '%y', '/etc/dhcp/dhcpd.conf']);
+    t.not(after, before, `a configuration with an interface ${which} is regenerated`);
+    t.match(await node.readFile(note), '"interfaces":["eth0"]');
+  }
 }
 
 async function laterConsoles(t: Test, agents: AgentNode): Promise<void> {
