@@ -65,6 +65,23 @@ test('a resource of the administrator in the group is not taken away with it', a
   await site.waitServed();
 });
 
+test('a path that was added to links by hand is in the plan', async (t) => {
+  const mn2 = site.lab.node('mn2');
+  const manifest = `${site.directory}/.xcatha/manifest.json`;
+  const unaware = await mn2.readFile(manifest);
+  const idle = () => mn2.run(['crm_resource', '--wait'], { timeoutMs: 240_000 });
+  const links = '/install,/etc/xcat,/root/.xcat,/tftpboot,/srv/by-hand';
+  await mn2.run(['mkdir', '-p', `${site.directory}/srv/by-hand`]);
+  await idle();
+  await mn2.run(['crm_resource', '-r', 'xcat-shareddata', '--set-parameter', 'links', '--parameter-value', links]);
+  await idle();
+  await site.waitActive('mn2');
+  await mn2.run(['touch', '/srv/by-hand/work']);
+  // As under an earlier release, whose agent does not enter it.
+  await mn2.writeFile(manifest, unaware, 0o600);
+  t.match(await mn2.run([...remove, '--dry-run']), /rsync \S+\/srv\/by-hand\/ \/srv\/by-hand\//);
+});
+
 test('killed in the middle of the copy and run again, the data is copied back to the node that had it', async (t) => {
   const mn2 = site.lab.node('mn2');
   const killedAt = async (path: string) => {
@@ -86,6 +103,7 @@ test('killed in the middle of the copy and run again, the data is copied back to
   await mn2.run(['touch', `${site.directory}/install/written-since`]);
   t.equal((await mn2.exec(remove, { timeoutMs: 300_000 })).code, 0, 'run again');
   t.equal((await mn2.exec(['test', '-e', '/install/written-since'])).code, 0, 'what was written since is here');
+  t.equal((await mn2.exec(['test', '-e', '/srv/by-hand/work'])).code, 0, 'and the path that was added by hand');
   const table = await site.xcat(mn2, 'tabdump', 'site');
   t.match(table, /written-while-it-was-there/, 'what was written on the shared data is here');
   t.match(table, new RegExp(`"master","${mn2.address}"`), 'under its own address');
