@@ -35,12 +35,22 @@ test('the other node is refused, a look changes nothing', async (t) => {
   t.match(plan, { node: 'mn2', changes: true, takesBack: [] });
   t.strictSame(
     plan.steps.map(({ id }) => id),
-    ['unregister', 'role-over', 'bring-home', 'own-xcat', 'own-files', 'own-services', 'own-units', 'leave'],
+    [
+      'unregister',
+      'role-over',
+      'bring-home',
+      'own-xcat',
+      'own-files',
+      'own-services',
+      'own-units',
+      'remove-ssh',
+      'leave',
+    ],
   );
   const silent = plan.steps.filter(({ state, plan: lines }) => state !== 'todo' || lines.length === 0);
   t.strictSame(
     silent.map(({ id }) => id),
-    ['own-files'],
+    ['own-files', 'remove-ssh'],
     'each says what it would do, and xCAT goes on with what it made here',
   );
   t.equal(await wholePicture(mn1), now);
@@ -142,6 +152,7 @@ test('set up again, the other node may only leave the set that it was in, and is
       'own-files passed',
       'own-services unneeded',
       'own-units passed',
+      'remove-ssh unneeded',
       'leave passed',
     ],
   );
