@@ -5,6 +5,7 @@ import type { LabNode } from '../../lab';
 import { waitUntil } from '../../lab/processes';
 import { makePackage } from '../../packaging/made';
 import { type Release, releasePackage } from '../../packaging/releases';
+import { getLease, namesOnly } from '../dhcp-client';
 import { problemsOf } from '../findings';
 import { Site, type SiteChoices } from '../site';
 
@@ -55,13 +56,14 @@ export function upgradeFrom(release: Release, choices: SiteChoices): void {
     await moveTo(t, mn1);
   });
 
-  test('the management node is upgraded and set up while it serves, and nothing restarts', async (t) => {
+  test('the management node is upgraded and set up while it serves, and only DHCP restarts', async (t) => {
     const before = await invocations(mn1);
     await install(mn1, 'new');
     for (const node of [mn1, mn2]) await site.setUp(node.name);
     await serves(t, mn1);
     t.equal(await site.lab.cluster.activeNode('xcat-network'), 'mn1');
     t.equal(await invocations(mn1), before);
+    namesOnly(t, await getLease(site, '52:54:00:00:00:11'), site.lab.vip, 'to name the virtual address');
     for (const node of [mn1, mn2]) t.strictSame(await problemsOf(node), [], `check on ${node.name}`);
     t.strictSame(site.lab.fencings(), []);
   });
@@ -125,8 +127,7 @@ export function upgradeFrom(release: Release, choices: SiteChoices): void {
   }
 
   function invocations(node: LabNode): Promise<string> {
-    const { named, dhcpd } = site.names;
-    return node.run(['systemctl', 'show', '--property=Id,InvocationID', 'xcatd', named, dhcpd]);
+    return node.run(['systemctl', 'show', '--property=Id,InvocationID', 'xcatd', site.names.named]);
   }
 }
 
