@@ -1,4 +1,5 @@
 import { setTimeout as setFileTimeout, test } from 'tap';
+import { waitIdle } from '../bench/idle';
 import { type LabNode, secondNetwork } from '../lab';
 import { getLease, type Lease, namesOnly, renewLease } from './dhcp-client';
 import { check } from './findings';
@@ -19,6 +20,8 @@ let active: LabNode;
 let lease: Lease;
 
 async function dhcpFindings(node: LabNode): Promise<Record<string, string>> {
+  // While the group is starting, these checks are skipped.
+  await waitIdle(site);
   const ours = (await check(node)).filter(({ id }) => ['dhcp-addresses', 'nodes-interfaces'].includes(id));
   return Object.fromEntries(ours.map(({ id, state }) => [id, state]));
 }
