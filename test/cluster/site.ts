@@ -97,8 +97,8 @@ export class Site {
     const { profile = 'debian12', fencedBy = 'lab', clusterNetwork = false, secondNetwork = false } = choices;
     const { xcathaTree, ...xcat } = builtTrees();
     const options = { name, log, profile, ...xcat, ...(xcathaTree && !choices.withoutXcatha && { xcathaTree }) };
-    // All begin with an xCAT that has just been configured. Corosync's second network is on the disks too.
-    const isUsual = profile === 'debian12' && !clusterNetwork;
+    // All begin with an xCAT that has just been configured. Further networks are on the disks too: in corosync.conf, or in xCAT's tables.
+    const isUsual = profile === 'debian12' && !clusterNetwork && !secondNetwork;
     const disks = isUsual ? await sharedDisks('xcat', { ...options, cluster: false }) : undefined;
     const cluster = { clusterNetwork, secondNetwork, fencing: fencedBy === 'lab', ...(disks && { disks }) };
     const site = new Site(await Lab.up({ ...options, ...cluster }), choices);
