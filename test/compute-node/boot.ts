@@ -68,8 +68,10 @@ class BootingNode {
     await this.#pause();
 
     await this.#askDhcp('initrd');
-    // The initrd goes on without this report.
-    await this.#report(parameters, 'netbooting').catch(() => undefined);
+    // The initrd goes on if this report fails, but not while it hangs.
+    await this.#report(parameters, 'netbooting').catch((error) =>
+      this.#signal.aborted ? Promise.reject(error) : undefined,
+    );
     await this.#downloadImage(parameters.get('imgurl'));
     await this.#pause();
     await this.#report(parameters, 'booted');

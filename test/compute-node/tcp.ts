@@ -40,10 +40,14 @@ export async function httpGet(client: TcpClient, address: string, url: URL): Pro
 export async function reportStatus(client: TcpClient, address: string, port: number, status: string): Promise<void> {
   const socket = await open(client, address, port);
   let received = '';
-  for await (const piece of socket) {
-    received += piece;
-    if (received === 'ready\n') socket.write(`installstatus ${status}\n`);
-    if (received.endsWith('done\n')) return;
+  try {
+    for await (const piece of socket) {
+      received += piece;
+      if (received === 'ready\n') socket.write(`installstatus ${status}\n`);
+      if (received.endsWith('done\n')) return;
+    }
+  } catch {
+    throw new Error(client.signal.aborted ? 'the connection hangs' : 'connection reset');
   }
   throw new Error('closed without an answer');
 }
