@@ -140,7 +140,12 @@ async function qemuNodeBoots(t: Test): Promise<void> {
   if (!withQemu) return;
   await resetStatus([qemuNode.name]);
   const consoleText = await bootQemuNode(site.lab, qemuNode.mac);
-  t.equal(await statusOf(qemuNode.name), 'booted', 'the virtual machine has booted', { consoleText });
+  const hasBooted = waitFor(
+    () => statusOf(qemuNode.name),
+    (status) => status === 'booted',
+    'its status is booted',
+  );
+  await t.resolves(hasBooted, 'the virtual machine has booted', { consoleText });
 }
 
 async function consoleServerIs(t: Test, names: readonly string[]): Promise<void> {

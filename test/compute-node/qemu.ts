@@ -20,8 +20,9 @@ const init = `#!/bin/busybox sh
 mount -t devtmpfs dev /dev
 for module in ${modules}; do insmod /modules/$module.ko; done
 ip link set eth0 up
-udhcpc -i eth0 -n -q -t 20 -s /lease && wget -O /rootimg "$imgurl" &&
-  (sleep 2; echo installstatus booted; sleep 5) | nc "\${XCAT%:*}" 3002
+# xcatd closes the connection if it gets no line within 2 s.
+report() { (echo installstatus booted; sleep 5) | nc "\${XCAT%:*}" 3002 | grep done; }
+udhcpc -i eth0 -n -q -t 20 -s /lease && wget -O /rootimg "$imgurl" && { report || report || report; }
 poweroff -f
 `;
 
