@@ -199,8 +199,10 @@ async function problemsNow(
   }
   if (depth < 10) return problems;
   const well = known.services.filter(({ name }) => !problems.has(name));
+  const hung = well.some(({ name }) => name === 'http') ? await hungStorage(deadline) : undefined;
+  if (hung) problems.set(well.some(({ name }) => name === 'xcatd') ? 'xcatd' : 'http', hung);
   await Promise.all(
-    well.map(async ({ name }) => {
+    (hung ? [] : well).map(async ({ name }) => {
       const answer = name === 'xcatd' ? answerProblem(known, deadline) : askService(name, known.site, deadline);
       const problem = await answer.catch((error: unknown) =>
         error instanceof Failure ? error : new Failure('xcatd-silent', messageOf(error)),
@@ -215,6 +217,17 @@ async function problemsNow(
     problems.set('xcatd', new Failure('xcatd-waits', text));
   }
   return problems;
+}
+
+/** A web server that is asked while the storage hangs waits for it, perhaps beyond SIGKILL, and the stop would then fail. */
+async function hungStorage(deadline: Deadline): Promise<Failure | undefined> {
+  const words = ['/usr/bin/stat', '-L', '--', `${configurationDirectory}/.`];
+  try {
+    await programOnStorage(configurationDirectory, words, deadline, storageLimitMs);
+    return undefined;
+  } catch (error) {
+    return error instanceof Failure ? error : undefined;
+  }
 }
 
 /** Problems that neither a restart nor another node would solve: the management node goes on with them. */
