@@ -32,13 +32,14 @@ const parts: Readonly<Record<string, string>> = {
 
 /**
  * Looks at a node, and at what is on its shared directory: all of it, or with `running` all but the files that this database
- * writes. A record that was not written to its end waits there for this node's next one. What DNS and DHCP write while they run is
- * theirs.
+ * writes. A record that was not written to its end waits there for this node's next one. What DNS, DHCP and xcatha-clients write while
+ * they run is theirs.
  */
 export async function nodePicture({ node }: AgentNode, running: SweptDatabase | undefined): Promise<NodePicture> {
   const left = [
     './.xcatha/owner.*',
     './.xcatha/.new-owner*',
+    './.xcatha/luggage/connections',
     './var/lib/bind/*',
     './var/lib/dhcp/*',
     ...(running?.files ?? []),

@@ -12,9 +12,15 @@ const finishedStates = ['05', '06', '07', '0A'];
 
 /** The open connections with other hosts. They include closed sockets whose last data the peer has not received yet. */
 export function openConnections(): Connection[] {
-  return ['tcp', 'tcp6'].flatMap((table) =>
-    parseConnections(attempt(() => readFileSync(`/proc/net/${table}`, 'utf8')) ?? ''),
-  );
+  const own = ownAddresses();
+  // A local client of a virtual address has another of the node's addresses.
+  return ['tcp', 'tcp6']
+    .flatMap((table) => parseConnections(attempt(() => readFileSync(`/proc/net/${table}`, 'utf8')) ?? ''))
+    .filter((connection) => !own.includes(/ (\S+):\d+$/.exec(connection)?.[1] ?? ''));
+}
+
+function ownAddresses(): string[] {
+  return Object.values(networkInterfaces()).flatMap((nic) => nic?.map(({ address }) => address) ?? []);
 }
 
 /** The same from the text of /proc/net/tcp or tcp6. */
@@ -47,7 +53,7 @@ export function acceptedCount(): number {
 
 /** The well-formed connections whose local address this node holds now. */
 export function atOwnAddresses(connections: readonly Connection[]): Connection[] {
-  const own = Object.values(networkInterfaces()).flatMap((nic) => nic?.map(({ address }) => address) ?? []);
+  const own = ownAddresses();
   return connections.filter((connection) => {
     const [, local = '', remote = ''] = /^(\S+):\d{1,5} (\S+):\d{1,5}$/.exec(connection) ?? [];
     return own.includes(local) && familyOf(remote) === familyOf(local);
