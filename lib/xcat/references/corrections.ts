@@ -1,6 +1,6 @@
 import { redact } from '../../host/programs/redact';
 import type { Deadline } from '../../ocf/deadline';
-import { readTable } from '../client';
+import { type Row, readTable } from '../client';
 import { missingMaster, type WrongAttribute, wrongServers, wrongSiteAttributes, wrongTftpServers } from '../tables';
 import type { Addressing } from './addressing';
 import { missingServers, nodesOf, strandedNodes } from './defaults';
@@ -8,10 +8,19 @@ import { extraNetworkServers } from './extra-networks';
 import { cellOf, exchangedAttributes, rowsByKey, type TableRows, withChanges } from './rows';
 import { serverTables } from './schema';
 
+/** Each request is a Perl program and a child of xcatd. All at once, they can make other programs of a check time out. */
+const requestsAtOnce = 4;
+
 /** All tables that the functions below need. @throws as readTable. */
 export async function readServerTables(deadline: Deadline): Promise<TableRows> {
-  const read = async (table: string) => [table, await readTable(table, deadline)] as const;
-  return Object.fromEntries(await Promise.all([...serverTables, 'nodelist', 'hosts'].map(read)));
+  const names = [...serverTables, 'nodelist', 'hosts'];
+  const rows = new Map<string, Row[]>();
+  const queue = names.values();
+  const readQueue = async () => {
+    for (const table of queue) rows.set(table, await readTable(table, deadline));
+  };
+  await Promise.all(Array.from({ length: requestsAtOnce }, readQueue));
+  return Object.fromEntries(names.map((table) => [table, rows.get(table) ?? []]));
 }
 
 /**
