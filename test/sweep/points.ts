@@ -43,7 +43,7 @@ export function pointsOf({ calls, ends }: Trace): Point[] {
   const storage = new Set(storageChildren(calls));
   const counted = new Counter();
   const programs = new Counter();
-  return calls.flatMap((call): Point[] => {
+  return withoutPolling(calls).flatMap((call): Point[] => {
     const { pid, name: syscall } = call;
     const storagePath = pid !== main && storage.has(pid) ? (fileOf(call) ?? stringsOf(call)[0]) : undefined;
     if (pid !== main && storagePath === undefined) return [];
@@ -61,6 +61,17 @@ export function pointsOf({ calls, ends }: Trace): Point[] {
     const command = { program, byName: program === called, ordinal: programs.next(program), ms };
     return [{ ...at, name: normalised([program, ...words].join(' ')), command }];
   });
+}
+
+/**
+ * Every second, a start asks systemd whether the node is shutting down, and kills that program if it ends first. A faster run lacks these
+ * calls, so they are no points and do not count towards the ordinals of others.
+ */
+function withoutPolling(calls: readonly TracedCall[]): TracedCall[] {
+  const isPoll = (pid: number) => wordsOf(calls, pid)[1] === 'list-jobs';
+  const childOf = ({ name, args, result }: TracedCall) =>
+    Number.parseInt(name === 'kill' ? args : spawns.includes(name) ? result : '', 10);
+  return calls.filter((call) => !(childOf(call) > 0 && isPoll(childOf(call))));
 }
 
 class Counter {

@@ -118,3 +118,16 @@ test('only the points of a pattern', (t) => {
   t.ok(chosen.every((blow) => strikeName(blow).includes('unlink')));
   t.end();
 });
+
+test('the polls of a slow start are no points, and shift no ordinal', async (t) => {
+  const trace = parseTrace(`10 1.0 vfork() = 11
+11 1.1 execve("/usr/bin/systemctl", ["systemctl", "list-jobs", "--full"], 0x1) = 0
+10 1.2 vfork() = 12
+12 1.3 execve("/usr/bin/mount", ["mount", "--bind"], 0x1) = 0
+10 1.4 kill(11, SIGTERM) = 0
+`);
+  t.same(
+    pointsOf(trace).map(({ name, ordinal }) => `${ordinal} ${name}`),
+    ['1 mount --bind'],
+  );
+});
