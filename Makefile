@@ -40,7 +40,7 @@ OR_EXPLAIN := || { $(CHECK_CPU); exit 1; }
 
 .DEFAULT_GOAL := build
 .DELETE_ON_ERROR:
-.PHONY: help build runnable install uninstall deb rpm npm-tree lint format unit test test-all sweep demo bench campaign campaign-report clean xcat-double
+.PHONY: help build runnable install uninstall deb rpm npm-tree lint format unit test test-all test-kernel sweep demo bench campaign campaign-report clean xcat-double
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -168,6 +168,9 @@ test: lint build/js/.stamp trees build/node.stamp ## run the tests that CI runs 
 test-all: ## the same and every other container test: other distributions, upgrades from each release, npm
 	ALL=1 $(MAKE) --no-print-directory test
 
+test-kernel: build/js/.stamp trees ## run the tests on nodes with their own kernels: DRBD, NFS, power cuts, SBD, AppArmor (as root; FILES=)
+	node build/js/test/run.js $(if $(FILES),,kernel)
+
 # The same installed from the build for Node, for the conformance tests.
 build/node.stamp: build/node/xcatha $(DOCUMENTS) $(wildcard crm-templates/* docs/* docs/guide/* packaging/units/*) $(PAGES)
 	rm -rf build/root-node
@@ -214,8 +217,8 @@ build/root.stamp: $(PROGRAM) $(DOCUMENTS) $(wildcard crm-templates/* docs/* docs
 	$(MAKE) --no-print-directory install DESTDIR=build/root
 	@touch $@
 
-lab-up: build/js/.stamp trees ## bring up a cluster of two nodes (LAB=name, PROFILE=debian12|debian13|rhel9, LAB_XCAT=directory)
-	$(LAB_CLI) up --profile $(PROFILE)
+lab-up: build/js/.stamp trees ## bring up a cluster of two nodes (LAB=name, PROFILE=debian12|debian13|rhel9, LAB_XCAT=directory, KERNEL=1)
+	$(LAB_CLI) up --profile $(PROFILE) $(if $(KERNEL),--kernel)
 
 lab-shell: build/js/.stamp ## open a shell in a node of the lab (NODE=mn1)
 	$(LAB_CLI) shell $(NODE)

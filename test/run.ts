@@ -5,11 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { checkFaults, forgetFaults, writeFaults } from './faults/document';
+import { ensureGuestImage } from './lab/guest/image';
 import { ensureImage } from './lab/image';
 import { projectRoot } from './lab/paths';
 import { ensurePrerequisites } from './lab/prerequisites';
 import { profiles } from './lab/profiles';
-import { findFiles, isUnit, otherDistributions, selectFiles } from './suite';
+import { findFiles, guestFileSeconds, isUnit, otherDistributions, selectFiles, usesGuests } from './suite';
 
 // Runs test files and adds up their results. The last line is `N passed, N failed`.
 // Usage: [ALL=1] [FILES='NAME...'] node build/js/test/run.js [NAME...]
@@ -17,8 +18,8 @@ import { findFiles, isUnit, otherDistributions, selectFiles } from './suite';
 // tap's own runner is not used: it sorts the files by name, holds back each result until all earlier files have ended, and adds loaders
 // to every Node process.
 
-/** Files at a time. Container tests mostly wait, so three fit on two cores. */
-const jobs = 3;
+/** Files at a time. Container tests mostly wait, so three fit on two cores. Guests keep a core busy. */
+const jobs = { containers: 3, guests: 2 };
 
 interface Result {
   readonly name: string;
@@ -56,6 +57,7 @@ async function makeImages(files: readonly string[]): Promise<void> {
   const needsAll = files.some((file) => otherDistributions.includes(file));
   const needed = needsAll ? Object.values(profiles) : [profiles.debian12];
   await Promise.all(needed.map((profile) => ensureImage(profile, { log })));
+  if (files.some(usesGuests)) await ensureGuestImage({ log });
 }
 
 async function runFiles(files: readonly string[]): Promise<Result[]> {
@@ -66,14 +68,15 @@ async function runFiles(files: readonly string[]): Promise<Result[]> {
   const worker = async () => {
     for (const file of queue) results.push(await runFile(file, disks));
   };
-  await Promise.all(Array.from({ length: jobs }, worker)).finally(() => rmSync(disks, { recursive: true }));
+  const length = files.some(usesGuests) ? jobs.guests : jobs.containers;
+  await Promise.all(Array.from({ length }, worker)).finally(() => rmSync(disks, { recursive: true }));
   return results;
 }
 
 /** Runs one file, and prints the names of its tests and the details of each failure. */
 async function runFile(name: string, disks: string): Promise<Result> {
   const began = performance.now();
-  const timeoutSeconds = isUnit(name) ? 600 : 1800;
+  const timeoutSeconds = limitSeconds(name);
   const child = spawn(process.execPath, [join(__dirname, `${name}.test.js`)], {
     cwd: projectRoot(),
     stdio: ['ignore', 'pipe', 'inherit'],
@@ -93,6 +96,11 @@ async function runFile(name: string, disks: string): Promise<Result> {
   }
   log([`${name} (${secondsSince(began)} s)${failed > 0 ? ' FAILED' : ''}`, ...lines].join('\n    '));
   return { name, passed, failed };
+}
+
+function limitSeconds(file: string): number {
+  if (usesGuests(file)) return guestFileSeconds;
+  return isUnit(file) ? 600 : 1800;
 }
 
 function shownLines(output: string): string[] {

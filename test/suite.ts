@@ -72,6 +72,14 @@ const longestFirst: readonly string[] = [
   'packaging/packages',
 ];
 
+/** The time limit of a file whose nodes are guests. */
+export const guestFileSeconds = 3600;
+
+/** Files whose nodes are guests run only when they are named, as `make test-kernel` does. */
+export function usesGuests(file: string): boolean {
+  return file.startsWith('kernel/');
+}
+
 export function isUnit(file: string): boolean {
   return file.startsWith('unit/');
 }
@@ -86,7 +94,7 @@ export function findFiles(root: string): string[] {
 }
 
 /**
- * The files to run, in order, and those left out. Each of `names` is a phase, a directory or a file; none means all files. Extended
+ * The files to run, in order, and those left out. Each of `names` is a phase, a directory or a file; none means all files without guests. Extended
  * files run only with `all`, or when they are named. Throws for a name that matches nothing.
  */
 export function selectFiles(
@@ -100,7 +108,8 @@ export function selectFiles(
     if (found.length === 0) throw new Error(`"${name}" is no phase, directory or test file (such as cluster/tie)`);
     return found;
   };
-  const chosen = names.length === 0 ? existing : [...new Set(names.flatMap(matching))];
+  const chosen =
+    names.length === 0 ? existing.filter((file) => !usesGuests(file)) : [...new Set(names.flatMap(matching))];
   const leftOut = all ? [] : chosen.filter((file) => extended.includes(file) && !names.includes(file));
   const rank = (file: string) => {
     if (isUnit(file)) return -1;

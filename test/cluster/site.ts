@@ -2,6 +2,7 @@ import type { Test } from 'tap';
 import {
   builtTrees,
   databasePassword,
+  type KernelOptions,
   Lab,
   type LabNode,
   moveToDatabaseServer,
@@ -40,6 +41,10 @@ export interface SiteChoices {
   readonly tuned?: boolean;
   /** The nodes come without xcatha, and the test installs it. */
   readonly withoutXcatha?: boolean;
+  /** The nodes are guests. test/kernel/support.ts gives them storage. */
+  readonly kernel?: KernelOptions;
+  /** The lab outlives this process. */
+  readonly keep?: boolean;
 }
 
 /** What is told of a site, by the titles of the tests. */
@@ -95,18 +100,31 @@ export class Site {
    */
   static async fresh(name: string, log: (line: string) => void, choices: SiteChoices = {}): Promise<Site> {
     const { profile = 'debian12', fencedBy = 'lab', clusterNetwork = false, secondNetwork = false } = choices;
+    const { kernel, keep = false } = choices;
     const { xcathaTree, ...xcat } = builtTrees();
     const options = { name, log, profile, ...xcat, ...(xcathaTree && !choices.withoutXcatha && { xcathaTree }) };
+    const cluster = { clusterNetwork, secondNetwork, fencing: fencedBy === 'lab', keep };
+    if (kernel) {
+      // Containers do in seconds what would take guests minutes.
+      const disksName = `guests-${choices.movedBy === 'setup' ? 'sqlite' : (choices.engine ?? 'sqlite')}`;
+      const disks = await sharedDisks(disksName, { ...options, cluster: false }, (lab) =>
+        new Site(lab, choices).populate(),
+      );
+      const site = new Site(await Lab.up({ ...options, ...cluster, kernel, ...(disks && { disks }) }), choices);
+      return disks ? site : site.populate();
+    }
     // All begin with an xCAT that has just been configured. Further networks are on the disks too: in corosync.conf, or in xCAT's tables.
     const isUsual = profile === 'debian12' && !clusterNetwork && !secondNetwork;
     const disks = isUsual ? await sharedDisks('xcat', { ...options, cluster: false }) : undefined;
-    const cluster = { clusterNetwork, secondNetwork, fencing: fencedBy === 'lab', ...(disks && { disks }) };
-    const site = new Site(await Lab.up({ ...options, ...cluster }), choices);
-    const first = site.lab.node('mn1');
-    await first.run(['mkdir', '-p', site.directory]);
-    await site.defineComputeNode(first, 'cn1', 11);
-    if (site.engine.name !== 'sqlite' && choices.movedBy !== 'setup') await site.moveToServer(first);
-    return site;
+    return new Site(await Lab.up({ ...options, ...cluster, ...(disks && { disks }) }), choices).populate();
+  }
+
+  private async populate(): Promise<Site> {
+    const first = this.lab.node('mn1');
+    await first.run(['mkdir', '-p', this.directory]);
+    await this.defineComputeNode(first, 'cn1', 11);
+    if (this.engine.name !== 'sqlite' && this.choices.movedBy !== 'setup') await this.moveToServer(first);
+    return this;
   }
 
   /** Has xCAT's own program move a node's tables to the chosen database server, at the node's own address. */
@@ -252,6 +270,7 @@ export class Site {
 
   /** Of several, those of which it still holds when all have been looked at: from one look to the next the role may have moved. */
   private nodesWhere(holds: (init: number) => boolean, nodes: readonly LabNode[] = this.lab.nodes): string[] {
+    if (this.lab.hasGuests) throw new Error('the host cannot look into guests');
     const isSo = (node: LabNode) => {
       const init = initOf(node);
       return init !== undefined && holds(init);

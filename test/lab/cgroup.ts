@@ -38,6 +38,19 @@ export function startIn<Result>(group: string, start: () => Result): Result {
   }
 }
 
+/** The processes in a control group itself. */
+export function processesIn(group: string): number[] {
+  const [{ mountPoint } = { mountPoint: '' }] = hierarchies();
+  try {
+    return readFileSync(join(mountPoint, group, 'cgroup.procs'), 'utf8')
+      .split('\n')
+      .filter(Boolean)
+      .map(Number);
+  } catch {
+    return []; // there is no such group
+  }
+}
+
 /** Removes a control group and those below it. False while the kernel still counts a process in one of them. */
 export function removeGroup(group: string): boolean {
   try {

@@ -1,5 +1,6 @@
-import { Command, CommanderError } from 'commander';
+import { Command, CommanderError, Option } from 'commander';
 import { type Change, type LabCommands, labCommands } from './commands';
+import type { KernelOptions } from './plan';
 import { isProfile, profiles } from './profiles';
 import { builtTrees } from './trees';
 
@@ -8,6 +9,7 @@ Examples:
   lab up                              two nodes, mn1 and mn2, with what is built of xCAT and xcatha laid over them
   lab --lab three up --nodes a,b,c    a second lab beside it, of three nodes
   lab up --profile debian13           nodes of another distribution; debian12 and rhel9 are the others
+  lab up --kernel --data-disk 512     guests with kernels of their own, each with a blank disk for DRBD
   lab shell mn1                       a shell in a node
   lab exec mn1 -- crm_mon -1          a command in a node; its exit code is the command's
   lab outside -- dig @10.88.0.100 xcatmn.xl.test
@@ -51,6 +53,9 @@ export function labProgram(commands: LabCommands, finish: (exitCode: number) => 
   add('logs <node>', "show the end of a node's journal, also without power")
     .option('-n, --lines <number>', 'how many lines', '200')
     .action(async (node, { lines }) => finish(await commands.logs(lab(), node, lines)));
+  add('install', 'put the current build of xcatha into the nodes that have power').action(async () =>
+    finish(await commands.install(lab(), builtTrees().xcathaTree ?? 'build/root')),
+  );
   for (const [command, how, description] of changes) {
     add(`${command} <node>`, description).action(async (node) => finish(await commands.change(lab(), node, how)));
   }
@@ -62,6 +67,11 @@ interface UpOptions {
   readonly profile: string;
   readonly xcat?: string | false;
   readonly xcatha?: string | false;
+  readonly kernel?: boolean;
+  readonly others?: string;
+  readonly dataDisk?: string;
+  readonly sbd?: boolean;
+  readonly secondNetwork?: boolean;
   readonly cluster: boolean;
   readonly fencing: boolean;
   readonly powerOnAfterFencing?: boolean;
@@ -77,6 +87,11 @@ function addUp(program: Command, commands: LabCommands, finish: (exitCode: numbe
     .option('--no-xcat', 'nodes without xCAT')
     .option('--xcatha <directory>', 'file tree of xcatha (default: build/root)')
     .option('--no-xcatha', 'nodes without xcatha')
+    .option('--second-network', 'each node has eth1 in 10.89.0.0/24')
+    .option('--kernel', 'User-Mode Linux guests instead of containers')
+    .addOption(forGuests('--others <names>', 'further guests outside the cluster, with commas between'))
+    .addOption(forGuests('--data-disk <megabytes>', 'each guest has a blank /dev/ubdb'))
+    .addOption(forGuests('--sbd', 'sbd runs on /dev/ubdd'))
     .option('--no-cluster', 'do not start corosync and pacemaker')
     .option('--no-fencing', 'a cluster without fencing devices')
     .option('--power-on-after-fencing', 'a fenced node gets its power back at once')
@@ -91,6 +106,8 @@ function addUp(program: Command, commands: LabCommands, finish: (exitCode: numbe
         name: program.opts<{ lab: string }>().lab,
         nodes: options.nodes.split(','),
         profile: options.profile,
+        ...(options.kernel && { kernel: kernelOptions(options) }),
+        ...(options.secondNetwork && { secondNetwork: true }),
         cluster: options.cluster,
         fencing: options.fencing,
         powerOnAfterFencing: options.powerOnAfterFencing ?? false,
@@ -99,6 +116,18 @@ function addUp(program: Command, commands: LabCommands, finish: (exitCode: numbe
       });
       finish(exitCode);
     });
+}
+
+function forGuests(flags: string, description: string): Option {
+  return new Option(flags, `${description} (implies --kernel)`).implies({ kernel: true });
+}
+
+function kernelOptions({ others, dataDisk, sbd }: UpOptions): KernelOptions {
+  return {
+    ...(others && { others: others.split(',') }),
+    ...(dataDisk && { dataDiskMb: Number(dataDisk) }),
+    ...(sbd && { sbd }),
+  };
 }
 
 /** `--no-xcat` is false; without the option commander says true, which means: what is built. */

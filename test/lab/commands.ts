@@ -1,9 +1,9 @@
-import { spawnSync } from 'node:child_process';
-import { enterArguments } from './exec';
+import { join } from 'node:path';
 import { run } from './host';
 import { Lab } from './lab';
 import type { LabNode } from './node';
 import type { LabOptions } from './plan';
+import { sharedDisks } from './shareddisks';
 
 /** What the command line does, one function a command; the result is the exit code. */
 export interface LabCommands {
@@ -15,6 +15,7 @@ export interface LabCommands {
   exec(lab: string, node: string, argv: readonly string[]): Promise<number>;
   outside(lab: string, argv: readonly string[]): Promise<number>;
   logs(lab: string, node: string, lines: string): Promise<number>;
+  install(lab: string, tree: string): Promise<number>;
   change(lab: string, node: string, how: Change): Promise<number>;
 }
 
@@ -29,8 +30,12 @@ export const labCommands: LabCommands = {
       const seconds = ((Date.now() - started) / 1000).toFixed(1);
       process.stderr.write(`${seconds.padStart(6)} s  ${line}\n`);
     };
-    const lab = await Lab.up({ ...options, keep: true, log });
-    log(`lab ${lab.name} is up: ${lab.nodes.map(({ name, address }) => `${name} ${address}`).join(', ')}`);
+    const { kernel, secondNetwork, ...plain } = options;
+    const disksName = ['xcat', ...(options.nodes ?? [])].join('-');
+    // Configuring xCAT takes guests minutes and containers seconds.
+    const disks = kernel && options.xcatTree && (await sharedDisks(disksName, { ...plain, cluster: false, log }));
+    const lab = await Lab.up({ ...options, ...(disks && { disks }), keep: true, log });
+    log(`lab ${lab.name} is up: ${lab.machines.map(({ name, address }) => `${name} ${address}`).join(', ')}`);
     return 0;
   },
 
@@ -47,8 +52,8 @@ export const labCommands: LabCommands = {
 
   async status(name) {
     const lab = Lab.attach(name);
-    for (const node of lab.nodes) say(`${node.name.padEnd(8)} ${node.address.padEnd(12)} ${await stateOf(node)}`);
-    say(`shared   ${lab.sharedDirectory} is /shared in the nodes`);
+    for (const node of lab.machines) say(`${node.name.padEnd(8)} ${node.address.padEnd(12)} ${await stateOf(node)}`);
+    say(`shared   ${lab.sharedDirectory} is ${lab.hasGuests ? '/host' : '/shared'} in the nodes`);
     const witness = lab.nodes.find((node) => node.hasPower());
     const monitor = await witness?.exec(['crm_mon', '-1', '--inactive', '--group-by-node']);
     if (monitor?.code === 0) say(`\n${monitor.stdout.trimEnd()}`);
@@ -56,30 +61,29 @@ export const labCommands: LabCommands = {
   },
 
   async shell(name, node) {
-    return interact(Lab.attach(name).node(node), ['bash', '--login']);
+    return Lab.attach(name).node(node).interact(['bash', '--login']);
   },
 
   async exec(name, node, argv) {
-    return interact(Lab.attach(name).node(node), argv);
+    return Lab.attach(name).node(node).interact(argv);
   },
 
   async outside(name, argv) {
-    return interact(Lab.attach(name).outside, argv);
+    return Lab.attach(name).outside.interact(argv);
   },
 
   async logs(name, node, lines) {
-    const { root } = Lab.attach(name).node(node);
-    // From the disk, so that it also tells of a node that has no power.
-    say(
-      await run('chroot', [
-        root,
-        'journalctl',
-        '--quiet',
-        '--no-pager',
-        `--lines=${lines}`,
-        '--directory=/var/log/journal',
-      ]),
-    );
+    say(await Lab.attach(name).node(node).journal(Number(lines)));
+    return 0;
+  },
+
+  async install(name, tree) {
+    const lab = Lab.attach(name);
+    await run('tar', ['-c', '-f', join(lab.sharedDirectory, 'install.tar'), '-C', tree, 'usr']);
+    // tar replaces a file instead of overwriting it, so programs that run are no obstacle.
+    const script = 'tar -x --keep-directory-symlink -f "$1/install.tar" -C / && sync -f / && systemctl daemon-reload';
+    const install = (node: LabNode) => node.run(['sh', '-c', script, 'sh', lab.hasGuests ? '/host' : '/shared']);
+    await Promise.all(lab.nodes.filter((node) => node.hasPower()).map(install));
     return 0;
   },
 
@@ -92,14 +96,6 @@ export const labCommands: LabCommands = {
 async function stateOf(node: LabNode): Promise<string> {
   if (!node.hasPower()) return 'no power';
   return `${(await node.isUp()) ? 'up' : 'booting'}${node.networkIsCut() ? ', network cut' : ''}`;
-}
-
-/** Runs a command in a node on the user's terminal. */
-function interact(node: Pick<LabNode, 'initPid'>, argv: readonly string[]): number {
-  const environment = { TERM: process.env.TERM ?? 'dumb' };
-  process.on('SIGINT', () => undefined); // Ctrl-C is for the command
-  const child = spawnSync('/usr/bin/nsenter', enterArguments(node.initPid(), argv, environment), { stdio: 'inherit' });
-  return child.status ?? 1;
 }
 
 function say(line: string): void {

@@ -1,15 +1,22 @@
 import { randomUUID } from 'node:crypto';
-import { existsSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { clusterOf, startCluster } from './cluster';
+import { containerDriver } from './container';
+import { driverOf } from './drivers';
 import { configureFencing, installFenceAgent, socketDirectory } from './fencing';
+import { makeGuestDisks } from './guest/disks';
+import { guestOf, makeTaps } from './guest/hardware';
+import { ensureGuestImage } from './guest/image';
+import { configureSbd } from './guest/sbd';
 import { ensureImage } from './image';
-import { type InstanceRecord, instanceDirectory, switchNamespace } from './instance';
+import { type InstanceRecord, instanceDirectory, machineNames, switchNamespace } from './instance';
 import { copyDisks, copyTree } from './layers';
-import { type Machine, powerOn } from './machine';
+import type { Machine } from './machine';
 import { nodeMachine, outsideMachine, sharedDirectory } from './machines';
-import { mountOverlay } from './mounts';
+import { mountOverlay, unmountBelow } from './mounts';
 import { clusterAddress, hostsText, makeSwitch, network, nodeAddress, secondNetwork } from './network';
+import { writeNetworkUnit } from './network-unit';
 import { type LabNode, nodeOn } from './node';
 import type { Plan } from './plan';
 import { profiles } from './profiles';
@@ -25,14 +32,18 @@ export async function makeNodes(plan: Plan): Promise<void> {
   mkdirSync(socketDirectory(name), { mode: 0o755 });
   if (plan.disks !== undefined) await copyDisks(plan.disks, instanceDirectory(name), nodes);
   await makeSwitch(switchNamespace(name));
-  const machines = [...nodes.map((node) => nodeMachine(plan, node)), outsideMachine(plan)];
-  for (const machine of machines) await makeDisk(machine, layers, plan);
+  await makeDisk(outsideMachine(plan), layers, plan);
+  if (plan.kernel) await makeGuests(layers, plan);
+  else for (const node of nodes) await makeDisk(nodeMachine(plan, node), layers, plan);
   await startWarden(name);
   signal.throwIfAborted();
-  log(`booting ${nodes.join(', ')}`);
-  await allOf(machines, powerOn);
+  log(`booting ${machineNames(plan).join(', ')}`);
+  await allOf(
+    [containerDriver(outsideMachine(plan)), ...machineNames(plan).map((node) => driverOf(plan, node))],
+    (driver) => driver.powerOn(),
+  );
   await connectOutside(plan);
-  await allOf(labNodes(plan), (node) => node.waitBooted({ signal }));
+  await allOf(labNodes(plan, machineNames(plan)), (node) => node.waitBooted({ signal }));
 }
 
 /** Gives the nodes their software: xCAT configured, corosync and pacemaker running with quorum, fencing devices. */
@@ -46,6 +57,7 @@ export async function makeCluster(plan: Plan): Promise<void> {
   }
   await allOf(nodes, installFenceAgent);
   if (!plan.cluster) return;
+  if (plan.kernel?.sbd) await configureSbd(nodes);
   log('starting corosync and pacemaker');
   await startCluster(nodes, plan.clusterNetwork ? clusterAddress : nodeAddress);
   await cluster.waitQuorate({ signal });
@@ -55,13 +67,13 @@ export async function makeCluster(plan: Plan): Promise<void> {
 }
 
 /** The nodes of a lab as objects. */
-export function labNodes(lab: InstanceRecord): LabNode[] {
-  return lab.nodes.map((name, index) => nodeOn(nodeMachine(lab, name), { name, address: nodeAddress(index) }));
+export function labNodes(lab: InstanceRecord, names: readonly string[] = lab.nodes): LabNode[] {
+  return names.map((name, index) => nodeOn(driverOf(lab, name), { name, address: nodeAddress(index) }));
 }
 
 /** The client outside as an object. */
 export function outsideNode(lab: InstanceRecord): LabNode {
-  return nodeOn(outsideMachine(lab), { name: 'outside', address: network.outside });
+  return nodeOn(containerDriver(outsideMachine(lab)), { name: 'outside', address: network.outside });
 }
 
 async function makeLayers({ name, profile, xcatTree, xcathaTree, log, signal }: Plan): Promise<string[]> {
@@ -76,6 +88,19 @@ async function makeLayers({ name, profile, xcatTree, xcathaTree, log, signal }: 
   return layers;
 }
 
+/** A guest's root is first put together like a container's, and then copied onto its disk. */
+async function makeGuests(layers: readonly string[], plan: Plan): Promise<void> {
+  const image = await ensureGuestImage(plan);
+  const [trees, system] = [layers.slice(0, -1), [image.layer, ...layers.slice(-1)]];
+  await allOf(machineNames(plan), async (name) => {
+    const [machine, guest] = [nodeMachine(plan, name), guestOf(plan, name)];
+    await makeDisk(machine, plan.nodes.includes(name) ? [...trees, ...system] : system, plan);
+    await makeGuestDisks(guest, machine.root, image, plan);
+    await unmountBelow(machine.root);
+    await makeTaps(guest);
+  });
+}
+
 async function makeDisk(machine: Machine, layers: readonly string[], plan: Plan): Promise<void> {
   const directory = dirname(machine.root);
   const [upper, work] = [join(directory, 'upper'), join(directory, 'work')];
@@ -84,7 +109,7 @@ async function makeDisk(machine: Machine, layers: readonly string[], plan: Plan)
   if (!isCopy) writeFirstFiles(machine, upper, plan);
   const index = plan.nodes.indexOf(machine.hostname);
   // Also on a copy of the disks of a lab with one network.
-  if (plan.secondNetwork && index >= 0)
+  if (plan.secondNetwork && !plan.kernel && index >= 0)
     writeNetworkUnit(upper, 'lab-second-network', cardCommands(secondNetwork.card, secondNetwork.nodeAddress(index)));
   await mountOverlay(machine.root, { name: `lab-${machine.id}`, layers, upper, work });
 }
@@ -105,14 +130,6 @@ function writeFirstFiles(machine: Machine, disk: string, plan: Plan): void {
   writeNetworkUnit(disk, 'lab-network', [...networkCommands(nodeAddress(index)), ...cluster]);
 }
 
-function writeNetworkUnit(disk: string, name: string, commands: readonly string[][]): void {
-  const wants = join(disk, '/etc/systemd/system/sysinit.target.wants');
-  mkdirSync(wants, { recursive: true, mode: 0o755 });
-  writeFileSync(join(wants, '..', `${name}.service`), networkUnit(commands), { mode: 0o644 });
-  rmSync(join(wants, `${name}.service`), { force: true });
-  symlinkSync(`../${name}.service`, join(wants, `${name}.service`));
-}
-
 /** The commands that give a machine its address; nspawn calls the card host0. */
 function networkCommands(address: string): string[][] {
   return [['ip', 'link', 'set', 'host0', 'name', 'eth0'], ...cardCommands('eth0', address)];
@@ -123,15 +140,6 @@ function cardCommands(card: string, address: string): string[][] {
     ['ip', 'address', 'add', `${address}/${network.prefix}`, 'dev', card],
     ['ip', 'link', 'set', card, 'up'],
   ];
-}
-
-/** A node sets its own address when it boots, as a real one would. */
-function networkUnit(commands: readonly string[][]): string {
-  const lines = ['[Unit]', 'Description=Address of this node', 'DefaultDependencies=no'];
-  lines.push('Wants=network-pre.target', 'Before=network-pre.target network.target', '[Service]');
-  lines.push('Type=oneshot', 'RemainAfterExit=yes');
-  lines.push(...commands.map((command) => `ExecStart=${command.join(' ')}`));
-  return `${lines.join('\n')}\n`;
 }
 
 async function connectOutside(plan: Plan): Promise<void> {

@@ -1,4 +1,5 @@
 import { network, nodeAddress } from './network';
+import { paced } from './pace';
 
 /**
  * The text of corosync.conf for these nodes. Each has a `name`, so that a changed host name does not change who it is; two
@@ -9,7 +10,7 @@ export function corosyncConf(nodes: readonly string[], address: (index: number) 
   const member = (name: string, index: number) =>
     section('node', [`ring0_addr: ${address(index)}`, `name: ${name}`, `nodeid: ${index + 1}`]);
   const lines = [
-    ...section('totem', ['version: 2', `cluster_name: ${network.domain}`, 'transport: knet', 'token: 1000']),
+    ...section('totem', ['version: 2', `cluster_name: ${network.domain}`, 'transport: knet', `token: ${paced(1000)}`]),
     ...section('nodelist', nodes.flatMap(member)),
     ...section('quorum', ['provider: corosync_votequorum', ...(nodes.length === 2 ? ['two_node: 1'] : [])]),
     ...section('logging', ['to_syslog: yes', 'to_stderr: no']),

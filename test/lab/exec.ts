@@ -24,7 +24,7 @@ export interface ExecResult {
   readonly timedOut: boolean;
 }
 
-const plainEnvironment = {
+export const plainEnvironment = {
   PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
   HOME: '/root',
   LANG: 'C.UTF-8',

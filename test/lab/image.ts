@@ -13,7 +13,7 @@ import { dirname, join } from 'node:path';
 import { outputFileSync } from 'fs-extra';
 import { run } from './host';
 import { withLock } from './lock';
-import { removeTree } from './mounts';
+import { removeTree, unmountBelow } from './mounts';
 import { cacheDirectory, labFile } from './paths';
 import type { Profile } from './profile';
 import { rearrange } from './rearrange';
@@ -44,26 +44,36 @@ export interface ImageOptions {
 /** The directory with the root file system of a profile; made now if there is none (a minute or two). */
 export async function ensureImage(profile: Profile, options: ImageOptions): Promise<string> {
   const image = join(cacheDirectory(), imageHash(profile));
-  if (existsSync(image)) return image;
-  return withLock(
+  const build = async (partial: string) => {
+    await debootstrap(profile, partial, `${image}.log`, options.signal);
+    await finish(profile, partial, `${image}.log`);
+  };
+  await ensureCached(image, `${profile.packages.length} packages of ${profile.suite}`, build, options);
+  return image;
+}
+
+type Build = (directory: string) => Promise<void>;
+
+/** Has `build` fill the directory of an image, whole or not at all, unless it exists. */
+export async function ensureCached(image: string, what: string, build: Build, options: ImageOptions): Promise<void> {
+  if (existsSync(image)) return;
+  await withLock(
     `image/${image}`,
     async () => {
-      if (!existsSync(image)) await buildImage(profile, image, options);
-      return image;
+      if (!existsSync(image)) await buildImage(image, what, build, options);
     },
     { ...options, onWait: () => options.log('image: another lab is making it, waiting') },
   );
 }
 
-async function buildImage(profile: Profile, image: string, { log, signal }: ImageOptions): Promise<void> {
-  log(`image: making ${image} (${profile.packages.length} packages of ${profile.suite}, once)`);
+async function buildImage(image: string, what: string, build: Build, { log }: ImageOptions): Promise<void> {
+  log(`image: making ${image} (${what}, once)`);
   const started = Date.now();
   mkdirSync(dirname(image), { recursive: true });
   await removeLeftovers(image);
   const partial = `${image}.partial-${process.pid}`;
   try {
-    await debootstrap(profile, partial, `${image}.log`, signal);
-    await finish(profile, partial, `${image}.log`);
+    await build(partial);
     renameSync(partial, image);
   } catch (error) {
     await removeTree(partial);
@@ -76,7 +86,10 @@ async function buildImage(profile: Profile, image: string, { log, signal }: Imag
 async function removeLeftovers(image: string): Promise<void> {
   const directory = dirname(image);
   const leftovers = readdirSync(directory).filter((name) => join(directory, name).startsWith(`${image}.partial-`));
-  for (const name of leftovers) await removeTree(join(directory, name));
+  for (const name of leftovers) {
+    await unmountBelow(join(directory, name));
+    await removeTree(join(directory, name));
+  }
 }
 
 async function debootstrap(profile: Profile, directory: string, logFile: string, signal?: AbortSignal): Promise<void> {

@@ -14,6 +14,8 @@
  *   layers, mounts      a node's root: an overlay over that image, with the trees of xCAT and xcatha in between
  *   network             a switch (a bridge) in a network namespace per lab, so that labs have the same addresses side by side
  *   machine, machines   systemd-nspawn as a computer: power on, power off; its network namespace ends with its power
+ *   container, guest/   the two kinds of node behind one driver: systemd-nspawn, and User-Mode Linux (`kernel`)
+ *   pace                longer time limits and slower polling for guests
  *   node, exec          what a test does with a node
  *   corosync, cluster   what makes nodes a cluster, and crm_mon as data
  *   fencing, files/fence_lab, power-switch    the fencing device: cluster → agent → a process outside the nodes
@@ -37,17 +39,19 @@
  * - A cable pulled by cutNetwork() stays out through boot(). Of two nodes that fence each other, the first to ask survives.
  * - xCAT is configured on each node (xcatconfig -i) when xcatTree is given and the node has no /etc/xcat/site.sqlite: under the node's
  *   own address, unless xcatAddress says otherwise. Each such node has its own ssh host keys.
+ * - With kernel, the nodes are guests: their /shared is local, lab.sharedDirectory is /host, and a power cut loses the page cache.
  * - rhel9 looks like Rocky Linux 9.5: units, paths, accounts; no crmsh. Its binaries, and dpkg, are Debian 12's.
  * - debian12 and debian13 have ISC dhcpd and Kea, side by side, neither started.
  * - Directories: LAB_STATE (/var/lib/xcatha-lab), LAB_CACHE (/var/cache/xcatha-lab).
  */
 export type { Cluster, ClusterStatus } from './cluster';
 export type { ExecOptions, ExecResult } from './exec';
+export { guestDisks } from './guest/hardware';
 export { Lab } from './lab';
-export { secondNetwork } from './network';
+export { type Cable, secondNetwork } from './network';
 export { type NfsCall, type NfsStandIn, standInForNfs } from './nfs-stand-in';
-export type { Cable, LabNode } from './node';
-export type { LabOptions } from './plan';
+export type { LabNode } from './node';
+export type { KernelOptions, LabOptions } from './plan';
 export type { ProfileName } from './profiles';
 export { sharedDisks } from './shareddisks';
 export { builtTrees } from './trees';

@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stateDirectory } from './paths';
+import type { KernelOptions } from './plan';
 import { identify, isAlive, type ProcessId } from './processes';
 
 /** What is written down of a lab, so that any later process finds it again. */
@@ -11,8 +12,15 @@ export interface InstanceRecord {
   /** Whether corosync has a network of its own. */
   readonly clusterNetwork?: boolean;
   readonly secondNetwork?: boolean;
+  /** Present when the nodes are guests. */
+  readonly kernel?: KernelOptions | undefined;
   /** The process whose end makes the lab superfluous; absent for a lab that outlives the process that made it. */
   readonly owner?: ProcessId;
+}
+
+/** The nodes, then the guests that are not in the cluster: the order of their addresses. */
+export function machineNames({ nodes, kernel }: InstanceRecord): string[] {
+  return [...nodes, ...(kernel?.others ?? [])];
 }
 
 const namePattern = /^[a-z][a-z0-9-]{0,30}$/;

@@ -6,6 +6,7 @@ import {
   type InstanceRecord,
   instanceDirectory,
   listInstances,
+  machineNames,
   readRecord,
   switchNamespace,
   thisProcess,
@@ -17,6 +18,7 @@ import { withLock } from './lock';
 import { sharedDirectory } from './machines';
 import { network, switchExists } from './network';
 import type { LabNode } from './node';
+import { slowDownForGuests } from './pace';
 import { type LabOptions, planOf } from './plan';
 import { type Fencing, fencingsOf, setPowerSwitch } from './power-switch';
 import { ensurePrerequisites } from './prerequisites';
@@ -26,10 +28,13 @@ import { reapOrphans, takeDown } from './teardown';
 export class Lab {
   readonly name: string;
   readonly nodes: readonly LabNode[];
+  /** The nodes, and the guests that are not in the cluster. */
+  readonly machines: readonly LabNode[];
+  readonly hasGuests: boolean;
   readonly cluster: Cluster;
   /** A client on the same network that is no node: tests ask the virtual address from here. */
-  readonly outside: Pick<LabNode, 'exec' | 'run' | 'address' | 'initPid'>;
-  /** The directory that all nodes see as /shared, on the host. */
+  readonly outside: Pick<LabNode, 'exec' | 'run' | 'interact' | 'address' | 'initPid'>;
+  /** The directory that containers see as /shared, and guests as /host. */
   readonly sharedDirectory: string;
   /** The address that is to be the management node's. No node has it of its own. */
   readonly vip = network.vip;
@@ -41,7 +46,10 @@ export class Lab {
 
   private constructor(record: InstanceRecord, ended: () => void = () => undefined) {
     this.name = record.name;
-    this.nodes = labNodes(record);
+    this.hasGuests = record.kernel !== undefined;
+    this.machines = labNodes(record, machineNames(record));
+    this.nodes = this.machines.slice(0, record.nodes.length);
+    if (this.hasGuests) slowDownForGuests();
     this.cluster = clusterOf(this.nodes);
     this.outside = outsideNode(record);
     this.sharedDirectory = sharedDirectory(record.name);
@@ -55,10 +63,11 @@ export class Lab {
     try {
       const plan = planOf(options, controller.signal);
       checkName('lab', plan.name);
-      for (const node of plan.nodes) checkName('node', node);
+      for (const node of machineNames(plan)) checkName('node', node);
+      if (plan.kernel) slowDownForGuests();
       await ensurePrerequisites(plan.log);
-      const { name, nodes, clusterNetwork, secondNetwork } = plan;
-      const record = { name, nodes, clusterNetwork, secondNetwork };
+      const { name, nodes, clusterNetwork, secondNetwork, kernel } = plan;
+      const record = { name, nodes, clusterNetwork, secondNetwork, kernel };
       await claim({ ...record, owner: thisProcess() }, plan.log);
       try {
         await makeNodes(plan);
@@ -93,10 +102,10 @@ export class Lab {
 
   /** A node by its name. */
   node(name: string): LabNode {
-    const found = this.nodes.find((node) => node.name === name);
+    const found = this.machines.find((node) => node.name === name);
     if (found === undefined) {
       throw new Error(
-        `lab ${this.name} has no node "${name}" (it has ${this.nodes.map((node) => node.name).join(', ')})`,
+        `lab ${this.name} has no node "${name}" (it has ${this.machines.map((node) => node.name).join(', ')})`,
       );
     }
     return found;

@@ -23,6 +23,9 @@ export const secondNetwork = {
   nodeAddress: (index: number) => `10.89.0.${index + 1}`,
 } as const;
 
+/** The cables of a node: to the LAN and, where the lab has them, to corosync's own network and to the second network. */
+export type Cable = 'lan' | 'cluster' | 'second';
+
 /** A cable of a machine besides the one to the LAN: its end at the switch, its card in the machine, and its bridge. */
 export interface ExtraCable {
   readonly port: string;

@@ -1,13 +1,11 @@
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { type ExecOptions, type ExecResult, execIn } from './exec';
+import type { Driver } from './driver';
+import type { ExecOptions, ExecResult } from './exec';
 import { run as runOnHost } from './host';
-import { findInit, hasPower, type Machine, powerOff, powerOn, waitOff } from './machine';
-import { connectCables, findPort, setPort } from './network';
-import { isAlive, waitUntil } from './processes';
-
-/** The cables of a node: to the LAN and, where the lab has them, to corosync's own network and to the second network. */
-export type Cable = 'lan' | 'cluster' | 'second';
+import type { Cable } from './network';
+import { paced } from './pace';
+import { waitUntil } from './processes';
 
 const cables = ['lan', 'cluster', 'second'] as const;
 
@@ -16,7 +14,7 @@ export interface LabNode {
   readonly name: string;
   /** Its own address on eth0. */
   readonly address: string;
-  /** Its root file system as seen from the host, also while it has no power. */
+  /** Its root file system as seen from the host, also while it has no power. Empty for a guest. */
   readonly root: string;
   /** What its console showed, on the host. */
   readonly consoleLog: string;
@@ -25,9 +23,13 @@ export interface LabNode {
   exec(argv: readonly string[], options?: ExecOptions): Promise<ExecResult>;
   /** Like exec, but throws what the command complained of unless it ended with 0; returns its stdout. */
   run(argv: readonly string[], options?: ExecOptions): Promise<string>;
+  /** Runs a command on this process's terminal, and returns its exit code. */
+  interact(argv: readonly string[]): Promise<number>;
   /** Writes a file in the node, its directory too; mode 0644 unless told. Works without power too, on its disk. */
   writeFile(path: string, text: string, mode?: number): Promise<void>;
   readFile(path: string): Promise<string>;
+  /** The end of its journal. Works without power too. */
+  journal(lines: number): Promise<string>;
 
   /** Whether it has power. */
   hasPower(): boolean;
@@ -50,33 +52,18 @@ export interface LabNode {
   restoreNetwork(cable?: Cable): Promise<void>;
   networkIsCut(cable?: Cable): boolean;
 
-  /** Its process number 1, by its number on the host. Throws when it has no power. */
+  /** Its process number 1, by its number on the host. Throws when it has no power, and for a guest. */
   initPid(): number;
 }
 
 /** The node that runs on a machine. */
-export function nodeOn(machine: Machine, { name, address }: { name: string; address: string }): LabNode {
-  const mark = (cable: Cable) => join(dirname(machine.root), `cable-out-${cable}`);
+export function nodeOn(machine: Driver, { name, address }: { name: string; address: string }): LabNode {
+  const mark = (cable: Cable) => join(machine.directory, `cable-out-${cable}`);
   const isOut = (cable: Cable = 'lan') => existsSync(mark(cable));
-  let known = findInit(machine);
+  const { hasPower, setCable } = machine;
 
-  /** A look at the process that is known costs nothing beside one at all processes of the host. */
-  function isOn(): boolean {
-    return (known !== undefined && isAlive(known)) || hasPower(machine);
-  }
-
-  function initPid(): number {
-    if (known === undefined || !isAlive(known)) known = findInit(machine);
-    if (known === undefined) throw new Error(`${name} has no power`);
-    return known.pid;
-  }
-
-  async function exec(argv: readonly string[], options?: ExecOptions): Promise<ExecResult> {
-    const result = await execIn(initPid(), argv, options);
-    const init = known;
-    // nsenter's own failure to enter a machine that has just gone looks like the command's.
-    const isGone = result.code !== 0 && (init === undefined || !isAlive(init));
-    return isGone ? { ...result, code: 137 } : result;
+  function exec(argv: readonly string[], options: ExecOptions = {}): Promise<ExecResult> {
+    return machine.exec(argv, { ...options, timeoutMs: paced(options.timeoutMs ?? 120_000) });
   }
 
   async function run(argv: readonly string[], options?: ExecOptions): Promise<string> {
@@ -88,8 +75,8 @@ export function nodeOn(machine: Machine, { name, address }: { name: string; addr
 
   /** Runs a file command in the node's own view: links that lead out of its root must not be followed on the host. */
   async function onDisk(argv: readonly [string, ...string[]], input = ''): Promise<string> {
-    if (isOn()) return run(argv, { input });
-    return runOnHost('chroot', [machine.root, ...argv], { input });
+    if (hasPower()) return run(argv, { input });
+    return machine.withRoot((root) => runOnHost('chroot', [root, ...argv], { input }));
   }
 
   async function isUp(): Promise<boolean> {
@@ -102,13 +89,6 @@ export function nodeOn(machine: Machine, { name, address }: { name: string; addr
     await waitUntil(isUp, options.timeoutMs ?? 240_000, what, options.signal);
   }
 
-  async function setCable(cable: Cable, state: 'up' | 'down'): Promise<void> {
-    const port =
-      cable === 'lan' ? await findPort(machine.switchNamespace, initPid()) : machine.extraCables[cable]?.port;
-    if (port === undefined) throw new Error(`${name} has no port in the switch`);
-    await setPort(machine.switchNamespace, port, state);
-  }
-
   async function keepCablesOut(): Promise<void> {
     for (const cable of cables.filter(isOut)) await setCable(cable, 'down');
   }
@@ -116,45 +96,44 @@ export function nodeOn(machine: Machine, { name, address }: { name: string; addr
   return {
     name,
     address,
-    root: machine.root,
+    root: join(machine.directory, 'root'),
     consoleLog: machine.consoleLog,
     exec,
     run,
+    interact: machine.interact,
     async writeFile(path, text, mode = 0o644) {
       const script = 'mkdir -p "$1"; cat >"$2"; chmod "$3" "$2"';
       await onDisk(['sh', '-ec', script, 'sh', dirname(path), path, mode.toString(8)], text);
     },
     readFile: (path) => onDisk(['cat', path]),
-    hasPower: isOn,
+    journal: (lines) => onDisk(['journalctl', '--quiet', `--lines=${lines}`, '--directory=/var/log/journal']),
+    hasPower,
     isUp,
     waitBooted,
-    powerCut: () => powerOff(machine),
+    powerCut: machine.powerOff,
     async boot() {
-      await powerOn(machine);
+      await machine.powerOn();
       await keepCablesOut();
       await waitBooted();
     },
     async poweroff(timeoutMs = 180_000) {
       await exec(['systemctl', 'poweroff']);
-      await waitOff(machine, timeoutMs);
+      await machine.waitOff(timeoutMs);
     },
     async reboot(timeoutMs = 180_000) {
-      const before = initPid();
-      await exec(['systemctl', 'reboot']);
-      await waitUntil(() => (findInit(machine)?.pid ?? before) !== before, timeoutMs, `${name} restarts`);
-      await connectCables(machine.switchNamespace, Object.values(machine.extraCables));
+      await machine.restart(timeoutMs);
       await keepCablesOut();
       await waitBooted();
     },
     async cutNetwork(cable = 'lan') {
       writeFileSync(mark(cable), '');
-      if (hasPower(machine)) await setCable(cable, 'down');
+      if (hasPower()) await setCable(cable, 'down');
     },
     networkIsCut: isOut,
-    initPid,
+    initPid: machine.initPid,
     async restoreNetwork(cable = 'lan') {
       rmSync(mark(cable), { force: true });
-      if (hasPower(machine)) await setCable(cable, 'up');
+      if (hasPower()) await setCable(cable, 'up');
     },
   };
 }

@@ -1,6 +1,16 @@
 import type { ProfileName } from './profiles';
 import type { XcatAddress } from './xcat';
 
+/** What only a lab of guests can have. */
+export interface KernelOptions {
+  /** Names of further guests, without xCAT, xcatha or corosync. Their addresses follow the nodes'. */
+  readonly others?: readonly string[];
+  /** Gives each guest a blank disk of this size, and loads the DRBD module at boot. */
+  readonly dataDiskMb?: number;
+  /** Whether sbd runs, with a disk and softdog. The cluster gets no fencing device for it. */
+  readonly sbd?: boolean;
+}
+
 /** What a lab is to be. */
 export interface LabOptions {
   /** Small letters, digits and "-"; unique on the machine. */
@@ -9,6 +19,8 @@ export interface LabOptions {
   readonly nodes?: readonly string[];
   /** What the nodes are made of; debian12 unless told. */
   readonly profile?: ProfileName;
+  /** Makes the nodes User-Mode Linux guests with kernels of their own, instead of containers. For debian12 only. */
+  readonly kernel?: KernelOptions;
   /** A file tree with an xCAT, laid over each node's root; the nodes then have it configured. */
   readonly xcatTree?: string;
   /** The address under which that xCAT is installed; each node's own unless told. */
@@ -39,6 +51,7 @@ export interface Plan {
   readonly name: string;
   readonly nodes: readonly string[];
   readonly profile: ProfileName;
+  readonly kernel: KernelOptions | undefined;
   readonly xcatTree: string | undefined;
   readonly xcatAddress: XcatAddress;
   readonly xcathaTree: string | undefined;
@@ -54,10 +67,12 @@ export interface Plan {
 
 /** Fills in what the options leave open. */
 export function planOf(options: LabOptions, signal: AbortSignal): Plan {
+  if (options.kernel && (options.profile ?? 'debian12') !== 'debian12') throw new Error('guests run debian12 only');
   return {
     name: options.name,
     nodes: options.nodes ?? ['mn1', 'mn2'],
     profile: options.profile ?? 'debian12',
+    kernel: options.kernel,
     xcatTree: options.xcatTree,
     xcatAddress: options.xcatAddress ?? 'own',
     xcathaTree: options.xcathaTree,

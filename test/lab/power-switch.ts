@@ -1,10 +1,10 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { join } from 'node:path';
+import type { Driver } from './driver';
+import { driverOf } from './drivers';
 import { socketDirectory } from './fencing';
 import { type InstanceRecord, instanceDirectory, wardenLog } from './instance';
-import { hasPower, type Machine, powerOff, powerOn } from './machine';
-import { nodeMachine } from './machines';
 
 /**
  * Serves as the power switch (or the BMCs) of an instance, outside its nodes, on a unix socket that the nodes see as a file:
@@ -36,19 +36,19 @@ async function serve(instance: InstanceRecord, request: IncomingMessage, respons
   const [, , name = '', action] = (request.url ?? '').split('/');
   if (name === '') return answer(response, 200, instance.nodes.join('\n'));
   if (!instance.nodes.includes(name)) return answer(response, 404, `there is no node "${name}"`);
-  const machine = nodeMachine(instance, name);
+  const machine = driverOf(instance, name);
   if (request.method === 'POST') {
     if (existsSync(refusal(instance.name))) return answer(response, 503, `${action} of ${name} is refused`);
-    await act(machine, action);
+    await act(machine, `${instance.name}-${name}`, action);
   }
-  answer(response, 200, hasPower(machine) ? 'on' : 'off');
+  answer(response, 200, machine.hasPower() ? 'on' : 'off');
 }
 
-async function act(machine: Machine, action: string | undefined): Promise<void> {
-  log(`${machine.id}: ${action}`);
-  if (action === 'off' || action === 'reboot') await powerOff(machine);
-  if (action === 'on' || action === 'reboot') await powerOn(machine);
-  log(`${machine.id}: ${action} done`);
+async function act(machine: Driver, id: string, action: string | undefined): Promise<void> {
+  log(`${id}: ${action}`);
+  if (action === 'off' || action === 'reboot') await machine.powerOff();
+  if (action === 'on' || action === 'reboot') await machine.powerOn();
+  log(`${id}: ${action} done`);
 }
 
 function answer(response: ServerResponse, status: number, text: string): void {

@@ -1,5 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { paced } from './pace';
 
 /** A process that cannot be mistaken for a later one with the same number: its start time goes with it. */
 export interface ProcessId {
@@ -73,10 +74,10 @@ export async function waitUntil(
     const asked = performance.now();
     if (await condition()) return;
     const answered = performance.now();
-    if (asked - began > timeoutMs) throw new Error(`not within ${timeoutMs / 1000} s: ${what}`);
+    if (asked - began > paced(timeoutMs)) throw new Error(`not within ${paced(timeoutMs) / 1000} s: ${what}`);
     // Polling takes CPU time from the nodes, so back off when the check is slow or the wait is long.
     const pause = Math.min(Math.max(50, 4 * (answered - asked), (answered - began) / 20), 1000);
-    await sleep(pause, undefined, signal === undefined ? {} : { signal });
+    await sleep(paced(pause), undefined, signal === undefined ? {} : { signal });
   }
 }
 

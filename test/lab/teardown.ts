@@ -1,9 +1,8 @@
-import { readdirSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { driverOf } from './drivers';
 import { instanceDirectory, isOrphan, listInstances, switchNamespace } from './instance';
 import { withLock } from './lock';
-import { powerOff } from './machine';
-import { nodeMachine } from './machines';
 import { removeTree, unmountBelow } from './mounts';
 import { removeSwitch } from './network';
 import { stopWarden } from './warden';
@@ -18,7 +17,9 @@ export async function takeDown(name: string): Promise<void> {
 
 async function remove(name: string, directory: string): Promise<void> {
   await stopWarden(name);
-  await Promise.all(machinesOf(directory).map((machine) => powerOff(nodeMachine({ name, nodes: [] }, machine))));
+  const isGuest = (machine: string) => existsSync(join(directory, 'machines', machine, 'root.img'));
+  const driver = (machine: string) => driverOf({ name, nodes: [], ...(isGuest(machine) && { kernel: {} }) }, machine);
+  await Promise.all(machinesOf(directory).map((machine) => driver(machine).powerOff()));
   await removeSwitch(switchNamespace(name));
   await unmountBelow(directory);
   await removeTree(directory);

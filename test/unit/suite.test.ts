@@ -18,6 +18,12 @@ test('phases, directories and files select test files; an extended file runs onl
   t.throws(() => selectFiles(some, ['cluster/node'], false), /"cluster\/node" is no phase/);
 });
 
+test('files with guests run only when they are named', async (t) => {
+  const some = ['cluster/nodes', 'kernel/drbd'];
+  t.same(selectFiles(some, [], true), { files: ['cluster/nodes'], leftOut: [] });
+  t.same(selectFiles(some, ['kernel'], false).files, ['kernel/drbd']);
+});
+
 test('every extended file exists', async (t) => {
   t.same(
     extended.filter((file) => !existing.includes(file)),

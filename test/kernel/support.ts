@@ -1,0 +1,95 @@
+import { readFileSync } from 'node:fs';
+import { setTimeout as setFileTimeout, type Test } from 'tap';
+import { Site, type SiteChoices } from '../cluster/site';
+import { guestDisks, type Lab, type LabNode } from '../lab';
+import { guestFileSeconds } from '../suite';
+
+// What the scenarios on guests share.
+
+setFileTimeout(guestFileSeconds * 1000);
+
+export interface GuestChoices extends Omit<SiteChoices, 'kernel' | 'profile'> {
+  /**
+   * - blank: each node has an empty disk, `guestDisks.data`, for `--drbd`.
+   * - disk: ext4 on `guestDisks.common`, which the cluster mounts as fs-xcat (`--device`).
+   * - nfs: both nodes mount /shared from the guest `storage`, with NFSv4.2.
+   */
+  readonly storage: 'blank' | 'disk' | 'nfs';
+  /** The size of the blank disks. */
+  readonly dataDiskMb?: number;
+  /** Further guests, such as NFS clients. */
+  readonly others?: readonly string[];
+  readonly sbd?: boolean;
+}
+
+/** A pair of guests on which nothing is set up yet. Its lab is taken down when `t` ends, unless LAB_KEEP is set. */
+export async function guestSite(t: Test, name: string, choices: GuestChoices): Promise<Site> {
+  const { storage, dataDiskMb = 512, others = [], sbd = false, words = [], ...rest } = choices;
+  const keep = Boolean(process.env.LAB_KEEP);
+  const site = await Site.fresh(name, (line) => t.comment(line), {
+    ...rest,
+    keep,
+    words: [...(storage === 'disk' ? ['--device', guestDisks.common, '--fstype', 'ext4'] : []), ...words],
+    kernel: {
+      others: [...(storage === 'nfs' ? ['storage'] : []), ...others],
+      sbd,
+      ...(storage === 'blank' && { dataDiskMb }),
+    },
+  });
+  if (!keep) t.teardown(() => site.lab.down());
+  if (storage === 'nfs') await mountNfs(site.lab);
+  if (storage === 'disk')
+    await site.lab.node('mn1').run(['mkfs.ext4', '-q', '-E', 'assume_storage_prezeroed=1', guestDisks.common]);
+  for (const node of site.lab.nodes) await node.run(['mkdir', '-p', site.directory]);
+  return site;
+}
+
+async function mountNfs({ nodes, machines }: Lab): Promise<void> {
+  const server = machines[nodes.length] as LabNode;
+  await server.writeFile('/etc/exports', '/srv/shared *(rw,no_root_squash,sync,no_subtree_check)\n');
+  await server.run(['mkdir', '/srv/shared']);
+  await server.run(['systemctl', '--quiet', 'enable', '--now', 'nfs-server']);
+  await Promise.all(
+    nodes.map(async (node) => {
+      await node.writeFile('/etc/fstab', `${server.address}:/srv/shared /shared nfs vers=4.2,hard 0 0\n`);
+      await node.run(['mount', '/shared']);
+    }),
+  );
+}
+
+/** Runs the set-up on both nodes and returns the active one. A disk for `--device` is mounted by hand, as the guide says. */
+export async function setUpPair(site: Site): Promise<LabNode> {
+  const [first, second] = site.lab.nodes as [LabNode, LabNode];
+  const mountsByHand = site.setupCommand.includes('--device');
+  const mount = ['mount', guestDisks.common, site.directory];
+  if (mountsByHand) await first.run(mount);
+  await site.setUp(first.name);
+  if (mountsByHand) {
+    await first.run(['umount', site.directory]);
+    await second.run(mount);
+  }
+  await site.setUp(second.name);
+  return site.waitActive();
+}
+
+/** Makes xcatha's monitors six times rarer. At their usual intervals they take most of a guest's processor. */
+export async function slowMonitors(node: LabNode): Promise<void> {
+  const resources = await node.run(['cibadmin', '--query', '--scope', 'resources']);
+  const slowed = resources.replace(/<op id="xcat-[^>]*name="monitor"[^>]*>/g, (operation) =>
+    operation.replace(/interval="(\d+)s"/, (_, seconds) => `interval="${6 * Number(seconds)}s"`),
+  );
+  await node.run(['cibadmin', '--replace', '--scope', 'resources', '--xml-pipe'], { input: slowed });
+}
+
+/** Asserts that AppArmor confines the services on each node that is on, and has denied nothing since the lab came up. */
+export async function assertConfined(t: Test, lab: Lab): Promise<void> {
+  for (const node of lab.nodes) {
+    // The console's log covers all boots.
+    const denials = readFileSync(node.consoleLog, 'utf8').match(/apparmor="(DENIED|ALLOWED)".*/g) ?? [];
+    t.same(denials, [], `AppArmor denied nothing on ${node.name}`);
+    if (!node.hasPower()) continue;
+    const profiles = (await node.readFile('/sys/kernel/security/apparmor/profiles')).split('\n');
+    const lax = ['named', '/usr/sbin/dhcpd'].filter((name) => !profiles.includes(`${name} (enforce)`));
+    t.same(lax, [], `the profiles of named and dhcpd are enforced on ${node.name}`);
+  }
+}

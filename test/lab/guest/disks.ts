@@ -1,0 +1,86 @@
+import { appendFileSync, mkdirSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { run } from '../host';
+import { machineNames } from '../instance';
+import { hostsText } from '../network';
+import { writeNetworkUnit } from '../network-unit';
+import { labFile } from '../paths';
+import type { Plan } from '../plan';
+import { words } from '../profile-debian';
+import type { Guest } from './hardware';
+import type { GuestImage } from './image';
+
+/** Units that serve nothing here. Each costs a guest a fraction of a second or more at every boot. */
+const masked = words(`
+  systemd-logind.service systemd-sysusers.service systemd-hwdb-update.service ldconfig.service systemd-update-utmp.service
+  systemd-update-utmp-runlevel.service systemd-journal-catalog-update.service systemd-binfmt.service kmod-static-nodes.service
+  systemd-tmpfiles-setup-dev.service systemd-tmpfiles-clean.timer systemd-random-seed.service systemd-remount-fs.service
+  sys-kernel-config.mount sys-kernel-debug.mount dev-mqueue.mount proc-sys-fs-binfmt_misc.automount
+  modprobe@configfs.service modprobe@fuse.service modprobe@dm_mod.service modprobe@loop.service modprobe@efi_pstore.service`);
+
+/** Containers have no NFS, and no file systems to mount. */
+const maskedInContainers = ['system/run-rpc_pipefs.mount', 'system-generators/systemd-fstab-generator'];
+
+const xcatExports = ['/tftpboot', '/install'].map(
+  (path) => `${path} *(rw,no_root_squash,sync,no_subtree_check,insecure)\n`,
+);
+
+/** Makes a guest's disks. Its root disk gets the contents of `tree`, a container's root file system. */
+export async function makeGuestDisks(guest: Guest, tree: string, image: GuestImage, plan: Plan): Promise<void> {
+  const { files, directory } = guest;
+  const dataDiskMb = plan.kernel?.dataDiskMb;
+  symlinkSync(image.kernel, join(directory, 'linux'));
+  makeBlankDisk(files.common, 3072);
+  makeBlankDisk(files.sbd, 16);
+  if (dataDiskMb !== undefined) makeBlankDisk(files.data, dataDiskMb);
+  await run('cp', ['--sparse=always', '--reflink=auto', image.disk, files.root]);
+  await run('tune2fs', ['-U', 'random', files.root]);
+  await withMounted(guest, async (root) => {
+    const kept = ['/var/cache/apparmor', '/var/log/journal/*', '/lost+found'].map((path) => `--exclude=${path}`);
+    await run('rsync', ['--archive', '--numeric-ids', '--delete', '--sparse', ...kept, `${tree}/`, root]);
+    await configure(guest, root, plan);
+  });
+}
+
+/** Runs a task on the root file system of a guest without power. */
+export async function withMounted<Result>(guest: Guest, task: (root: string) => Promise<Result>): Promise<Result> {
+  const root = join(guest.directory, 'disk');
+  mkdirSync(root, { recursive: true });
+  await run('mount', ['-t', 'ext4', '-o', 'loop', guest.files.root, root]);
+  try {
+    return await task(root);
+  } finally {
+    await run('umount', [root]);
+  }
+}
+
+function makeBlankDisk(file: string, sizeMb: number): void {
+  appendFileSync(file, '');
+  truncateSync(file, sizeMb * 2 ** 20);
+}
+
+/** Turns a container's root file system into a guest's. */
+async function configure(guest: Guest, root: string, plan: Plan): Promise<void> {
+  const remove = (path: string) => rmSync(join(root, path), { force: true });
+  const systemctl = (...args: string[]) => run('chroot', [root, 'systemctl', '--quiet', ...args]);
+  await run('cp', ['--recursive', '--', `${labFile('guest')}/.`, root]);
+  writeFileSync(join(root, 'etc/hosts'), hostsText(machineNames(plan)));
+  if (plan.xcatTree && plan.nodes.includes(guest.name)) writeFileSync(join(root, 'etc/exports'), xcatExports.join(''));
+  if (plan.kernel?.dataDiskMb === undefined) remove('usr/lib/modules-load.d/drbd.conf');
+  for (const path of maskedInContainers) remove(join('etc/systemd', path));
+  for (const path of ['host', 'shared']) mkdirSync(join(root, path), { recursive: true, mode: 0o755 });
+  const cards = guest.cards.flatMap(({ name, address }, number) => [
+    `link set eth${number} name ${name} up`,
+    `address add ${address} dev ${name}`,
+  ]);
+  writeFileSync(join(root, 'etc/lab-network'), `${cards.join('\n')}\n`);
+  writeFileSync(join(root, 'etc/lab-power-switch'), `${guest.control.host}\n`);
+  writeNetworkUnit(root, 'lab-network', [
+    ['ip', '-batch', '/etc/lab-network'],
+    ['mount', '-t', 'hostfs', 'host', '/host'],
+  ]);
+  await systemctl('enable', 'lab-exec', 'rpcbind', 'nfs-client.target');
+  // Once enabled, sbd is required by corosync and Pacemaker.
+  await systemctl('disable', 'sbd');
+  await systemctl('mask', ...masked);
+}

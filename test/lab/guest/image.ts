@@ -1,0 +1,75 @@
+import { createHash } from 'node:crypto';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { run } from '../host';
+import { ensureCached, ensureImage, type ImageOptions, imageHash } from '../image';
+import { mountOverlay, unmountBelow } from '../mounts';
+import { cacheDirectory } from '../paths';
+import { ensurePrograms } from '../prerequisites';
+import { debian12, words } from '../profile-debian';
+
+/** What guests are made of, besides the containers' Debian 12 image. */
+export interface GuestImage {
+  /** The kernel, a program of the host. */
+  readonly kernel: string;
+  /** The files that guests have in addition, as a layer of an overlay. */
+  readonly layer: string;
+  /** An ext4 disk with both, and with AppArmor's profiles compiled. */
+  readonly disk: string;
+}
+
+const hostPrograms = { socat: 'socat', rsync: 'rsync', mke2fs: 'e2fsprogs' };
+const packages = words('udev drbd-utils sbd apparmor iptables xfsprogs python3-pexpect python3-pycurl');
+
+// Of fence-agents only fence_sbd is unpacked: the package depends on the client libraries of several clouds.
+const installation = `
+  export DEBIAN_FRONTEND=noninteractive
+  printf '#!/bin/sh\\nexit 101\\n' >/usr/sbin/policy-rc.d; chmod 755 /usr/sbin/policy-rc.d
+  apt-get update
+  apt-get install --yes --no-install-recommends ${packages.join(' ')}
+  cd /tmp; apt-get download user-mode-linux fence-agents
+  dpkg-deb --fsys-tarfile fence-agents_*.deb | tar -x -C / ./usr/sbin/fence_sbd ./usr/share/fence
+  dpkg-deb --fsys-tarfile user-mode-linux_*.deb | tar -x -C / ./usr/bin/linux.uml ./usr/lib/uml
+  mv /usr/lib/uml/modules /usr/lib/modules; depmod "$(ls /usr/lib/modules)"
+  sed -i 's/usage-count yes/usage-count no/' /etc/drbd.d/global_common.conf
+  apt-get clean; rm -rf /usr/sbin/policy-rc.d /tmp/*.deb /var/lib/apt/lists/*`;
+
+// AppArmor's cache is valid for one kernel only, so that kernel has to make it.
+const firstBoot = `#!/bin/sh
+  mount -t proc proc /proc; mount -t sysfs sysfs /sys; mount -t securityfs securityfs /sys/kernel/security
+  /usr/sbin/apparmor_parser --write-cache --replace /etc/apparmor.d
+  mount -o remount,ro /; /usr/sbin/poweroff -ff`;
+
+/** Installs what the host needs for guests, and makes their image unless it is cached. */
+export async function ensureGuestImage(options: ImageOptions): Promise<GuestImage> {
+  await ensurePrograms(hostPrograms, options.log);
+  const base = await ensureImage(debian12, options);
+  const recipe = JSON.stringify([imageHash(debian12), installation, firstBoot]);
+  const directory = join(cacheDirectory(), `guest-${createHash('sha256').update(recipe).digest('hex').slice(0, 16)}`);
+  await ensureCached(directory, 'the guests', (partial) => build(base, partial, `${directory}.log`), options);
+  return imageIn(directory);
+}
+
+function imageIn(directory: string): GuestImage {
+  const layer = join(directory, 'layer');
+  return { kernel: join(layer, 'usr/bin/linux.uml'), layer, disk: join(directory, 'root.img') };
+}
+
+async function build(base: string, directory: string, logFile: string): Promise<void> {
+  const { kernel, layer, disk } = imageIn(directory);
+  const [root, work] = [join(directory, 'root'), join(directory, 'work')];
+  for (const path of [root, work, layer]) mkdirSync(path, { recursive: true, mode: 0o755 });
+  await mountOverlay(root, { name: 'lab-guest-image', layers: [base], upper: layer, work });
+  try {
+    await run('chroot', [root, 'sh', '-ec', installation], { logFile });
+    writeFileSync(join(root, 'usr/lib/uml/first-boot'), firstBoot, { mode: 0o755 });
+    // The seed lets each copy get its own UUID without a file system check.
+    const features = ['-O', 'metadata_csum_seed', '-E', 'assume_storage_prezeroed=1'];
+    await run('mke2fs', ['-q', '-t', 'ext4', ...features, '-d', root, disk, '6G'], { logFile });
+  } finally {
+    await unmountBelow(root);
+  }
+  const machine = ['mem=512M', `uml_dir=${work}`, `ubd0=${disk}`, 'con=null', 'con0=null,fd:1'];
+  const system = ['root=/dev/ubda', 'rw', 'security=apparmor', 'init=/usr/lib/uml/first-boot'];
+  await run('env', ['TMPDIR=/dev/shm', 'setsid', '--wait', kernel, ...machine, ...system], { logFile });
+}
