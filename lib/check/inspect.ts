@@ -6,6 +6,7 @@ import { certificateChecks } from '../site/rules/certificates';
 import { clusterChecks } from '../site/rules/cluster';
 import { dataChecks } from '../site/rules/data';
 import { databaseChecks } from '../site/rules/database';
+import { drbdChecks } from '../site/rules/drbd';
 import { extraVipsCheck } from '../site/rules/extra-vips';
 import { fencingChecks } from '../site/rules/fencing';
 import { groupChecks } from '../site/rules/group';
@@ -27,7 +28,7 @@ export const groups: Readonly<Record<string, readonly [about: string, checks: re
   cluster: ['the cluster', clusterChecks],
   fencing: ['fencing', fencingChecks],
   group: ['the group g-xcat', [...groupChecks, ...runningChecks]],
-  storage: ['the shared directory', storageChecks],
+  storage: ['the shared directory', [...storageChecks, ...drbdChecks]],
   data: ["xCAT's data", dataChecks],
   nodes: ['differences between the nodes', [...nodeChecks, ...localStateChecks]],
   network: ['the virtual IP address', [...networkChecks, sshCheck, extraVipsCheck]],

@@ -4,6 +4,7 @@ import { type GroupState, reportOf, type StatusReport, statusCode, statusFacts }
 import { isInTransition } from '../cluster/state/situation';
 import { localTime, localTimeOf } from '../host/cluster/time';
 import { findingText } from '../site/finding';
+import { replicationText } from '../site/rules/replication';
 import { addLookingCommand } from './command';
 import { painted, print, standardTerminal, type Terminal } from './terminal';
 
@@ -47,6 +48,10 @@ export function describeStatus(report: StatusReport, terminal: Terminal, now: Da
       report.units.map(({ unit, role, node }) => `${unit.padEnd(16)} ${role}${node ? ` on ${node}` : ''}`),
     ],
     ['data', dataLines(report, terminal)],
+    [
+      'replication',
+      report.replication.map((one) => painted(terminal, one.inSync ? 'green' : 'red', replicationText(one))),
+    ],
     ['retry timer', report.retry ? [retryTexts[report.retry]] : []],
     ['last move', move ? moveLines(move) : []],
     ['fenced', fencing.slice(0, shownEvents).map(fencingLine)],
@@ -113,9 +118,11 @@ function serviceLines({ services, members, activeNode, thisNode }: StatusReport,
   });
 }
 
-function dataLines({ directory, owner, storageProblem, activeNode }: StatusReport, terminal: Terminal): string[] {
+function dataLines(report: StatusReport, terminal: Terminal): string[] {
+  const { directory, owner, storageProblem, activeNode, mountedElsewhere } = report;
   if (directory === undefined) return [];
   if (storageProblem !== undefined) return [painted(terminal, 'red', storageProblem)];
+  if (mountedElsewhere) return [`${directory}: not mounted here; the cluster mounts it on the active node`];
   const text = owner ? `${owner.state} by ${owner.node}` : 'no owner record found';
   const isRight =
     activeNode === undefined || owner === undefined || (owner.state === 'held' && owner.node === activeNode);

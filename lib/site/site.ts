@@ -3,6 +3,7 @@ import { inspectDevices } from '../cluster/fencing/traits';
 import { stoppedOnPurpose } from '../cluster/state/group';
 import { operations } from '../cluster/state/history';
 import { isInTransition } from '../cluster/state/situation';
+import { filesystemResources } from '../cluster/state/storage';
 import { localAccounts } from '../host/accounts';
 import { findConstraint } from '../host/cluster/cib';
 import { corosyncConf } from '../host/corosync';
@@ -37,6 +38,7 @@ import { namedVariantsInUse } from './facts/named-variants';
 import { outsidePlaces } from './facts/outside';
 import { engineHere, inventoryHere } from './facts/own-xcat';
 import { addressingHere, clusterAddresses } from './facts/references';
+import { drbdSettings } from './facts/replication';
 import { roleServiceFacts } from './facts/services';
 import { requestedSettings, type Settings, settingsKnown } from './facts/settings';
 import { fileOwners, type StorageFacts, storageFacts } from './facts/shared';
@@ -151,6 +153,9 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
       const cib = seen(await cluster())?.cib;
       return cib ? inspectDevices(cib) : {};
     }),
+    drbdSettings: fact(async () =>
+      Promise.all((seen(await cluster())?.replications ?? []).map((one) => drbdSettings(one, deadline))),
+    ),
     /** corosync.conf; undefined where there is none. */
     corosync: once(() => readLocalFile(corosyncConf)),
     /** The process of xcatha-setup that changes this node just now. */
@@ -310,10 +315,20 @@ export function theStorage(look: Pick<Look, 'settings' | 'storage' | 'cluster' |
   theSettings(look);
   const storage = seen(look.storage);
   if (!storage) throw new NotApplicable(storageSilent);
-  const cib = seen(look.cluster)?.cib;
-  const elsewhere = look.role !== 'active' && !storage.manifest && cib && orderOf(cib, groupId) !== undefined;
-  if (elsewhere) throw new NotApplicable('the cluster mounts it where the management node runs');
+  if (isMountedElsewhere(look)) throw new NotApplicable('the cluster mounts it where the management node runs');
   return storage;
+}
+
+/** Whether this node cannot see the shared directory because Pacemaker mounts it on the active node only. */
+export function isMountedElsewhere({
+  settings,
+  storage,
+  cluster,
+  role,
+}: Pick<Look, 'settings' | 'storage' | 'cluster' | 'role'>): boolean {
+  const cib = seen(cluster)?.cib;
+  if (!cib || !settings || role === 'active' || seen(storage)?.manifest) return false;
+  return orderOf(cib, groupId) !== undefined || filesystemResources(cib, settings.directory).length > 0;
 }
 
 /** The cluster: not where there is none, or where it does not answer, which has a check of its own. */

@@ -1,5 +1,4 @@
 import { isExtraVipId } from '../../cluster/configuration/extra-vips';
-import { cleanupOf } from '../../cluster/configuration/model';
 import { network } from '../../cluster/configuration/resources';
 import { fencingGap, type Gap } from '../../cluster/fencing/gaps';
 import { remedy } from '../../cluster/remedy';
@@ -16,12 +15,13 @@ import { Deadline } from '../../ocf/deadline';
 import { ReturnCode } from '../../ocf/returncodes';
 import { answersTo, fact, once, seen } from '../../site/fact';
 import type { Cluster } from '../../site/facts/cluster';
-import type { Finding } from '../../site/finding';
+import { type Finding, together } from '../../site/finding';
 import { type OwnRuns, unfinishedRun } from '../../site/rules/host';
-import { groupObstacles, nodeFinding, successors } from '../../site/rules/readiness';
+import { cleanupWithStorage, groupObstacles, nodeFinding, successors } from '../../site/rules/readiness';
+import { copyFinding, holders, isAvailable, outdatedSurvivor, replicationReport } from '../../site/rules/replication';
 import { groupFailures } from '../../site/rules/running';
 import { unitFindings } from '../../site/rules/site-units';
-import { isGroupInTransition, siteQuestions } from '../../site/site';
+import { isGroupInTransition, isMountedElsewhere, siteQuestions } from '../../site/site';
 import { packagesText } from '../../xcat/services/expected';
 import { retryUnderWay } from '../../xcat/services/runservice';
 import { type LastMove, lastMove } from './lastmove';
@@ -43,11 +43,23 @@ export type StatusFacts = Awaited<ReturnType<typeof statusFacts>>;
 
 /** Asks what the status shows, changing nothing. Never throws. */
 export async function statusFacts() {
-  const { cluster, registered, storage, services, roleServices, atWork, unfinished, removing, corosync, fenceTraits } =
-    siteQuestions(Deadline.in(statusMs));
+  const {
+    cluster,
+    role,
+    registered,
+    storage,
+    services,
+    roleServices,
+    atWork,
+    unfinished,
+    removing,
+    corosync,
+    fenceTraits,
+  } = siteQuestions(Deadline.in(statusMs));
   return answersTo({
     ...{
       cluster,
+      role,
       settings: registered,
       storage,
       services,
@@ -131,6 +143,9 @@ export function reportOf(found: StatusFacts) {
     services: seen(found.services) ?? [],
     directory: settings?.directory,
     owner: owner && { node: owner.node, state: owner.state },
+    /** Pacemaker mounts the directory on the active node only, so this one sees neither the data nor its owner. */
+    mountedElsewhere: isMountedElsewhere(found),
+    replication: facts?.replications.map((one) => replicationReport(facts, one)) ?? [],
     /** Why the shared directory cannot be looked at, where it cannot. */
     storageProblem: settings && !('known' in storage) ? storage.why : undefined,
     lastMove: move && running && !running.some(({ name }) => name === 'named') ? withoutDns(move) : move,
@@ -224,25 +239,34 @@ function nodeState({ online, standby, maintenance, unclean }: NodeStatus): strin
 
 function notesOf(cluster: Cluster, found: StatusFacts): Note[] {
   const { resources, activeNode } = cluster.situation;
-  const ids = resources.map(({ id }) => id);
+  const failed = groupFailures(cluster).failed.map(({ resource }) => resource);
+  const cleanup = cleanupWithStorage(cluster.cib, [...resources.map(({ id }) => id), ...failed]);
   const hasGivenUp =
-    activeNode === undefined && !isGroupInTransition(cluster) && groupFailures(cluster).failed.length > 0;
+    activeNode === undefined && !isGroupInTransition(cluster) && failed.length > 0 && !outdatedSurvivor(cluster);
   const givenUp = {
     evidence: 'not all resources are started, after failures',
-    remedy: remedy`${cleanupOf(ids)} clears the fail counts, so that the cluster tries again`,
+    remedy: remedy`${cleanup} clears the fail counts, so that the cluster tries again`,
   };
   const next = activeNode === undefined ? undefined : successors(cluster, activeNode);
+  const isStuck = next?.fit.length === 0;
   return [
     ...groupObstacles(cluster),
     ...fencingGaps(cluster, found),
     ...unitFindings(cluster),
     ...(hasGivenUp ? [givenUp] : []),
     ...moveConstraints(cluster.cib).map((constraint) => moveNote(constraint, cluster)),
-    ...(next?.fit.length === 0
-      ? [{ ...next.why, evidence: `the management node cannot fail over: ${next.why.evidence}` }]
-      : []),
+    ...(isStuck ? [{ ...next.why, evidence: `the management node cannot fail over: ${next.why.evidence}` }] : []),
+    ...copyNotes(cluster, isStuck ? next.why : undefined),
     ...cluster.situation.nodes.flatMap((node) => (node.unclean ? (nodeFinding(node.name, node) ?? []) : [])),
   ];
+}
+
+/** What is wrong with the DRBD copies of the nodes that are online, unless `said` has it already. */
+function copyNotes(cluster: Cluster, said: Finding | undefined): Note[] {
+  const findings = holders(cluster)
+    .flatMap((node) => (isAvailable(cluster, node) && copyFinding(cluster, node)) || [])
+    .filter(({ evidence }) => !said?.evidence.includes(evidence));
+  return findings.length > 0 ? [together(...findings)] : [];
 }
 
 /** A node that cannot be fenced blocks the failover when it is lost. */

@@ -101,12 +101,12 @@ export interface Ban {
   readonly node: string;
 }
 
-/** All of them. */
-export function bans(cib: Cib): Ban[] {
+/** All of them, on the group or on the given resources. */
+export function bans(cib: Cib, resources: readonly string[] = [groupId]): Ban[] {
   const moves = moveElements(cib);
   return constraints(cib)
     .filter((constraint) => !moves.includes(constraint))
-    .filter(({ attributes: { rsc, score = '' } }) => rsc === groupId && /^-inf(inity)?$/i.test(score))
+    .filter(({ attributes: { rsc = '', score = '' } }) => resources.includes(rsc) && /^-inf(inity)?$/i.test(score))
     .flatMap(({ attributes: { id = '', node } }) => (node === undefined ? [] : [{ id, node }]));
 }
 

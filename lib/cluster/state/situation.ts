@@ -12,6 +12,8 @@ export type { FailedAction, FencingEvent, NodeStatus, ResourceStatus } from '../
 export interface Situation extends ClusterState {
   /** The resources of the group, the network resource and further addresses; none when they are not registered. */
   readonly resources: readonly ResourceStatus[];
+  /** Every resource of the cluster, with one entry for each instance of a clone. */
+  readonly allResources: readonly ResourceStatus[];
   /** The resources of the site's own units. */
   readonly units: readonly ResourceStatus[];
   /** The node on which all of them are started. */
@@ -49,7 +51,7 @@ export function situationOf(state: ClusterState): Situation {
   if (beside && resources.length > 0)
     resources.splice(resources.findIndex(({ id }) => id === shareddata.name) + 1, 0, beside);
   const units = state.resources.filter(({ id }) => id.startsWith(unitPrefix));
-  return { ...state, resources, units, activeNode: placeOf(resources) };
+  return { ...state, resources, allResources: state.resources, units, activeNode: placeOf(resources) };
 }
 
 /** The one node where every resource is started, or undefined. */

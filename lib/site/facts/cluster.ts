@@ -5,6 +5,7 @@ import { run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { type Fact, required } from '../fact';
+import { type Replication, replicationFacts } from './replication';
 
 /** The cluster, as this node sees it. */
 export interface Cluster {
@@ -13,13 +14,19 @@ export interface Cluster {
   readonly node: string;
   readonly clusterNodes: readonly string[];
   readonly situation: Situation;
+  /** The DRBD resources below the group; usually none or one. */
+  readonly replications: readonly Replication[];
 }
 
 /** Asks the cluster. @throws Failure `cluster-down`, `cluster-refused`, `missing-program` (5). */
-export async function queryCluster(access: ClusterAccess): Promise<Cluster> {
+export async function queryCluster(access: ClusterAccess & { readonly deadline: Deadline }): Promise<Cluster> {
   const cib = await queryCib(access);
-  const [node, situation] = await Promise.all([thisNode(access), clusterSituation(access)]);
-  return { cib, node, clusterNodes: clusterNodes(cib), situation };
+  const [node, situation, replications] = await Promise.all([
+    thisNode(access),
+    clusterSituation(access),
+    replicationFacts(cib, access.deadline),
+  ]);
+  return { cib, node, clusterNodes: clusterNodes(cib), situation, replications };
 }
 
 /** The release of Pacemaker on this node, such as 2.1.5; undefined where none is installed. Needs no running cluster. */

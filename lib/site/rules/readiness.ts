@@ -1,7 +1,8 @@
 import { isExtraVipId } from '../../cluster/configuration/extra-vips';
 import { cleanupOf, forResources, groupId } from '../../cluster/configuration/model';
 import { groupResources } from '../../cluster/configuration/resources';
-import { remedy } from '../../cluster/remedy';
+import { joined, type Remedy, remedy } from '../../cluster/remedy';
+import { storageAndParents, storageIds } from '../../cluster/state/dependencies';
 import { bans, stoppedOnPurpose } from '../../cluster/state/group';
 import { failCounts } from '../../cluster/state/history';
 import type { NodeStatus, ResourceStatus, Situation } from '../../cluster/state/situation';
@@ -9,6 +10,7 @@ import { type Cib, clusterProperty, findResource, isFalse, valuesOf } from '../.
 import { corosyncConf, keepsQuorumAlone } from '../../host/corosync';
 import type { Cluster } from '../facts/cluster';
 import { type Finding, problem, together, warning } from '../finding';
+import { copyFinding } from './replication';
 
 // What the cluster can do with the group. xcatha-failover refuses by these rules, `check` and `status` show them.
 
@@ -94,14 +96,15 @@ export function nodeFinding(name: string, node: NodeStatus | undefined): Finding
   return warning(`${name} is in maintenance`, remedy`when the work is done, ${{ endNodeMaintenance: name }}`);
 }
 
-/** Why a node cannot become the active node: its state, a constraint, or its fail count. */
-export function unfitness({ cib, situation }: GroupState, name: string): Finding | undefined {
+/** Why a node cannot become the active node: its state, a constraint, a fail count, or its DRBD copy. */
+export function unfitness(cluster: Cluster, name: string): Finding | undefined {
+  const { cib, situation } = cluster;
   const state = nodeFinding(
     name,
     situation.nodes.find((node) => node.name === name),
   );
-  const ban = bans(cib).find(({ node }) => node === name);
-  if (state || !ban) return state ?? failCountFinding(cib, name);
+  const ban = bans(cib, [groupId, ...storageAndParents(cib)]).find(({ node }) => node === name);
+  if (state || !ban) return state ?? failCountFinding(cib, name) ?? copyFinding(cluster, name);
   return problem(
     `${name} is banned by the constraint ${ban.id}`,
     remedy`unless that is intended, ${{ deleteConstraint: ban.id }}`,
@@ -110,13 +113,20 @@ export function unfitness({ cib, situation }: GroupState, name: string): Finding
 
 /** Whether a fail count has reached migration-threshold on a node. */
 export function failCountFinding(cib: Cib, name: string): Finding | undefined {
+  const isNeeded = (id: string): boolean => isInGroup(id) || isExtraVipId(id) || storageIds(cib).includes(id);
   const reached = failCounts(cib).find(
-    ({ node, resource, count }) =>
-      node === name && (isInGroup(resource) || isExtraVipId(resource)) && hasFailedTooOften(cib, resource, count),
+    ({ node, resource, count }) => node === name && isNeeded(resource) && hasFailedTooOften(cib, resource, count),
   );
   if (!reached) return undefined;
-  const advice = remedy`fix the cause, then ${cleanupOf([reached.resource])}, or wait for failure-timeout`;
+  const advice = remedy`fix the cause, then ${cleanupWithStorage(cib, [reached.resource])}, or wait for failure-timeout`;
   return warning(`${name} cannot take over because of the fail count of ${reached.resource}`, advice);
+}
+
+/** The cleanup of resources of which some may be the group's storage, which a cleanup of the group does not reach. */
+export function cleanupWithStorage(cib: Cib, ids: readonly string[]): Remedy {
+  const storage = storageIds(cib).filter((id) => ids.includes(id));
+  const own = ids.filter((id) => !storage.includes(id));
+  return joined([...storage.map((cleanup) => ({ cleanup })), ...(own.length > 0 ? [cleanupOf(own)] : [])], ' and ');
 }
 
 function isInGroup(resource: string): boolean {
@@ -125,7 +135,8 @@ function isInGroup(resource: string): boolean {
 
 /** A failed start counts as infinitely many failures. */
 function hasFailedTooOften(cib: Cib, resource: string, count: string): boolean {
-  const members = [findResource(cib, resource), findResource(cib, groupId)].filter((one) => one !== undefined);
+  const primitive = findResource(cib, resource);
+  const members = [primitive, primitive?.parent].filter((one) => one !== undefined);
   const [threshold] = members.flatMap((one) => valuesOf(one, 'meta_attributes')['migration-threshold'] ?? []);
   const limit = Number(threshold) || Number.POSITIVE_INFINITY;
   return count === 'INFINITY' || Number(count) >= limit;

@@ -1,6 +1,6 @@
-import { cleanupOf } from '../../cluster/configuration/model';
 import { remedy } from '../../cluster/remedy';
 import { type DegradedResult, deferredResults } from '../../cluster/state/deferred-results';
+import { storageIds } from '../../cluster/state/dependencies';
 import { failCounts, isOver, operations } from '../../cluster/state/history';
 import { type FailedAction, failedText, isStarted } from '../../cluster/state/situation';
 import { ReturnCode } from '../../ocf/returncodes';
@@ -8,11 +8,22 @@ import { NotApplicable } from '../fact';
 import type { Cluster } from '../facts/cluster';
 import { ok, problem, warning } from '../finding';
 import { type Check, check, isGroupInTransition, registeredCluster, theStorage } from '../site';
+import { cleanupWithStorage } from './readiness';
+import { outdatedSurvivor } from './replication';
 
-/** What has failed of the group since the last cleanup, and which of its resources run degraded. */
-export function groupFailures({ cib, situation: { resources, failures } }: Cluster) {
+/** The resources of the management node, and those of its storage. */
+function neededIds({ cib, situation }: Cluster): string[] {
+  return [...situation.resources.map(({ id }) => id), ...storageIds(cib)];
+}
+
+/** What has failed of the group or its storage since the last cleanup, and which of its resources run degraded. */
+export function groupFailures(cluster: Cluster) {
+  const {
+    cib,
+    situation: { resources, failures },
+  } = cluster;
   const history = operations(cib);
-  const own = failures.filter((one) => resources.some(({ id }) => id === one.resource));
+  const own = failures.filter(({ resource }) => neededIds(cluster).includes(resource));
   const isDegraded = ({ code }: FailedAction) => code === ReturnCode.degraded;
   const said: DegradedResult[] = [
     ...own.filter((one) => isDegraded(one) && !isOver(one, history)),
@@ -36,23 +47,27 @@ export const runningChecks: readonly Check[] = [
     const places = situation.resources.map(
       ({ id, role, nodes }) => `${id} ${role}${nodes.length > 0 ? ` on ${nodes.join(' and ')}` : ''}`,
     );
+    const survivor = outdatedSurvivor(cluster);
+    if (survivor) return survivor;
     if (isGroupInTransition(cluster))
       return warning(
         places.join(', '),
         'it is starting or stopping: check again in a minute; xcatha-setup status on that node shows what is being retried',
       );
     const missing = situation.resources.filter((resource) => !isStarted(resource)).map(({ id }) => id);
+    const cleanup = cleanupWithStorage(cluster.cib, [
+      ...missing,
+      ...groupFailures(cluster).failed.map(({ resource }) => resource),
+    ]);
     return problem(
       places.join(', '),
-      remedy`the management node is incomplete: crm_mon -1rf says why; ${cleanupOf(missing)} tries again`,
+      remedy`the management node is incomplete: crm_mon -1rf says why; ${cleanup} tries again`,
     );
   }),
   check('group-failures', 'no action of a resource has failed', (look) => {
     const cluster = registeredCluster(look);
     const { failed } = groupFailures(cluster);
-    const isOwn = ({ resource }: { readonly resource: string }) =>
-      cluster.situation.resources.some(({ id }) => id === resource);
-    const counts = failCounts(cluster.cib).filter(isOwn);
+    const counts = failCounts(cluster.cib).filter(({ resource }) => neededIds(cluster).includes(resource));
     if (failed.length === 0 && counts.length === 0) return ok('no failed action and no fail count');
     const evidence = [
       ...failed.map(failedText),
@@ -60,7 +75,8 @@ export const runningChecks: readonly Check[] = [
         .filter(({ resource, node }) => !failed.some((one) => one.resource === resource && one.node === node))
         .map(({ resource, node, count }) => `${resource} has failed ${count} times on ${node}`),
     ];
-    const advice = remedy`docs/exit-reasons.md explains the id in brackets; after the repair: ${cleanupOf(
+    const advice = remedy`docs/exit-reasons.md explains the id in brackets; after the repair: ${cleanupWithStorage(
+      cluster.cib,
       [...failed, ...counts].map(({ resource }) => resource),
     )}`;
     return warning(evidence.join('; '), advice);

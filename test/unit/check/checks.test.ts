@@ -10,6 +10,8 @@ import { checked, goodLook, passiveLook, record } from './samples';
 const skippedOnActive = [
   'group-storage',
   'group-device',
+  'drbd-replication',
+  'drbd-settings',
   'database-clients',
   'database-durable',
   'database-version',
@@ -20,6 +22,8 @@ const skippedOnPassive = [
   ...[
     'group-storage',
     'group-device',
+    'drbd-replication',
+    'drbd-settings',
     'data-outside',
     'nodes-interfaces',
     'database-answers',
@@ -120,6 +124,9 @@ test('every check is shown to find something', async (t) => {
     'cluster-conflicts',
     'cluster-tuning',
     'group-registered',
+    // In replication.test.ts.
+    'drbd-replication',
+    'drbd-settings',
   ]);
   t.same(
     checked(await goodLook())

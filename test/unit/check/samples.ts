@@ -65,7 +65,7 @@ export async function clusterOf({ cib = same, mon = same }: Edits = {}) {
     .replace(/<failures>.*<\/failures>/s, '')
     .replace('</group>', `</group>${network}`);
   const situation = await parseSituation(edited(well, mon));
-  return { cib: parsed, node: 'mn2', clusterNodes: clusterNodes(parsed), situation };
+  return { cib: parsed, node: 'mn2', clusterNodes: clusterNodes(parsed), situation, replications: [] };
 }
 
 /** An edit that changes nothing is a mistake of the test. */
@@ -230,6 +230,7 @@ export async function goodLook(changes: Partial<Look> = {}, edits: Edits = {}): 
     exportsWithoutFsid: { known: [] },
     namedVariants: { known: [] },
     fenceTraits: { known: {} },
+    drbdSettings: { known: [] },
     clusterUnits: { known: [{ unit: 'pacemaker', enabled: true, running: true }] },
   };
   return { ...good, ...changes };

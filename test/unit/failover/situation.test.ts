@@ -33,6 +33,7 @@ async function situation(changes: Changes = {}): Promise<Found> {
     cib: read,
     clusterNodes: clusterNodes(read),
     situation: await parseSituation(status(healthy)),
+    replications: [],
     parameters: registeredParameters(read) ?? {},
     ...sortedConstraints(read, now),
   };

@@ -1,0 +1,46 @@
+import { type Cib, constraints, descendants, findResource, type XmlElement } from '../../host/cluster/cib';
+import { groupId } from '../configuration/model';
+
+/** The group, and every top-level resource that it needs, directly or through others, by a mandatory order or colocation. */
+function neededResources(cib: Cib): XmlElement[] {
+  const edges = constraints(cib)
+    .flatMap(edgesOf)
+    .map((edge) => edge.map((id) => topLevel(findResource(cib, id ?? ''))));
+  const needed = new Set([findResource(cib, groupId)]);
+  // A set also visits what is added meanwhile.
+  for (const resource of needed) {
+    for (const [dependent, other] of edges) if (resource && dependent === resource) needed.add(other);
+  }
+  return [...needed].filter((resource) => resource !== undefined);
+}
+
+/** The pairs of a dependent resource and the one that it needs. */
+function edgesOf(constraint: XmlElement): (string | undefined)[][] {
+  const { rsc, first, then, kind = 'Mandatory', score } = constraint.attributes;
+  if (constraint.name === 'rsc_colocation') {
+    return /^\+?INFINITY$/.test(score ?? '') ? [[rsc, constraint.attributes['with-rsc']]] : [];
+  }
+  if (constraint.name !== 'rsc_order' || kind !== 'Mandatory' || score === '0') return [];
+  const listed = descendants(constraint, 'resource_ref').map(({ attributes }) => attributes.id);
+  return [[then, first], ...listed.slice(1).map((id, at) => [id, listed[at]])];
+}
+
+function topLevel(resource: XmlElement | undefined): XmlElement | undefined {
+  return resource?.parent && resource.parent.name !== 'resources' ? topLevel(resource.parent) : resource;
+}
+
+/** The Filesystem and DRBD primitives without which the group does not start. */
+export function storagePrimitives(cib: Cib): XmlElement[] {
+  return neededResources(cib)
+    .flatMap((resource) => (resource.name === 'primitive' ? [resource] : descendants(resource, 'primitive')))
+    .filter(({ attributes: { type } }) => type === 'Filesystem' || type === 'drbd');
+}
+
+export function storageIds(cib: Cib): string[] {
+  return storagePrimitives(cib).map(({ attributes: { id = '' } }) => id);
+}
+
+/** The same with the groups and clones that they are in, which a constraint may name too. */
+export function storageAndParents(cib: Cib): string[] {
+  return storagePrimitives(cib).flatMap((one) => [one, topLevel(one)].flatMap((each) => each?.attributes.id ?? []));
+}

@@ -1,0 +1,88 @@
+import {
+  type Cib,
+  constraints,
+  descendants,
+  findConstraint,
+  isFalse,
+  listedNodes,
+  primitives,
+  valuesOf,
+  type XmlElement,
+} from '../../host/cluster/cib';
+
+// What the CIB says about a DRBD resource that LINBIT's agent manages.
+
+export interface DrbdClone {
+  /** The id of the promotable clone. */
+  readonly id: string;
+  readonly primitive: XmlElement;
+  /** Its name in DRBD's configuration. */
+  readonly resource: string;
+  /** Undefined: /etc/drbd.conf. */
+  readonly configFile: string | undefined;
+}
+
+export function drbdClones(cib: Cib): DrbdClone[] {
+  return primitives(cib).flatMap((primitive) => {
+    const { drbd_resource: resource, drbdconf: configFile } = valuesOf(primitive, 'instance_attributes');
+    const clone = primitive.parent?.name === 'group' ? primitive.parent.parent : primitive.parent;
+    const id = clone?.attributes.id;
+    return primitive.attributes.type === 'drbd' && resource && id ? [{ id, primitive, resource, configFile }] : [];
+  });
+}
+
+/** Pacemaker's name of the role, or its name before 2.1. */
+export function isPromoted(role: string | undefined): boolean {
+  return /^(Promot(ed|ing)|Master)$/.test(role ?? '');
+}
+
+/**
+ * The id of the constraint by which DRBD's fence-peer handler keeps a node from being promoted. Its rule bans every node but those that
+ * it names, which had the current data when the replication broke.
+ */
+export function fenceConstraint(cib: Cib, { id, resource }: DrbdClone, node: string): string | undefined {
+  const constraint =
+    findConstraint(cib, `drbd-fence-by-handler-${resource}-${id}`) ??
+    // The handler's option --id-prefix replaces the beginning.
+    constraints(cib).find(({ attributes }) => attributes.rsc === id && attributes.id?.endsWith(`-${resource}-${id}`));
+  const exceptions = constraint ? descendants(constraint, 'expression') : [];
+  const entry = listedNodes(cib).find(({ attributes }) => attributes.uname === node);
+  const own: Record<string, string> = { ...(entry && valuesOf(entry, 'instance_attributes')), '#uname': node };
+  const bans = ({ attributes: { attribute = '', operation, value } }: XmlElement): boolean =>
+    operation === 'ne' && own[attribute]?.toLowerCase() !== value?.toLowerCase();
+  return exceptions.length > 0 && exceptions.every(bans) ? constraint?.attributes.id : undefined;
+}
+
+/** Whether the agent has declared a node's copy fit for promotion. */
+export function hasPromotionScore({ configuration }: Cib, { primitive }: DrbdClone, node: string): boolean {
+  return descendants(configuration.parent ?? configuration, 'node_state')
+    .filter(({ attributes }) => attributes.uname === node)
+    .flatMap((state) => descendants(state, 'nvpair'))
+    .some(
+      ({ attributes }) => attributes.name === `master-${primitive.attributes.id}` && !attributes.value?.startsWith('-'),
+    );
+}
+
+/** The roles, Promoted and Unpromoted, that have no recurring monitor. */
+export function unmonitoredRoles({ primitive }: DrbdClone): string[] {
+  const monitored = descendants(primitive, 'op')
+    .filter(({ attributes: { name, enabled } }) => name === 'monitor' && !isFalse(enabled))
+    .map(({ attributes }): string => (isPromoted(attributes.role) ? 'Promoted' : 'Unpromoted'));
+  return ['Promoted', 'Unpromoted'].filter((role) => !monitored.includes(role));
+}
+
+/** The kinds of constraint that should tie something to the promoted instance, and do not. */
+export function missingPromotionBonds(cib: Cib, { id }: DrbdClone): string[] {
+  const sets = constraints(cib)
+    .flatMap((constraint) => descendants(constraint, 'resource_set'))
+    .filter((set) => set.children.some(({ attributes }) => attributes.id === id));
+  const plain = constraints(cib).map(({ name, attributes }): XmlElement['attributes'] => ({ ...attributes, name }));
+  const isOrdered =
+    plain.some((one) => one.first === id && one['first-action'] === 'promote') ||
+    sets.some(({ attributes }) => attributes.action === 'promote');
+  const isColocated =
+    plain.some((one) => one['with-rsc'] === id && isPromoted(one['with-rsc-role'])) ||
+    plain.some((one) => one.name === 'rsc_colocation' && one.rsc === id && isPromoted(one['rsc-role'])) ||
+    sets.some(({ parent, attributes }) => parent?.name === 'rsc_colocation' && isPromoted(attributes.role));
+  return [...(isOrdered ? [] : ['order']), ...(isColocated ? [] : ['colocation'])];
+}

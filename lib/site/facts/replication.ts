@@ -1,0 +1,68 @@
+import { hostname } from 'node:os';
+import { storagePrimitives } from '../../cluster/state/dependencies';
+import { type DrbdClone, drbdClones } from '../../cluster/state/drbd';
+import { type Cib, valuesOf } from '../../host/cluster/cib';
+import { drbdOptions } from '../../host/drbd/settings';
+import { type DrbdState, drbdStates, drbdVersion } from '../../host/drbd/state';
+import { isInstalled } from '../../host/programs/run';
+import { isEnabledAtBoot } from '../../host/programs/units';
+import type { Deadline } from '../../ocf/deadline';
+import { type Fact, fact, seen } from '../fact';
+
+/** A DRBD resource that the group depends on. */
+export interface Replication {
+  readonly resource: string;
+  /** Undefined where Pacemaker only mounts the device, which DRBD 9 then promotes by itself. */
+  readonly clone: DrbdClone | undefined;
+  /** As this node's kernel reports it; undefined if it is down here. */
+  readonly state: Fact<DrbdState | undefined>;
+}
+
+/** Runs no program unless the CIB mentions DRBD. Never throws. */
+export async function replicationFacts(cib: Cib, deadline: Deadline): Promise<Replication[]> {
+  if (drbdClones(cib).length + drbdDevices(cib).length === 0) return [];
+  return replicationsOf(cib, await fact(() => drbdStates(deadline))());
+}
+
+/** The resources that constraints put below the group, or if there are none, those whose devices are mounted for it. */
+export function replicationsOf(cib: Cib, states: Fact<readonly DrbdState[]>): Replication[] {
+  const up = seen(states) ?? [];
+  const clones = drbdClones(cib);
+  const needed = storagePrimitives(cib);
+  const constrained = clones.filter(({ primitive }) => needed.includes(primitive)).map(({ resource }) => resource);
+  const mounted = drbdDevices(cib).map(
+    (device) =>
+      /\/by-res\/([^/]+)/.exec(device)?.[1] ??
+      up.find(({ minors }) => minors.some((minor) => device === `/dev/drbd${minor}`))?.name ??
+      device,
+  );
+  return [...new Set(constrained.length > 0 ? constrained : mounted)].map((resource) => ({
+    resource,
+    clone: clones.find((clone) => clone.resource === resource),
+    state: 'known' in states ? { known: up.find(({ name }) => name === resource) } : states,
+  }));
+}
+
+function drbdDevices(cib: Cib): string[] {
+  return storagePrimitives(cib)
+    .map((primitive) => valuesOf(primitive, 'instance_attributes').device ?? '')
+    .filter((device) => /^\/dev\/drbd(\d+$|\/by-res\/)/.test(device));
+}
+
+export type DrbdSettings = Awaited<ReturnType<typeof drbdSettings>>;
+
+/** How a resource is configured on this node. @throws Failure as drbdOptions. */
+export async function drbdSettings({ resource, clone }: Replication, deadline: Deadline) {
+  const options = await drbdOptions(resource, clone?.configFile, deadline);
+  const programs = ['fence-peer', 'unfence-peer', 'after-resync-target']
+    .flatMap((handler) => options[handler] ?? [])
+    .flatMap((command) => /^\/[^\s;]+/.exec(command) ?? []);
+  return {
+    resource,
+    options,
+    missingHandlers: programs.filter((program) => !isInstalled(program)),
+    version: drbdVersion(),
+    hostname: hostname(),
+    startsAtBoot: await isEnabledAtBoot('drbd', deadline),
+  };
+}
