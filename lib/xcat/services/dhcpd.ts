@@ -30,8 +30,9 @@ export const dhcpd: Service = {
   supervisor: 'systemd',
   critical: true,
   udp: [67],
-  // Of Debian's, a script of System V, systemd would not notice the end.
-  settings: { 'isc-dhcp-server': ['PIDFile=/run/dhcpd.pid', 'RemainAfterExit=no'] },
+  // Debian's unit is an init script. systemd would not notice the daemon's end, and a stop would signal only a process that it knows: not
+  // the IPv6 server, and not one that was started without these settings.
+  settings: { 'isc-dhcp-server': ['PIDFile=/run/dhcpd.pid', 'RemainAfterExit=no', 'KillMode=control-group'] },
   hooks: correctionHooks,
   data: {
     directories: ['/etc/dhcp', '/var/lib/dhcp', '/var/lib/dhcpd', ...kea.directories],

@@ -63,6 +63,7 @@ export function upgradeFrom(release: Release, choices: SiteChoices): void {
     await serves(t, mn1);
     t.equal(await site.lab.cluster.activeNode('xcat-network'), 'mn1');
     t.equal(await invocations(mn1), before);
+    t.equal((await mn1.run(['pgrep', '--count', '--exact', 'dhcpd'])).trim(), '1', 'the old dhcpd has ended');
     namesOnly(t, await getLease(site, '52:54:00:00:00:11'), site.lab.vip, 'to name the virtual address');
     for (const node of [mn1, mn2]) t.strictSame(await problemsOf(node), [], `check on ${node.name}`);
     t.strictSame(site.lab.fencings(), []);
