@@ -1,6 +1,7 @@
 import type { Database, DatabaseContext } from '../lib/database/database';
 import { unitProblem } from '../lib/host/programs/units';
 import { ResourceMemory } from '../lib/host/runstate';
+import { waitingForLeases } from '../lib/host/storage/storage';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
 import { Failure } from '../lib/ocf/failure';
 import type { KnownValues, ParameterTable, ParameterValues } from '../lib/ocf/parameters';
@@ -61,7 +62,10 @@ type Known = KnownValues<typeof parameters>;
 /** Kept while the resource is started here, whatever happens to the server's processes; SQLite has none. */
 const memory = new ResourceMemory<{ readonly database: string }>('db', definition.name, { database: 'string' });
 
-export const agent: Agent<typeof parameters> = { definition, actions: { start, stop, monitor } };
+export const agent: Agent<typeof parameters> = {
+  definition,
+  actions: { start: waitingForLeases(start), stop, monitor },
+};
 
 async function start(values: Values, context: ActionContext): Promise<void> {
   requireSharedData(context.log);

@@ -1,3 +1,4 @@
+import { waitingForLeases } from '../lib/host/storage/storage';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
 import type { KnownValues, ParameterTable, ParameterValues } from '../lib/ocf/parameters';
 import { ReturnCode } from '../lib/ocf/returncodes';
@@ -92,7 +93,10 @@ service is left running, and restores the node's own entries and key.`,
 
 type Values = ParameterValues<typeof parameters>;
 
-export const agent: Agent<typeof parameters> = { definition, actions: { start, stop, monitor } };
+export const agent: Agent<typeof parameters> = {
+  definition,
+  actions: { start: waitingForLeases(start), stop, monitor },
+};
 
 async function start(values: Values, context: ActionContext): Promise<void> {
   const steps = await import('../lib/xcat/services/resource-start.js');

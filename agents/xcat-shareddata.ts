@@ -1,6 +1,7 @@
 import { absolutePathListProblem, absolutePathProblem, trimSlash } from '../lib/host/files/paths';
 import { pacemakerRuns } from '../lib/host/pacemaker';
 import { checkAttachable } from '../lib/host/storage/attachment';
+import { waitingForLeases } from '../lib/host/storage/storage';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
 import type { Deadline } from '../lib/ocf/deadline';
 import { Failure } from '../lib/ocf/failure';
@@ -83,7 +84,10 @@ Stop detaches them and restores the local directories, even when the storage doe
 
 type Values = ParameterValues<typeof parameters>;
 
-export const agent: Agent<typeof parameters> = { definition, actions: { start, stop, monitor, validate } };
+export const agent: Agent<typeof parameters> = {
+  definition,
+  actions: { start: waitingForLeases(start), stop, monitor, validate },
+};
 
 /** A path cannot lead to a directory inside itself. */
 function validate({ directory, links }: Values): string | undefined {

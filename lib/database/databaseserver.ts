@@ -65,6 +65,8 @@ async function start(kind: ServerKind, context: DatabaseContext): Promise<void> 
   const runsWell = mayStay && (await ask(kind, connection, context)).ok;
   if (!runsWell) {
     await end(kind, server, deadline);
+    const { awaitDatabaseFiles } = await import('../host/storage/recall.js');
+    await awaitDatabaseFiles(server.data, deadline);
     await kind.requireFittingVersion(server, context);
     await kind.removeStaleFiles?.(server, context);
     await giveDataToServer(kind, server, context);

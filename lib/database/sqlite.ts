@@ -17,6 +17,8 @@ const program = '/usr/bin/sqlite3';
 /** xCAT's default: no server, one file for each table in /etc/xcat. */
 export const sqlite: Database = {
   async start(context) {
+    const { awaitDatabaseFiles } = await import('../host/storage/recall.js');
+    await awaitDatabaseFiles(configurationDirectory, context.deadline);
     await requireTables(context);
     const lock = await checkSoundness(context, 'mayRecover');
     if (lock) throw new Failure('sqlite-locked', lock.reason);

@@ -99,7 +99,7 @@ async function runClusterAction<T extends ParameterTable>(
     const reason = `${action} did not finish in time; raise the operation's timeout if it only needs longer`;
     throw new Failure('timeout', reason);
   } catch (error) {
-    return finish(outcomeOf(error));
+    return finish(outcomeOf(error, action));
   } finally {
     await log.flush();
   }
@@ -152,8 +152,10 @@ async function stopPatiently(stop: () => Promise<void>, { deadline, log }: Actio
   }
 }
 
-function outcomeOf(error: unknown): Outcome {
-  if (error instanceof Failure) return { code: error.code, id: error.id, reason: error.message };
+function outcomeOf(error: unknown, action: string): Outcome {
+  if (error instanceof Failure) {
+    return { code: action === 'monitor' ? error.monitorCode : error.code, id: error.id, reason: error.message };
+  }
   return { code: ReturnCode.generic, id: 'unexpected', reason: messageOf(error) };
 }
 

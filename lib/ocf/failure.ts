@@ -9,6 +9,8 @@ export class Failure extends Error {
     readonly id: string,
     message: string,
     readonly code: ReturnCode = ReturnCode.generic,
+    /** The code where it ends a monitor. */
+    readonly monitorCode: ReturnCode = code,
   ) {
     super(message);
     this.name = 'Failure';

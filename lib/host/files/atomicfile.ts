@@ -1,5 +1,6 @@
 import {
   closeSync,
+  constants,
   existsSync,
   fchmodSync,
   fchownSync,
@@ -70,14 +71,15 @@ export function endOfLinks(path: string): string {
   }
 }
 
-/** Writes a new file whole and waits until it is on the disk. Throws system errors that name it, EEXIST among them. */
+/** Writes a new file whole and waits until it is on the disk. `flags`: further ones to open it with. Throws system errors that name it, EEXIST among them. */
 export function writeDurably(
   path: string,
   text: string | Uint8Array,
   mode: number,
   owner?: Pick<Stats, 'uid' | 'gid'>,
+  flags = 0,
 ): void {
-  const file = openSync(path, 'wx', 0o600);
+  const file = openSync(path, constants.O_WRONLY | constants.O_CREAT | constants.O_EXCL | flags, 0o600);
   try {
     onFile(path, () => {
       if (owner) fchownSync(file, owner.uid, owner.gid);

@@ -47,19 +47,21 @@ async function startChild(
 /**
  * Runs a small program, with `input` to read, and returns its output; where it has not ended within `limitMs`, its pid: it is no longer
  * waited for. Its streams are files in memory, not pipes: Node's streams would take longer to load than it takes,
- * and none can be left open.
+ * and none can be left open. `overtime` is called when the limit has passed, and extends it until it returns.
  */
 export async function askChild(
   words: readonly string[],
   input: string | undefined,
   limitMs: number,
+  overtime?: (exited: Promise<unknown>) => Promise<void>,
 ): Promise<ChildResult | { readonly late: number | undefined }> {
   const stdin = input === undefined ? 'ignore' : scratchFile(input);
   const stdout = scratchFile();
   const stderr = scratchFile();
   try {
     const { pid, exited } = await startChild(words, [stdin, stdout, stderr]);
-    const code = await inTime(exited, limitMs, 'late');
+    let code = await inTime(exited, limitMs, 'late');
+    if (code === 'late' && overtime) code = await overtime(exited).then(() => inTime(exited, 0, 'late'));
     if (code === 'late') return { late: pid };
     return { code, stdout: contentOf(stdout), stderr: code === 0 ? '' : contentOf(stderr) };
   } finally {

@@ -79,7 +79,7 @@ export function isBindOf(mounts: readonly Mount[], path: string, source: string)
 }
 
 /** mountinfo writes blanks, tabs, newlines and backslashes as octal escapes. */
-function unescaped(text: string): string {
+export function unescaped(text: string): string {
   if (!text.includes('\\')) return text; // as nearly all of them, and a monitor reads them all
   return text.replace(/\\([0-7]{3})/g, (_whole, octal: string) => String.fromCharCode(Number.parseInt(octal, 8)));
 }

@@ -1,6 +1,7 @@
 import { dirname, join, resolve } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
+import { ReturnCode } from '../../ocf/returncodes';
 import { uptimeSeconds } from '../clock';
 import { jsonValue, withFields } from '../files/json';
 import { linkTarget } from '../files/paths';
@@ -8,6 +9,7 @@ import { askChild, type ChildResult } from '../programs/child';
 import { asIdentity, identify, killProcess, type ProcessIdentity, stillRuns } from '../programs/processes';
 import { selfCommand } from '../programs/self';
 import { forget, recall, remember, remembersLike } from '../runstate';
+import type { Starter } from './delays';
 import { type Mount, mountOf, readMounts } from './mounts';
 import type { OwnRequest } from './storagechild';
 
@@ -39,8 +41,8 @@ type StorageAnswer<Op extends string> = Op extends keyof Answers ? Answers[Op] :
  * process does it, under a time limit, and one that does not answer is not waited for. While such a child hangs, the
  * storage counts as hung and no second one is started: at most one is left behind for a directory.
  *
- * @throws Failure `storage-hung` when it does not answer in time, `storage-full` when there is no room for what is to be
- * written, `storage-error` when it answers with another system error.
+ * @throws Failure `storage-hung` when it does not answer in time, `storage-delayed` when an NFSv4 server works but holds this request back,
+ * `storage-full` when there is no room for what is to be written, `storage-error` when it answers with another system error.
  */
 export async function onStorage<R extends StorageRequest>(
   directory: string,
@@ -48,9 +50,10 @@ export async function onStorage<R extends StorageRequest>(
   deadline: Deadline,
   limitMs: number,
 ): Promise<StorageAnswer<R['op']>> {
-  const limit = deadline.limit(limitMs);
-  const { command, input, read } = toolFor(request, limit);
-  const answer = read(await boundedChild(directory, command, input, limit));
+  const limit = waitsForLeasesOn(directory) ? deadline.remaining() : deadline.limit(limitMs);
+  const tool = toolFor(request, limit);
+  const subject = 'path' in request ? request.path : 'paths' in request ? request.paths.join(', ') : directory;
+  const answer = tool.read(await boundedChild(directory, { ...tool, subject }, deadline, limitMs));
   if ('error' in answer) throw failureOf(directory, answer.error);
   return answer as StorageAnswer<R['op']>;
 }
@@ -61,31 +64,71 @@ function failureOf(directory: string, error: string): Failure {
   return new Failure('storage-full', `no space is left in ${directory} (${error}); free some there`);
 }
 
-/** Runs a program of the system on the shared directory, bounded in the same way. @throws Failure `storage-hung`. */
+/** Runs a program of the system on the shared directory, bounded in the same way. @throws Failure `storage-hung`, `storage-delayed`. */
 export function programOnStorage(
   directory: string,
   words: readonly string[],
   deadline: Deadline,
   limitMs: number,
 ): Promise<ChildResult> {
-  return boundedChild(directory, words, undefined, deadline.limit(limitMs));
+  return boundedChild(directory, { command: words, subject: directory }, deadline, limitMs);
+}
+
+let starter: Starter | undefined;
+
+/** Wraps an agent's start action: while it runs, a request that an NFSv4 server delays is waited for beyond its limit (delays.ts). */
+export function waitingForLeases<Values, Context extends Starter>(
+  start: (values: Values, context: Context) => Promise<void>,
+): typeof start {
+  return (values, context) => {
+    starter = context;
+    return start(values, context).finally(() => {
+      starter = undefined;
+    });
+  };
+}
+
+/** Whether such a start is running, and the path is on NFSv4. */
+export function waitsForLeasesOn(path: string): boolean {
+  return starter !== undefined && nfs4MountOf(path) !== undefined;
+}
+
+export function nfs4MountOf(path: string): Mount | undefined {
+  const mounts = readMounts();
+  const mount = mounts.some(({ type }) => type === 'nfs4') ? mountBehindLinks(mounts, path) : undefined;
+  return mount?.type === 'nfs4' ? mount : undefined;
 }
 
 async function boundedChild(
   directory: string,
-  words: readonly string[],
-  input: string | undefined,
-  limit: number,
+  { command, input, subject }: Pick<Tool, 'command' | 'input'> & { readonly subject: string },
+  deadline: Deadline,
+  limitMs: number,
 ): Promise<ChildResult> {
   const stuck = stuckChild(directory);
   if (stuck) throw hung(directory, `process ${stuck.pid} still waits for it`);
-  const answer = await askChild(words, input, limit);
+  const ms = deadline.limit(limitMs);
+  const limit = deadline.within(ms);
+  const mount = nfs4MountOf(directory);
+  let isDelayed = false;
+  // On NFSv4 the second half of the time also shows whether the server works.
+  const overtime = async (exited: Promise<unknown>) => {
+    const { awaitSlowRequest } = await import('./delays.js');
+    isDelayed = mount !== undefined && (await awaitSlowRequest({ mount, subject, exited, limit, deadline }, starter));
+  };
+  const answer = await (mount ? askChild(command, input, ms / 2, overtime) : askChild(command, input, ms));
   if (!('late' in answer)) return answer;
   if (answer.late !== undefined) {
-    rememberStuckChild(directory, answer.late);
+    if (!isDelayed) rememberStuckChild(directory, answer.late);
     killProcess(answer.late);
   }
-  throw hung(directory, `no answer within ${limit} ms`);
+  throw isDelayed ? delayed(subject) : hung(directory, `no answer within ${ms} ms`);
+}
+
+/** A monitor is only degraded by it: a restart would wait for the same file. */
+function delayed(subject: string): Failure {
+  const text = `the NFS server delays access to ${subject}; a failed client may hold a delegation until its lease expires`;
+  return new Failure('storage-delayed', text, ReturnCode.generic, ReturnCode.degraded);
 }
 
 function hung(directory: string, detail: string): Failure {
@@ -99,12 +142,17 @@ interface Tool {
   readonly read: (result: ChildResult) => object | { readonly error: string };
 }
 
-/** What monitors ask is done by the smallest tools of the system, the rest by this program (storagechild.ts), which starts slower. */
+/**
+ * What monitors ask is done by the smallest tools of the system, the rest by this program (storagechild.ts), which starts slower.
+ * On NFSv4, files are opened with O_DIRECT: from 4.1 on this node then gets no delegation, which would delay the next one after a crash.
+ */
 export function toolFor(request: StorageRequest, limit: number): Tool {
   switch (request.op) {
     case 'read':
       return {
-        command: ['/bin/cat', '--', request.path],
+        command: nfs4MountOf(request.path)
+          ? ['/bin/dd', `if=${request.path}`, 'iflag=direct', 'bs=1M', 'status=none']
+          : ['/bin/cat', '--', request.path],
         read: (result) => (isAbsence(result.stderr) ? { text: null } : orError(result, { text: result.stdout })),
       };
     case 'kinds':
@@ -118,6 +166,7 @@ export function toolFor(request: StorageRequest, limit: number): Tool {
           '/bin/dd',
           `of=${request.path}`,
           `conv=notrunc,nocreat${request.sync ? ',fsync' : ''}`,
+          ...(nfs4MountOf(request.path) ? ['oflag=direct', 'bs=1M'] : []),
           'status=none',
         ],
         input: request.text,

@@ -1,22 +1,27 @@
 import {
   closeSync,
+  constants,
   fstatSync,
   fsyncSync,
   ftruncateSync,
+  lstatSync,
   mkdirSync,
   openSync,
+  readdirSync,
   readFileSync,
+  realpathSync,
   renameSync,
   rmSync,
   statSync,
   writeSync,
 } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { errnoOf, messageOf } from '../../ocf/failure';
+import { attempt, errnoOf, messageOf } from '../../ocf/failure';
 import { uptimeSeconds } from '../clock';
 import { syncDirectory, writeDurably } from '../files/atomicfile';
 import { readLocalFile } from '../files/localfile';
 import { freeName, isThere, successorPath } from '../files/paths';
+import { mountOf, readMounts } from './mounts';
 
 /** What this program's own child does on shared storage. Every write is whole and on the disk, or not there at all; but see overwrite. */
 export type OwnRequest =
@@ -24,6 +29,8 @@ export type OwnRequest =
   | ({ readonly op: 'write' } & NewText)
   /** Puts the whole directory `by` in the place of another, which stays as NAME.xcatha-before. Without `by`: ends a killed one. */
   | { readonly op: 'replace'; readonly path: string; readonly by?: string }
+  /** Opens each file at or below these paths for writing, and changes none: an NFS server first recalls the delegations on it. */
+  | { readonly op: 'recall'; readonly paths: readonly string[] }
   /** Writes, syncs, reads back and deletes a marker in a directory. */
   | { readonly op: 'probe'; readonly directory: string };
 
@@ -40,6 +47,7 @@ export function serveStorageRequest(text: string): string {
     const expired = () => uptimeSeconds() > request.expires;
     if (request.op === 'write') write(request, expired);
     else if (request.op === 'replace') replace(request.path, request.by, expired);
+    else if (request.op === 'recall') for (const path of request.paths) recall(path);
     else probe(request.directory);
     return '{}';
   } catch (error) {
@@ -57,9 +65,12 @@ function write({ path, text }: NewText, expired: () => boolean): void {
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
   const temporary = join(dirname(path), `.new-${basename(path)}-${thisNode()}`);
   const old = statSync(path, { throwIfNoEntry: false });
+  const flags = flagsFor(dirname(path));
+  // The NFS client goes on retrying a delayed rename after its process was killed. So any delay has to come before it.
+  if (old?.isFile()) openAndClose(path, flags);
   rmSync(temporary, { force: true });
   try {
-    writeDurably(temporary, text, old?.mode ?? 0o600, old);
+    writeDurably(temporary, text, old?.mode ?? 0o600, old, flags);
     requireFresh(expired);
     renameSync(temporary, path);
   } catch (error) {
@@ -119,6 +130,29 @@ function succeed(path: string): void {
   if (isThere(path)) renameSync(path, freeName(`${path}.xcatha-before`));
   renameSync(successorPath(path), path);
   syncDirectory(dirname(path));
+}
+
+/** With O_DIRECT, the client asks an NFS 4.1 server for no delegation. */
+function flagsFor(path: string): number {
+  return mountOf(readMounts(), realpathSync(path))?.type === 'nfs4' ? constants.O_DIRECT : 0;
+}
+
+/** Errors are left to whoever uses the file. */
+function openAndClose(path: string, flags: number): void {
+  attempt(() => closeSync(openSync(path, constants.O_WRONLY | flags)));
+}
+
+/** Follows a link only at the top, and stays on one file system. */
+function recall(top: string): void {
+  const topStats = attempt(() => statSync(top));
+  if (!topStats) return;
+  const flags = flagsFor(top);
+  const visit = (path: string, stats = attempt(() => lstatSync(path))) => {
+    if (stats?.dev !== topStats.dev) return;
+    if (stats.isFile()) openAndClose(path, flags);
+    else if (stats.isDirectory()) for (const name of attempt(() => readdirSync(path)) ?? []) visit(join(path, name));
+  };
+  visit(top, topStats);
 }
 
 function probe(directory: string): void {

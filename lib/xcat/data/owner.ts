@@ -3,7 +3,7 @@ import { jsonValue } from '../../host/files/json';
 import { staticHostname } from '../../host/names/static-hostname';
 import { bootId } from '../../host/runstate';
 import { isNetworkMount, mountOf, readMounts } from '../../host/storage/mounts';
-import { onStorage, programOnStorage } from '../../host/storage/storage';
+import { onStorage, programOnStorage, waitsForLeasesOn } from '../../host/storage/storage';
 import { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
@@ -51,15 +51,18 @@ export async function takeOwnership(
   log: Log,
   database: DatabaseEngine = 'sqlite',
 ): Promise<void> {
+  if (waitsForLeasesOn(directory)) await recallOwnerFiles(directory, me, deadline);
   const found = await readOwner(directory, deadline);
   const former =
     found && !isFree(found, me) ? await awaitEnd(directory, found, me, ownerTimeoutMs, deadline, log) : found;
   // Loaded here, and not by every monitor.
   const { drawOnReserve } = await import('./reserve.js');
   await drawOnReserve(directory, database, deadline, log);
+  // No write waits for a lease: the decision would be out of date by then.
+  const soon = () => deadline.within(storageLimitMs);
   // The file system's figures may not show that it is full, as under a quota.
   const write = async (path: string, text: string, lastResort?: () => Promise<void>) => {
-    const attempt = () => onStorage(directory, { op: 'write', path, text }, deadline, storageLimitMs);
+    const attempt = () => onStorage(directory, { op: 'write', path, text }, soon(), storageLimitMs);
     await attempt().catch(async (error: unknown) => {
       if (!(error instanceof Failure && error.id === 'storage-full')) throw error;
       await drawOnReserve(directory, database, deadline, log, true);
@@ -68,9 +71,9 @@ export async function takeOwnership(
     });
   };
   // The new sign of life comes first.
-  await write(signPath(directory, me.node), nextNumber(), () => inheritSign(directory, me, deadline));
+  await write(signPath(directory, me.node), nextNumber(), () => inheritSign(directory, me, soon()));
   if (former && former.node !== me.node) {
-    await onStorage(directory, { op: 'remove', path: signPath(directory, former.node) }, deadline, storageLimitMs);
+    await onStorage(directory, { op: 'remove', path: signPath(directory, former.node) }, soon(), storageLimitMs);
   }
   const record: OwnerRecord = { ...me, claim: crypto.randomUUID(), since: uptimeSeconds(), state: 'held' };
   await write(recordPath(directory), JSON.stringify(record));
@@ -79,6 +82,19 @@ export async function takeOwnership(
     const who = written?.node ?? 'another node';
     throw new Failure('owned', `${who} became the owner of ${directory} at the same time`);
   }
+}
+
+/**
+ * Waits out delegations before anything is decided. A node gets them on NFS 4.0, with an earlier release, or from a command such as cat.
+ * One on the heartbeat would also make a live owner look silent.
+ */
+async function recallOwnerFiles(directory: string, me: Claimant, deadline: Deadline): Promise<void> {
+  const { recallDelegations } = await import('../../host/storage/recall.js');
+  const { measureRoom } = await import('./reserve.js');
+  const { node } = (await readOwner(directory, deadline)) ?? me;
+  await recallDelegations([recordPath(directory), signPath(directory, node)], deadline);
+  // A write delegation delays even a look at the size of a file.
+  await measureRoom(directory, deadline);
 }
 
 /** Waits until an owner that has not released the data can no longer write to it. Returns the record that was seen last. */

@@ -144,10 +144,13 @@ export async function maintainReserve(
   await work('mkdir', '--mode=0700', '--', reserveDirectory(directory));
   if (missingFiles.length > 0) await work('touch', '--', ...missingFiles.map(path));
   if (missingBytes <= 0) return;
-  // ZFS accepts the call and allocates nothing; NFS before 4.2 refuses it. Random bytes take room on storage that compresses, too.
-  if (room.type !== 'zfs' && (await work('fallocate', `--length=${wanted.bytes}`, '--', path(blocksFile)))) return;
+  // ZFS accepts fallocate and allocates nothing. NFS before 4.2 refuses it, and from then on it would leave this node a delegation.
+  const allocates = !['zfs', 'nfs'].includes(room.type);
+  if (allocates && (await work('fallocate', `--length=${wanted.bytes}`, '--', path(blocksFile)))) return;
+  // Random bytes take room on storage that compresses, too. NFS cannot append with O_DIRECT, which avoids the delegation.
+  const atEnd = room.type === 'nfs' ? [`seek=${room.reserveBytes}`, 'oflag=seek_bytes,direct'] : ['oflag=append'];
   const amount = ['bs=1M', `count=${Math.min(missingBytes, writtenAtOnceBytes)}`, 'iflag=count_bytes,fullblock'];
-  await work('dd', 'if=/dev/urandom', `of=${path(blocksFile)}`, ...amount, 'oflag=append', 'conv=notrunc');
+  await work('dd', 'if=/dev/urandom', `of=${path(blocksFile)}`, ...amount, ...atEnd, 'conv=notrunc');
 }
 
 /**

@@ -231,7 +231,7 @@ async function hungStorage(deadline: Deadline): Promise<Failure | undefined> {
 }
 
 /** Problems that neither a restart nor another node would solve: the management node goes on with them. */
-const tolerable = ['xcatd-busy', 'xcatd-waits', 'master-changed'];
+const tolerable = ['xcatd-busy', 'xcatd-waits', 'master-changed', 'storage-delayed'];
 
 function verdict(problems: Problems, critical: readonly string[]): Outcome | undefined {
   if (problems.size === 0) return undefined;

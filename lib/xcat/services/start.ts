@@ -13,6 +13,7 @@ import { parseCfgloc, readCfgloc } from '../data/cfgloc';
 import type { RoleState } from '../rolestate/rolestate';
 import { belongsToRole, catalogue, rivalsOf, type ServiceName } from './catalogue';
 import { type Chosen, withChosenDhcp } from './chosen';
+import { startDuringRecall } from './delegations';
 import { askService, databaseProblem, portProblem } from './health';
 import { note, noteStarted, running } from './running';
 import { runService, type ServiceContext } from './runservice';
@@ -51,9 +52,12 @@ export async function startService(
 ): Promise<Chosen | undefined> {
   const work = (deadline: Deadline) => {
     const began = Date.now();
-    return bringUp(service, site, basis, deadline).catch(async (error: unknown) => {
-      throw await withDaemonError(error, service, began, deadline);
-    });
+    const start = () => bringUp(service, site, basis, deadline);
+    return startDuringRecall(start, catalogue[service.name], site, deadline, context.log).catch(
+      async (error: unknown) => {
+        throw await withDaemonError(error, service, began, deadline);
+      },
+    );
   };
   const nothingToDo = await runService(`start ${service.name}`, work, context);
   if (nothingToDo === undefined) return withRunningUnits(service);

@@ -52,7 +52,7 @@ const usualFiles = {
   '/etc/hostname': 'mn1\n',
   '/proc/uptime': '1000.00 900.00\n',
   '/proc/sys/kernel/random/boot_id': 'this-boot\n',
-  '/proc/self/mountinfo': '1 0 8:1 / / rw - ext4 /dev/sda1 rw\n2 1 0:9 / /shared rw - nfs4 nas:/xcat rw\n',
+  '/proc/self/mountinfo': '1 0 8:1 / / rw - ext4 /dev/sda1 rw\n2 1 0:9 / /shared rw - nfs nas:/xcat rw\n',
   '/sys/class/net/eth0/operstate': 'up\n',
   '/sys/class/net/eth0/carrier': '1\n',
   '/sys/class/net/eth0/address': '02:00:00:00:00:01\n',

@@ -62,6 +62,14 @@ test('start, stop and monitor that end well are silent and return 0', async (t) 
   }
 });
 
+test('a Failure may only degrade a monitor, and still fail a start and a stop', async (t) => {
+  const fail = () => Promise.reject(new Failure('some-id', 'what', ReturnCode.generic, ReturnCode.degraded));
+  const agent = fake({ start: fail, stop: fail, monitor: fail });
+  for (const [action, code] of Object.entries({ start: 1, stop: 1, monitor: 190 })) {
+    t.match(await act(agent, action), { code, stderr: '[some-id] what' }, action);
+  }
+});
+
 test('each code of a Failure is returned, with one exit reason that ends in its id', async (t) => {
   for (const code of Object.values(ReturnCode).filter((value) => value !== 0)) {
     const agent = fake({ start: () => Promise.reject(new Failure('some-id', 'what, where', code)) });

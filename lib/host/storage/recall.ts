@@ -1,0 +1,39 @@
+import type { Deadline } from '../../ocf/deadline';
+import { leaseSeconds } from './nfs-statistics';
+import { nfs4MountOf, onStorage, programOnStorage, waitsForLeasesOn } from './storage';
+
+// A daemon that runs into a dead node's delegation or lock (delays.ts) times out, and looks broken. So a start runs into them on its behalf.
+// Both functions do nothing outside a start, or on other storage than NFSv4.
+
+/** Longer than this, and the start reports that it is waiting, ms. */
+const recallMs = 5000;
+/** The same for the locks, which take a program for each file, ms. */
+const lockingMs = 15_000;
+/** The client retries a lock every 30 s, s. */
+const lockRetrySeconds = 35;
+
+/**
+ * Waits until no other client has a delegation on these files, or on those below these directories. Returns whether it had to wait.
+ * @throws Failure `storage-*`.
+ */
+export async function recallDelegations(places: readonly string[], deadline: Deadline): Promise<boolean> {
+  const paths = places.filter(waitsForLeasesOn);
+  if (paths[0] === undefined) return false;
+  const began = performance.now();
+  await onStorage(paths[0], { op: 'recall', paths }, deadline, recallMs);
+  return performance.now() - began > recallMs;
+}
+
+/**
+ * The same for the files of a database, and then waits for the locks on those at its top. A lock that outlasts the lease has a live
+ * holder, which is for the database to report. @throws Failure `storage-*`.
+ */
+export async function awaitDatabaseFiles(directory: string, deadline: Deadline): Promise<void> {
+  const mount = waitsForLeasesOn(directory) && nfs4MountOf(directory);
+  if (!mount) return;
+  await recallDelegations([directory], deadline);
+  // On NFS, flock locks all bytes of the file, so it conflicts with the locks that databases take.
+  const lock = ['/usr/bin/flock', `--timeout=${leaseSeconds(mount) + lockRetrySeconds}`, '{}', '/bin/true'];
+  const words = ['/usr/bin/find', `${directory}/`, '-maxdepth', '1', '-type', 'f', '-exec', ...lock, ';'];
+  await programOnStorage(directory, words, deadline, lockingMs);
+}
