@@ -31,8 +31,8 @@ export interface SiteChoices {
   /** The shared directory, and what else the set-up is told. */
   readonly directory?: string;
   readonly words?: readonly string[];
-  /** Whose the fencing devices are: the lab's, unless told, or registered by the set-up, as a site's own are. */
-  readonly fencedBy?: 'lab' | 'setup';
+  /** Whose the fencing devices are: the lab's, unless told, or registered by the set-up, as a site's own are. Guests can have SBD. */
+  readonly fencedBy?: 'lab' | 'setup' | 'sbd';
   /** Whether corosync has a network of its own. */
   readonly clusterNetwork?: boolean;
   /** Whether the nodes and the client outside have eth1 in 10.89.0.0/24. xCAT's tables may not have that network. */
@@ -148,6 +148,7 @@ export class Site {
       ...(engine ? ['-t', engine] : []),
       ...(attach ? ['--attach', attach] : []),
       ...(fencedBy === 'setup' ? fences : []),
+      ...(fencedBy === 'sbd' ? ['--sbd'] : []),
       ...(tuned ? ['--tune-cluster'] : []),
       ...words,
     ];

@@ -19,12 +19,11 @@ export interface GuestChoices extends Omit<SiteChoices, 'kernel' | 'profile'> {
   readonly dataDiskMb?: number;
   /** Further guests, such as NFS clients. */
   readonly others?: readonly string[];
-  readonly sbd?: boolean;
 }
 
 /** A pair of guests on which nothing is set up yet. Its lab is taken down when `t` ends, unless LAB_KEEP is set. */
 export async function guestSite(t: Test, name: string, choices: GuestChoices): Promise<Site> {
-  const { storage, dataDiskMb = 512, others = [], sbd = false, words = [], ...rest } = choices;
+  const { storage, dataDiskMb = 512, others = [], words = [], ...rest } = choices;
   const keep = Boolean(process.env.LAB_KEEP);
   const site = await Site.fresh(name, (line) => t.comment(line), {
     ...rest,
@@ -32,7 +31,7 @@ export async function guestSite(t: Test, name: string, choices: GuestChoices): P
     words: [...(storage === 'disk' ? ['--device', guestDisks.common, '--fstype', 'ext4'] : []), ...words],
     kernel: {
       others: [...(storage === 'nfs' ? ['storage'] : []), ...others],
-      sbd,
+      sbd: choices.fencedBy === 'sbd',
       ...(storage === 'blank' && { dataDiskMb }),
     },
   });

@@ -1,4 +1,13 @@
-import { appendFileSync, mkdirSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  rmSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { run } from '../host';
 import { machineNames } from '../instance';
@@ -68,6 +77,7 @@ async function configure(guest: Guest, root: string, plan: Plan): Promise<void> 
   if (plan.xcatTree && plan.nodes.includes(guest.name)) writeFileSync(join(root, 'etc/exports'), xcatExports.join(''));
   if (plan.kernel?.dataDiskMb === undefined) remove('usr/lib/modules-load.d/drbd.conf');
   for (const path of maskedInContainers) remove(join('etc/systemd', path));
+  removeSpareInitScripts(root);
   for (const path of ['host', 'shared']) mkdirSync(join(root, path), { recursive: true, mode: 0o755 });
   const cards = guest.cards.flatMap(({ name, address }, number) => [
     `link set eth${number} name ${name} up`,
@@ -83,4 +93,14 @@ async function configure(guest: Guest, root: string, plan: Plan): Promise<void> 
   // Once enabled, sbd is required by corosync and Pacemaker.
   await systemctl('disable', 'sbd');
   await systemctl('mask', ...masked);
+}
+
+/** For a unit that also has an init script, `systemctl enable` and `disable` run update-rc.d, which reloads systemd twice more. */
+function removeSpareInitScripts(root: string): void {
+  for (const directory of readdirSync(join(root, 'etc')).filter((name) => /^(init|rc.)\.d$/.test(name))) {
+    for (const script of readdirSync(join(root, 'etc', directory))) {
+      const unit = join(root, `usr/lib/systemd/system/${script.replace(/^[SK]\d\d/, '')}.service`);
+      if (existsSync(unit)) rmSync(join(root, 'etc', directory, script));
+    }
+  }
 }
