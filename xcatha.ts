@@ -109,6 +109,12 @@ async function runInternal([role, ...args]: readonly string[]): Promise<number> 
     return 0;
   }
   if (role === 'carry') return (await import('./lib/xcat/services/save-state.js')).saveChanges();
+  if (role === 'flush') {
+    const say = (line: string) => write(1, `${line}\n`);
+    if (args[0] === '--once') return (await import('./lib/xcat/services/save-state.js')).saveCommandResult(say);
+    await (await import('./lib/xcat/data/flush.js')).keepFlushing(say);
+    return 0;
+  }
   if (role === 'compare') {
     const { refreshReport } = await import('./lib/xcat/comparison/refresh.js');
     if (args[0] === '--now')

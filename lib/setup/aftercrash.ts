@@ -9,6 +9,7 @@ import { dropRoleLines } from '../xcat/rolestate/nodelines';
 import { restoreOwnRootKeys } from '../xcat/rolestate/rootkeys';
 import { restoreOwnTimeConfig } from '../xcat/rolestate/time-config';
 import { roleOwnedUnits } from '../xcat/services/chosen';
+import { removeFlushHook } from '../xcat/services/flush-hook';
 
 const limitMs = 20_000;
 
@@ -23,6 +24,7 @@ export async function tidyAfterCrash(attachments: readonly Attachment[], log: Lo
   const deadline = Deadline.in(limitMs);
   const works = [
     dropRoleLines,
+    removeFlushHook,
     () => restoreOwnRootKeys(log),
     () => restoreOwnTimeConfig(deadline, log),
     ...[...attachments].reverse().map((attachment) => () => detach(attachment, deadline, log.warning)),

@@ -39,7 +39,7 @@ import { outsidePlaces } from './facts/outside';
 import { engineHere, inventoryHere } from './facts/own-xcat';
 import { addressingHere, clusterAddresses } from './facts/references';
 import { drbdSettings } from './facts/replication';
-import { roleServiceFacts } from './facts/services';
+import { flushingFacts, roleServiceFacts } from './facts/services';
 import { requestedSettings, type Settings, settingsKnown } from './facts/settings';
 import { fileOwners, type StorageFacts, storageFacts } from './facts/shared';
 import { readOwnTable, siteSettings } from './facts/site-table';
@@ -190,6 +190,7 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
     siteUnits: fact(async () => siteUnitFacts(seen(await cluster())?.cib, deadline)),
     services: fact(host.serviceFacts),
     roleServices: ofXcat(async (_, directory) => roleServiceFacts(seen(await cluster()), directory, deadline)),
+    flushing: fact(flushingFacts),
     namedVariants: fact(async () =>
       namedVariantsInUse(
         seen(await cluster())?.cib,

@@ -1,13 +1,15 @@
-import { openSync } from 'node:fs';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import { setTimeout as setFileTimeout, type Test, test } from 'tap';
 import { DeadStorage } from '../conformance/deadstorage';
 import type { LabNode } from '../lab';
-import { run as runOnHost } from '../lab/host';
 import { waitUntil } from '../lab/processes';
+import { check } from './findings';
+import { LoopDisk } from './loop-disk';
+import * as netboot from './netboot';
 import { Site } from './site';
 
-// Trouble with the shared storage, on one pair: mounts below the data, a full disk, and a node that stops while its storage hangs.
+// Trouble with the shared storage, on one pair: writes before a power cut, mounts below the data, a full disk, and a node that stops
+// while its storage hangs.
 // PostgreSQL on ext4 is the hardest case for a full disk: root can fill blocks that the server's account may not use.
 setFileTimeout(1_800_000);
 
@@ -18,10 +20,11 @@ const image = '/install/netboot/img/rootimg';
 
 let site: Site;
 let active: LabNode;
+let disk: LoopDisk;
 
 test('the set-up shows what is mounted below the data, and does not copy pseudo file systems', async (t) => {
   site = await Site.fresh('shared-storage', (line) => t.comment(line), { directory, engine: 'postgresql' });
-  await mountSmallDisk();
+  disk = await LoopDisk.mount(site, '1G', ['-N', '8192']);
   const first = site.lab.node('mn1');
   await first.writeFile(`${image}/etc/motd`, 'image\n');
   await leaveMounts(first);
@@ -32,6 +35,23 @@ test('the set-up shows what is mounted below the data, and does not copy pseudo 
   active = await site.waitActive(undefined, limit.timeoutMs);
   const copied = await active.run(['find', `${directory}${image}`, '-mindepth', '1', '-printf', '%P\n']);
   t.strictSame(copied.trim().split('\n').sort(), ['dev', 'etc', 'etc/motd', 'proc']);
+});
+
+test("what xCAT's commands have reported as done is on the disk", async (t) => {
+  const flushing = async () => (await check(active)).find(({ id }) => id === 'services-flush');
+  t.match(await flushing(), { state: 'ok' });
+  // Without these two, only the commands themselves can save their results.
+  await active.run(['systemctl', 'stop', 'xcatha-carry.path', 'xcatha-flush.service']);
+  t.match(await flushing(), { state: 'warning', evidence: /xcatha-flush.service does not run/ });
+  await site.defineComputeNode(active, 'cn7', 17);
+  await netboot.defineImage(site, active);
+  await site.xcat(active, 'makehosts', 'cn7');
+  await site.xcat(active, 'nodeset', 'cn7', `osimage=${netboot.image.name}`);
+  await disk.afterPowerCut((left) => {
+    t.match(readFileSync(`${left}/.xcatha/luggage/hosts.json`, 'utf8'), '10.88.0.17 cn7');
+    t.match(readFileSync(`${left}/tftpboot/xcat/xnba/nodes/cn7`, 'utf8'), netboot.image.name);
+  });
+  await active.run(['systemctl', 'start', 'xcatha-carry.path']);
 });
 
 test('a planned move unmounts what an image build has left, and nothing else', async (t) => {
@@ -142,30 +162,6 @@ test('remove copies the data back without pseudo file systems', async (t) => {
   t.equal((await active.exec(['test', '-e', reserve])).code, 1, 'the reserve is given back');
   await site.lab.down();
 });
-
-/** One small ext4 file system in both nodes, from each boot on. They share a kernel, so it behaves like a cluster file system. */
-async function mountSmallDisk(): Promise<void> {
-  const file = join(site.lab.sharedDirectory, 'disk');
-  await runOnHost('mkfs.ext4', ['-q', '-b', '4096', '-N', '8192', file, '1G']);
-  const device = (await runOnHost('losetup', ['--find', '--show', file])).trim();
-  // An open file keeps the device through power cuts; detached now, it goes with this process.
-  openSync(device, 'r');
-  await runOnHost('losetup', ['--detach', device]);
-  const unit = `[Unit]
-Before=pacemaker.service
-[Service]
-Type=oneshot
-RemainAfterExit=yes
-ExecStart=mknod /dev/shared b 7 ${device.replace('/dev/loop', '')}
-ExecStart=mount --mkdir /dev/shared ${directory}
-[Install]
-WantedBy=multi-user.target
-`;
-  for (const node of site.lab.nodes) {
-    await node.writeFile('/etc/systemd/system/shared-disk.service', unit);
-    await node.run(['systemctl', 'enable', '--now', 'shared-disk']);
-  }
-}
 
 /** What an interrupted genimage leaves behind. */
 async function leaveMounts(node: LabNode): Promise<void> {

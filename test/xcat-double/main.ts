@@ -20,6 +20,7 @@ import { setUpPostgresql } from './dbsetup/pgsqlsetup';
 import { configure, upgradePackages } from './install/xcatconfig';
 import { ask } from './protocol/client';
 import { pause } from './system/pause';
+import { schemaModules, withModules } from './system/schema-modules';
 
 /** Loading the Perl modules takes a real client this long before it does anything (ms). */
 const CLIENT_LOADING = 60;
@@ -57,7 +58,12 @@ async function start(calledAs: string, args: readonly string[]): Promise<void> {
     return daemonProcess();
   }
   const name = basename(calledAs);
-  process.exitCode = await runProgram(name, args);
+  const opensTables = name === 'chtab' || process.env.XCATBYPASS;
+  const { result, error } = await withModules(opensTables ? schemaModules() : [], 'client', name, () =>
+    runProgram(name, args),
+  );
+  if (error !== undefined) console.error(`Error: ${error}`);
+  process.exitCode = result || (error === undefined ? 0 : 1);
 }
 
 async function runProgram(name: string, args: readonly string[]): Promise<number> {

@@ -1,9 +1,14 @@
 import { registeredParameters } from '../../cluster/state/group';
+import { findProcesses } from '../../host/programs/processes';
+import { unitProcesses } from '../../host/programs/unitprocesses';
 import type { Deadline } from '../../ocf/deadline';
+import { cachingFileSystems, flushUnit } from '../../xcat/data/flush';
 import type { Expected } from '../../xcat/services/chosen';
 import { installedServices, missingServices } from '../../xcat/services/expected';
-import { running } from '../../xcat/services/running';
+import { hasFlushHook } from '../../xcat/services/flush-hook';
+import { isStarting, running } from '../../xcat/services/running';
 import { roleServices } from '../../xcat/services/takeover';
+import { xcatdTitles } from '../../xcat/services/xcatd';
 import type { Cluster } from './cluster';
 
 export interface RoleServiceFacts {
@@ -24,4 +29,22 @@ export async function roleServiceFacts(
   if (!services) return undefined;
   const expected = [...services.running, ...running.all().flatMap(({ missing = [] }) => missing)];
   return { running: services.running, missing: missingServices(expected, services.asked, installedServices()) };
+}
+
+/** What protects recent writes from a power cut. */
+export interface FlushingFacts {
+  /** xcatd flushes before it reports a command as done. */
+  readonly commands: boolean;
+  /** Other writes are flushed every second, or by the file system itself. */
+  readonly otherWrites: boolean;
+}
+
+/** Undefined unless the cluster runs xcatd on this node. */
+export function flushingFacts(): FlushingFacts | undefined {
+  const listeners = findProcesses((title) => title.startsWith(xcatdTitles[0]));
+  if (listeners.length === 0 || isStarting() || !running.all().some(({ settled }) => settled)) return undefined;
+  return {
+    commands: listeners.some(hasFlushHook),
+    otherWrites: cachingFileSystems().length === 0 || unitProcesses(flushUnit).length > 0,
+  };
 }

@@ -1,6 +1,8 @@
+import { flushUnit } from '../../xcat/data/flush';
 import { packagesText } from '../../xcat/services/expected';
+import { flushHookFile } from '../../xcat/services/flush-hook';
 import { known, NotApplicable } from '../fact';
-import { type Finding, listText, ok, problem, warning } from '../finding';
+import { type Finding, listText, ok, problem, together, warning } from '../finding';
 import { type Check, check, isActive, theSettings, theStorage } from '../site';
 import { dhcpFinding } from './dhcp';
 import { siteUnitsCheck } from './site-units';
@@ -41,6 +43,24 @@ export const serviceChecks: readonly Check[] = [
     return problem(
       `not installed: ${packagesText(services.missing)}`,
       'install what is missing; to give a service up, add it to the parameter except of its resource',
+    );
+  }),
+  check('services-flush', 'recent writes survive a power cut', (look) => {
+    const flushing = known(look.flushing);
+    if (!flushing) throw new NotApplicable('the cluster does not run xcatd on this node');
+    return together(
+      flushing.commands
+        ? ok('xcatd flushes before it answers')
+        : warning(
+            `xcatd has not loaded ${flushHookFile}, so a power cut can lose what a command has reported as done`,
+            'restart xcat-services, or move the management node; if that does not help, see the log of the start',
+          ),
+      flushing.otherWrites
+        ? ok('other writes are flushed within seconds')
+        : warning(
+            `${flushUnit}.service does not run, so a power cut can lose the files of the last half minute`,
+            `systemctl start ${flushUnit}; journalctl -u ${flushUnit}`,
+          ),
     );
   }),
   siteUnitsCheck,

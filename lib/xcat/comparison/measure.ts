@@ -3,6 +3,7 @@ import { fingerprint } from '../../host/files/fingerprint';
 import { namesIn, readLocalFile } from '../../host/files/localfile';
 import { run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
+import { flushHookFile } from '../services/flush-hook';
 import type { Scope } from './scope';
 
 /** Values by name. What a node does not have is left out. */
@@ -23,9 +24,9 @@ const pluginDirectories = ['plugin', 'schema', 'monitoring'].map((kind) => `/opt
 
 /** The digests of this node. Some are of secrets: only root may see them. */
 export async function measure({ sources, users, following }: Scope, deadline: Deadline): Promise<Digests> {
-  const plugins = pluginDirectories.flatMap((directory) =>
-    namesIn(directory).flatMap((name) => (name.endsWith('.pm') ? [join(directory, name)] : [])),
-  );
+  const plugins = pluginDirectories
+    .flatMap((directory) => namesIn(directory).map((name) => join(directory, name)))
+    .filter((file) => file.endsWith('.pm') && file !== flushHookFile);
   const homes = await homeDirectories(users, deadline);
   const credentialsOf = (user: string) => {
     const files = ['client-cred.pem', 'ca.pem'].map((name) => `${homes.get(user)}/.xcat/${name}`);

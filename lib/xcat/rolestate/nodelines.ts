@@ -1,13 +1,17 @@
 import { rmSync } from 'node:fs';
-import { discardUnfinished, readRecord, writeRecord } from '../../host/files/atomicfile';
+import { discardUnfinished, endOfLinks, readRecord, writeRecord } from '../../host/files/atomicfile';
 import { withFields } from '../../host/files/json';
 import { hostsFile, namesInLine, parseHostsLine } from '../../host/names/hosts-file';
 import { editNameFile, readNameFile, withBlockFirst, withoutBlock } from '../../host/names/textblock';
+import { writersOf } from '../../host/programs/writers';
+import { type Deadline, waitUntil } from '../../ocf/deadline';
 
 /** Where /etc/hosts is kept as it was, while this node has lines of the management node's. */
 export const hostsRecord = '/var/lib/xcatha/hosts-before.json';
 /** The owner of the block that holds the restored lines. */
 const blockOwner = 'xcat-services';
+/** How long to wait for a program that is writing /etc/hosts, ms. */
+const writingMs = 5000;
 
 /** /etc/hosts as it was, the nodes whose lines makehosts may have changed since, and the lines that it made. */
 interface HostsRecord {
@@ -23,7 +27,18 @@ export function wholeHostsText(): string {
   return readNameFile(hostsFile) ?? '';
 }
 
-/** The same without the restored lines. Throws system errors. */
+/** The same once no program is writing it: makehosts empties the file first. Throws system errors. */
+export async function finishedHostsText(deadline: Deadline): Promise<string> {
+  let text = '';
+  const isFinished = () => {
+    text = wholeHostsText();
+    return writersOf([endOfLinks(hostsFile)]).length === 0 && text === wholeHostsText();
+  };
+  await waitUntil(isFinished, deadline.within(writingMs));
+  return text;
+}
+
+/** The text without the restored lines. Throws system errors. */
 export function hostsText(): string {
   return withoutBlock(wholeHostsText(), blockOwner) ?? '';
 }
@@ -107,7 +122,9 @@ export async function dropRoleLines(): Promise<void> {
   const record = recordedHosts();
   if (record === undefined) return dropRestoredLines();
   const made = madeLines(record);
-  await editNameFile(hostsFile, () => withoutNodeLines(hostsText(), record.nodes, record.lines, made));
+  // A power cut during makehosts leaves the file empty, or filled with zeros.
+  const text = /^\0*$/.test(wholeHostsText()) ? record.lines.join('\n') : hostsText();
+  await editNameFile(hostsFile, () => withoutNodeLines(text, record.nodes, record.lines, made));
   rmSync(hostsRecord, { force: true });
 }
 

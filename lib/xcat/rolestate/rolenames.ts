@@ -61,9 +61,11 @@ async function movedNodes(here: readonly string[], saved: readonly string[], dea
 }
 
 /** Saves the present names for the next node. @throws Failure `storage-*`; system errors. */
-export async function saveNames(site: Site, roleState: RoleState): Promise<void> {
+export async function saveNames(site: Site, roleState: RoleState, text = wholeHostsText()): Promise<void> {
+  // A makehosts that was killed has emptied the file.
+  if (text === '') return;
   // Restored lines come first in the file: sorted, they are the same text on each node.
-  await roleState.write(savedName, linesToSave(wholeHostsText(), ownNames(site)).sort());
+  await roleState.write(savedName, linesToSave(text, ownNames(site)).sort());
 }
 
 /** Saves the names of a host with xCAT that has not been the cluster's management node yet. @throws as saveNames. */

@@ -28,6 +28,7 @@ import {
 import { startClientTracking } from './clients-unit';
 import { saveConsoleServer } from './consoles';
 import { missingAtStart, missingReason, readServiceRecord } from './expected';
+import { installFlushHook } from './flush-hook';
 import { nfsRuns } from './nfs';
 import { recordServices } from './reports';
 import { isSiteTold, learnSite, note, noteStarted, type Running, recallRunning, running } from './running';
@@ -263,6 +264,11 @@ async function scheduleRegeneration(
 async function startXcatdAndConsoles(restored: Promise<void>, startup: Startup): Promise<void> {
   const { options, context, retry, roleState } = startup;
   const { deadline, log, instance } = context;
+  if (roleState) {
+    await installFlushHook().catch((error: unknown) =>
+      log.warning(`a power cut may lose the results of xCAT's last commands: ${messageOf(error)}`),
+    );
+  }
   const warnings: string[] = [];
   const keys = roleState && restore("root's ssh key", restoreRootKeys(roleState, log), warnings);
   // The console server needs a running xcatd, not the answers to our questions, which take xCAT's clients a second.

@@ -6,6 +6,7 @@ import { Failure, messageOf } from '../../ocf/failure';
 import { attachedSet, sharedStorageAnswers } from '../data/attached';
 import { isSetUp } from '../data/manifest';
 import { dropRoleLines } from '../rolestate/nodelines';
+import { saveNames } from '../rolestate/rolenames';
 import { openRoleState, type RoleState } from '../rolestate/rolestate';
 import { restoreOwnRootKeys } from '../rolestate/rootkeys';
 import { restoreOwnTimeConfig, saveTimeConfig } from '../rolestate/time-config';
@@ -21,6 +22,7 @@ import {
   servicesToStop,
 } from './chosen';
 import { stopClientTracking } from './clients-unit';
+import { removeFlushHook } from './flush-hook';
 import { lastRecorded } from './reports';
 import { requestsText, runningRequests } from './requests';
 import { forgetSite, type Running, recallRunning, running } from './running';
@@ -104,6 +106,8 @@ export async function finishStop(shutdown: Shutdown): Promise<void> {
   const warn = (error: unknown) => log.warning(`not everything was cleaned up: ${messageOf(error)}`);
   const { knowledge: attached = [], idle = [] } = state ?? {};
   if (roleState) {
+    // xcatd lets a running makehosts finish.
+    if (state?.settled) await saveNames(state.site, roleState).catch(warn);
     await saveServiceFiles([...serviceNamesOf(active), ...idle], roleState).catch(warn);
     await saveServiceDirectories(active, attached, roleState).catch(warn);
   }
@@ -119,6 +123,7 @@ export async function finishStop(shutdown: Shutdown): Promise<void> {
   }
   if (xcatd.length > 0) {
     forgetSite();
+    await removeFlushHook().catch(warn);
     await dropRoleLines().catch(warn);
     await restoreOwnRootKeys(log).catch(warn);
   }

@@ -1,24 +1,30 @@
-import { run } from '../../host/programs/run';
+import { inTurn } from '../../host/lock';
+import { hostsFile } from '../../host/names/hosts-file';
+import { run, runOk } from '../../host/programs/run';
 import { startTrigger } from '../../host/programs/units';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import { definedNodes, readSite, type Site } from '../client';
-import { hasNewLines, noteNodes } from '../rolestate/nodelines';
+import { flushSharedData } from '../data/flush';
+import { finishedHostsText, hasNewLines, noteNodes } from '../rolestate/nodelines';
 import { saveNames } from '../rolestate/rolenames';
 import { openRoleState, type RoleState } from '../rolestate/rolestate';
 import { saveComingRootKeys, saveRootKeys } from '../rolestate/rootkeys';
 import { saveSite } from '../rolestate/saved-site';
 import { saveTimeConfig } from '../rolestate/time-config';
+import type { ServiceName } from './catalogue';
 import { serviceNamesOf } from './chosen';
 import { renewConserver, saveConsoleServer } from './consoles';
 import { unsharedBindConfig } from './named';
-import { recallRunning, running } from './running';
+import { type Running, recallRunning, running } from './running';
 import { saveServiceFiles } from './servicedata';
 
 /** Calls `saveChanges` whenever a file has changed that belongs to the role state. */
 export const saveTrigger = 'xcatha-carry.path';
 const saveLimitMs = 100_000;
+/** Without it, a process that has read an older text could save it last. */
+const savingLock = '/run/xcatha-saving.lock';
 /** How long a stop waits for xCAT's list of nodes, ms. */
 const nodesLimitMs = 5000;
 
@@ -38,16 +44,14 @@ export async function watchForChanges(site: Site, deadline: Deadline): Promise<v
 /** Saves files of the role state that have changed, for the next node. Run by xcatha-carry.service. Returns the exit code. */
 export async function saveChanges(): Promise<number> {
   const deadline = Deadline.in(saveLimitMs);
-  const own = running.resources().find((resource) => running.recall(resource)?.settled);
-  const known = own === undefined ? undefined : recallRunning(own);
+  const known = settledResource();
   const roleState = known && (await openRoleState(known.node, deadline));
   if (!known || !roleState) return 0;
-  await saveNames(known.site, roleState);
+  await saveHostsFile(known.site, roleState);
   const site = await readSite(deadline).catch(() => undefined);
   if (site) await saveSite({ ...site, master: known.site.master }, roleState);
-  const names = running.all().flatMap(({ services, idle = [] }) => [...serviceNamesOf(services), ...idle]);
-  await saveServiceFiles(names, roleState);
-  if (names.includes('ntp')) await saveTimeConfig(roleState);
+  await saveConfigurationFiles(roleState);
+  if (serviceNamesHere().includes('ntp')) await saveTimeConfig(roleState);
   await saveConsoleServer(roleState);
   renewConserver();
   await noteNodes(await definedNodes(deadline));
@@ -55,6 +59,48 @@ export async function saveChanges(): Promise<number> {
   await saveRootKeys(roleState);
   await saveComingRootKeys(roleState);
   return 0;
+}
+
+/**
+ * Makes all that an xCAT command has written survive a power cut. The command waits for it (flush-hook.ts). Returns the exit code, having
+ * said the cause of a failure.
+ */
+export async function saveCommandResult(say: (line: string) => void): Promise<number> {
+  try {
+    await flushSharedData();
+    // During a start or stop, the agent saves the local files.
+    const known = settledResource();
+    if (!known) return 0;
+    const roleState = await openRoleState(known.node, Deadline.in(saveLimitMs));
+    if (!roleState) throw new Error('this node no longer owns the shared data');
+    await saveHostsFile(known.site, roleState);
+    await saveConfigurationFiles(roleState);
+    // This node needs its own entries when it boots again.
+    await runOk('sync', [hostsFile], { deadline: roleState.deadline, timeoutMs: saveLimitMs });
+    return 0;
+  } catch (error) {
+    say(messageOf(error));
+    return 1;
+  }
+}
+
+/** The resource that has restored the role state on this node. */
+function settledResource(): Running | undefined {
+  const own = running.resources().find((resource) => running.recall(resource)?.settled);
+  return own === undefined ? undefined : recallRunning(own);
+}
+
+function serviceNamesHere(): ServiceName[] {
+  return running.all().flatMap(({ services, idle = [] }) => [...serviceNamesOf(services), ...idle]);
+}
+
+function saveHostsFile(site: Site, roleState: RoleState): Promise<void> {
+  const { deadline } = roleState;
+  return inTurn(savingLock, deadline, async () => saveNames(site, roleState, await finishedHostsText(deadline)));
+}
+
+function saveConfigurationFiles(roleState: RoleState): Promise<void> {
+  return inTurn(savingLock, roleState.deadline, () => saveServiceFiles(serviceNamesHere(), roleState));
 }
 
 /** Saves the role state for the next node while xcatd still runs. The stop goes on where that fails. */

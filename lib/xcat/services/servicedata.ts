@@ -274,7 +274,10 @@ export async function saveServiceFiles(names: readonly ServiceName[], roleState:
     const data = await dataOf(name, roleState);
     if (!data || here(data.files).length === 0) continue;
     const note = await readNote(roleState, name);
-    if (note.madeFor !== undefined) await writeNote(roleState, name, note, { ...note, files: filesOf(data) });
+    // A file is empty for a moment while xCAT rewrites it.
+    const texts = Object.entries(filesOf(data)).map(([path, text]) => [path, text || (note.files?.[path] ?? '')]);
+    if (note.madeFor !== undefined)
+      await writeNote(roleState, name, note, { ...note, files: Object.fromEntries(texts) });
   }
 }
 

@@ -4,6 +4,9 @@ import { agent as database } from '../../../agents/xcat-db';
 import { agent } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
 import { agent as vip } from '../../../agents/xcat-vip';
+import { flushHookFile } from '../../../lib/xcat/services/flush-hook';
+import { running } from '../../../lib/xcat/services/running';
+import { saveCommandResult } from '../../../lib/xcat/services/save-state';
 import { type Machine, machine } from './machine';
 
 const titles = [
@@ -22,6 +25,7 @@ const units = {
 const manifest = { layout: 1, set: 'our-set', database: 'sqlite', xcatVersion: '2.17', paths: ['/etc/xcat'] };
 const files = {
   '/etc/hosts': '127.0.0.1 localhost\n',
+  '/opt/xcat/lib/perl/xCAT_schema/samples/Sample.pm': '',
   '/etc/conserver.cf': 'console node1 {\n}\n',
   '/var/lib/xcatha/set.json': '{"set":"our-set"}',
   '/shared/.xcatha/manifest.json': JSON.stringify(manifest),
@@ -42,6 +46,7 @@ const programs = {
     return '';
   },
   makeconservercf: () => '',
+  sync: () => '',
 };
 const well = { code: 0, reason: '' };
 
@@ -173,4 +178,56 @@ test('the whole group comes, stays and goes, and the node is what it was', async
     t.strictSame(outsideRecords(mn1.files()), outsideRecords(files), term);
     t.strictSame(mn1.systemd.running(), []);
   }
+});
+
+const savedHosts = (mn1: Machine) => mn1.files()['/shared/.xcatha/luggage/hosts.json'];
+const laterLine = '10.0.0.12 node2 node2.cluster ';
+
+test('xcatd starts with the module that flushes, which is gone after the stop', async (t) => {
+  const mn1 = await node(t);
+  await mn1.run(agent, 'start');
+  const order = mn1.changes().filter((change) => change.includes(flushHookFile) || change.endsWith('xcatd.service'));
+  t.match(order, [flushHookFile, 'systemctl start xcatd.service']);
+  t.match(mn1.files()[flushHookFile], "('/usr/lib/xcatha/xcatha', 'internal', 'flush', '--once')");
+  await mn1.run(agent, 'stop');
+  t.notOk(flushHookFile in mn1.files());
+});
+
+test("a command's result is saved before the command returns, or it fails", async (t) => {
+  const mn1 = await node(t);
+  await mn1.run(agent, 'start');
+  const said: string[] = [];
+  const save = () => saveCommandResult((line) => said.push(line));
+  appendFileSync('/etc/hosts', `${laterLine}\n`);
+  mn1.changes();
+  t.equal(await save(), 0);
+  t.match(savedHosts(mn1), laterLine);
+  t.notMatch(mn1.changes().join('\n'), '--file-system', 'NFS has the files once they are closed');
+
+  writeFileSync(
+    '/proc/self/mountinfo',
+    '1 0 8:1 / / rw - ext4 /dev/sda1 rw\n2 1 147:0 / /shared rw - xfs /dev/drbd0 rw\n',
+  );
+  mn1.refuse('sync --file-system -- /shared');
+  t.strictSame([await save(), said], [1, ['refused']]);
+});
+
+test('an /etc/hosts that makehosts has just emptied replaces neither the saved names nor the own ones', async (t) => {
+  const mn1 = await node(t);
+  await mn1.run(agent, 'start');
+  writeFileSync('/etc/hosts', '');
+  t.equal(await saveCommandResult(t.fail), 0);
+  t.strictSame(await mn1.run(agent, 'stop'), well);
+  t.match(savedHosts(mn1), nodeLine.trim());
+  t.equal(mn1.files()['/etc/hosts'], files['/etc/hosts']);
+});
+
+test('a makehosts that ends while xcatd is stopping is saved', async (t) => {
+  const mn1 = await node(t);
+  await mn1.run(agent, 'start');
+  const stopping = mn1.run(agent, 'stop');
+  while (running.resources().length > 0) await new Promise(setImmediate);
+  appendFileSync('/etc/hosts', `${laterLine}\n`);
+  t.strictSame(await stopping, well);
+  t.match(savedHosts(mn1), laterLine);
 });

@@ -30,7 +30,8 @@ const skippedOnPassive = [
     'database-clients',
     'database-durable',
   ],
-  ...['database-version', 'xcatd-answers', 'tables-address', 'boot-files', 'site-domain', 'policy-trust', 'site-units'],
+  ...['database-version', 'xcatd-answers', 'tables-address', 'boot-files', 'site-domain', 'policy-trust'],
+  ...['services-flush', 'site-units'],
   'dhcp-addresses',
 ];
 

@@ -1,10 +1,11 @@
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { rmSync, writeFileSync } from 'node:fs';
+import { openSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
 import { openDatabase } from '../database/database';
 import { siteValues } from '../database/site';
 import { pause } from '../system/pause';
+import { schemaModules } from '../system/schema-modules';
 import { startWorker } from './child';
 import { Requests } from './requests';
 import { endOlderDaemon, takePort } from './takeover';
@@ -19,6 +20,10 @@ const CONNECTIONS = 64;
 /** `xcatd: SSL listener`: starts the workers, serves clients on site.xcatdport and ends in order on TERM. */
 export async function runMainProcess(): Promise<void> {
   const pidFile = process.env.XCATD_PID_FILE ?? '/run/xcatd.pid';
+  // The real daemon loads them once, when it starts, and has the files open that they keep open.
+  const modules = schemaModules();
+  for (const file of modules) openSync(file, 'r');
+  process.env.XCATD_MODULES = JSON.stringify(modules);
   await endOlderDaemon();
   const workers = await Promise.all([
     startWorker(titles.database),

@@ -4,6 +4,7 @@ import { Output } from '../protocol/output';
 import type { Caller } from '../protocol/policy';
 import { shortHostname } from '../system/addresses';
 import { pause } from '../system/pause';
+import { withModules } from '../system/schema-modules';
 import { siteLogPort, writeCommandLog } from './command-log-client';
 import { DaemonDatabase } from './daemon-database';
 
@@ -26,7 +27,10 @@ export async function answer(
 ): Promise<void> {
   await pause(HANDLING);
   const output = new Output((piece) => write(encodeAnswer(piece)), shortHostname());
-  await execute(request, output, () => new DaemonDatabase(daemon), caller);
+  const modules = daemon === process.pid ? [] : JSON.parse(process.env.XCATD_MODULES ?? '[]');
+  const work = () => execute(request, output, () => new DaemonDatabase(daemon), caller);
+  const { error } = await withModules(modules, 'xcatd', request.command, work);
+  if (error !== undefined) output.error(error);
   const line = `${caller.name}@${caller.host} ${[request.command, ...request.args].join(' ')}`;
   await writeCommandLog(await siteLogPort(daemon), line);
   write(ANSWER_IS_COMPLETE);

@@ -92,6 +92,18 @@ export const servicesDefects: readonly Defect[] = [
     },
   },
   {
+    id: 'services-flush',
+    state: 'warning',
+    evidence: /^xcatd has not loaded/,
+    look: () => ({ flushing: { known: { commands: false, otherWrites: true } } }),
+  },
+  {
+    id: 'services-flush',
+    state: 'warning',
+    evidence: /^xcatha-flush.service does not run/,
+    look: () => ({ flushing: { known: { commands: true, otherWrites: false } } }),
+  },
+  {
     id: 'services-named',
     state: 'problem',
     evidence: /^named-chroot is not supported/,

@@ -1,0 +1,61 @@
+import { mkdirSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { run } from '../lab/host';
+import { waitUntil } from '../lab/processes';
+import type { Site } from './site';
+
+/** An ext4 file system at the shared directory of both nodes, from each boot on. They share a kernel, so it behaves like a cluster file system. */
+export class LoopDisk {
+  private constructor(
+    private readonly file: string,
+    private readonly device: string,
+  ) {}
+
+  /** `size` and `options` are those of mkfs.ext4. */
+  static async mount(site: Site, size: string, options: readonly string[] = []): Promise<LoopDisk> {
+    const file = join(site.lab.sharedDirectory, 'disk');
+    await run('mkfs.ext4', ['-q', '-b', '4096', ...options, file, size]);
+    const device = (await run('losetup', ['--find', '--show', file])).trim();
+    // An open file keeps the device through power cuts; detached now, it goes with this process.
+    openSync(device, 'r');
+    await run('losetup', ['--detach', device]);
+    const unit = `[Unit]
+Before=pacemaker.service
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+ExecStart=mknod /dev/shared b 7 ${device.replace('/dev/loop', '')}
+ExecStart=mount --mkdir /dev/shared ${site.directory}
+[Install]
+WantedBy=multi-user.target
+`;
+    for (const node of site.lab.nodes) {
+      await node.writeFile('/etc/systemd/system/shared-disk.service', unit);
+      await node.run(['systemctl', 'enable', '--now', 'shared-disk']);
+    }
+    return new LoopDisk(file, device);
+  }
+
+  /** Shows `look` what a power cut would leave now: a copy of the disk, which lacks what is only in the page cache. */
+  async afterPowerCut<T>(look: (directory: string) => T): Promise<T> {
+    const [copy, directory] = [`${this.file}.copy`, `${this.file}.mounted`];
+    const writes = () =>
+      readFileSync(`/sys/block/${basename(this.device)}/stat`, 'utf8')
+        .trim()
+        .split(/\s+/)[6];
+    const isCopiedAtRest = async () => {
+      const before = writes();
+      await run('cp', ['--sparse=always', this.file, copy]);
+      return writes() === before;
+    };
+    await waitUntil(isCopiedAtRest, 300_000, 'the disk is copied between two writes');
+    mkdirSync(directory, { recursive: true });
+    await run('mount', ['-o', 'loop', copy, directory]);
+    try {
+      return look(directory);
+    } finally {
+      await run('umount', [directory]);
+      rmSync(copy);
+    }
+  }
+}
