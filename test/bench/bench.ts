@@ -2,9 +2,11 @@ import { writeFileSync } from 'node:fs';
 import { loadavg } from 'node:os';
 import { join } from 'node:path';
 import { type EngineName, engineNames } from '../cluster/engine';
-import { Site } from '../cluster/site';
+import { LoopDisk } from '../cluster/loop-disk';
+import { Site, type SiteChoices } from '../cluster/site';
 import { projectRoot } from '../lab/paths';
 import { describeCommit, describeHardware, describeSoftware } from './environment';
+import { measureFlushing } from './flushing';
 import { measureMonitors, monitorReport } from './monitors';
 import { plot } from './plot';
 import { type Report, type Takeover, takeoverReport } from './results';
@@ -20,7 +22,7 @@ import { type Extent, measureTakeovers } from './takeovers';
 async function bench(environment: NodeJS.ProcessEnv): Promise<number> {
   const engine = oneOf<EngineName>('DATABASE', environment.DATABASE || 'sqlite', engineNames);
   // The group of stock agents has no database server.
-  const possible = engine === 'sqlite' ? ['monitors', 'takeover', 'storm'] : ['monitors'];
+  const possible = engine === 'sqlite' ? ['monitors', 'takeover', 'storm', 'flush'] : ['monitors'];
   const parts = environment.PART ? [oneOf('PART', environment.PART, possible)] : possible;
   const counts = new Set((environment.NODES || '1').split(',').map((count) => natural('NODES', count)));
   const extent = {
@@ -35,8 +37,12 @@ async function bench(environment: NodeJS.ProcessEnv): Promise<number> {
   };
   const commit = describeCommit();
   const reports: Report[] = [];
-  const onPair = async (prepare: (site: Site) => Promise<void>, measure: (site: Site) => Promise<void>) => {
-    const site = await Site.fresh('bench', say, { engine });
+  const onPair = async (
+    prepare: (site: Site) => Promise<unknown>,
+    measure: (site: Site) => Promise<void>,
+    choices: SiteChoices = {},
+  ) => {
+    const site = await Site.fresh('bench', say, { engine, ...choices });
     try {
       await prepare(site);
       for (const node of ['mn1', 'mn2']) await site.setUp(node);
@@ -56,7 +62,7 @@ async function bench(environment: NodeJS.ProcessEnv): Promise<number> {
     reports.push(report);
   };
 
-  if (parts.some((part) => part !== 'storm')) {
+  if (parts.includes('monitors') || parts.includes('takeover')) {
     await onPair(
       async () => undefined,
       async (site) => {
@@ -77,6 +83,13 @@ async function bench(environment: NodeJS.ProcessEnv): Promise<number> {
         note(stormReport(storms));
       }
     });
+  }
+  if (parts.includes('flush')) {
+    await onPair(
+      (site) => LoopDisk.mount(site, '4G'),
+      async (site) => note(await measureFlushing(site, extent.rounds, say)),
+      { directory: '/srv/xcat' },
+    );
   }
   return reports.every(({ passed }) => passed) ? 0 : 1;
 }
