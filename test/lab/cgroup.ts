@@ -40,14 +40,22 @@ export function startIn<Result>(group: string, start: () => Result): Result {
 
 /** The processes in a control group itself. */
 export function processesIn(group: string): number[] {
-  const [{ mountPoint } = { mountPoint: '' }] = hierarchies();
+  return readGroupFile(group, 'cgroup.procs').split('\n').filter(Boolean).map(Number);
+}
+
+/** For how long a group has had processes that could run, but none that did. 0 without the group, or without pressure accounting. */
+export function stalledMicroseconds(group: string): number {
+  return Number(/^full .* total=(\d+)/m.exec(readGroupFile(group, 'cpu.pressure'))?.[1] ?? 0);
+}
+
+let firstMountPoint: string | undefined;
+
+function readGroupFile(group: string, file: string): string {
+  firstMountPoint ??= hierarchies()[0]?.mountPoint;
   try {
-    return readFileSync(join(mountPoint, group, 'cgroup.procs'), 'utf8')
-      .split('\n')
-      .filter(Boolean)
-      .map(Number);
+    return readFileSync(`${firstMountPoint}/${group}/${file}`, 'utf8');
   } catch {
-    return []; // there is no such group
+    return ''; // there is no such group
   }
 }
 

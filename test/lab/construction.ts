@@ -5,6 +5,7 @@ import { clusterOf, startCluster } from './cluster';
 import { containerDriver } from './container';
 import { driverOf } from './drivers';
 import { configureFencing, installFenceAgent, socketDirectory } from './fencing';
+import { makeClock } from './guest/clock';
 import { makeGuestDisks } from './guest/disks';
 import { guestOf, makeTaps } from './guest/hardware';
 import { ensureGuestImage } from './guest/image';
@@ -91,6 +92,7 @@ async function makeLayers({ name, profile, xcatTree, xcathaTree, log, signal }: 
 /** A guest's root is first put together like a container's, and then copied onto its disk. */
 async function makeGuests(layers: readonly string[], plan: Plan): Promise<void> {
   const image = await ensureGuestImage(plan);
+  await makeClock(plan.name);
   const [trees, system] = [layers.slice(0, -1), [image.layer, ...layers.slice(-1)]];
   await allOf(machineNames(plan), async (name) => {
     const [machine, guest] = [nodeMachine(plan, name), guestOf(plan, name)];

@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { keepClock } from './guest/clock';
 import { instanceDirectory, isOrphan, readRecord } from './instance';
 import { servePowerSwitch } from './power-switch';
 import { takeDown } from './teardown';
@@ -9,7 +10,9 @@ import { takeDown } from './teardown';
 const ownerCheckMs = 1_000;
 
 async function main(instance: string): Promise<void> {
-  servePowerSwitch(readRecord(instance));
+  const record = readRecord(instance);
+  servePowerSwitch(record);
+  if (record.kernel) keepClock(record);
   while (!isOrphan(instance)) await sleep(ownerCheckMs);
   if (existsSync(instanceDirectory(instance))) await takeDown(instance);
   process.exit(0);

@@ -13,13 +13,14 @@ import { sharedDirectory } from '../machines';
 import { setPort } from '../network';
 import { labFile } from '../paths';
 import { signalQuietly, waitUntil } from '../processes';
+import { clockVariables } from './clock';
 import { withMounted } from './disks';
 import { execIn, interact } from './exec';
 import type { Guest } from './hardware';
 
 /** Drives a machine that is a User-Mode Linux guest: a set of processes of the host, in a control group of their own. */
 export function guestDriver(guest: Guest): Driver {
-  const group = `xcatha-lab.${guest.id}`;
+  const { group } = guest;
   const consoleLog = join(guest.directory, 'console.log');
   const hasPower = () => processesIn(group).length > 0;
   const withPowerLock = <Result>(task: () => Promise<Result>) => withLock(`power/${guest.directory}`, task);
@@ -68,7 +69,8 @@ export function guestDriver(guest: Guest): Driver {
 function start(guest: Guest, consoleLog: string): void {
   const { directory, control } = guest;
   rmSync(join(directory, 'uml'), { recursive: true, force: true });
-  const kernel = ['taskset', '--cpu-list', String(coreOf(guest)), './linux', ...kernelArguments(guest)];
+  const pinned = ['taskset', '--cpu-list', String(coreOf(guest))];
+  const kernel = [...pinned, 'env', ...clockVariables(guest.lab), './linux', ...kernelArguments(guest)];
   const command = ['sh', labFile('guest-power'), control.host, control.guest, ...kernel];
   const console = openSync(consoleLog, 'a');
   spawn('nsenter', [`--net=/run/netns/${switchNamespace(guest.lab)}`, ...command], {

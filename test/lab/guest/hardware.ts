@@ -31,6 +31,8 @@ export interface Card {
 export interface Guest {
   /** Unique on the whole host. */
   readonly id: string;
+  /** The control group of its processes. */
+  readonly group: string;
   readonly name: string;
   readonly lab: string;
   readonly index: number;
@@ -66,7 +68,8 @@ export function guestOf(lab: InstanceRecord, name: string): Guest {
     common: join(instanceDirectory(lab.name), 'common.img'),
     sbd: join(instanceDirectory(lab.name), 'sbd.img'),
   };
-  return { id: `${lab.name}-${name}`, name, lab: lab.name, index, directory, cards, control, files };
+  const id = `${lab.name}-${name}`;
+  return { id, group: `xcatha-lab.${id}`, name, lab: lab.name, index, directory, cards, control, files };
 }
 
 /** Makes the switch's ends of a guest's cards. They last as long as the switch. */

@@ -18,7 +18,7 @@ export interface GuestImage {
   readonly disk: string;
 }
 
-const hostPrograms = { socat: 'socat', rsync: 'rsync', mke2fs: 'e2fsprogs' };
+const hostPrograms = { socat: 'socat', rsync: 'rsync', mke2fs: 'e2fsprogs', gcc: 'build-essential' };
 const packages = words('udev drbd-utils sbd apparmor iptables xfsprogs python3-pexpect python3-pycurl');
 
 // Of fence-agents only fence_sbd is unpacked: the package depends on the client libraries of several clouds.
