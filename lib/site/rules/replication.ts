@@ -126,6 +126,7 @@ function stoppedFinding(cluster: Cluster, clone: DrbdClone, node: string): Findi
   const evidence = `DRBD ${clone.resource} does not run on ${node}`;
   if (isDisabled(clone.primitive))
     return problem(`${clone.id} has been stopped by an administrator`, { start: clone.id });
+  if (!cluster.situation.mayAct) return problem(evidence, 'Pacemaker starts it once the cluster has quorum');
   if (!isAvailable(cluster, node)) return problem(evidence, `bring ${node} back online`);
   return problem(
     evidence,
