@@ -23,9 +23,10 @@ const parts: Readonly<Record<string, string>> = {
   'what is remembered': 'find /run/resource-agents /var/lib/xcatha -type f -exec sha256sum {} + | sort',
   'drop-ins': 'find /run/systemd/system -printf "%p %y\\n" | sort',
   units:
-    'systemctl show -p Id -p ActiveState -p Restart -p DropInPaths -p NeedDaemonReload xcatd named isc-dhcp-server conserver-server apache2 | sed s/=failed/=inactive/',
-  // One that has ended (<defunct>), or is just ending ([sh]: it has no words any more), is nobody.
-  processes: 'ps -eo args= | grep -vE "^(ps|sh|sort|grep)( |$)|<defunct>|^\\[" | sort',
+    'systemctl show -p Id -p ActiveState -p Restart -p DropInPaths -p NeedDaemonReload xcatd named isc-dhcp-server conserver-server apache2 xcatha-flush | sed s/=failed/=inactive/',
+  // One that has ended (<defunct>), or is just ending ([sh]: it has no words any more), is nobody. xcatha-flush, whose
+  // children come and go, counts as a unit.
+  processes: 'ps -eo args= | grep -vE "^(ps|sh|sort|grep)( |$)|<defunct>|^\\[|internal flush$|^/bin/sync " | sort',
   // A record that is gone leaves the data as free as one that is released.
   owner: `grep -o '"state":"held"' ${sharedDirectory}/.xcatha/owner.json || echo free`,
 };
