@@ -29,7 +29,9 @@ export function parseMounts(text: string): Mount[] {
       const [id = '', , device = '', root = '', mountPoint = ''] = fields;
       // Any number of optional fields stands before the dash.
       const [type = '', source = ''] = fields.slice(fields.indexOf('-', 6) + 1);
-      return { id, device, root: unescaped(root), mountPoint: unescaped(mountPoint), type, source };
+      // NFS always gives / as the root, and the directory as part of the source.
+      const directory = isNfs(type) ? source.replace(/^.*?:(?=\/)/, '').replace(/(.)\/+$/, '$1') : root;
+      return { id, device, root: unescaped(directory), mountPoint: unescaped(mountPoint), type, source };
     });
 }
 

@@ -77,6 +77,20 @@ test('a bind mount of a directory is recognised, and nothing else is taken for o
   t.equal(isBindOf(mounts, '/', '/shared'), false);
 });
 
+test('a bind mount on NFS is recognised by its source', async (t) => {
+  for (const [exported, bound] of [
+    ['nas:/srv/s', 'nas:/srv/s/install'],
+    ['nas:/srv/s/', 'nas:/srv/s/install'],
+    ['[fd00::1]:/', '[fd00::1]:/install'],
+  ]) {
+    const onNfs = parseMounts(
+      `64 17 0:29 / /shared rw - nfs4 ${exported} rw\n61 17 0:29 / /install rw - nfs4 ${bound} rw`,
+    );
+    t.equal(isBindOf(onNfs, '/install', '/shared/install'), true, exported);
+    t.equal(isBindOf(onNfs, '/install', '/shared'), false, exported);
+  }
+});
+
 test('the mounts of this machine are read', async (t) => {
   t.ok(mountAt(readMounts(), '/'));
   t.equal(mountAt(readMounts(), '/proc')?.type, 'proc');
