@@ -7,10 +7,13 @@ import { nfs4MountOf, onStorage, programOnStorage, waitsForLeasesOn } from './st
 
 /** Longer than this, and the start reports that it is waiting, ms. */
 const recallMs = 5000;
-/** The same for the locks, which take a program for each file, ms. */
-const lockingMs = 15_000;
 /** The client retries a lock every 30 s, s. */
 const lockRetrySeconds = 35;
+/**
+ * Locks and unlocks each file; its first argument is the time limit. Node cannot lock files, and xCAT has Perl. On NFS, flock locks all
+ * bytes of the file, so it conflicts with the locks that databases take.
+ */
+const lockEach = 'alarm shift; for (@ARGV) { my $file; open($file, "+<", $_) and flock($file, 2) }';
 
 /**
  * Waits until no other client has a delegation on these files, or on those below these directories. Returns whether it had to wait.
@@ -32,8 +35,7 @@ export async function awaitDatabaseFiles(directory: string, deadline: Deadline):
   const mount = waitsForLeasesOn(directory) && nfs4MountOf(directory);
   if (!mount) return;
   await recallDelegations([directory], deadline);
-  // On NFS, flock locks all bytes of the file, so it conflicts with the locks that databases take.
-  const lock = ['/usr/bin/flock', `--timeout=${leaseSeconds(mount) + lockRetrySeconds}`, '{}', '/bin/true'];
-  const words = ['/usr/bin/find', `${directory}/`, '-maxdepth', '1', '-type', 'f', '-exec', ...lock, ';'];
-  await programOnStorage(directory, words, deadline, lockingMs);
+  const lock = ['/usr/bin/perl', '-e', lockEach, String(leaseSeconds(mount) + lockRetrySeconds)];
+  const words = ['/usr/bin/find', `${directory}/`, '-maxdepth', '1', '-type', 'f', '-exec', ...lock, '{}', '+'];
+  await programOnStorage(directory, words, deadline, recallMs);
 }
