@@ -72,7 +72,8 @@ directory, either all or none. It first records this node as the owner there, so
 Stop detaches them and restores the local directories, even when the storage does not respond.`,
   parameters,
   actions: [
-    { name: 'start', timeout: 90 },
+    // Long enough for an NFSv4 lease.
+    { name: 'start', timeout: 180 },
     { name: 'stop', timeout: 60 },
     { name: 'monitor', timeout: 20, interval: 10, depth: 0 },
     { name: 'monitor', timeout: 30, interval: 60, depth: 10 },

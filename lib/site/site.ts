@@ -32,6 +32,7 @@ import { type Answers, fact, known, NotApplicable, once, required, seen } from '
 import { type Cluster, installedRelease, queryCluster } from './facts/cluster';
 import { comparisonFacts } from './facts/comparison';
 import { clientsWithoutAccess, databaseAnswer, databaseFilesOutside, databaseMisfit } from './facts/database';
+import { delegationFacts } from './facts/delegations';
 import { extraVipFacts } from './facts/extra-vips';
 import * as host from './facts/host';
 import { namedVariantsInUse } from './facts/named-variants';
@@ -148,6 +149,10 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
     copiedBack: ofSetup(async ({ directory }) =>
       required(await storage()).kind === 'directory' ? (await readCopiedBack(directory, deadline))?.set : undefined,
     ),
+    delegations: ofData((_, directory) => {
+      if (directory === undefined) throw new NotApplicable('there is no data set');
+      return delegationFacts(directory, deadline);
+    }),
     /** What the fence agents and SBD's disks say of the cluster's devices. */
     fenceTraits: fact(async () => {
       const cib = seen(await cluster())?.cib;

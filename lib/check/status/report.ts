@@ -11,6 +11,7 @@ import { fencingState } from '../../host/cluster/cib';
 import { localTime, localTimeOf } from '../../host/cluster/time';
 import { readFencing } from '../../host/fencing/topology';
 import { isTriggerActive } from '../../host/programs/units';
+import { leaseWaits } from '../../host/storage/delays';
 import { Deadline } from '../../ocf/deadline';
 import { ReturnCode } from '../../ocf/returncodes';
 import { answersTo, fact, once, seen } from '../../site/fact';
@@ -72,6 +73,7 @@ export async function statusFacts() {
     },
     /** What an agent on this node is retrying. */
     retrying: fact(retryUnderWay),
+    leaseWaits: fact(leaseWaits),
     isRetryTimerActive: fact(() => isTriggerActive('xcatha-retry.timer', Deadline.in(statusMs))),
     /** What this node has logged of the cluster. */
     log: once(async () => {
@@ -164,6 +166,7 @@ export function reportOf(found: StatusFacts) {
       ...interruptedRun(found),
       ...(missing.length > 0 ? [{ evidence: `this node lacks ${packagesText(missing)}` }] : []),
       ...(retrying === undefined ? [] : [{ evidence: `the agent on this node is retrying: ${retrying}` }]),
+      ...(seen(found.leaseWaits) ?? []).map((evidence) => ({ evidence })),
       ...(facts ? notesOf(facts, found) : []),
     ],
   };

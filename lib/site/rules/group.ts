@@ -83,7 +83,7 @@ export const groupChecks: readonly Check[] = [
     });
   }),
   check('group-timeouts', 'timeouts and monitors are as the agents recommend', (look) => {
-    const problems = operationProblems(registeredCluster(look).cib);
+    const problems = operationProblems(registeredCluster(look).cib, seen(look.storage)?.type === 'nfs4');
     if (!problems[0]) return ok('timeouts and monitors as advised');
     return warning(
       problems.map(({ resource, fault }) => `${resource} ${fault}`).join('; '),

@@ -1,4 +1,4 @@
-import { resourceDefinitions } from '../../cluster/configuration/resources';
+import { resourceDefinitions, shareddata } from '../../cluster/configuration/resources';
 import {
   type Cib,
   childrenOf,
@@ -17,8 +17,14 @@ import type { AdvertisedAction } from '../../ocf/agent';
 /** Pacemaker's default timeout of an operation. */
 const usualTimeout = '20s';
 
+/** What earlier releases registered for the start of xcat-shareddata, s. Only a lease of NFSv4 needs more. */
+const startWithoutLease = 90;
+
 /** Where the registered operations have less time than the agents' meta-data advise, or a monitor is missing; one line each. */
-export function operationProblems(cib: Cib): { readonly resource: string; readonly fault: string }[] {
+export function operationProblems(
+  cib: Cib,
+  isOnNfs4: boolean,
+): { readonly resource: string; readonly fault: string }[] {
   const defaults = childrenOf(cib.configuration, 'op_defaults').flatMap((set) => descendants(set, 'nvpair'));
   const usual = defaults.find(({ attributes }) => attributes.name === 'timeout')?.attributes.value ?? usualTimeout;
   return resourceDefinitions.flatMap(({ name, actions }) => {
@@ -34,9 +40,11 @@ export function operationProblems(cib: Cib): { readonly resource: string; readon
       const own = operations.filter((operation) => isThe(operation, action));
       if (isMonitor && own.length === 0) return [{ resource: name, fault: `has no ${what}` }];
       const timeouts = own.length === 0 ? [usual] : own.map(({ attributes }) => attributes.timeout ?? usual);
+      const needsLess = name === shareddata.name && action.name === 'start' && !isOnNfs4;
+      const needed = needsLess ? startWithoutLease : action.timeout;
       // 0, and what is no time, is no limit.
       return timeouts
-        .filter((timeout) => (durationMs(timeout) || Number.POSITIVE_INFINITY) < action.timeout * 1000)
+        .filter((timeout) => (durationMs(timeout) || Number.POSITIVE_INFINITY) < needed * 1000)
         .map((timeout) => ({ resource: name, fault: `${what} has ${timeout}, advised ${action.timeout}s` }));
     });
   });

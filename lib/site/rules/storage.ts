@@ -1,7 +1,7 @@
 import type { AttachMode } from '../../host/storage/attachment';
 import { type DirectoryFacts, isOpenToAll } from '../../host/storage/directory';
 import { fileSystemAdvice, fileSystemProblem } from '../../host/storage/mounts';
-import { NotApplicable } from '../fact';
+import { known, NotApplicable } from '../fact';
 import { type Finding, ok, problem, together, warning } from '../finding';
 import { type Check, check, type Look, theSettings, theStorage } from '../site';
 
@@ -42,6 +42,16 @@ export const storageChecks: readonly Check[] = [
     const found = fileSystemProblem(type, theSettings(look).database);
     if (!found) return ok(type);
     return (found.grade === 'unusable' ? problem : warning)(found.problem, fileSystemAdvice);
+  }),
+  check('storage-delegations', 'its NFSv4 server grants no delegations', (look) => {
+    const { server, version, leaseSeconds, areGranted } = known(look.delegations);
+    if (!areGranted) return ok(`${server} granted none on a file that was just read`);
+    const otherwise =
+      version === '4.0' ? "; or mount with vers=4.1 or later, so that at least xcatha's own files get none" : '';
+    return warning(
+      `${server} grants delegations: after a crash, the takeover waits for their lease of ${leaseSeconds} s`,
+      `turn them off on the server (Linux: sysctl -w fs.leases-enable=0, and the same in /etc/sysctl.d)${otherwise}`,
+    );
   }),
   check('storage-shared', 'it is storage that the other node can see', (look) => {
     const { ownFileSystem, manifest, type } = there(look);

@@ -10,6 +10,7 @@ import { checked, goodLook, passiveLook, record } from './samples';
 const skippedOnActive = [
   'group-storage',
   'group-device',
+  'storage-delegations',
   'drbd-replication',
   'drbd-settings',
   'database-clients',
@@ -22,6 +23,7 @@ const skippedOnPassive = [
   ...[
     'group-storage',
     'group-device',
+    'storage-delegations',
     'drbd-replication',
     'drbd-settings',
     'data-outside',

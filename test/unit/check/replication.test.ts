@@ -15,6 +15,7 @@ async function answers(pair: Pair) {
     ...look,
     log: emptyLog,
     retrying: { known: undefined },
+    leaseWaits: { known: [] },
     isRetryTimerActive: { known: true },
   });
   const cluster = requiredCluster(look.cluster);

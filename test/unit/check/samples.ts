@@ -113,6 +113,7 @@ export async function goodLook(changes: Partial<Look> = {}, edits: Edits = {}): 
     localSet: 'set-1',
     ownSet: { known: 'set-1' },
     copiedBack: { known: undefined },
+    delegations: { why: 'the shared directory is not on NFSv4', applies: false },
     outside: { known: [] },
     extraVips: { known: [] },
     atWork: undefined,

@@ -11,12 +11,18 @@ const plain: Terminal = { write: () => {}, interactive: false, colour: false, co
 const coloured: Terminal = { ...plain, interactive: true, colour: true };
 const now = new Date('2026-11-25T04:10:00Z');
 
-async function report(changes: Partial<Look> = {}, edits: Edits = {}, retrying?: string): Promise<StatusReport> {
+async function report(
+  changes: Partial<Look> = {},
+  edits: Edits = {},
+  retrying?: string,
+  leaseWaits: string[] = [],
+): Promise<StatusReport> {
   return reportOf({
     ...(await goodLook({}, edits)),
     ...changes,
     log: emptyLog,
     retrying: { known: retrying },
+    leaseWaits: { known: leaseWaits },
     isRetryTimerActive: { known: true },
   });
 }
@@ -71,6 +77,7 @@ test('a failure that "degraded" has overwritten in the CIB is shown from the log
       ...(await goodLook({}, edits)),
       log: { ...emptyLog, operations },
       retrying: { known: undefined },
+      leaseWaits: { known: [] },
       isRetryTimerActive: { known: true },
     }).failures;
   const place = '<nvpair id="status-1-.feature-set"';
@@ -191,6 +198,11 @@ test('for machines: times in ISO 8601, nothing left out', async (t) => {
 test('what an agent tries again is told while it does', async (t) => {
   const text = describeStatus(await report({}, {}, 'start named: try 1 of 5 failed: makedns timed out'), plain, now);
   t.match(text, /the agent on this node is retrying: start named: try 1 of 5 failed/);
+});
+
+test('a start that waits for an NFS lease is a note', async (t) => {
+  const wait = 'xcat-db is waiting for the NFS server to release /etc/xcat';
+  t.match(describeStatus(await report({}, {}, undefined, [wait]), plain, now), wait);
 });
 
 const move =

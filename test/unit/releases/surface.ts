@@ -77,7 +77,13 @@ async function statusKeys(): Promise<string[]> {
   return jsonKeys(
     'status',
     statusAsJson(
-      reportOf({ ...look, log: emptyLog, retrying: { known: undefined }, isRetryTimerActive: { known: true } }),
+      reportOf({
+        ...look,
+        log: emptyLog,
+        retrying: { known: undefined },
+        leaseWaits: { known: [] },
+        isRetryTimerActive: { known: true },
+      }),
     ),
   );
 }

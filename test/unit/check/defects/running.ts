@@ -41,7 +41,14 @@ export const runningDefects: readonly Defect[] = [
   { id: 'storage-access', state: 'problem', evidence: /mode 700/, look: storage({ mode: 0o700 }) },
   { id: 'storage-room', state: 'warning', evidence: /500 MiB/, look: storage({ freeBytes: 500 * 1024 * 1024 }) },
   { id: 'storage-room', state: 'problem', evidence: /0 files/, look: storage({ freeInodes: 0 }) },
-  { id: 'storage-type', state: 'warning', evidence: /nfs4/, look: storage({ type: 'nfs4' }) },
+  // The sample has the start timeout of earlier releases, which is too short on NFSv4 only.
+  { id: 'storage-type', state: 'warning', evidence: /nfs4/, also: ['group-timeouts'], look: storage({ type: 'nfs4' }) },
+  {
+    id: 'storage-delegations',
+    state: 'warning',
+    evidence: /nas grants delegations.* 90 s/,
+    look: () => ({ delegations: { known: { server: 'nas', version: '4.2', leaseSeconds: 90, areGranted: true } } }),
+  },
   { id: 'storage-type', state: 'problem', evidence: /vfat/, look: storage({ type: 'vfat' }) },
   {
     id: 'storage-shared',

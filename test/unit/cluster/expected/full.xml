@@ -72,7 +72,7 @@
               <nvpair id="xcat-shareddata-monitor-60s-instance_attributes-OCF_CHECK_LEVEL" name="OCF_CHECK_LEVEL" value="10"/>
             </instance_attributes>
           </op>
-          <op id="xcat-shareddata-start-0s" name="start" interval="0s" timeout="90s">
+          <op id="xcat-shareddata-start-0s" name="start" interval="0s" timeout="180s">
           </op>
           <op id="xcat-shareddata-stop-0s" name="stop" interval="0s" timeout="60s">
           </op>
