@@ -1,0 +1,35 @@
+import type { Test } from 'tap';
+import type { Site } from '../cluster/site';
+import { guestDisks, type LabNode } from '../lab';
+import { waitUntil } from '../lab/processes';
+import { type GuestChoices, guestSite } from './support';
+
+// What the scenarios with --drbd share.
+
+/** Two guests with a blank disk each, in a cluster without fencing devices. With `secondNetwork`, DRBD replicates over that. */
+export function blankPair(t: Test, name: string, choices: Omit<GuestChoices, 'storage'> = {}): Promise<Site> {
+  const addresses = ['--drbd-address', 'mn1=10.89.0.1', '--drbd-address', 'mn2=10.89.0.2'];
+  const words = ['--drbd', guestDisks.data, ...(choices.secondNetwork ? addresses : []), ...(choices.words ?? [])];
+  return guestSite(t, name, { fencedBy: 'setup', ...choices, storage: 'blank', words });
+}
+
+/** Waits until both disks are up to date, and DRBD's ban of the other node is gone. */
+export async function waitReplicated(node: LabNode): Promise<void> {
+  const isReplicated = async () =>
+    (await node.exec(['grep', '-q', 'cs:Connected .* ds:UpToDate/UpToDate', '/proc/drbd'])).code === 0 &&
+    !(await node.run(['cibadmin', '--query', '--scope', 'constraints'])).includes('drbd-fence-by-handler');
+  await waitUntil(isReplicated, 240_000, 'both disks are up to date');
+}
+
+/** Boots a node that is off, and waits until it could take over. */
+export async function rejoin(site: Site, node: LabNode): Promise<void> {
+  await node.boot();
+  await site.lab.cluster.waitQuorate();
+  await waitReplicated(node);
+}
+
+/** The types of the signatures on a node's disk. */
+export async function signatures(node: LabNode): Promise<string[]> {
+  const listed = await node.run(['wipefs', '--no-act', '--noheadings', '--output', 'TYPE', guestDisks.data]);
+  return listed.split('\n').filter(Boolean).sort();
+}

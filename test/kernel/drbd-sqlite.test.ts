@@ -1,0 +1,85 @@
+import { test } from 'tap';
+import { guestDisks, type LabNode } from '../lab';
+import { blankPair, rejoin, signatures, waitReplicated } from './drbd-pair';
+import { assertConfined, slowMonitors } from './support';
+
+// The life of a pair that was set up with --drbd, on SQLite: from two blank disks to the removal.
+
+const limit = { timeoutMs: 300_000 };
+
+test('a pair on DRBD, from blank disks to its removal', async (t) => {
+  const site = await blankPair(t, 'drbd-sqlite');
+  const [first, second] = site.lab.nodes as [LabNode, LabNode];
+  const configuration = () => first.run(['cibadmin', '--query', '--scope', 'configuration']);
+  let active = first;
+
+  /** Kills the set-up when it reports this step. */
+  const killAt = async (node: LabNode, title: string) => {
+    const script = `"$@" >/root/setup.log 2>&1 & until grep -q '${title}' /root/setup.log; do kill -0 $! || exit; sleep 1; done; kill -9 $!`;
+    await node.run(['sh', '-c', script, 'sh', ...site.setupCommand], limit).catch(async (error) => {
+      throw new Error(`${error.message}: ${await node.readFile('/root/setup.log')}`);
+    });
+  };
+
+  await t.test('a killed run keeps the other node out, and its rollback leaves a blank disk', async (t) => {
+    const before = await configuration();
+    await killAt(first, 'is not in use');
+    t.match(await first.run(['findmnt', '--output=SOURCE', site.directory]), '/dev/drbd0');
+    t.match(await second.exec(site.setupCommand, limit), { code: 2, stderr: /is running on mn1, or was killed there/ });
+    t.same(await signatures(second), []);
+    await first.run(['xcatha-setup', 'rollback'], limit);
+    t.same(await signatures(first), []);
+    t.equal(await configuration(), before);
+    t.equal((await first.exec(['test', '-e', '/etc/drbd.d/xcat.res'])).code, 1);
+  });
+
+  await t.test('one command on each node makes a running pair, also after a kill', async (t) => {
+    t.comment(await site.setUp(first.name));
+    await killAt(second, 'DRBD replicates.*Passed');
+    t.comment(await site.setUp(second.name));
+    active = await site.waitActive();
+    await slowMonitors(active);
+    await waitReplicated(active);
+    t.match(await site.xcat(active, 'nodels'), /^cn1$/m);
+    for (const node of site.lab.nodes) {
+      const plan = JSON.parse(await node.run([...site.setupCommand, '--dry-run', '--json'], limit));
+      t.equal(plan.changes, false, `another run on ${node.name} has nothing to do`);
+    }
+  });
+
+  await t.test('a move takes the data along', async (t) => {
+    await site.defineComputeNode(active, 'cn2', 12);
+    await site.other(active).run(['xcatha-failover', '--activate'], limit);
+    active = await site.waitActive(site.other(active).name);
+    t.match(await site.xcat(active, 'nodels'), /^cn2$/m);
+    t.same(site.lab.fencings(), []);
+  });
+
+  await t.test('a power cut loses no acknowledged write', async (t) => {
+    const former = active;
+    await site.defineComputeNode(former, 'cn3', 13);
+    await former.powerCut();
+    active = await site.waitActive(site.other(former).name);
+    t.match(await site.xcat(active, 'nodels'), /^cn3$/m);
+    await rejoin(site, former);
+  });
+
+  await t.test('remove brings the data back, and leaves both disks as they are', async (t) => {
+    const passive = site.other(active);
+    t.comment(await active.run(['xcatha-setup', 'remove'], limit));
+    t.comment(await passive.run(['xcatha-setup', 'remove'], limit));
+    t.match(await site.xcat(active, 'nodels'), /^cn2$/m);
+    t.notMatch(await configuration(), /drbd|fs-xcat/);
+    for (const node of site.lab.nodes) {
+      t.notMatch(await node.readFile('/proc/drbd'), 'cs:', `DRBD is down on ${node.name}`);
+      t.equal((await node.exec(['test', '-e', '/etc/drbd.d/xcat.res'])).code, 1);
+      t.same(await signatures(node), ['drbd', 'ext4']);
+    }
+    await passive.run(['mount', '-t', 'ext4', '-o', 'ro', guestDisks.data, '/mnt']);
+    t.match(await passive.run(['ls', '/mnt/etc/xcat']), 'nodelist.sqlite');
+    await passive.run(['umount', '/mnt']);
+    t.match(await passive.exec(site.setupCommand, limit), { code: 2, stderr: /is not blank/ });
+  });
+
+  await assertConfined(t, site.lab);
+});
