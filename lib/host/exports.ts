@@ -1,5 +1,5 @@
+import { statSync } from 'node:fs';
 import { join, normalize } from 'node:path';
-import { attempt } from '../ocf/failure';
 import { namesIn } from './files/localfile';
 import { trimSlash } from './files/paths';
 import { readTextFile, textLines } from './files/text-file';
@@ -14,11 +14,19 @@ export interface NfsExport {
   readonly options: readonly string[];
 }
 
+export const exportsFile = '/etc/exports';
+export const exportsDirectory = '/etc/exports.d';
+
+/** The files that exportfs reads. Throws system errors. */
+export function exportFiles(): string[] {
+  const names = namesIn(exportsDirectory).filter((name) => name.endsWith('.exports') && !name.startsWith('.'));
+  const files = [exportsFile, ...names.sort().map((name) => join(exportsDirectory, name))];
+  return files.filter((file) => !statSync(file, { throwIfNoEntry: false })?.isDirectory());
+}
+
 /** What /etc/exports and /etc/exports.d say. Throws system errors. */
 export function configuredExports(): NfsExport[] {
-  const directory = '/etc/exports.d';
-  const names = namesIn(directory).filter((name) => name.endsWith('.exports') && !name.startsWith('.'));
-  return ['/etc/exports', ...names.map((name) => join(directory, name))].flatMap(exportsIn);
+  return exportFiles().flatMap(exportsIn);
 }
 
 /** What is exported now, as mountd reads it (exportfs(8)). Throws system errors. */
@@ -27,11 +35,16 @@ export function currentExports(): NfsExport[] {
 }
 
 function exportsIn(file: string): NfsExport[] {
-  return parseExports(attempt(() => readTextFile(file), 'EISDIR') ?? '');
+  return parseExports(readTextFile(file) ?? '');
 }
 
 /** A comment, a line end, or a word. A `#` begins a comment only at the start of a word; a backslash continues a line. */
 const token = /#.*|\\\n|\n|(?:"[^"\n]*"|\\(?!\n)|[^\s"\\])+/g;
+
+/** Splits a text after each line end that no backslash continues. Nothing is left out. */
+export function exportLines(text: string): string[] {
+  return text.match(/(?:(?<=^|\s)#[^\n]*|"[^"\n]*"|\\\r*\n|[^\n])+\n?|\n/g) ?? [];
+}
 
 export function parseExports(text: string): NfsExport[] {
   const lines: string[][] = [[]];

@@ -5,6 +5,7 @@ import { type Attachment, detach } from '../host/storage/attachment';
 import { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
 import type { Log } from '../ocf/log';
+import { tidyNfs } from '../xcat/nfs/stop';
 import { dropRoleLines } from '../xcat/rolestate/nodelines';
 import { restoreOwnRootKeys } from '../xcat/rolestate/rootkeys';
 import { restoreOwnTimeConfig } from '../xcat/rolestate/time-config';
@@ -29,6 +30,11 @@ export async function tidyAfterCrash(attachments: readonly Attachment[], log: Lo
     () => restoreOwnTimeConfig(deadline, log),
     ...[...attachments].reverse().map((attachment) => () => detach(attachment, deadline, log.warning)),
     undoNameEdits,
+    () =>
+      tidyNfs(
+        attachments.flatMap(({ path, source }) => [path, source]),
+        deadline,
+      ),
     // As soon as this node takes over, it is too late for a reload of systemd.
     () => takeOverUnits(roleOwnedUnits(), deadline),
   ];

@@ -3,7 +3,6 @@ import { deactivate, links, removeLeftovers, vip, vipFree } from './steps/activa
 import { attributes, ownXcat } from './steps/attributes';
 import { copyBack, data } from './steps/data';
 import { database } from './steps/database';
-import { drbd, releaseDrbd, removeDrbd } from './steps/drbd';
 import { extraVips } from './steps/extra-vips';
 import { join, leave } from './steps/join';
 import { policy } from './steps/policy';
@@ -18,7 +17,6 @@ import { units } from './steps/units';
  * and taking all back means putting the copy aside.
  */
 export const plan: readonly Step[] = [
-  drbd,
   vipFree,
   vip,
   data,
@@ -33,7 +31,6 @@ export const plan: readonly Step[] = [
   services,
   ssh,
   join,
-  releaseDrbd,
   register,
 ];
 
@@ -50,11 +47,5 @@ export const removalPlan: readonly RemovalStep[] = [
   ownServices,
   ownUnits,
   removeSsh,
-  removeDrbd,
   leave,
 ];
-
-/** Those of them that concern this node. */
-export function removalSteps(): RemovalStep[] {
-  return removalPlan.filter((step) => step.applies?.() ?? true);
-}

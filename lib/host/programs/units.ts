@@ -3,7 +3,7 @@ import { basename, dirname, join } from 'node:path';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { uptimeSeconds } from '../clock';
-import { namesIn } from '../files/localfile';
+import { namesIn, readLocalFile } from '../files/localfile';
 import { hasEnded } from './processes';
 import { type CommandResult, failureCause, run, runOk } from './run';
 import { unitError } from './unitlog';
@@ -47,6 +47,13 @@ export function installedUnit(
 export function hasUnitFile(name: string): boolean {
   const files = unitDirectories.filter((path) => !path.includes('/generator')).map((path) => join(path, name));
   return files.some((file) => existsSync(file) && realpathSync(file) !== '/dev/null');
+}
+
+/** The commands that a service's own unit file starts it with, as written there. Throws system errors. */
+export function startCommands(unit: string): string[] {
+  const file = unitDirectories.map((path) => join(path, `${unit}.service`)).find((path) => existsSync(path));
+  const text = (file && readLocalFile(file)) ?? '';
+  return text.replaceAll('\\\n', ' ').match(/(?<=^ExecStart=).+/gm) ?? [];
 }
 
 function systemctl(words: readonly string[], deadline: Deadline, timeoutMs = 5000): Promise<CommandResult> {

@@ -1,4 +1,3 @@
-import { unregisterDrbd } from '../../cluster/change/drbd';
 import { planRegistration, type RegistrationRequest, register as registerGroup } from '../../cluster/change/register';
 import { foreignResourcesProblem, ownedObjects, unregister } from '../../cluster/change/unregister';
 import { fencesOf } from '../../cluster/configuration/fencing';
@@ -25,8 +24,6 @@ const lookMs = 30_000;
 interface RegisterMemo {
   /** There was no group before this run. */
   readonly made: true;
-  /** Nor was there DRBD. */
-  readonly withDrbd?: boolean;
 }
 
 /**
@@ -55,16 +52,15 @@ export const register: Step<RegisterMemo> = {
 
   async run({ context, say, note, memo }) {
     const isThere = registeredParameters(await queryCib({ deadline: Deadline.in(limitMs) })) !== undefined;
-    if (memo === undefined && !isThere) await note({ made: true, withDrbd: context.drbd?.isRegistered === false });
+    if (memo === undefined && !isThere) await note({ made: true });
     const result = await registerGroup(requestOf(context), { deadline: Deadline.in(limitMs) });
     for (const kept of result.plan.kept) say(`left unchanged: ${kept}`);
     if (result.backup) say(`backup of the previous CIB: ${result.backup}`);
   },
 
-  async undo({ memo, progress }) {
+  async undo({ progress }) {
     progress('stopping g-xcat');
     await unregister({ stopBy: Deadline.in(stopMs) });
-    if (memo.withDrbd) await unregisterDrbd(Deadline.in(stopMs));
   },
 };
 
@@ -113,7 +109,6 @@ function requestOf(context: SetupContext): RegistrationRequest {
     addresses: addressesToRegister(context),
     after,
     filesystem,
-    withDrbd: context.drbd !== undefined,
     nodes,
     fences: fencesOf(options, context.hasWatchdog),
     noFencing: !options.fencing,

@@ -6,6 +6,7 @@ import {
   keepFiles,
   restoreKeptFiles,
 } from '../../host/files/keptfiles';
+import { cancelNotifications } from '../../host/nfs/lock-holders';
 import {
   configureUnit,
   hasOutdatedDropIns,
@@ -29,8 +30,16 @@ import { type Log, noLog } from '../../ocf/log';
 import { bootUnits, idleUnits, runningServices, stopServices } from '../../site/local-services';
 import { knownProgress } from '../../site/removal-progress';
 import { readSite, type Site } from '../../xcat/client';
+import { attachmentsOf } from '../../xcat/data/layout';
 import { localSet } from '../../xcat/data/manifest';
 import { runningDhcp } from '../../xcat/dhcp/configuration';
+import {
+  enabledExports,
+  keepExports,
+  restoreOwnExports,
+  saveFirstExports,
+  withdrawExports,
+} from '../../xcat/nfs/exports';
 import { keepNames } from '../../xcat/rolestate/rolenames';
 import { roleStateIn } from '../../xcat/rolestate/rolestate';
 import { keepRootKeys } from '../../xcat/rolestate/rootkeys';
@@ -38,6 +47,7 @@ import { readSavedSite } from '../../xcat/rolestate/saved-site';
 import { keepTimeConfig } from '../../xcat/rolestate/time-config';
 import { catalogue, isIndependent, madeFiles, serviceNames } from '../../xcat/services/catalogue';
 import { type Chosen, chooseServices, roleOwnedUnits, withChosenDhcp } from '../../xcat/services/chosen';
+import { hasExportsMark, nfs, nfsRuns, reexport } from '../../xcat/services/nfs';
 import { isPlain, type PlainService, startService } from '../../xcat/services/start';
 import { xcatdUnit } from '../../xcat/services/xcatd';
 import { startedForOldSetup } from '../oldtables';
@@ -71,6 +81,8 @@ interface ServicesMemo {
   readonly owned?: readonly string[];
   /** This run has saved the services' configuration, so its undo restores it. */
   readonly keeps?: boolean;
+  /** This run is the first to comment out exports, so its undo restores them. */
+  readonly withdraws?: boolean;
 }
 
 /** From now on the cluster alone starts and stops the services of the management node. */
@@ -86,25 +98,37 @@ export const services: Step<ServicesMemo> = {
     const keeps = isToKeep(context);
     const isOutdated = hasOutdatedDropIns();
     const dhcp = await dhcpToRestart(context);
-    if (running.length === 0 && enabled.length === 0 && !keeps && !isOutdated && !dhcp)
+    const exported = exportsToWithdraw(context);
+    if (running.length + enabled.length + exported.length === 0 && !keeps && !isOutdated && !dhcp)
       return Finding.done(bootUnits(context.database).join(', '));
     return Finding.todo(
       ...[...running].reverse().map((unit) => `systemctl stop ${unit}`),
       ...enabled.map((unit) => `systemctl disable ${unit}`),
       ...(keeps ? ["back up this node's DNS, DHCP and console configuration"] : []),
+      ...exported.map((line) => `leave this NFS export to the active node: ${line}`),
       ...(isOutdated ? ['update the systemd drop-ins of an earlier release'] : []),
       ...(dhcp ? [`systemctl restart ${dhcp}, so that DHCP hands out the virtual addresses`] : []),
     );
   },
 
   async run({ context, memo, note, progress }) {
+    const roleState = roleStateIn(context.directory, Deadline.in(limitMs));
+    const isExporting = exportsToWithdraw(context).length > 0;
+    const withdraws = memo?.withdraws ?? (isExporting && !hasExportsMark());
     const enabled = [...new Set([...(memo?.enabled ?? []), ...(await enabledAmong(bootUnits(context.database)))])];
     const running = memo?.running ?? runningHere(context);
     const idle = memo?.idle ?? idleUnits();
     const owned = memo?.owned ?? ownedUnitsNow();
     const keeps = memo?.keeps ?? isToKeep(context);
-    await note({ enabled, running, idle, owned, keeps });
-    const roleState = roleStateIn(context.directory, Deadline.in(limitMs));
+    await note({ enabled, running, idle, owned, keeps, withdraws });
+    if (isExporting) {
+      if (context.mode === 'create') await saveFirstExports(placesOf(context), roleState);
+      await withdrawExports(placesOf(context));
+      await applyExports();
+      // Without the exports of --share paths, the NFS server may turn out to serve nothing else.
+      const more = await enabledAmong(bootUnits(context.database));
+      await note({ enabled: [...new Set([...enabled, ...more])], running, idle, owned, keeps, withdraws });
+    }
     if (keeps) await keepFiles(madeFiles(await readSavedSite(roleState)));
     if (!isActiveHere(context)) await stopServices(context.database, progress);
     // Now and at each boot: a reload of systemd would slow down a takeover.
@@ -118,7 +142,8 @@ export const services: Step<ServicesMemo> = {
     if (still.length > 0) throw new Error(`still enabled at boot: ${still.join(', ')}`);
   },
 
-  async undo({ memo: { enabled, running, owned = [], keeps } }) {
+  async undo({ memo: { enabled, running, owned = [], keeps, withdraws } }) {
+    if (withdraws) await restoreExports();
     const added = ownedUnitsNow().filter((unit) => !owned.includes(unit));
     await releaseUnits(added, Deadline.in(limitMs));
     if (keeps) {
@@ -129,6 +154,26 @@ export const services: Step<ServicesMemo> = {
     for (const unit of running) await startUnit(unit, Deadline.in(limitMs));
   },
 };
+
+function placesOf(context: SetupContext | RemovalContext): string[] {
+  const shares = attachmentsOf(context.directory, 'shares' in context ? context.shares : []);
+  return [...context.attachments, ...shares].flatMap(({ path, source }) => [path, source]);
+}
+
+function exportsToWithdraw(context: SetupContext): string[] {
+  return isActiveHere(context) || nfs.units().length === 0 ? [] : enabledExports(placesOf(context));
+}
+
+async function applyExports(): Promise<void> {
+  if (await nfsRuns(Deadline.in(limitMs))) await reexport(Deadline.in(limitMs));
+}
+
+async function restoreExports(): Promise<void> {
+  await cancelNotifications(Deadline.in(limitMs));
+  if (!hasExportsMark()) return;
+  await restoreOwnExports();
+  await applyExports();
+}
 
 /** The unit of a DHCP server that an earlier release has started, and that still names this node's own address. */
 async function dhcpToRestart(context: SetupContext): Promise<string | undefined> {
@@ -162,14 +207,18 @@ export const ownFiles: RemovalStep = {
 
   async check({ takesData }) {
     if (takesData) return Finding.unneeded('xCAT stays on this node and keeps its configuration');
-    if (!areFilesKept()) return Finding.unneeded('the set-up made no backup of them');
-    const changed = changedSinceKept();
+    const exports = hasExportsMark() ? ["this node's own NFS exports"] : [];
+    if (!areFilesKept() && exports.length === 0) return Finding.unneeded('the set-up made no backup of them');
+    const changed = [...changedSinceKept(), ...exports];
     return changed.length === 0
       ? Finding.done('no file has changed since the set-up')
       : Finding.todo(...changed.map((path) => `restore ${path}`));
   },
 
-  run: () => restoreKeptFiles(),
+  async run() {
+    await restoreKeptFiles();
+    await restoreExports();
+  },
 };
 
 /**
@@ -207,6 +256,7 @@ export const ownServices: RemovalStep = {
         say(`the time service keeps the configuration of makentp; this node's previous one is saved as ${path}`);
     };
     await tryOrWarn('the configuration of makentp', keepTime());
+    await tryOrWarn('NFS exports', keepExports(placesOf(context), roleState).then(restoreExports).then(applyExports));
     const site = await readSite(deadline);
     await tryOrWarn('names in /etc/hosts', keepNames(site, roleState));
     const told = knownProgress(context.set)?.services;
@@ -255,7 +305,7 @@ function runs(unit: string): boolean {
 }
 
 /** On the first node the copying has stopped what ran, on every other one the step of the services. */
-export function unitsBefore(context: RemovalContext): Required<Omit<ServicesMemo, 'owned' | 'keeps'>> {
+export function unitsBefore(context: RemovalContext): Required<Omit<ServicesMemo, 'owned' | 'keeps' | 'withdraws'>> {
   const { journal, set, takesData } = context;
   const services = journal.pastMemo<ServicesMemo>('services');
   const running = new Set([...(journal.pastMemo<DataMemo>('data')?.running ?? []), ...(services?.running ?? [])]);

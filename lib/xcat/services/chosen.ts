@@ -18,7 +18,7 @@ import {
 } from './catalogue';
 import { consoleServerInUse, isConsoleServer } from './consoles';
 import { chooseDhcp, dhcpUnits } from './dhcpd';
-import { roleIsExported } from './nfs';
+import { roleIsExported, roleUsesNfs } from './nfs';
 import { packageOf } from './packages';
 import type { Service } from './service';
 
@@ -166,13 +166,15 @@ export function roleOwnedUnits(): OwnedUnit[] {
 
 /** The units that the cluster controls for these services, including units that must not run beside them. */
 export function ownedUnits(services: readonly Chosen[]): OwnedUnit[] {
-  const own = services.filter(({ name }) => belongsToRole(name));
+  // An NFS server that also has exports of this host still starts at boot, but needs the settings.
+  const own = services.filter(({ name }) => belongsToRole(name) || (name === 'nfs' && roleUsesNfs()));
   const units = new Set(own.flatMap((service) => [...service.units, ...rivalsOf(service)]));
   return [...units].map((unit) => ({ unit, settings: settingsFor(unit) }));
 }
 
+/** Those of them that must not start at boot. */
 export function ownedUnitNames(services: readonly Chosen[]): string[] {
-  return ownedUnits(services).map(({ unit }) => unit);
+  return ownedUnits(services.filter(({ name }) => belongsToRole(name))).map(({ unit }) => unit);
 }
 
 /**

@@ -13,6 +13,7 @@ import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { attachedSet } from '../data/attached';
 import { readShared, storageLimitMs } from '../data/manifest';
+import { nfsChangeSaver } from '../nfs/saved-clients';
 import { roleStateDirectory } from '../rolestate/rolestate';
 import { noRequests, publishRequests, runningRequests } from './requests';
 
@@ -21,12 +22,13 @@ import { noRequests, publishRequests, runningRequests } from './requests';
 
 const connectionsEveryMs = 200;
 const requestsEveryMs = 1000;
+const nfsEveryMs = 500;
 /** The pause after each round of tickles. A peer may miss one, or still send its answer to the previous node. */
 const ticklePausesMs = [600, 1000, 2000, 4000, 0];
 
 type Say = (line: string) => void;
 
-/** Resets the previous active node's connections, and tracks this node's connections and requests until `stop`. */
+/** Resets the previous active node's connections, and tracks this node's connections, requests and NFS clients until `stop`. */
 export async function trackClients(stop: AbortSignal, say: Say): Promise<void> {
   const directory = attachedSet()?.directory;
   if (directory === undefined) return;
@@ -36,7 +38,7 @@ export async function trackClients(stop: AbortSignal, say: Say): Promise<void> {
     if (!stop.aborted) inherited = [];
   });
   // Until they are reset they stay listed, in case the management node moves on at once.
-  await Promise.all([reset, trackConnections(list, () => inherited, stop), trackRequests(stop)]);
+  await Promise.all([reset, trackConnections(list, () => inherited, stop), trackRequests(stop), trackNfs(stop, say)]);
 }
 
 async function resetConnections(connections: readonly Connection[], stop: AbortSignal, say: Say): Promise<void> {
@@ -86,6 +88,20 @@ async function trackRequests(stop: AbortSignal): Promise<void> {
     }
   } while (await pause(requestsEveryMs, stop));
   if (requests.count > 0) await publishRequests(noRequests);
+}
+
+async function trackNfs(stop: AbortSignal, say: Say): Promise<void> {
+  const saveChanges = nfsChangeSaver();
+  let isFailing = false;
+  do {
+    try {
+      await saveChanges();
+      isFailing = false;
+    } catch (error) {
+      if (!isFailing) say(`NFS exports and clients are not saved for the next active node: ${messageOf(error)}`);
+      isFailing = true;
+    }
+  } while (await pause(isFailing ? 10 * nfsEveryMs : nfsEveryMs, stop));
 }
 
 /** Returns false if it was ended by `stop`. */

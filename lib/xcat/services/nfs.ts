@@ -1,15 +1,16 @@
-import { configuredExports, currentExports, type NfsExport } from '../../host/exports';
+import { configuredExports, currentExports, exportFiles, type NfsExport } from '../../host/exports';
+import { readLocalFile } from '../../host/files/localfile';
 import { isBelow } from '../../host/files/paths';
-import { listeningPorts } from '../../host/network/ports';
-import { errorLine } from '../../host/programs/error-line';
-import { isActive, stopUnit } from '../../host/programs/units';
-import { onStorage, programOnStorage } from '../../host/storage/storage';
-import { type Deadline, waitUntil } from '../../ocf/deadline';
-import { Failure, messageOf } from '../../ocf/failure';
-import type { Log } from '../../ocf/log';
+import { isActive, startCommands } from '../../host/programs/units';
+import { isForOneNode, mountOf, ownFileSystem, readMounts } from '../../host/storage/mounts';
+import { programOnStorage } from '../../host/storage/storage';
+import type { Deadline } from '../../ocf/deadline';
+import { Failure } from '../../ocf/failure';
 import { attachedPlaces, attachedSet, attachedSets, namesOfPath } from '../data/attached';
 import { standardPaths } from '../data/layout';
 import { runBy, type Service } from './service';
+
+// lib/xcat/nfs has what makes the exports and the clients' locks follow the management node.
 
 export const nfs: Service = {
   ...runBy(
@@ -25,17 +26,33 @@ export const nfs: Service = {
   supervisor: 'cluster',
   tcp: [2049],
   inKernel: true,
-  // A server that ran before exports the former content of the paths.
-  finish: (deadline) => exportfs(['-ra'], deadline),
+  hooks: scopeHooks,
+  finish: reexport,
   problem: exportsProblem,
 };
 
 /** exportfs looks at the paths that it exports, so that dead storage blocks it. ms. */
 const limitMs = 10_000;
-const politeMs = 20_000;
-const nfsPort = 2049;
-/** A path written here makes the kernel drop the locks and open files of clients on that file system (nfsd(7)). */
-const unlockFile = '/proc/fs/nfsd/unlock_filesystem';
+/** Begins the lines that xcatha has added to the exports files, or commented out. */
+export const exportsMark = '#xcatha';
+/** An NFSv4.1 client reclaims nothing from a server whose scope has changed. */
+const serverScope = 'xcat-management-node';
+
+/**
+ * The kernel takes the scope from the host name of the process that sets the number of threads, so that process gets a host name of its own.
+ * The last line sets the number again, for where another drop-in replaces ExecStart.
+ */
+function scopeHooks(unit: string): string[] {
+  const own = unit === nfs.units()[0] ? startCommands(unit) : [];
+  if (own.length === 0) return [];
+  const renamed = `/usr/bin/unshare --uts /bin/sh -c 'hostname ${serverScope} && exec "$$@"' sh `;
+  const commands = own.map((command) => command.replace(/^[-+!:]*/, (flags) => flags + renamed));
+  const threads = '/proc/fs/nfsd/threads';
+  return [
+    ...['', ...commands].map((command) => `ExecStart=${command}`),
+    `ExecStartPost=-${renamed}/bin/dd if=${threads} of=${threads} conv=notrunc,nocreat status=none`,
+  ];
+}
 
 /** Whether the NFS server runs now; it has no process that would say so. */
 export async function nfsRuns(deadline: Deadline): Promise<boolean> {
@@ -44,75 +61,61 @@ export async function nfsRuns(deadline: Deadline): Promise<boolean> {
 }
 
 /**
- * Ends the NFS exports of the management node's data, so that nothing keeps the shared directory busy. The server itself is stopped
- * unless it ran before the management node was here and /etc/exports has other paths too. Then only the management node's exports
- * are removed, with the locks and open files of clients there.
- * @throws Failure `unit-stop`, `nfs-stays`.
+ * Exports what the files say. exportfs also fails for an unrelated path that is missing, so its exit code is ignored, and exportsProblem
+ * judges the result. @throws Failure `storage-hung`.
  */
-export async function stopNfs(
-  units: readonly string[],
-  ranBefore: boolean,
-  deadline: Deadline,
-  log: Log,
-): Promise<void> {
-  const warn = (error: unknown) => log.warning(`nfs: ${messageOf(error)}`);
-  if (ranBefore && !exportsBelongToRole()) {
-    for (const { path, client } of roleExportsNow()) await exportfs(['-u', `${client}:${path}`], deadline).catch(warn);
-    await unlock(deadline).catch(warn);
-    const left = roleExportsNow().map(({ path }) => path);
-    if (left.length > 0) throw new Failure('nfs-stays', `nfs: still exported: ${left.join(', ')}`);
-    return;
-  }
-  const runs = await nfsRuns(deadline);
-  if (runs) await exportfs(['-ua'], deadline).catch(warn);
-  for (const unit of units) await stopUnit(unit, deadline, politeMs);
-  const ended = () => !listeningPorts().has('tcp', nfsPort);
-  if (!runs || (await waitUntil(ended, deadline.within(limitMs)))) return;
-  throw new Failure('nfs-stays', `nfs: the kernel still serves tcp port ${nfsPort}; it may be blocked on the storage`);
-}
-
-async function exportfs(args: readonly string[], deadline: Deadline): Promise<void> {
-  const directory = attachedSet()?.directory ?? '/install';
-  const { code, stderr } = await programOnStorage(directory, ['exportfs', ...args], deadline, limitMs);
-  if (code !== 0)
-    throw new Failure('nfs-exports', `exportfs ${args.join(' ')}: ${errorLine(stderr) || `code ${code}`}`);
-}
-
-async function unlock(deadline: Deadline): Promise<void> {
-  for (const { directory } of attachedSets()) {
-    await onStorage(directory, { op: 'overwrite', path: unlockFile, text: `${directory}\n` }, deadline, limitMs);
-  }
+export async function reexport(deadline: Deadline): Promise<void> {
+  await programOnStorage(attachedSet()?.directory ?? '/install', ['exportfs', '-ra'], deadline, limitMs);
 }
 
 /** Whether /etc/exports names a path of the management node's data. Reads local files only. */
 export function roleIsExported(): boolean {
-  return configuredPaths().some(isOfRole);
+  return ofRole(configuredExports()).length > 0;
 }
 
-/** Whether all that /etc/exports names is the management node's data: then the NFS server serves nothing else on this node. */
+/** Whether xcatha has changed the exports files. */
+export function hasExportsMark(): boolean {
+  return exportFiles().some((file) => `\n${readLocalFile(file)}`.includes(`\n${exportsMark}`));
+}
+
+/** Whether the management node exports anything, as far as this node knows when it is passive. */
+export function roleUsesNfs(): boolean {
+  return roleIsExported() || hasExportsMark();
+}
+
+/** Whether the NFS server serves nothing but the management node's data on this node. */
 export function exportsBelongToRole(): boolean {
-  const paths = configuredPaths();
-  return paths.length > 0 && paths.every(isOfRole);
+  const all = configuredExports();
+  return roleUsesNfs() && ofRole(all).length === all.length;
 }
 
 /** What of the management node's data is exported now, and to whom. */
-function roleExportsNow(): NfsExport[] {
-  return currentExports().filter(({ path, client }) => client !== '' && isOfRole(path));
+export function roleExportsNow(): NfsExport[] {
+  return ofRole(currentExports()).filter(({ client }) => client !== '');
 }
 
 /** Which of the management node's paths in /etc/exports is not exported, if so. */
 function exportsProblem(): Failure | undefined {
   const now = new Set(roleExportsNow().map(({ path }) => path));
   // exportfs follows symbolic links: a path that is attached by one is exported under its name on the shared directory.
-  const lost = configuredPaths().filter((path) => isOfRole(path) && !namesOfPath(path).some((name) => now.has(name)));
+  const configured = new Set(ofRole(configuredExports()).map(({ path }) => path));
+  const lost = [...configured].filter((path) => !namesOfPath(path).some((name) => now.has(name)));
   return lost.length > 0 ? new Failure('nfs-exports', `nfs: no longer exported: ${lost.join(', ')}`) : undefined;
 }
 
-function configuredPaths(): string[] {
-  return [...new Set(configuredExports().map(({ path }) => path))];
+function ofRole(exports: readonly NfsExport[]): NfsExport[] {
+  const places = exports.length > 0 ? rolePlaces() : [];
+  return exports.filter(({ path }) => isBelow(path, places));
 }
 
-function isOfRole(path: string): boolean {
+/** The shared paths under both their names, and all of a file system that moves with them. */
+export function rolePlaces(): readonly string[] {
   const places = attachedPlaces();
-  return isBelow(path, places.length > 0 ? places : standardPaths('sqlite'));
+  if (places.length === 0) return standardPaths('sqlite');
+  const mounts = readMounts();
+  const moving = attachedSets().flatMap(({ directory }) => {
+    const mount = mountOf(mounts, directory);
+    return mount && isForOneNode(mount) && !ownFileSystem(mounts, directory) ? [mount.mountPoint] : [];
+  });
+  return [...places, ...moving];
 }

@@ -7,6 +7,7 @@ import { inTime } from '../../ocf/deadline';
 import { Failure, messageOf } from '../../ocf/failure';
 import { readSite, type Site, unknownSite } from '../client';
 import { adoptInterfaces } from '../dhcp/takeover';
+import { prepareNfs, startWithoutNfs, takeOverNfs } from '../nfs/start';
 import { restoreNames } from '../rolestate/rolenames';
 import { openRoleState, type RoleState, restore } from '../rolestate/rolestate';
 import { restoreRootKeys } from '../rolestate/rootkeys';
@@ -50,8 +51,8 @@ import { runsTftp, xcatdIsUp } from './xcatd';
 
 // The steps of a start of xcat-services. start.ts has the start of a single service.
 
-/** How long DHCP waits for a server of boot files whose start hangs, ms. */
-const bootFilesLimitMs = 30_000;
+/** How long a service waits for another whose start hangs: DHCP for a server of boot files, NFS for DNS, ms. */
+const otherServiceMs = 30_000;
 
 interface Startup {
   readonly options: ServiceOptions;
@@ -82,6 +83,7 @@ export async function prepareStart(options: ServiceOptions, context: ActionConte
   // A site that writes the configurations itself may have one for the other DHCP server.
   const isTried = (name: ServiceName) => options.regenerate === 'never' && unitsOf(name).length > 0;
   const names = asked.names.filter((name) => !missing.some((one) => one.name === name) || isTried(name));
+  const ofNfs = await prepareNfs(asked, options.except ?? [], roleState, context);
   const chosen = await chooseServices({ ...asked, names }, roleState, deadline);
   // The resource that runs xcatd leaves out what another resource runs, whatever the parameters say: two would fight over it.
   const others = runsXcatd ? running.all(instance).flatMap((other) => serviceNamesOf(other.services)) : [];
@@ -94,6 +96,7 @@ export async function prepareStart(options: ServiceOptions, context: ActionConte
     starter: identify(process.pid),
     ...{ services, site, databaseHost: known?.databaseHost, unmade: [], knowledge: known?.knowledge ?? [] },
     nfsRanBefore: known?.nfsRanBefore ?? (services.some(({ name }) => name === 'nfs') && (await nfsRuns(deadline))),
+    ...ofNfs,
     ...{ settled: known?.settled ?? false, tftp: false, listeners: [] },
   } satisfies Running;
   running.remember(instance, now);
@@ -110,6 +113,7 @@ export async function startServices(startup: Startup): Promise<void> {
   const restored = restoreAll(others, startup);
   const results = await Promise.allSettled([
     bootServersUp,
+    startWithoutNfs(startup.asked, startup.context),
     restored.then(() => startAll(others.filter(needsNoXcatd), startup, bootFiles)),
     // It resets the previous node's connections, whose clients then find the web server up.
     startup.roleState && bootFiles.then(() => startClientTracking(startup.asked, startup.context)),
@@ -134,7 +138,7 @@ function startBootServers(services: readonly PlainService[], startup: Startup) {
     onRetry = resolve;
   });
   const bootServersUp = startAll(services, { ...startup, retry: { ...startup.retry, onRetry } });
-  return { bootServersUp, bootFiles: inTime(Promise.race([bootServersUp, failedOnce]), bootFilesLimitMs, undefined) };
+  return { bootServersUp, bootFiles: inTime(Promise.race([bootServersUp, failedOnce]), otherServiceMs, undefined) };
 }
 
 /** Has xCAT generate the configurations that were not in the shared data; where it must not, the services start on what there is. */
@@ -209,8 +213,8 @@ async function restoreAll(services: readonly PlainService[], { options, context,
 }
 
 /**
- * Starts in parallel the services that xCAT need not configure; DHCP once `bootFiles` are served. Where one fails on its old
- * configuration, xCAT makes a new one.
+ * Starts in parallel the services that xCAT need not configure; DHCP once `bootFiles` are served, NFS after DNS. Where one fails on
+ * its old configuration, xCAT makes a new one.
  */
 async function startAll(services: readonly PlainService[], startup: Startup, bootFiles?: Promise<void>): Promise<void> {
   const { options, context, retry, failures } = startup;
@@ -220,7 +224,10 @@ async function startAll(services: readonly PlainService[], startup: Startup, boo
     const canRegenerate = catalogue[service.name].making !== undefined && options.regenerate !== 'never';
     const { site = unknownSite, missing = [] } = recallRunning(instance) ?? {};
     try {
-      const started = await startService(service, site, 'asItIs', canRegenerate ? { ...retry, retries: 1 } : retry);
+      const start = () => startService(service, site, 'asItIs', canRegenerate ? { ...retry, retries: 1 } : retry);
+      const started = await (service.name === 'nfs'
+        ? takeOverNfs(service, startup.roleState, context, start)
+        : start());
       noteStarted(instance, service.name, started);
     } catch (error) {
       if (canRegenerate && (await scheduleRegeneration(service, messageOf(error), startup))) return;
@@ -230,7 +237,14 @@ async function startAll(services: readonly PlainService[], startup: Startup, boo
     }
   };
   const { unmade = [] } = running.recall(instance) ?? {};
-  await Promise.all(services.filter(({ name }) => !unmade.includes(name)).map(startOne));
+  const ready = services.filter(({ name }) => !unmade.includes(name));
+  const named = Promise.all(ready.filter(({ name }) => name === 'named').map(startOne));
+  // NFS would refuse clients whose names it cannot resolve.
+  const startOther = async (service: PlainService) => {
+    if (service.name === 'nfs') await inTime(named, otherServiceMs, undefined);
+    await startOne(service);
+  };
+  await Promise.all([named, ...ready.filter(({ name }) => name !== 'named').map(startOther)]);
 }
 
 /**

@@ -5,6 +5,7 @@ import type { ActionContext } from '../../ocf/agent';
 import { Failure, messageOf } from '../../ocf/failure';
 import { attachedSet, sharedStorageAnswers } from '../data/attached';
 import { isSetUp } from '../data/manifest';
+import { handOverNfs, saveExportsBeforeStop } from '../nfs/stop';
 import { dropRoleLines } from '../rolestate/nodelines';
 import { saveNames } from '../rolestate/rolenames';
 import { openRoleState, type RoleState } from '../rolestate/rolestate';
@@ -26,7 +27,7 @@ import { removeFlushHook } from './flush-hook';
 import { lastRecorded } from './reports';
 import { requestsText, runningRequests } from './requests';
 import { forgetSite, type Running, recallRunning, running } from './running';
-import { type ServiceContext, serviceContext } from './runservice';
+import { runService, type ServiceContext, serviceContext } from './runservice';
 import { saveBeforeStop, saveTrigger } from './save-state';
 import { detachServiceData, saveServiceDirectories, saveServiceFiles } from './servicedata';
 import { restartedMeanwhile, stopService } from './stop';
@@ -57,6 +58,7 @@ export async function prepareStop(options: ServiceOptions, context: ActionContex
   if (state?.settled) await stopTrigger(saveTrigger, deadline);
   const roleState = storageAnswers ? await openRoleState(context.node, deadline).catch(() => undefined) : undefined;
   if (state?.settled) await saveBeforeStop(state.site, roleState, log);
+  await saveExportsBeforeStop(roleState, context);
   running.leave(instance);
   const started = state?.services ?? [];
   const ofOtherResources = running.all().flatMap((other) => other.services);
@@ -73,9 +75,17 @@ export async function prepareStop(options: ServiceOptions, context: ActionContex
 
 /** Stops the services; all of them, even if one does not stop. @throws Failure `services-stay`. */
 export async function stopServices(shutdown: Shutdown, isDatabaseSilent: () => Promise<boolean>): Promise<void> {
-  const { context, retry, state, storageAnswers, asked, xcatd, others } = shutdown;
+  const { context, retry, state, roleState, storageAnswers, asked, xcatd, others } = shutdown;
   const stopAll = async (services: readonly Chosen[], how = retry) => {
-    const results = await Promise.allSettled(services.map((one) => stopService(one, state?.nfsRanBefore ?? true, how)));
+    const stopOne = (one: Chosen) =>
+      one.name === 'nfs'
+        ? runService(
+            'stop nfs',
+            () => handOverNfs(one, state, roleState, context),
+            how.hurried ? { ...how, retries: 1 } : how,
+          )
+        : stopService(one, how);
+    const results = await Promise.allSettled(services.map(stopOne));
     return results.flatMap((result) => (result.status === 'rejected' ? [messageOf(result.reason)] : []));
   };
   const stopOthers = async () => {

@@ -31,6 +31,11 @@ export interface Running {
   readonly starter?: ProcessIdentity | undefined;
   /** The NFS server ran before the management node came here. */
   readonly nfsRanBefore: boolean;
+  /**
+   * How far the resource that is responsible for NFS has come. `serving`: this node has the current exports and clients, which are saved
+   * for the next one. `unmanaged`: it does not take them over.
+   */
+  readonly nfs?: 'starting' | 'serving' | 'unmanaged';
   /** Services that wait for xcatd to make their configuration: not yet watched. */
   readonly unmade?: readonly ServiceName[];
   /** Services with nothing to do here. What xCAT writes for them later is for the next node all the same. */
@@ -58,6 +63,11 @@ export const running = new ResourceMemory<Running>('services', 'xcat-services', 
   tftp: 'boolean',
   listeners: 'list',
 });
+
+/** Whether a resource has the current NFS exports and clients. An earlier release recorded no stage. */
+export function servesNfs({ nfs, services }: Running): boolean {
+  return nfs ? nfs === 'serving' : services.some(({ name }) => name === 'nfs');
+}
 
 const siteMemory = 'xcat-site';
 

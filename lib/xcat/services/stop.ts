@@ -6,7 +6,6 @@ import { attempt, Failure } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import { catalogue } from './catalogue';
 import type { Chosen } from './chosen';
-import { stopNfs } from './nfs';
 import { runService, type ServiceContext } from './runservice';
 import { xcatdConsoleRequests, xcatdProcesses, xcatdUnit, xcatdWaitingToEnd } from './xcatd';
 
@@ -16,15 +15,11 @@ const hurriedMs = 5000;
 /** The same for a killed service, ms: systemd only has to be told not to restart it. */
 const killedMs = 1000;
 
-/**
- * Stops a service and checks that no process of it is left. `ranBefore`: it ran on this node before the management node did.
- * @throws Failure `unit-stop`, `xcatd-stays` or `nfs-stays`.
- */
-export function stopService({ name, units }: Chosen, ranBefore: boolean, context: ServiceContext): Promise<void> {
+/** Stops a service and checks that no process of it is left. @throws Failure `unit-stop` or `xcatd-stays`. */
+export function stopService({ name, units }: Chosen, context: ServiceContext): Promise<void> {
   const { data, politeMs = usualMs } = catalogue[name];
   const worksOnSharedData = name === 'xcatd' || (data !== undefined && data.directories.length > 0);
   const work = async (deadline: Deadline) => {
-    if (name === 'nfs') return stopNfs(units, ranBefore, deadline, context.log);
     // The other units depend on the first one.
     for (const unit of [...units].reverse()) {
       // An orderly stop writes to the shared data; on dead storage that hangs, even against SIGKILL.
@@ -86,7 +81,7 @@ export async function endXcatdOnOwnData(deadline: Deadline, log: Log): Promise<v
   if (xcatdProcesses().length === 0 && unitProcesses(xcatdUnit).length === 0) return;
   log.warning("xcatd is running on this node's local data (started by an upgrade or manually): stopping it");
   const hurry = { deadline, log, retries: 1, retryDelayMs: 0, hurried: true };
-  await stopService({ name: 'xcatd', units: [xcatdUnit] }, false, hurry);
+  await stopService({ name: 'xcatd', units: [xcatdUnit] }, hurry);
 }
 
 /** xcatd outside its unit (started by hand, or by the script of releases up to 2.17, whose stop returns 0 even when it failed). */

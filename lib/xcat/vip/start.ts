@@ -10,6 +10,7 @@ import { waitUntil } from '../../ocf/deadline';
 import { Failure, messageOf } from '../../ocf/failure';
 import { attachedSet } from '../data/attached';
 import { localSet } from '../data/manifest';
+import { holdUntilExported } from '../nfs/hold';
 import { endXcatdOnOwnData } from '../services/stop';
 import { holdClients } from './hold';
 import { hostnamesOf, nameSettingsOf, type VipState, vipState } from './state';
@@ -67,7 +68,11 @@ export async function stopStrayXcatd({ deadline, log }: ActionContext): Promise<
 export async function bringUpAddress(state: VipState, options: Options, context: ActionContext): Promise<void> {
   const { instance, deadline, log } = context;
   const { address } = state;
-  const [held] = await Promise.all([heldAddresses(deadline), holdClients([state], context)]);
+  const [held] = await Promise.all([
+    heldAddresses(deadline),
+    holdClients([state], context),
+    holdUntilExported(address.ip, context),
+  ]);
   const added = await claimAddress(address, held, options.conflict_check, deadline);
   if (added && options.conflict_check) vipState.remember(instance, { ...state, askedAt: uptimeSeconds() });
   if (added) log.info(`added ${address.ip}/${address.prefix} to ${address.nic}`);

@@ -4,11 +4,13 @@ import { type AgentNode, ends, sharedDirectory, succeeds } from '../agentnode';
 import { act, agent, type Cases, monitorUntil, never } from './stage';
 import { nfsLog, nfsServer } from './standins';
 
-/** NFS, by a stand-in for exportfs and the unit: the kernel of this machine has none. */
+/** NFS, by a stand-in for exportfs and the unit. test/kernel has the real server and its clients. */
 export const nfsExports: Cases = {
   'NFS exports of the shared data': ofTheRole,
   'an NFS server that serves others too': guest,
 };
+
+const started = 'start as xcat-management-node';
 
 async function ofTheRole(t: Test, agents: AgentNode): Promise<void> {
   const { node } = agents;
@@ -21,8 +23,9 @@ async function ofTheRole(t: Test, agents: AgentNode): Promise<void> {
   await node.writeFile('/etc/exports', '/install *(rw,no_root_squash)\n/tftpboot 10.88.0.0/24(rw)\n');
   await node.run(['systemctl', 'enable', 'nfs-server']);
   succeeds(t, await act(agents, 'start', never));
-  const attached = `/install is ${sharedDirectory}/install, 1 address`;
-  t.strictSame(await log(agents), ['start', `exportfs -r (${attached})`, `exportfs -ra (${attached})`]);
+  const attached = `/install is ${sharedDirectory}/install, clients are held`;
+  t.strictSame(await log(agents), [`exportfs -r (${attached})`, started, `exportfs -ra (${attached})`]);
+  t.notMatch(await node.run(['nft', 'list', 'tables']), 'xcatha_nfs', 'clients are served');
   t.not((await node.exec(['systemctl', 'is-enabled', 'nfs-server'])).stdout.trim(), 'enabled');
   succeeds(t, await agents.monitor(agent));
   await node.run(['systemctl', 'stop', 'nfs-mountd']);
@@ -35,7 +38,8 @@ async function ofTheRole(t: Test, agents: AgentNode): Promise<void> {
 
   await node.run(['truncate', '--size=0', nfsLog]);
   succeeds(t, await act(agents, 'stop'));
-  t.strictSame(await log(agents), [`exportfs -ua (${attached})`, 'stop'], 'first the exports, then the server');
+  t.strictSame(await log(agents), ['stop', `exportfs -au (${attached})`], 'first the server, then the exports');
+  t.notMatch(await node.readFile('/etc/exports'), /^\//m, 'the node would export nothing');
   t.notOk(await isActive(agents));
   t.equal(await node.readFile('/var/lib/nfs/etab'), '');
   await nfsServer.remove(node);
@@ -44,7 +48,7 @@ async function ofTheRole(t: Test, agents: AgentNode): Promise<void> {
 async function guest(t: Test, agents: AgentNode): Promise<void> {
   const { node } = agents;
   await nfsServer.install(node);
-  await node.writeFile('/etc/exports', '/install *(rw,no_root_squash)\n/srv *(ro)\n');
+  await node.writeFile('/etc/exports', '/install *(rw,no_root_squash)\n/missing *(ro)\n');
   await node.run(['systemctl', 'enable', '--now', 'nfs-server']);
   await waitUntil(() => isActive(agents), 120_000, 'the NFS server runs');
   succeeds(t, await act(agents, 'start', never));
@@ -54,7 +58,8 @@ async function guest(t: Test, agents: AgentNode): Promise<void> {
     if (end !== 'with what start knew') await node.run(['rm', '/run/resource-agents/xcatha/services.json']);
     succeeds(t, await act(agents, 'stop'), end);
     t.ok(await isActive(agents), 'the server goes on');
-    t.match(await node.readFile('/var/lib/nfs/etab'), /^\/srv\t[^\n]*\n$/, 'with what is not of the role');
+    t.equal((await log(agents)).at(-1), started, 'after a restart');
+    t.match(await node.readFile('/var/lib/nfs/etab'), /^\/missing\t[^\n]*\n$/, 'with what is not of the role');
     t.equal((await node.exec(['systemctl', 'is-enabled', 'nfs-server'])).stdout.trim(), 'enabled', 'as at boot');
     if (end === 'with what start knew') succeeds(t, await act(agents, 'start', never));
   }

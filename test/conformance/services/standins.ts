@@ -1,4 +1,5 @@
 import type { LabNode } from '../../lab';
+import { sharedDirectory } from '../agentnode';
 
 /** A program that this machine cannot run (it is not packaged, or the kernel has no part in it), played by a small script. */
 export interface StandIn {
@@ -62,12 +63,16 @@ export const nfsServer = standIn(
       text: `#!/bin/sh
 mkdir -p /var/lib/nfs
 touch /var/lib/nfs/etab
-echo "exportfs $* (/install is $(readlink -f /install), $(ip -o address show to 10.88.0.100 | wc -l) address)" >>${nfsLog}
+clients=$(nft list tables | grep -q xcatha_nfs_ && echo held || echo served)
+echo "exportfs $* (/install is $(readlink -f /install), clients are $clients)" >>${nfsLog}
 case "$1" in
   -r|-ra) sed -n 's/^\\(\\/[^ ]*\\) \\([^(]*\\)(.*/\\1\\t\\2(rw,sync)/p' /etc/exports >/var/lib/nfs/etab ;;
-  -ua) : >/var/lib/nfs/etab ;;
+  -au) : >/var/lib/nfs/etab ;;
   -u) grep -v "^\${2#*:}	" /var/lib/nfs/etab >/run/etab; cat /run/etab >/var/lib/nfs/etab ;;
 esac
+for path in $(cut -f1 /var/lib/nfs/etab); do
+  [ -e "$path" ] || { echo "exportfs: Failed to stat $path: No such file or directory" >&2; exit 1; }
+done
 `,
     },
     {
@@ -77,11 +82,12 @@ Wants=nfs-mountd.service
 [Service]
 Type=oneshot
 RemainAfterExit=yes
-ExecStart=/bin/sh -c 'echo start >>${nfsLog}'
-ExecStart=/usr/sbin/exportfs -r
+ExecStartPre=-/usr/sbin/exportfs -r
+ExecStart=/bin/sh -c 'echo start as $$(hostname) >>${nfsLog}'
 ExecStart=/usr/bin/systemd-run --quiet --unit=kernel-nfsd /usr/bin/python3 -m http.server 2049
 ExecStop=/bin/sh -c 'echo stop >>${nfsLog}'
 ExecStop=/usr/bin/systemctl stop kernel-nfsd
+ExecStopPost=/usr/sbin/exportfs -au
 [Install]
 WantedBy=multi-user.target
 `,
@@ -91,5 +97,8 @@ WantedBy=multi-user.target
       text: '[Unit]\nBindsTo=nfs-server.service\n[Service]\nExecStart=/bin/sleep infinity\n',
     },
   ],
-  [nfsLog, '/var/lib/nfs', '/etc/exports'],
+  [
+    ...[nfsLog, '/var/lib/nfs', '/etc/exports', '/run/systemd/system/nfs-server.service.d'],
+    ...['exports', 'clients'].map((name) => `${sharedDirectory}/.xcatha/luggage/nfs-${name}.json`),
+  ],
 );

@@ -1,0 +1,87 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { type Deadline, waitUntil } from '../../ocf/deadline';
+import { isInstalled, runOk } from '../programs/run';
+import { hasUnitFile, startUnit } from '../programs/units';
+import { nfsSetting } from './settings';
+
+// After a restart, an NFSv4 server lets only the clients that it has on record reclaim their open files and locks. nfsdcld keeps the
+// records in an SQLite file, as nfsdcltrack does on older distributions. Both read it when the server starts, and neither can import one.
+
+/** A client's id in hexadecimal. With Kerberos, a colon and the hash of its principal follow. */
+export type ClientRecord = string;
+
+/** A client that never reclaims anything, so that the grace period lasts its full time. */
+export const absentClient: ClientRecord = Buffer.from('xcatha: wait for NFSv3 locks').toString('hex');
+
+const limitMs = 15_000;
+
+// In Perl, because xCAT brings its SQLite driver to every node. nfsdcld has a table for each epoch: during a grace period, the one that is
+// being recovered and the current one.
+const opening = `
+  use DBI qw(:sql_types);
+  my ($tracker, $file, $mode) = @ARGV;
+  my $db = DBI->connect("dbi:SQLite:dbname=$file", '', '', {RaiseError => 1, PrintError => 0, AutoCommit => 0});
+  my $cld = $tracker eq 'nfsdcld';
+  my @tables = !$cld ? 'clients'
+    : map { sprintf '"rec-%016x"', $_ } grep { $_ } $db->selectrow_array('SELECT recovery, current FROM grace');`;
+
+const reading = String.raw`${opening}
+  for my $table (@tables) {
+    for my $row (@{$db->selectall_arrayref("SELECT * FROM $table", {Slice => {}})}) {
+      print join(':', map { unpack 'H*', $_ } grep { length } @$row{'id', 'princhash'}), "\n";
+    }
+  }
+  $db->rollback;`;
+
+const writing = `${opening}
+  if ($mode eq 'replace') { $db->do("DELETE FROM $_") for @tables }
+  while (my $line = <STDIN>) {
+    my @values = map { pack 'H*', $_ } $line =~ /\\w+/g;
+    splice @values, 1 unless $cld;
+    my $row = !$cld ? '(id, time, has_session) VALUES (?, 0, 1)' : @values > 1 ? 'VALUES (?, ?)' : '(id) VALUES (?)';
+    my $insert = $db->prepare_cached("INSERT OR IGNORE INTO $tables[0] $row");
+    $insert->bind_param($_ + 1, $values[$_], SQL_BLOB) for 0 .. $#values;
+    $insert->execute;
+  }
+  $db->commit;`;
+
+/** The program that keeps the records on this host, if any. */
+export function clientTracker(): 'nfsdcld' | 'nfsdcltrack' | undefined {
+  if (hasUnitFile('nfsdcld.service')) return 'nfsdcld';
+  return isInstalled('nfsdcltrack') ? 'nfsdcltrack' : undefined;
+}
+
+export function clientRecordsFile(): string {
+  const tracker = clientTracker() ?? 'nfsdcld';
+  return join(nfsSetting(tracker, 'storagedir') ?? `/var/lib/nfs/${tracker}`, 'main.sqlite');
+}
+
+/** The clients that may reclaim after a restart now. @throws Failure as runOk. */
+export async function readClientRecords(deadline: Deadline): Promise<ClientRecord[]> {
+  const [tracker, file] = [clientTracker(), clientRecordsFile()];
+  if (tracker === undefined || !existsSync(file)) return [];
+  const { stdout } = await runOk('perl', ['-e', reading, tracker, file], { deadline, timeoutMs: limitMs });
+  return stdout.split('\n').filter((record) => record !== '' && record !== absentClient);
+}
+
+/** Adds records, or replaces all. The server must be stopped. @throws Failure `unit-start`, or as runOk. */
+export async function writeClientRecords(
+  records: readonly ClientRecord[],
+  mode: 'add' | 'replace',
+  deadline: Deadline,
+): Promise<void> {
+  const [tracker, file] = [clientTracker(), clientRecordsFile()];
+  const isNew = !existsSync(file);
+  if (tracker === undefined || (records.length === 0 && (isNew || mode === 'add'))) return;
+  const input = records.map((record) => `${record}\n`).join('');
+  const write = () => runOk('perl', ['-e', writing, tracker, file, mode], { deadline, timeoutMs: limitMs, input });
+  if (isNew && tracker === 'nfsdcltrack') await runOk(tracker, ['init'], { deadline, timeoutMs: limitMs });
+  if (isNew && tracker === 'nfsdcld') {
+    await startUnit(tracker, deadline);
+    // It creates its tables after systemd has reported it as started.
+    const isReady = async () => existsSync(file) && (await readClientRecords(deadline).then(Boolean, () => false));
+    await waitUntil(isReady, deadline.within(limitMs));
+  }
+  await write();
+}

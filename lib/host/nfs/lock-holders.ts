@@ -1,0 +1,115 @@
+import { chownSync, existsSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { endianness, hostname } from 'node:os';
+import { join } from 'node:path';
+import type { Deadline } from '../../ocf/deadline';
+import { attempt } from '../../ocf/failure';
+import { replaceFile } from '../files/atomicfile';
+import { namesIn, readLocalFile } from '../files/localfile';
+import { familyOf } from '../network/ipaddress';
+import { run, runOk } from '../programs/run';
+import { nfsSetting } from './settings';
+
+// NFSv3 clients reclaim their locks only when they are told that the server has restarted. statd lists the hosts to tell in its directory
+// `sm`, a file for each. A line ends with the peer's address and with this host's name at the time, which sm-notify announces.
+
+const notifyUnit = 'xcatha-nfs-notify';
+const lockdGraceFile = '/proc/fs/lockd/nlm_end_grace';
+
+function statdDirectory(): string {
+  const usual = existsSync('/var/lib/nfs/statd/sm') ? '/var/lib/nfs/statd' : '/var/lib/nfs';
+  return nfsSetting('statd', 'state-directory-path') ?? usual;
+}
+
+export function lockHoldersDirectory(): string {
+  return join(statdDirectory(), 'sm');
+}
+
+/** Where the lists for notifyLockHolders are: below statd's directory, whose SELinux label they need. */
+function listsDirectory(): string {
+  return join(statdDirectory(), 'xcatha');
+}
+
+function filesIn(directory: string): string[] {
+  return namesIn(directory).flatMap((name) => (name.startsWith('.') ? [] : join(directory, name)));
+}
+
+/** statd also lists the servers that this host mounts from. Those would drop this host's locks if they were notified. */
+function holdersIn(file: string): string[] {
+  const servers = [...(readLocalFile('/proc/self/mountinfo') ?? '').matchAll(/ - nfs .*,addr=([^,\s]+)/g)];
+  const peers = [...(readLocalFile(file) ?? '').matchAll(/ (\S+) \S+$/gm)].map(([, peer = '']) => peer);
+  return peers.filter((peer) => !servers.some(([, server]) => server === peer));
+}
+
+/** The clients that may hold NFSv3 locks. Throws system errors. */
+export function lockHolders(): string[] {
+  return filesIn(lockHoldersDirectory()).flatMap(holdersIn);
+}
+
+/** Empties the list after the server and lockd have stopped. Throws system errors. */
+export function forgetLockHolders(): void {
+  for (const file of filesIn(lockHoldersDirectory())) rmSync(file, { force: true });
+}
+
+/**
+ * For a boot, before sm-notify runs: has it announce the restart under this host's own name. Under the management node's name, clients
+ * would reclaim from a server that has not restarted, be refused, and forget their locks. Throws system errors.
+ */
+export async function announceUnderOwnName(): Promise<void> {
+  for (const file of ['sm', 'sm.bak'].flatMap((name) => filesIn(join(statdDirectory(), name)))) {
+    const text = readLocalFile(file) ?? '';
+    const renamed = text.replace(/ \S+$/gm, ` ${hostname()}`);
+    if (renamed !== text) await replaceFile(file, renamed);
+  }
+}
+
+/** Whether clients can still reclaim locks. */
+export function isInGracePeriod(): boolean {
+  return [lockdGraceFile, '/proc/fs/nfsd/v4_end_grace'].some((file) => attempt(() => readLocalFile(file)) === 'N\n');
+}
+
+/** Lets clients take new locks without waiting for NFSv3 clients to reclaim theirs. Never throws. */
+export function endLockdGracePeriod(): void {
+  attempt(() => writeFileSync(lockdGraceFile, 'Y', { flag: 'r+' }));
+}
+
+/** Ends what notifyLockHolders has started, and removes its lists. Throws system errors. */
+export async function cancelNotifications(deadline: Deadline): Promise<void> {
+  if (!existsSync(listsDirectory())) return;
+  await run('systemctl', ['stop', `${notifyUnit}-*`], { deadline, timeoutMs: 5000 });
+  rmSync(listsDirectory(), { recursive: true, force: true });
+}
+
+/**
+ * Starts telling clients that `server`, an address or a name of this host, has restarted. Clients that do not answer are tried for a
+ * minute. Call cancelNotifications first. @throws Failure as runOk; system errors.
+ */
+export async function notifyLockHolders(holders: readonly string[], server: string, deadline: Deadline): Promise<void> {
+  const family = familyOf(server);
+  const reachable = holders.filter((holder) => family === undefined || (familyOf(holder) ?? family) === family);
+  if (reachable.length === 0) return;
+  const directory = join(listsDirectory(), server);
+  writeList(directory, reachable, server);
+  const unit = [`--unit=${notifyUnit}-${server}`, '--collect', '--service-type=forking'];
+  const start = (...source: string[]) =>
+    runOk('systemd-run', [...unit, 'sm-notify', '-f', '-m', '1', '-P', directory, ...source], {
+      deadline,
+      timeoutMs: 10_000,
+    });
+  // sm-notify refuses to send from an address that has no name. Clients then recognize the server by the text in the list.
+  await (family === undefined ? start() : start('-v', server).catch(() => start()));
+}
+
+/** A directory as statd has it. sm-notify runs as the owner of `sm`. */
+function writeList(directory: string, holders: readonly string[], server: string): void {
+  const { uid, gid } = statSync(lockHoldersDirectory());
+  const folders = [directory, join(directory, 'sm'), join(directory, 'sm.bak')];
+  for (const path of folders) mkdirSync(path, { recursive: true, mode: 0o755 });
+  const callback = `0100007f 000186b5 00000003 00000010 ${'0'.repeat(32)}`;
+  const files = holders.map((holder) => [join(directory, 'sm', holder), `${callback} ${holder} ${server}\n`] as const);
+  for (const [path, text] of files) writeFileSync(path, text);
+  // A client ignores a notification with the same number as the last one, whichever node sent that.
+  const state = Buffer.alloc(4);
+  state[`writeInt32${endianness()}`]((2 * Math.floor(Date.now() / 1000) + 1) % 2 ** 30);
+  writeFileSync(join(directory, 'state'), state);
+  for (const path of [...folders, ...files.map(([path]) => path)]) chownSync(path, uid, gid);
+}

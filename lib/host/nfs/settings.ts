@@ -1,0 +1,18 @@
+import { join } from 'node:path';
+import { namesIn } from '../files/localfile';
+import { readTextFile, textLines } from '../files/text-file';
+
+/** A value of nfs.conf(5); undefined where it is not set. Throws system errors. */
+export function nfsSetting(section: string, key: string): string | undefined {
+  const directory = '/etc/nfs.conf.d';
+  const more = namesIn(directory).filter((name) => name.endsWith('.conf'));
+  const files = ['/etc/nfs.conf', ...more.sort().map((name) => join(directory, name))];
+  let current: string | undefined;
+  let found: string | undefined;
+  for (const line of files.flatMap((file) => textLines(readTextFile(file) ?? ''))) {
+    current = /^\s*\[\s*([\w-]+)\s*\]/.exec(line)?.[1]?.toLowerCase() ?? current;
+    const [, name, value] = /^\s*([\w-]+)\s*=\s*["']?([^\s"'#;]+)/.exec(line) ?? [];
+    if (current === section && name?.toLowerCase() === key) found = value;
+  }
+  return found;
+}
