@@ -36,6 +36,7 @@ import { delegationFacts } from './facts/delegations';
 import { extraVipFacts } from './facts/extra-vips';
 import * as host from './facts/host';
 import { namedVariantsInUse } from './facts/named-variants';
+import { nfsFacts } from './facts/nfs';
 import { outsidePlaces } from './facts/outside';
 import { engineHere, inventoryHere } from './facts/own-xcat';
 import { addressingHere, clusterAddresses } from './facts/references';
@@ -256,6 +257,7 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
     comparison: ofSetup(async () => comparisonFacts(seen(await cluster()), seen(await scope()), deadline)),
     ssh: ofSetup(() => sshState(deadline)),
     dumps: fact(host.dumpFiles),
+    nfs: fact(async () => nfsFacts((await settings())?.attachments ?? [])),
     exportsWithoutFsid: fact(async () => host.exportsWithoutFsid((await settings())?.attachments ?? [])),
     pacemakerRelease: fact(() => installedRelease(deadline)),
     clusterUnits: fact(() => host.clusterUnits(deadline)),

@@ -5,6 +5,7 @@ import { known, NotApplicable } from '../fact';
 import { type Finding, listText, ok, problem, together, warning } from '../finding';
 import { type Check, check, isActive, theSettings, theStorage } from '../site';
 import { dhcpFinding } from './dhcp';
+import { nfsCheck } from './nfs';
 import { siteUnitsCheck } from './site-units';
 
 /** The services of the management node: the cluster's alone to start and stop. */
@@ -78,6 +79,7 @@ export const serviceChecks: readonly Check[] = [
     const { type } = theStorage(look);
     return exportsFinding(without, type) ?? ok(`${type} has an id that is the same on both nodes`);
   }),
+  nfsCheck,
 ];
 
 /** `units`: the other units of BIND that are in use. */

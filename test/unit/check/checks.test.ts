@@ -17,6 +17,7 @@ const skippedOnActive = [
   'database-durable',
   'database-version',
   'site-units',
+  'exports-failover',
 ];
 
 const skippedOnPassive = [
@@ -35,6 +36,7 @@ const skippedOnPassive = [
   ...['database-version', 'xcatd-answers', 'tables-address', 'boot-files', 'site-domain', 'policy-trust'],
   ...['services-flush', 'site-units'],
   'dhcp-addresses',
+  'exports-failover',
 ];
 
 function idsOf(results: ReturnType<typeof checked>, ...wanted: Severity[]): string[] {

@@ -228,6 +228,7 @@ export async function goodLook(changes: Partial<Look> = {}, edits: Edits = {}): 
     comparison: comparison(),
     ssh: { known: { state: 'serving', addresses: ['10.88.0.100'] } },
     dumps: { known: ['/etc/cron.d/xcat'] },
+    nfs: { known: undefined },
     exportsWithoutFsid: { known: [] },
     flushing: { known: { commands: true, otherWrites: true } },
     namedVariants: { known: [] },

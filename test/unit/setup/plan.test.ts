@@ -11,7 +11,6 @@ test("the data is copied first, the copy is changed, and then this node's own se
     plan.map((step) => step.id),
     [
       ...[
-        'drbd',
         'vip-free',
         'vip',
         'data',
@@ -24,7 +23,7 @@ test("the data is copied first, the copy is changed, and then this node's own se
         'policy',
         'deactivate',
       ],
-      ...['services', 'ssh', 'join', 'drbd-release', 'register'],
+      ...['services', 'ssh', 'join', 'register'],
     ],
   );
 });
@@ -41,7 +40,6 @@ test('a removal goes backwards; the data set is left last', async (t) => {
       'own-services',
       'own-units',
       'remove-ssh',
-      'remove-drbd',
       'leave',
     ],
   );

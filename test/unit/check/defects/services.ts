@@ -119,4 +119,28 @@ export const servicesDefects: readonly Defect[] = [
       storage: 'known' in storage ? { known: { ...storage.known, type: 'gfs2' } } : storage,
     }),
   },
+  withNfs(/^without nft/, { missing: ['nft'] }),
+  withNfs(/^without nfsdcld/, { missing: ['nfsdcld'] }),
+  withNfs(/^this host also exports \/home:/, { own: ['/home'] }),
+  withNfs(/^with attach=symlink/, {}, 'symlink'),
+  {
+    ...withNfs(/^the shared directory is itself on NFS/, {}, 'bind', 'nfs4'),
+    also: ['storage-type', 'group-timeouts'],
+  },
+  { ...withNfs(/^this passive node's exports name \/install,/, {}), on: 'passive' },
 ];
+
+/** A pair that exports /install. */
+function withNfs(evidence: RegExp, facts: object, attach: 'bind' | 'symlink' = 'bind', type = 'ext4'): Defect {
+  return {
+    id: 'exports-failover',
+    state: 'warning',
+    evidence,
+    look: ({ settings, storage }) => ({
+      nfs: { known: { shared: ['/install'], own: [], missing: [], ...facts } },
+      roleServices: { known: { running: [{ name: 'nfs', unit: 'nfs-server' }], missing: [] } },
+      settings: settings && { ...settings, attach },
+      storage: { known: { ...known(storage), type } },
+    }),
+  };
+}
