@@ -1,18 +1,20 @@
 import type { Command } from 'commander';
+import { drbdFileSystem, drbdProblems } from '../cluster/configuration/drbd';
 import { extraVipProblems, readExtraVip } from '../cluster/configuration/extra-vips';
-import { buildModel } from '../cluster/configuration/model';
+import { buildModel, type Surroundings } from '../cluster/configuration/model';
 import { type Format, render } from '../cluster/configuration/render';
 import { type GroupOptions, optionProblems } from '../cluster/configuration/resources';
 import { mergeUnits, readUnit } from '../cluster/configuration/site-units';
 import { fileSystemOf, fileSystemProblems, readStorage, type Storage } from '../cluster/configuration/storage';
-import { resolveStorage } from '../cluster/state/storage';
+import { readDrbdRecord } from '../cluster/state/drbd-record';
+import { hasOldRoles, resolveStorage } from '../cluster/state/storage';
 import { queryCib } from '../host/cluster/access';
 import { trimSlash } from '../host/files/paths';
 import { Failure, messageOf } from '../ocf/failure';
 import { printable } from '../ocf/parameters';
 import { ReturnCode } from '../ocf/returncodes';
 import { extrasProblems } from '../setup/extra-options';
-import { fenceProblems, flagsOf, type OptionTexts, optionTable, valuesOf } from '../setup/options';
+import { fenceProblems, flagsOf, type Options, type OptionTexts, optionTable, valuesOf } from '../setup/options';
 import { addOptions } from './command';
 import { fencingToGenerate } from './generate-fencing';
 import { print } from './terminal';
@@ -56,7 +58,12 @@ export async function generate(texts: OptionTexts): Promise<string> {
     const given = wrong.text ? ` ${printable(wrong.text)}` : '';
     throw badOption(`${flagsOf(wrong.option)}${given}: ${wrong.problem}`);
   }
-  const [problem] = [...fileSystemProblems(options), ...extraVipProblems(options), ...extrasProblems(options)];
+  const [problem] = [
+    ...drbdProblems(options),
+    ...fileSystemProblems(options),
+    ...extraVipProblems(options),
+    ...extrasProblems(options),
+  ];
   if (problem) throw badOption(problem);
   const storage = options.after === undefined ? undefined : await storageOf(options.after);
   for (const name of ['notOn', 'prefer', 'ping'] as const) {
@@ -81,6 +88,8 @@ export async function generate(texts: OptionTexts): Promise<string> {
     siteUnits,
     storage,
     filesystem,
+    drbd: undefined,
+    ...(options.drbd !== undefined && (await onDrbd(options))),
     noFencing: options.fencing === false,
     fences,
     existing,
@@ -93,6 +102,16 @@ async function storageOf(text: string): Promise<Storage> {
   const said = readStorage(text);
   const cib = await queryCib().catch(() => undefined);
   return cib ? resolveStorage(text, cib) : said;
+}
+
+/** Where a cluster answers, it knows the names of the roles, and what a set-up with --drbd has chosen. */
+async function onDrbd(options: Options): Promise<Pick<Surroundings, 'filesystem' | 'drbd'>> {
+  const cib = await queryCib().catch(() => undefined);
+  const record = cib && readDrbdRecord(cib);
+  return {
+    filesystem: drbdFileSystem(record?.minor ?? 0, { ...record, ...options }),
+    drbd: { oldRoles: cib !== undefined && hasOldRoles(cib) },
+  };
 }
 
 function badOption(text: string): Failure {

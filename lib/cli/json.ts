@@ -3,7 +3,7 @@ import { messageOf } from '../ocf/failure';
 import { Interrupted, SetupFailure } from '../setup/refusal';
 import { hasWork } from '../setup/runner';
 import type { Prepared } from '../setup/setup';
-import { detailOf } from '../setup/step';
+import { detailOf, type SetupContext } from '../setup/step';
 import { notJoined, outdatedNodes } from '../setup/steps/register';
 import type { Reporter, StepResult } from '../site/reporter';
 import { withStepAliases } from './aliases';
@@ -105,26 +105,36 @@ export function planAsJson({ context, checked, warnings }: Prepared): string {
   });
 }
 
-/** The same where xCAT is to be installed first: the rest is not known before. */
-export function installAsJson(install: PlanLine): string {
-  const warnings = ['the remaining steps are planned after xCAT is installed'];
-  return text({ node: null, mode: null, changes: true, warnings, steps: [planned(install)], takes: null });
+/** The same where one step comes first, such as the installation of xCAT. `rest` says what becomes of the others. */
+export function firstStepAsJson(line: PlanLine, rest: string, node: string | null = null): string {
+  const changes = line.finding.state === 'todo';
+  return text({ node, mode: null, changes, warnings: [rest], steps: [planned(line)], takes: null });
 }
 
 /** What came of a run of the set-up; `error` is what ended it early. */
 export function runAsJson({ context, warnings }: Prepared, reporter: JsonReporter, error?: unknown): string {
+  const waitingFor = error === undefined ? [...notJoined(context), ...outdatedNodes(context)] : [];
+  return outcomeAsJson({ ...context, warnings, waitingFor }, reporter, error);
+}
+
+/** The same with no more than this of the run. */
+export function outcomeAsJson(
+  run: Pick<SetupContext, 'node' | 'mode' | 'warnings' | 'inventory'> & { readonly waitingFor: readonly string[] },
+  reporter: JsonReporter,
+  error?: unknown,
+): string {
   return text({
-    node: context.node,
-    mode: context.mode,
+    node: run.node,
+    mode: run.mode,
     changed: reporter.changed,
     error: error === undefined ? null : messageOf(error),
     notTakenBack: leftoversOf(error),
-    waitingFor: error === undefined ? [...notJoined(context), ...outdatedNodes(context)] : [],
-    warnings,
+    waitingFor: run.waitingFor,
+    warnings: run.warnings,
     steps: withStepAliases(reporter.steps),
     remarks: reporter.remarks,
     takenBack: reporter.takenBack,
-    takes: context.inventory ?? null,
+    takes: run.inventory ?? null,
   });
 }
 

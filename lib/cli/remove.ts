@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import type { Options } from '../setup/options';
-import { removalPlan } from '../setup/plan';
+import { removalSteps } from '../setup/plan';
 import { prepareRemoval } from '../setup/removal';
 import { checkPlan, performRemoval } from '../setup/runner';
 import { closeFinishedRun, rollBack, unfinishedSteps } from '../setup/setup';
@@ -59,7 +59,7 @@ async function planned(json: boolean | undefined): Promise<string> {
   if (unfinished) return json ? removalPlanAsJson(null, [], unfinished) : unfinishedText(unfinished);
   const context = await prepareRemoval(warningLog);
   if (!context) return json ? removalPlanAsJson(null, []) : nothingToDo;
-  const lines = linesOf(await checkPlan(removalPlan, context), context);
+  const lines = linesOf(await checkPlan(removalSteps(), context), context);
   return json ? removalPlanAsJson(context.node, lines) : describePlan(lines);
 }
 
@@ -76,7 +76,7 @@ async function removeForPeople(yes: boolean | undefined, stop: AbortSignal): Pro
     else print(nothingToDo);
     return;
   }
-  const checked = await checkPlan(removalPlan, context);
+  const checked = await checkPlan(removalSteps(), context);
   if (!yes) await consent(describePlan(linesOf(checked, context)), 'Run the steps marked [to do]?', stop);
   reporter.line(`removing the set-up from ${context.node}`);
   await performRemoval(checked, context, reporter, stop);
@@ -90,9 +90,9 @@ async function removeForMachines(stop: AbortSignal): Promise<void> {
     const context = await prepareRemoval(warningLog);
     if (!context) return;
     node = context.node;
-    await performRemoval(await checkPlan(removalPlan, context), context, reporter, stop);
+    await performRemoval(await checkPlan(removalSteps(), context), context, reporter, stop);
   };
-  const ids = removalPlan.map(({ id }) => id);
+  const ids = removalSteps().map(({ id }) => id);
   await tellAtEnd(ids, work, (reporter, error) => removalAsJson(node, reporter, error));
 }
 

@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import { groupId } from '../cluster/configuration/model';
 import { type Remedy, remedyText } from '../cluster/remedy';
 import { type OptionTexts, readOptions, type SetupOptions } from '../setup/options';
+import type { Preliminary } from '../setup/preliminary';
 import { Refusal, XcatMissing } from '../setup/refusal';
 import { hasWork, performPlan } from '../setup/runner';
 import { installMissingXcat, installTitle, installWords, type Prepared, prepare, takesEmptyXcat } from '../setup/setup';
@@ -13,7 +14,7 @@ import { addCheckCommand } from './check';
 import { addOptions, complaint, newProgram, runProgram } from './command';
 import { addConfigFile } from './configfile';
 import { addGenerateCommand } from './generate';
-import { installAsJson, planAsJson, runAsJson, tellAtEnd } from './json';
+import { firstStepAsJson, outcomeAsJson, planAsJson, runAsJson, tellAtEnd } from './json';
 import { addRemoveCommands } from './remove';
 import { changeNode, consent, describePlan, guarded, linesOf, newReporter, warningLog } from './session';
 import { addStatusCommand } from './status';
@@ -27,6 +28,8 @@ Examples:
     xcatha-setup -p /shared -i eth0 -v 10.0.0.100 -n xcatmn \\
       --fence mn1=fence_ipmilan:lanplus=1,ip=10.0.1.11,username=root,password=@/root/ipmi.password \\
       --fence mn2=fence_ipmilan:lanplus=1,ip=10.0.1.12,username=root,password=@/root/ipmi.password
+  Replicate a blank disk of each node with DRBD, and mount it on the shared directory:
+    xcatha-setup -p /shared -i eth0 -v 10.0.0.100 -n xcatmn --drbd /dev/sdb --fence ... --fence ...
   Show the plan without changing anything:
     xcatha-setup -p /shared -i eth0 -v 10.0.0.100 -n xcatmn --dry-run
   If the cluster resource fs-shared mounts the shared directory:
@@ -83,26 +86,56 @@ async function setUp(texts: OptionTexts): Promise<void> {
   await changeNode(async (stop) => {
     // xCAT's tables take many seconds on a busy host.
     if (process.stderr.isTTY) process.stderr.write('checking this node, xCAT and the cluster ...\n');
-    const prepared = await prepareOrInstall(options, stop);
-    if (!prepared) return;
-    const { checked, context } = prepared;
-    for (const warning of prepared.warnings) process.stderr.write(`xcatha-setup: warning: ${warning}\n`);
-    if (options.dryRun) {
-      print(options.json ? planAsJson(prepared) : describePlan(linesOf(checked, context)));
-    } else if (options.json) {
-      const ids = checked.map(({ step }) => step.id);
-      const work = (reporter: Reporter) => performPlan(checked, context, reporter, stop);
-      await tellAtEnd(ids, work, (reporter, error) => runAsJson(prepared, reporter, error));
-    } else if (hasWork(checked)) {
-      // The difference to the cluster's configuration is a part of the plan.
-      if (!options.yes) await consent(describePlan(linesOf(checked, context)), questionOf(prepared), stop);
-      await performForPeople(prepared, stop);
-    } else {
-      // An earlier run may have been ended before it could note that all was done.
-      await context.journal.complete();
-      print(`nothing to do: ${context.node} is set up\n${nextSteps(prepared)}`);
-    }
+    const found = await prepareOrInstall(options, stop);
+    if (!found) return;
+    if ('perform' in found) await beginWith(found, options, stop);
+    else await carryOut(found, options, stop);
   });
+}
+
+async function carryOut(prepared: Prepared, options: SetupOptions, stop: AbortSignal): Promise<void> {
+  const { checked, context } = prepared;
+  for (const warning of prepared.warnings) process.stderr.write(`xcatha-setup: warning: ${warning}\n`);
+  if (options.dryRun) {
+    print(options.json ? planAsJson(prepared) : describePlan(linesOf(checked, context)));
+  } else if (options.json) {
+    const ids = checked.map(({ step }) => step.id);
+    const work = (reporter: Reporter) => performPlan(checked, context, reporter, stop);
+    await tellAtEnd(ids, work, (reporter, error) => runAsJson(prepared, reporter, error));
+  } else if (hasWork(checked)) {
+    // The difference to the cluster's configuration is a part of the plan.
+    if (!options.yes) await consent(describePlan(linesOf(checked, context)), questionOf(prepared), stop);
+    await performForPeople(prepared, stop);
+  } else {
+    // An earlier run may have been ended before it could note that all was done.
+    await context.journal.complete();
+    print(`nothing to do: ${context.node} is set up\n${nextSteps(prepared)}`);
+  }
+}
+
+/** Makes the shared directory visible, then plans and runs the other steps. */
+async function beginWith(first: Preliminary, options: SetupOptions, stop: AbortSignal): Promise<void> {
+  const { dryRun, yes, json } = options;
+  const { node, conclusion } = first;
+  const rest = conclusion ?? `the remaining steps are planned after ${options.directory} is mounted`;
+  const plan = `${describePlan([first])}${rest}\n`;
+  if (dryRun) return print(json ? firstStepAsJson(first, rest, node) : plan);
+  if (json && conclusion !== undefined) {
+    const run = { node, mode: 'join', warnings: [conclusion], waitingFor: [], inventory: undefined } as const;
+    const work = (reporter: Reporter) => first.perform(reporter, stop);
+    return tellAtEnd([first.id], work, (reporter, error) => outcomeAsJson(run, reporter, error));
+  }
+  if (!yes && !json && first.finding.state === 'todo') await consent(plan, 'Run this step?', stop);
+  const reporter = newReporter('xcatha-setup', json ? process.stderr : process.stdout);
+  await first.perform(reporter, stop);
+  if (conclusion !== undefined) return print(`${conclusion}\n`);
+  try {
+    const prepared = await prepare(options, warningLog);
+    if ('perform' in prepared) throw new Refusal([`${options.directory} is still not mounted: see findmnt`]);
+    await carryOut(prepared, options, stop);
+  } catch (error) {
+    throw error instanceof Refusal ? await first.abandon(error, reporter) : error;
+  }
 }
 
 function questionOf({ context }: Prepared): string {
@@ -112,7 +145,7 @@ function questionOf({ context }: Prepared): string {
 }
 
 /** Where xCAT alone is missing and may be installed, that comes first; undefined where it would, and all else hangs on it. */
-async function prepareOrInstall(options: SetupOptions, stop: AbortSignal): Promise<Prepared | undefined> {
+async function prepareOrInstall(options: SetupOptions, stop: AbortSignal): Promise<Prepared | Preliminary | undefined> {
   const { dryRun, yes, json } = options;
   try {
     return await prepare(options, warningLog);
@@ -122,12 +155,12 @@ async function prepareOrInstall(options: SetupOptions, stop: AbortSignal): Promi
   const words = installWords(options.xcatInstall);
   const line = { id: 'xcat-install', title: installTitle, finding: Finding.todo(words.join(' ')) };
   const plan = describePlan([line]);
-  const rest = 'the remaining steps are planned after xCAT is installed\n';
+  const rest = 'the remaining steps are planned after xCAT is installed';
   if (dryRun) {
-    print(json ? installAsJson(line) : `${plan}${rest}`);
+    print(json ? firstStepAsJson(line, rest) : `${plan}${rest}\n`);
     return undefined;
   }
-  if (!yes && !json) await consent(`${plan}${rest}`, 'Install it?', stop);
+  if (!yes && !json) await consent(`${plan}${rest}\n`, 'Install it?', stop);
   await installMissingXcat(words, newReporter('xcatha-setup', json ? process.stderr : process.stdout), stop);
   return prepare(options, warningLog);
 }
@@ -149,7 +182,7 @@ function partOf({ node, mode, records }: Prepared['context']): string {
 function nextSteps({ context }: Prepared): string {
   const waiting = notJoined(context);
   if (waiting.length > 0) {
-    const first = context.filesystem && handOver(context.filesystem, context.directory);
+    const first = context.drbd ? undefined : context.filesystem && handOver(context.filesystem, context.directory);
     const command = 'run xcatha-setup there with the same options';
     // A host with a data set elsewhere waits as well, and neither sees the other.
     const elsewhere = 'if you already did, it used a different directory: run xcatha-setup remove there first';

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { waitsForFencing } from '../cluster/change/early-fencing';
 import { fencesOf } from '../cluster/configuration/fencing';
 import { checkTemplates } from '../cluster/configuration/render';
 import { network } from '../cluster/configuration/resources';
@@ -16,7 +17,7 @@ import { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 import { known, required, seen } from '../site/fact';
-import { requiredCluster } from '../site/facts/cluster';
+import { type Cluster, requiredCluster } from '../site/facts/cluster';
 import { filesWithAddress } from '../site/facts/host';
 import { clusterAddresses } from '../site/facts/references';
 import { type Finding, findingText, isProblem } from '../site/finding';
@@ -58,12 +59,14 @@ import type { OwnAddress } from '../xcat/data/manifest';
 import { notInstalled } from '../xcat/installation';
 import { virtualAddressesHere } from '../xcat/vip/state';
 import { databasePassword } from './database-password';
+import { type DrbdSetup, isMounted, nodesOf, settleDrbd, storageAfterFormat } from './drbd';
 import { placeExtraVips } from './extra-vips';
 import { settleExtras } from './extras';
 import { reviewFencing } from './fencing';
 import { Hold } from './hold';
 import type { SetupOptions } from './options';
 import { misplaced } from './options';
+import { drbdFirst, fencingFirst, type Preliminary } from './preliminary';
 import { Refusal, XcatMissing } from './refusal';
 import type { SetupContext } from './step';
 
@@ -79,10 +82,15 @@ function refuseProblems(...findings: readonly (Finding | undefined)[]): Finding[
 }
 
 /**
- * Applies the rules to the node, the cluster and the shared directory, changing nothing, and completes the options.
+ * Applies the rules to the node, the cluster and the shared directory, changing nothing, and completes the options. Where a step has to
+ * make the shared directory visible first, returns that.
  * @throws XcatMissing where that is the only problem; Refusal with every problem found. What depends on a refused part is not examined.
  */
-export async function lookAround(options: SetupOptions, earlier: Journal | undefined, log: Log): Promise<SetupContext> {
+export async function lookAround(
+  options: SetupOptions,
+  earlier: Journal | undefined,
+  log: Log,
+): Promise<SetupContext | Preliminary> {
   const { directory, database, ip } = options;
   const deadline = Deadline.in(lookMs);
   const site = setupQuestions(deadline, options);
@@ -99,14 +107,21 @@ export async function lookAround(options: SetupOptions, earlier: Journal | undef
   };
   const examined = await tried(() => examineCluster(site, options, deadline));
   const placed = await tried(() => placeVip(site, options));
-  await tried(() => checkTemplates(options.templates));
-  const storage = await tried(() => usableStorage(site, directory));
+  await tried(() => checkTemplates(options.templates, options.drbd !== undefined));
+  const unfinished = earlier?.unfinished ? earlier : undefined;
+  const drbd = examined && (await tried(() => settleDrbd(options, examined.cluster, unfinished, deadline)));
+  const needsFencing = examined !== undefined && (await isStorageHeldBack(site, options, examined.cluster));
+  const needsDrbd =
+    options.drbd !== undefined && !(drbd && (drbd.needsFormat || isMounted(drbd.filesystem, directory)));
+  const storage = needsFencing || needsDrbd ? undefined : await tried(() => usableStorage(site, directory, drbd));
   const missing = await site.missingOfXcat();
   const installable = notInstalled() !== undefined;
   if (problems.length === 0 && installable) throw new XcatMissing(missing);
   // What this run installs itself is not a problem.
   if (!installable || options.xcatInstall === undefined) add(...missing);
-  if (!examined || !placed || !storage || problems.length > 0) throw new Refusal(problems);
+  if (!examined || !placed || problems.length > 0) throw new Refusal(problems);
+  if (!storage)
+    return drbd ? drbdFirst(options, examined.cluster, drbd, earlier, log) : fencingFirst(options, examined.cluster);
 
   const { cluster, parameters } = examined;
   const { node, clusterNodes } = cluster;
@@ -125,11 +140,12 @@ export async function lookAround(options: SetupOptions, earlier: Journal | undef
     ? await tried(() => databasePassword(database, options.databasePasswordFile, process.env))
     : undefined;
   const living = records.map((record) => withoutLost(record, clusterNodes));
-  const settled = await tried(() => settle(options, living, hosts));
+  const settled = await tried(() => settle(drbd ? withDrbd(options, drbd, clusterNodes) : options, living, hosts));
   const versions = problems.length > 0 ? undefined : await tried(async () => known(await site.versions()));
   if (!settled || !versions) throw new Refusal(problems);
 
-  const isBegun = earlier?.unfinished ?? false;
+  // The step "drbd" comes before a node is admitted to the data set.
+  const isBegun = unfinished?.entries.some(({ step }) => step !== 'drbd') ?? false;
   const interrupted = isBegun ? earlier : undefined;
   // Only the first node, and later the active one, has the tables and the data that they name.
   const takesData = manifest ? activeOn === node : !interrupted?.isDone('data');
@@ -156,7 +172,10 @@ export async function lookAround(options: SetupOptions, earlier: Journal | undef
     add(notMountedProblem(directory, settled.after));
   add(namedVariantFinding(seen(await site.namedVariants()) ?? []));
   add(symlinkFinding(directory, storage, registeredAttach ?? settled.attach));
-  if (settled.filesystem && !registered) add(...mountProblems(settled.filesystem, directory, await site.mounts()));
+  if (drbd?.part === 'second' && !manifest)
+    add(`${directory} holds no data set: run xcatha-setup remove on ${drbd.record.first}, then begin again`);
+  if (settled.filesystem && !registered && !drbd)
+    add(...mountProblems(settled.filesystem, directory, await site.mounts()));
   if (manifest) add(databaseProblem(options, manifest));
   if (manifest && localSet === undefined && !isBegun) {
     const attached = known(await site.paths()).flatMap(({ path, state }) => (state === 'attached' ? [path] : []));
@@ -189,8 +208,8 @@ export async function lookAround(options: SetupOptions, earlier: Journal | undef
   const mode = manifest ? 'join' : 'create';
   // The journal of a removal that was killed at its very end no longer describes this node.
   const former = localSet === undefined ? undefined : earlier;
-  const journal =
-    earlier && isBegun ? earlier : Journal.begin({ options, mode, node, set: manifest?.set ?? randomUUID() }, former);
+  const set = manifest?.set ?? drbd?.record.set ?? randomUUID();
+  const journal = unfinished ?? Journal.begin({ options, mode, node, set }, former);
   const { address } = placed;
   const ownAddresses = ownAddressesOf(placed.held, [address, ...extraVips]);
   const compared = {
@@ -218,6 +237,7 @@ export async function lookAround(options: SetupOptions, earlier: Journal | undef
     ...compared,
     ...extras,
     options,
+    drbd,
     database,
     clusterNodes,
     clusterAddresses: clusterAddresses(cluster.cib),
@@ -300,9 +320,27 @@ function ownAddressesOf(held: readonly HeldAddress[], virtual: readonly { readon
   return own.filter((address) => firstBeside(address) === address).map(({ nic, ip, prefix }) => ({ nic, ip, prefix }));
 }
 
+/** The options that --drbd stands for: the file system on it, on its two nodes. */
+function withDrbd(
+  options: SetupOptions,
+  { filesystem, record }: DrbdSetup,
+  clusterNodes: readonly string[],
+): SetupOptions {
+  const { device, type: fstype, options: mountOptions } = filesystem;
+  const nodes = clusterNodes.length > 2 && { nodes: nodesOf(record) };
+  return { ...options, ...nodes, device, fstype, ...(mountOptions && { mountOptions }) };
+}
+
+/** Whether the resource of --after cannot mount the directory, because the cluster has no fencing yet. */
+async function isStorageHeldBack(site: Site, { after }: SetupOptions, { cib }: Cluster): Promise<boolean> {
+  if (after === undefined || !waitsForFencing(cib)) return false;
+  return seen(await site.storage())?.ownFileSystem !== undefined || seen(await site.storage())?.kind === 'absent';
+}
+
 /** @throws Refusal where the shared directory is missing or unusable; Failure `storage-*`. */
-async function usableStorage(site: Site, directory: string) {
-  const storage = required(await site.storage());
+async function usableStorage(site: Site, directory: string, drbd: DrbdSetup | undefined) {
+  const found = required(await site.storage());
+  const storage = drbd?.needsFormat ? storageAfterFormat(drbd, found) : found;
   refuseProblems(directoryFinding(directory, storage));
   const place = storage.real === directory ? undefined : misplaced(storage.real);
   if (place) throw new Refusal([`${directory} leads to ${storage.real}, which ${place}`]);

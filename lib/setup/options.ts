@@ -1,3 +1,4 @@
+import { drbdFileSystems, drbdProblems } from '../cluster/configuration/drbd';
 import { extraVipForm, extraVipProblems } from '../cluster/configuration/extra-vips';
 import { fenceForm, fenceProblem, secondDeviceProblem } from '../cluster/configuration/fencing';
 import { formats } from '../cluster/configuration/render';
@@ -142,7 +143,17 @@ export const optionTable = {
     generate: 'the resource that provides the shared directory; ID:promoted for a promotable clone',
     problem: resourceProblem,
   },
-  // What may be wrong with the next three depends on each other: fileSystemProblems.
+  // What may be wrong with the next five depends on each other: drbdProblems, fileSystemProblems.
+  drbd: {
+    flags: '--drbd <device>',
+    setup: 'a blank disk of this node, to be replicated with DRBD and mounted on the shared directory',
+    generate: 'also register DRBD and the file system on it, as xcatha-setup --drbd does',
+  },
+  drbdAddresses: {
+    flags: '--drbd-address <node=address>',
+    setup: "a node's address in the replication network; give one for each node (default: its first corosync address)",
+    repeats: true,
+  },
   device: {
     flags: '--device <device>',
     setup: 'the device that the cluster mounts on the shared directory (registers a Filesystem resource)',
@@ -150,13 +161,13 @@ export const optionTable = {
   },
   fstype: {
     flags: '--fstype <type>',
-    setup: 'the file system type of --device, such as xfs',
-    generate: 'the file system type of --device',
+    setup: `the file system type of --device, such as xfs; with --drbd: ${drbdFileSystems.join(' (the default) or ')}`,
+    generate: 'the file system type of --device or --drbd',
   },
   mountOptions: {
     flags: '--mount-options <options>',
-    setup: 'the mount options for --device',
-    generate: 'the mount options for --device',
+    setup: 'the mount options for --device or --drbd',
+    generate: 'the mount options for --device or --drbd',
   },
   nodes: {
     flags: '--nodes <names>',
@@ -328,6 +339,7 @@ export function readOptions(texts: OptionTexts): SetupOptions {
   const defaults: OptionTexts = Object.fromEntries(rows.map(([name, row]) => [name, row.default]));
   const values = valuesOf({ ...defaults, ...texts });
   problems.push(
+    ...drbdProblems(values),
     ...fileSystemProblems(values),
     ...fenceProblems(values),
     ...extraVipProblems(values),
@@ -342,7 +354,7 @@ export function readOptions(texts: OptionTexts): SetupOptions {
 
 /** What decides what is done to a node, as it is given: two runs with the same were asked for the same. */
 export function essenceOf(options: SetupOptions): string {
-  const names = ['directory', 'nic', 'ip', 'hostname', 'netmask', 'database', 'attach'] as const;
+  const names = ['directory', 'nic', 'ip', 'hostname', 'netmask', 'database', 'attach', 'drbd'] as const;
   const given = names.filter((name) => options[name] !== undefined);
   const extraVips = (options.extraVips ?? []).map((text) => `--extra-vip ${text}`).sort();
   const repeated = (['shares', 'units'] as const).flatMap((name) =>

@@ -3,6 +3,7 @@ import { deactivate, links, removeLeftovers, vip, vipFree } from './steps/activa
 import { attributes, ownXcat } from './steps/attributes';
 import { copyBack, data } from './steps/data';
 import { database } from './steps/database';
+import { drbd, releaseDrbd, removeDrbd } from './steps/drbd';
 import { extraVips } from './steps/extra-vips';
 import { join, leave } from './steps/join';
 import { policy } from './steps/policy';
@@ -17,6 +18,7 @@ import { units } from './steps/units';
  * and taking all back means putting the copy aside.
  */
 export const plan: readonly Step[] = [
+  drbd,
   vipFree,
   vip,
   data,
@@ -31,6 +33,7 @@ export const plan: readonly Step[] = [
   services,
   ssh,
   join,
+  releaseDrbd,
   register,
 ];
 
@@ -47,5 +50,11 @@ export const removalPlan: readonly RemovalStep[] = [
   ownServices,
   ownUnits,
   removeSsh,
+  removeDrbd,
   leave,
 ];
+
+/** Those of them that concern this node. */
+export function removalSteps(): RemovalStep[] {
+  return removalPlan.filter((step) => step.applies?.() ?? true);
+}

@@ -3,6 +3,7 @@ import type { Journal } from '../site/journal';
 import type { Reporter } from '../site/reporter';
 import { Interrupted, Refusal, SetupFailure } from './refusal';
 import {
+  type DiskContext,
   detailOf,
   type Finding,
   type RemovalContext,
@@ -50,10 +51,27 @@ export async function performPlan(
   reporter: Reporter,
   stop: AbortSignal,
 ): Promise<void> {
+  await performSteps(checked, context, reporter, stop);
+  await context.journal.complete().catch((error: unknown) => {
+    // No rollback for that: the set-up itself is complete.
+    throw new Error(
+      `all steps finished, but the journal cannot be written: ${messageOf(error)}; fix that and run the same command again`,
+    );
+  });
+}
+
+/** The same for a part of a run, which stays unfinished. Without `mayUndo` a failure leaves all as it is: later steps stand on these. */
+export async function performSteps<Context extends DiskContext>(
+  checked: readonly Checked<Step<unknown, Context>>[],
+  context: Context,
+  reporter: Reporter,
+  stop: AbortSignal,
+  mayUndo = true,
+): Promise<void> {
   const { journal, hold } = context;
   const steps = checked.map(({ step }) => step);
   const interrupted = () => new Interrupted(steps.filter((step) => journal.isDone(step.id)).map((step) => step.name));
-  const perform = async (step: Step, running: Running) => {
+  const perform = async (step: Step<unknown, Context>, running: Running) => {
     await journal.begin(step.id);
     const { memo } = journal.entry(step.id) ?? {};
     await step.run?.({ ...running, context, memo, note: (noted) => journal.note(step.id, noted) });
@@ -61,6 +79,10 @@ export async function performPlan(
   };
   await runInOrder(checked, context, reporter, stop, perform, async (step, error) => {
     if (!step) return interrupted();
+    if (!mayUndo)
+      return new Error(
+        `failed at ${step.title(context)}: ${messageOf(error)}; fix that and run the same command again`,
+      );
     await hold.pause();
     // One that cannot be taken back alone is continued by the next run.
     const undone = stop.aborted ? [step].filter(({ undo }) => undo) : steps;
@@ -69,12 +91,23 @@ export async function performPlan(
     for (const leftover of leftovers) reporter.warn(leftover);
     return interrupted();
   });
-  await journal.complete().catch((error: unknown) => {
-    // No rollback for that: the set-up itself is complete.
-    throw new Error(
-      `all steps finished, but the journal cannot be written: ${messageOf(error)}; fix that and run the same command again`,
-    );
-  });
+}
+
+/** Runs one step that is outside the journal, and is never rolled back. @throws Interrupted; what `work` throws. */
+export async function performAlone(
+  title: string,
+  reporter: Reporter,
+  stop: AbortSignal,
+  work: () => Promise<void>,
+): Promise<void> {
+  reporter.begin(1, 1, title);
+  try {
+    await work();
+    reporter.end('passed', '');
+  } catch (error) {
+    reporter.end(stop.aborted ? 'stopped' : 'failed', stop.aborted ? '' : messageOf(error));
+    throw stop.aborted ? new Interrupted([]) : error;
+  }
 }
 
 /** Runs what a removal has to do. Run again after a failure, it continues there. @throws Error naming the step. */
@@ -130,7 +163,11 @@ async function runInOrder<
  * Takes back, last first, those of `steps` that the journal has. Goes on when one cannot be taken
  * back; returns what is left, one sentence each. Only what could be taken back leaves the journal.
  */
-export async function undoSteps(steps: readonly Step[], journal: Journal, reporter: Reporter): Promise<string[]> {
+export async function undoSteps(
+  steps: readonly Pick<Step, 'id' | 'name' | 'undo'>[],
+  journal: Journal,
+  reporter: Reporter,
+): Promise<string[]> {
   const leftovers: string[] = [];
   for (const step of [...steps].reverse()) {
     const entry = journal.entry(step.id);

@@ -14,8 +14,9 @@ import { installXcat, notInstalled } from '../xcat/installation';
 import { lookAround } from './lookaround';
 import { essenceOf, type SetupOptions } from './options';
 import { plan } from './plan';
+import type { Preliminary } from './preliminary';
 import { Interrupted, Refusal, SetupFailure } from './refusal';
-import { type Checked, checkPlan, undoSteps } from './runner';
+import { type Checked, checkPlan, performAlone, undoSteps } from './runner';
 import type { SetupContext, Step } from './step';
 import { unenteredWarning } from './steps/extra-vips';
 
@@ -60,29 +61,28 @@ export async function installMissingXcat(
   reporter: Reporter,
   stop: AbortSignal,
 ): Promise<void> {
-  reporter.begin(1, 1, installTitle);
-  try {
+  const install = async (): Promise<void> => {
     await installXcat(words, process.env, (line) => reporter.progress(line), stop);
     const missing = notInstalled();
     if (missing !== undefined) throw new Error(`${words.join(' ')} succeeded, but ${missing}`);
-    reporter.end('passed', '');
-  } catch (error) {
-    reporter.end(stop.aborted ? 'stopped' : 'failed', stop.aborted ? '' : messageOf(error));
-    if (stop.aborted) throw new Interrupted([]);
+  };
+  await performAlone(installTitle, reporter, stop, install).catch((error: unknown) => {
+    if (error instanceof Interrupted) throw error;
     throw new Error(
       `xCAT was not installed: ${messageOf(error)}; a partial installation may remain, nothing else was changed`,
     );
-  }
+  });
 }
 
-/** Looks at everything, changing nothing. @throws Refusal with all problems. */
-export async function prepare(options: SetupOptions, log: Log): Promise<Prepared> {
+/** Looks at everything, changing nothing; or at what has to be done before the shared directory can be seen. @throws Refusal with all problems. */
+export async function prepare(options: SetupOptions, log: Log): Promise<Prepared | Preliminary> {
   const earlier = journalHere();
   if (earlier?.unfinished && essenceOf(earlier.options) !== essenceOf(options)) {
     const advice = 'run it again with those options, or undo it first with xcatha-setup rollback';
     throw new Refusal([`an earlier run with other options (${essenceOf(earlier.options)}) was interrupted: ${advice}`]);
   }
   const context = await lookAround(options, earlier, log);
+  if ('perform' in context) return context;
   if (context.mode === 'create' && !context.manifest && !isInstalled('rsync')) {
     throw new Refusal(["rsync is not installed, but is needed to copy xCAT's data: install the package rsync"]);
   }

@@ -11,6 +11,7 @@ import type { Settled } from '../site/rules/agreement';
 import type { DatabaseEngine } from '../xcat/data/layout';
 import type { Manifest, NodeRecord, Origin, OwnAddress } from '../xcat/data/manifest';
 import type { OwnerRecord } from '../xcat/data/owner';
+import type { DrbdSetup } from './drbd';
 import type { Hold } from './hold';
 import type { SetupOptions } from './options';
 
@@ -75,6 +76,7 @@ export interface Extras {
 /** What the steps of a set-up work with: the options, completed, and what was found before anything was changed. */
 export interface SetupContext extends NodeContext, Settled, Extras {
   readonly options: SetupOptions;
+  readonly drbd?: DrbdSetup | undefined;
   /** The nodes of the cluster, without remote ones. */
   readonly clusterNodes: readonly string[];
   /** The addresses of the cluster's address resources. */
@@ -122,6 +124,9 @@ export interface SetupContext extends NodeContext, Settled, Extras {
   readonly ownAddresses: readonly OwnAddress[];
 }
 
+/** The part of it that is known before the shared directory is mounted. */
+export type DiskContext = Pick<SetupContext, 'options' | 'node' | 'directory' | 'journal' | 'hold' | 'drbd'>;
+
 /** What the steps work with when a node that was set up leaves. */
 export interface RemovalContext extends NodeContext {
   /** The virtual address. */
@@ -147,8 +152,8 @@ export interface Running extends Pick<Reporter, 'progress' | 'say' | 'warn'> {
   readonly stop: AbortSignal;
 }
 
-export interface Work<Memo = unknown> extends Running {
-  readonly context: SetupContext;
+export interface Work<Memo = unknown, Context = SetupContext> extends Running {
+  readonly context: Context;
   /** What an earlier attempt of this step noted before it was killed; undefined at the first attempt. */
   readonly memo: Memo | undefined;
   /** Writes to the journal what undo will need. Called before the change that it describes. */
@@ -159,16 +164,16 @@ export interface Work<Memo = unknown> extends Running {
  * One step of the set-up. `check` changes nothing and does not throw for what it finds; `run` can be killed at any instant and
  * run again; `undo` takes back what `run` did, as far as it got, and can be run again too. Both throw what went wrong.
  */
-export interface Step<Memo = unknown> {
+export interface Step<Memo = unknown, Context = SetupContext> {
   readonly id: StepId;
   /** A short name, used where there is no context for a title. */
   readonly name: string;
   /** What is true when the step is done. */
-  title(context: SetupContext): string;
+  title(context: Context): string;
   /** False leaves the step out of the plan: it belongs to an option that the site does not use. */
-  applies?(context: SetupContext): boolean;
-  check(context: SetupContext): Promise<Finding>;
-  run?(work: Work<Memo>): Promise<void>;
+  applies?(context: Context): boolean;
+  check(context: Context): Promise<Finding>;
+  run?(work: Work<Memo, Context>): Promise<void>;
   /**
    * Takes an unfinished run back, by the memo alone: the cluster or the storage may be gone by then. Called where `run` has noted
    * something: before that it has changed nothing. None where an earlier step takes back all that this one does.
@@ -184,6 +189,8 @@ export interface RemovalStep {
   /** Its name for machines. */
   readonly id: string;
   title(context: RemovalContext): string;
+  /** As for a step of the set-up. */
+  applies?(): boolean;
   check(context: RemovalContext): Promise<Finding>;
   run(work: Running & { readonly context: RemovalContext }): Promise<void>;
 }

@@ -10,6 +10,7 @@ const journalFile = '/var/lib/xcatha/journal.json';
 export type Mode = 'create' | 'join';
 
 export type StepId =
+  | 'drbd'
   | 'vip-free'
   | 'vip'
   | 'data'
@@ -24,6 +25,7 @@ export type StepId =
   | 'services'
   | 'ssh'
   | 'join'
+  | 'drbd-release'
   | 'register';
 
 /** The journal's entry for a step that was begun. */

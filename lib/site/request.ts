@@ -13,6 +13,7 @@ export interface Request {
   readonly extraVips?: readonly string[];
   readonly attach?: AttachMode;
   readonly after?: string;
+  readonly drbd?: string;
   readonly device?: string;
   readonly fstype?: string;
   readonly mountOptions?: string;

@@ -5,9 +5,25 @@ import type { Lab, LabNode } from '../lab';
 import { fullModel, templates, usual } from '../unit/cluster/sources';
 import { difference, freshCib, load, newDrbd, oldDrbd, onFile, registrar, type Shells, verify } from './clusternode';
 
+/** The nodes have no DRBD, and the shells need only the agent's meta-data. */
+const drbdAgent = `#!/bin/sh
+echo '<?xml version="1.0"?><resource-agent name="drbd"><version>1.0</version>
+<longdesc lang="en"/><shortdesc lang="en"/>
+<parameters>${['drbd_resource', 'unfence_if_all_uptodate'].map((name) => `<parameter name="${name}"><longdesc lang="en"/><shortdesc lang="en"/><content type="string"/></parameter>`).join('')}</parameters>
+<actions>${['start', 'promote', 'demote', 'notify', 'stop'].map((name) => `<action name="${name}" timeout="90"/>`).join('')}
+<action name="monitor" timeout="20" interval="20" role="Slave"/><action name="monitor" timeout="20" interval="10" role="Master"/>
+</actions></resource-agent>'
+`;
+
 /** The configuration as crm, pcs and CIB XML: the same in the cluster, and one that does what it should. */
 export async function testFormats(t: Test, lab: Lab, { crmTakesOldRoles }: Shells): Promise<void> {
   const node = lab.node('mn1');
+  await node.writeFile('/usr/lib/ocf/resource.d/linbit/drbd', drbdAgent, 0o755);
+  const onDrbd = (oldRoles: boolean) =>
+    buildModel(usual, {
+      filesystem: { device: '/dev/drbd0', type: 'ext4', options: 'noatime,nodev' },
+      drbd: { oldRoles },
+    });
 
   // pcs takes a second for each of its twenty commands: what newer shells have to show again is chosen.
   const byOlderShells: [string, ClusterModel][] = [
@@ -15,10 +31,7 @@ export async function testFormats(t: Test, lab: Lab, { crmTakesOldRoles }: Shell
       'a clone, and nodes to keep off',
       buildModel(usual, { storage: { id: 'gpfs-clone', promoted: false }, notOn: ['mn2', 'mn3.example.com'] }),
     ],
-    [
-      'a file system to mount',
-      buildModel(usual, { filesystem: { device: '/dev/mapper/xcat', type: 'xfs', options: 'noatime,nodev' } }),
-    ],
+    ['a file system to mount, on DRBD', onDrbd(true)],
   ];
   const cases: [string, ClusterModel][] = [
     ...(crmTakesOldRoles ? byOlderShells : []),
@@ -35,6 +48,7 @@ export async function testFormats(t: Test, lab: Lab, { crmTakesOldRoles }: Shell
         ],
       }),
     ],
+    ['DRBD in an upgraded cluster', onDrbd(false)],
     ['everything decided', fullModel(oldDrbd)],
     ['everything decided, in an upgraded cluster', fullModel(newDrbd)],
   ];

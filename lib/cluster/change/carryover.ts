@@ -22,6 +22,7 @@ import {
   type ClusterModel,
   type Connectivity,
   type Constraint,
+  type Drbd,
   type FenceDevice,
   failureMeta,
   filesystemId,
@@ -71,6 +72,7 @@ export function carryOver(model: ClusterModel, cib: Cib): CarriedOver {
   const network = keepNetwork(model.network, meta, cib, notes);
   const addresses = model.addresses.map((address) => keepAddress(address, cib, notes));
   const units = model.units.map((unit) => keepUnit(unit, cib, notes));
+  const drbd = model.drbd && keepDrbd(model.drbd, cib, notes);
   const filesystem = model.filesystem && keepFilesystem(model.filesystem, cib, notes);
   // Once registered, its meta attributes belong to the administrator.
   const filesystemMeta = findResource(cib, filesystemId)
@@ -98,6 +100,7 @@ export function carryOver(model: ClusterModel, cib: Cib): CarriedOver {
     units,
     filesystem,
     filesystemMeta,
+    drbd,
     fences,
     arbiter,
     connectivity,
@@ -247,11 +250,16 @@ function setParameters(resource: Resource, live: XmlElement, notes: Notes): Sett
   return { id, settings };
 }
 
-/** An operation is the same one by its id, or by its name and depth: its times may have been changed, and so may its id. */
+/** An operation is the same one by its id, or by its name, depth and role: its times may have been changed, and so may its id. */
 function keepOperation(resource: string, wanted: Operation, live: readonly XmlElement[], notes: Notes): Operation {
   const same =
     live.find((op) => op.attributes.id === wanted.id) ??
-    live.find((op) => op.attributes.name === wanted.name && depthOf(op) === depthIn(wanted.attributes.settings));
+    live.find(
+      (op) =>
+        op.attributes.name === wanted.name &&
+        depthOf(op) === depthIn(wanted.attributes.settings) &&
+        isPromotedRole(op.attributes.role) === isPromotedRole(wanted.role),
+    );
   const title = `${resource} ${wanted.name}${wanted.name === 'monitor' ? ` (depth ${depthIn(wanted.attributes.settings)})` : ''}`;
   if (!same) {
     notes.changes.push(`add operation ${title} interval=${wanted.interval} timeout=${wanted.timeout}`);
@@ -262,7 +270,8 @@ function keepOperation(resource: string, wanted: Operation, live: readonly XmlEl
   if (timeout !== undefined && timeout !== wanted.timeout) notes.kept.push(`${title} timeout=${timeout}`);
   if (timeout === undefined) notes.changes.push(`set ${title} timeout=${wanted.timeout}`);
   const attributes = keepSettings(wanted.attributes, same, 'instance_attributes', title, notes);
-  return { id, name: wanted.name, interval, timeout: timeout ?? wanted.timeout, attributes };
+  const role = wanted.role && { role: same.attributes.role ?? wanted.role };
+  return { id, name: wanted.name, interval, timeout: timeout ?? wanted.timeout, attributes, ...role };
 }
 
 /** Present settings stay, with their values and ids; missing ones are added. */
@@ -344,6 +353,22 @@ function keepFilesystem(wanted: Resource, cib: Cib, notes: Notes): Resource {
     notes.changes.push(`add resource ${wanted.id} (${wanted.type}), which mounts ${device} at ${directory}`);
   }
   return keepResource(wanted, live, notes);
+}
+
+function keepDrbd(wanted: Drbd, cib: Cib, notes: Notes): Drbd {
+  const { resource, clone, meta, order, colocation } = wanted;
+  const live = liveHelper(resource, cib);
+  const liveClone = findResource(cib, clone);
+  if (live?.parent !== liveClone) throw idTaken(live ? resource.id : clone, 'another resource');
+  if (!live) notes.changes.push(`add promotable clone ${clone} of ${resource.id} (ocf:linbit:drbd)`);
+  keepConstraint(order, orderText, cib, notes);
+  keepConstraint(colocation, colocationText, cib, notes);
+  const kept = liveClone ? keepSettings(meta, liveClone, 'meta_attributes', clone, notes) : meta;
+  return { ...wanted, resource: keepResource(resource, live, notes), meta: kept };
+}
+
+function isPromotedRole(role: string | undefined): boolean {
+  return role === 'Promoted' || role === 'Master';
 }
 
 function keepConnectivity(wanted: Connectivity, cib: Cib, notes: Notes): Connectivity {
@@ -444,7 +469,7 @@ function orderText(attributes: Attributes): string {
 
 function colocationText(attributes: Attributes): string {
   const { rsc, 'with-rsc': other, 'with-rsc-role': role = 'Started', score = 'INFINITY' } = attributes;
-  const promoted = role === 'Promoted' || role === 'Master' ? ' promoted' : '';
+  const promoted = isPromotedRole(role) ? ' promoted' : '';
   return `colocation: ${rsc} where ${other} is${promoted}${score === 'INFINITY' ? '' : ` (score ${score})`}`;
 }
 

@@ -5,20 +5,23 @@ import { arbiterId, fenceId } from '../../host/fencing/devices';
 import { readLocalFile } from '../../host/files/localfile';
 import { Failure } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/returncodes';
+import { drbdId } from '../configuration/drbd';
 import { buildModel, filesystemId, pingId, type Surroundings } from '../configuration/model';
 import { render, valueProblem } from '../configuration/render';
 import { type GroupOptions, optionProblems } from '../configuration/resources';
 import { remedyText } from '../remedy';
 import { optInCluster, registeredParameters } from '../state/group';
-import { resolveStorage } from '../state/storage';
+import { hasOldRoles, resolveStorage } from '../state/storage';
 import { type CarriedOver, carryOver } from './carryover';
 import { applyPatch, backUp, backupDirectory, type Draft, draftPatch, merge, verifyDraft } from './change';
 import { examineFencing } from './fencing-requirements';
 import { requireValues } from './read-back';
 
 /** What is to be registered. */
-export interface RegistrationRequest extends Omit<Surroundings, 'storage' | 'notOn' | 'existing'> {
+export interface RegistrationRequest extends Omit<Surroundings, 'storage' | 'drbd' | 'notOn' | 'existing'> {
   readonly options: GroupOptions;
+  /** `filesystem` is on DRBD, which is registered too. */
+  readonly withDrbd?: boolean | undefined;
   /** The resource that provides the shared directory: RESOURCE or RESOURCE:promoted. */
   readonly after?: string | undefined;
   /** The nodes that are set up for the group: it never runs on any other node, remote ones included. Unset: nothing is said of nodes. */
@@ -71,16 +74,17 @@ export async function planRegistration(
   const directory = registeredParameters(cib) ? undefined : request.options.directory;
   const storage = request.after === undefined ? undefined : resolveStorage(request.after, cib, directory);
   const notOn = request.nodes && allNodes(cib).filter((node) => !request.nodes?.includes(node));
-  const carried = carryOver(buildModel(request.options, { ...request, storage, notOn, existing, fences }), cib);
+  const drbd = request.withDrbd ? { oldRoles: hasOldRoles(cib) } : undefined;
+  const carried = carryOver(buildModel(request.options, { ...request, storage, drbd, notOn, existing, fences }), cib);
   const { changes, kept } = carried;
   if (changes.length === 0) return { changes, kept, shell: undefined, before: cib.text, patch: '' };
   let shell: Shell = 'cibadmin';
   const patch = await draftPatch(cib.text, access, async (draft) => {
     // Pacemaker 3 warns of the old names of roles, which an old schema asks for, and crmsh 5 refuses what is warned of.
-    const trouble = storage?.promoted && storage.oldRoles;
+    const trouble = (storage?.promoted && storage.oldRoles) || drbd?.oldRoles;
     const added = fences.filter(({ node }) => !findResource(cib, fenceId(node)));
     // What is there beside the group may have an administrator's settings, and pcs does not make it twice.
-    const isAllNew = carried.isNew && ![arbiterId, filesystemId, pingId].some((id) => findResource(cib, id));
+    const isAllNew = carried.isNew && ![arbiterId, drbdId, filesystemId, pingId].some((id) => findResource(cib, id));
     if (isAllNew) shell = request.shell ?? (trouble ? 'cibadmin' : await installedShell(draft.access));
     // pcs takes everything as arguments, which every user can see.
     if (shell === 'pcs' && added.length > 0) shell = 'cibadmin';

@@ -148,7 +148,7 @@ function findGroup(cib: Cib): XmlElement | undefined {
   return found;
 }
 
-function namesAny(constraint: XmlElement, ids: ReadonlySet<string>): boolean {
+export function namesAny(constraint: XmlElement, ids: ReadonlySet<string>): boolean {
   const { rsc, first, then, 'with-rsc': other } = constraint.attributes;
   const references = descendants(constraint, 'resource_ref').map((reference) => reference.attributes.id);
   return [rsc, first, then, other, ...references].some((id) => id !== undefined && ids.has(id));

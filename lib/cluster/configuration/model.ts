@@ -1,9 +1,11 @@
+import { drbdResource } from '../../host/drbd/resource-file';
 import { arbiterId, type Device, everyNode, fenceId, isArbiterId } from '../../host/fencing/devices';
 import { deviceOf, type Fencing, type Level, unknownCluster } from '../../host/fencing/topology';
 import type { VirtualAddress } from '../../host/network/virtual-address';
 import { arbitratedDevices } from '../fencing/plan';
 import { type Action, joined, type Remedy } from '../remedy';
 import { plannedFencing } from './arbiter';
+import { drbdCloneId, drbdId } from './drbd';
 import { extraVipDefinition, extraVipParameters, isExtraVipId } from './extra-vips';
 import type { FenceRequest } from './fencing';
 import {
@@ -27,6 +29,8 @@ export interface Surroundings {
   readonly storage?: Storage | undefined;
   /** The file system that is registered with the group to provide it, instead of `storage`. */
   readonly filesystem?: FileSystemRequest | undefined;
+  /** That file system is on DRBD, which is registered too. `oldRoles`: as in Storage. */
+  readonly drbd?: { readonly oldRoles: boolean } | undefined;
   /** Turns fencing off, in so many words. */
   readonly noFencing?: boolean | undefined;
   /** Sets `tuningProperties`. */
@@ -63,6 +67,8 @@ export interface Operation {
   readonly name: string;
   readonly interval: string;
   readonly timeout: string;
+  /** The role that a monitor of a promotable resource is for. */
+  readonly role?: string | undefined;
   /** OCF_CHECK_LEVEL, where it is not 0. */
   readonly attributes: SettingSet;
 }
@@ -96,6 +102,7 @@ export interface ClusterModel {
   /** What mounts the shared directory, where that is registered with the group. */
   readonly filesystem: Resource | undefined;
   readonly filesystemMeta: SettingSet;
+  readonly drbd: Drbd | undefined;
   /** The group starts after the storage, */
   readonly order: Constraint | undefined;
   /** and runs where that is. */
@@ -166,6 +173,7 @@ export function buildModel(options: GroupOptions, surroundings: Surroundings = {
     notOn?.map((node) => ({ id: `${prefix}${node}`, rsc, node, score: '-INFINITY', 'resource-discovery': 'never' }));
   const addresses = Object.entries(extraVipParameters(surroundings.addresses ?? [])).map(buildAddress);
   const units = (surroundings.siteUnits ?? []).map(buildUnit);
+  const drbd = surroundings.drbd && buildDrbd(surroundings.drbd.oldRoles);
   // crm and pcs translate the role's name by themselves, cibadmin does not.
   const promoted = surroundings.storage?.oldRoles ? 'Master' : 'Promoted';
   return {
@@ -178,8 +186,11 @@ export function buildModel(options: GroupOptions, surroundings: Surroundings = {
     filesystem: filesystem && buildFilesystem(filesystem, options.directory),
     filesystemMeta: settingSet(`${filesystemId}-meta_attributes`, {
       'failure-timeout': failureMeta['failure-timeout'],
+      // With the group stopped, a preference would move the disk away from a removal that is reading it.
+      ...(drbd && { 'resource-stickiness': groupMeta['resource-stickiness'] }),
       [retryAttribute]: 'true',
     }),
+    drbd,
     order: storage && {
       id: orderId,
       first: storage.id,
@@ -196,6 +207,7 @@ export function buildModel(options: GroupOptions, surroundings: Surroundings = {
       keptOff(networkLocationPrefix, network.name) ?? [],
       ...addresses.map(({ resource: { id } }) => keptOff(`${id}-not-on-`, id) ?? []),
       units.flatMap(({ resource: { id } }) => keptOff(`${id}-not-on-`, id) ?? []),
+      (drbd ? [drbd.clone, filesystemId] : []).flatMap((id) => keptOff(`${id}-not-on-`, id) ?? []),
     ),
     preference: prefer === undefined ? undefined : { id: 'g-xcat-prefers', rsc: groupId, node: prefer, score: '50' },
     fences: fences.map((request) => buildFence(request, fencing)),
@@ -410,4 +422,46 @@ function buildFilesystem({ device, type, options }: FileSystemRequest, directory
     ['start', '0s', '60s'],
     ['stop', '0s', '60s'],
   ]);
+}
+
+export type Drbd = ReturnType<typeof buildDrbd>;
+
+/**
+ * LINBIT's agent in a promotable clone, and what binds the file system to the promoted instance. Each monitor renews the node's promotion
+ * score. That of the promoted instance also lifts a ban that DRBD's fence handler has left, once both disks are up to date.
+ */
+function buildDrbd(oldRoles: boolean) {
+  const [promoted, unpromoted] = oldRoles ? ['Master', 'Slave'] : ['Promoted', 'Unpromoted'];
+  const resource = buildResource(drbdId, 'drbd', { drbd_resource: drbdResource, unfence_if_all_uptodate: 'true' }, [
+    ['demote', '0s', '90s'],
+    ['monitor', '30s', '60s'],
+    ['monitor', '15s', '60s'],
+    ['notify', '0s', '90s'],
+    // The fence handler may wait 90 s for Pacemaker.
+    ['promote', '0s', '180s'],
+    ['start', '0s', '240s'],
+    ['stop', '0s', '100s'],
+  ]);
+  const roles: Readonly<Record<string, string | undefined>> = { '30s': promoted, '15s': unpromoted };
+  const operations = resource.operations.map((one): Operation => ({ ...one, role: roles[one.interval] }));
+  return {
+    resource: { ...resource, operations, initial: ['unfence_if_all_uptodate'] } as Resource,
+    clone: drbdCloneId,
+    meta: settingSet(`${drbdCloneId}-meta_attributes`, {
+      promotable: 'true',
+      'clone-max': '2',
+      'clone-node-max': '1',
+      'failure-timeout': failureMeta['failure-timeout'],
+      notify: 'true',
+      'promoted-max': '1',
+      'promoted-node-max': '1',
+    }),
+    order: { id: `${filesystemId}-after-drbd`, first: drbdCloneId, 'first-action': 'promote', next: filesystemId },
+    colocation: {
+      id: `${filesystemId}-with-drbd`,
+      rsc: filesystemId,
+      'with-rsc': drbdCloneId,
+      'with-rsc-role': promoted,
+    },
+  };
 }

@@ -29,7 +29,8 @@ export function render(model: ClusterModel, format: Format, templates?: string):
   const template = readTemplate(file);
   // First as it is, so that an error has the line number that the file has.
   fill(template);
-  const unneeded = (['addresses', 'units'] as const).filter((list) => model[list].length === 0);
+  const lists = { addresses: model.addresses, units: model.units, drbds: model.drbd ? [model.drbd] : [] };
+  const unneeded = Object.entries(lists).flatMap(([name, list]) => (list.length === 0 ? [name] : []));
   const filled = fill(upgradeTemplate(template, current, format, file, unneeded));
   // pcs adds it by itself.
   if (format !== 'pcs' && model.fences.some(({ meta }) => meta.settings.length > 0) && !filled.includes('provides')) {
@@ -70,7 +71,7 @@ export function valueProblem(model: ClusterModel, format: Format): string | unde
  * Fills every template once, before any of them is needed: which one that will be depends on the cluster's shell, and on
  * whether the group is there. @throws Failure `bad-template`, `no-templates`.
  */
-export function checkTemplates(templates?: string): void {
+export function checkTemplates(templates?: string, withDrbd = false): void {
   const everything = {
     storage: { id: 'storage', promoted: true },
     noFencing: true,
@@ -80,7 +81,7 @@ export function checkTemplates(templates?: string): void {
     ping: ['10.0.0.1'],
   };
   const mounting = { ...everything, filesystem: { device: '/dev/device', type: 'type', options: 'options' } };
-  for (const surroundings of [everything, mounting]) {
+  for (const surroundings of [everything, { ...mounting, drbd: withDrbd ? { oldRoles: false } : undefined }]) {
     const model = buildModel({ ip: '10.0.0.100', directory: '/directory' }, surroundings);
     for (const format of formats) render(model, format, templates);
   }
@@ -122,7 +123,7 @@ type Scope = Readonly<Record<string, unknown>>;
 
 /** These names are what a site's own templates use. */
 export function scopeOf(model: ClusterModel, format: Format): Scope {
-  const { order, colocation, preference, arbiter, connectivity, network } = model;
+  const { drbd, preference, arbiter, connectivity, network } = model;
   return {
     group: model.id,
     members: model.resources.map((resource, index) => ({ ...resourceScope(resource), first: index === 0 })),
@@ -162,8 +163,13 @@ export function scopeOf(model: ClusterModel, format: Format): Scope {
     filesystems: model.filesystem
       ? [{ ...resourceScope(model.filesystem), metaSet: model.filesystemMeta.id, meta: model.filesystemMeta.settings }]
       : [],
-    orders: order ? [{ id: order.id, first: order.first, firstAction: order['first-action'], next: order.next }] : [],
-    colocations: colocation ? [colocationScope(colocation)] : [],
+    drbds: drbd
+      ? [{ ...resourceScope(drbd.resource), clone: drbd.clone, metaSet: drbd.meta.id, meta: drbd.meta.settings }]
+      : [],
+    orders: [drbd?.order, model.order].flatMap((order) =>
+      order ? [{ id: order.id, first: order.first, firstAction: order['first-action'], next: order.next }] : [],
+    ),
+    colocations: [drbd?.colocation, model.colocation].flatMap((one) => (one ? [colocationScope(one)] : [])),
     locations: (model.locations ?? []).map(({ id, rsc, node }) => ({ id, resource: rsc, node })),
     preferences: preference ? [{ ...preference, resource: preference.rsc }] : [],
     fences: [
@@ -212,8 +218,9 @@ function resourceScope({ id, type, params, operations }: Resource): Scope {
     type,
     paramSet: params.id,
     params: params.settings,
-    operations: operations.map(({ attributes, ...operation }) => ({
+    operations: operations.map(({ attributes, role = '', ...operation }) => ({
       ...operation,
+      role,
       attributeSet: attributes.id,
       attributes: attributes.settings,
     })),

@@ -34,10 +34,12 @@ export interface FileSystemRequest {
 }
 
 /** The texts of these options. */
-type FileSystemTexts = { readonly [option in 'device' | 'fstype' | 'mountOptions' | 'after']?: string | undefined };
+type FileSystemTexts = {
+  readonly [option in 'device' | 'drbd' | 'fstype' | 'mountOptions' | 'after']?: string | undefined;
+};
 
 /** What is wrong with these texts, one sentence each that names the option. */
-export function fileSystemProblems({ device, fstype, mountOptions, after }: FileSystemTexts): string[] {
+export function fileSystemProblems({ device, drbd, fstype, mountOptions, after }: FileSystemTexts): string[] {
   const problems: string[] = [];
   if (device !== undefined && !isDevice(device)) {
     problems.push(
@@ -54,6 +56,7 @@ export function fileSystemProblems({ device, fstype, mountOptions, after }: File
   if (mountOptions !== undefined && !/^[^\s"']+$/.test(mountOptions)) {
     problems.push('--mount-options must be mount options, separated by commas');
   }
+  if (drbd !== undefined) return problems;
   if ((device === undefined) !== (fstype === undefined)) problems.push('--device and --fstype go together: give both');
   if (mountOptions !== undefined && device === undefined) problems.push('--mount-options requires --device');
   if (device !== undefined && after !== undefined) {
@@ -77,8 +80,12 @@ export function withDevicePath(filesystem: FileSystemRequest): FileSystemRequest
   return { ...filesystem, device: linkOfTag(filesystem.device) ?? filesystem.device };
 }
 
-/** The words that mount it by hand, for the time of the set-up. */
-export function mountCommand({ device, type, options }: FileSystemRequest, directory: string): string {
-  const words = ['mount', '-t', type, ...(options === undefined ? [] : ['-o', options]), device, directory];
-  return words.map(shellWord).join(' ');
+/** The arguments of mount(8) that mount it for the time of the set-up. */
+export function mountWords({ device, type, options }: FileSystemRequest, directory: string): string[] {
+  return ['-t', type, ...(options === undefined ? [] : ['-o', options]), device, directory];
+}
+
+/** The same as a command to type. */
+export function mountCommand(filesystem: FileSystemRequest, directory: string): string {
+  return ['mount', ...mountWords(filesystem, directory)].map(shellWord).join(' ');
 }

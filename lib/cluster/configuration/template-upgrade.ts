@@ -15,6 +15,7 @@ const additions = {
     ['{{#each addresses}}', locations],
     ['{{#if levels}}', locations],
     ['{{#each units}}', locations],
+    ['{{#each drbds}}', '{{#each filesystems}}'],
   ],
   pcs: [
     ['{{#each network}}', '{{#each members}}', '{{#each pings}}'],
@@ -22,12 +23,14 @@ const additions = {
     ['{{#if levels}}', '{{#each members}}'],
     ['{{#each secrets}}', '{{#each members}}'],
     ['{{#each units}}', '{{#each pings}}'],
+    ['{{#each drbds}}', '{{#each filesystems}}'],
   ],
   cib: [
     ['{{#each network}}', '</resources>', '</constraints>'],
     ['{{#each addresses}}', '</resources>', '</constraints>'],
     ['{{#if levels}}', '</configuration>'],
     ['{{#each units}}', '</resources>', '</constraints>'],
+    ['{{#each drbds}}', '{{#each filesystems}}'],
   ],
 } as const satisfies Readonly<Record<string, Additions>>;
 

@@ -71,7 +71,7 @@ function isPromotable(element: XmlElement): boolean {
 }
 
 /** Before pacemaker-3.7 the schema knows the role Promoted by its old name, Master, only. */
-function hasOldRoles({ schema }: Cib): boolean {
+export function hasOldRoles({ schema }: Cib): boolean {
   const [, major, minor] = /^pacemaker-(\d+)\.(\d+)$/.exec(schema) ?? [];
   return major !== undefined && (Number(major) < 3 || (Number(major) === 3 && Number(minor) < 7));
 }

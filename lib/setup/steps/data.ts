@@ -60,6 +60,7 @@ import {
   treeThere,
 } from '../copy';
 import { stopTestedServer, testStoppedServer } from '../database-preflight';
+import { roomAfterFormat } from '../drbd';
 import { Finding, type RemovalContext, type RemovalStep, type SetupContext, type Step, type Work } from '../step';
 import { runningSiteUnits, stopUnits } from './units';
 
@@ -336,9 +337,12 @@ export async function largePaths(paths: readonly string[]): Promise<string[]> {
   return paths.filter((_path, index) => (sizes[index]?.bytes ?? 0) >= largeBytes);
 }
 
-export async function roomProblem({ directory, node }: SetupContext, size: TreeSize): Promise<string | undefined> {
+export async function roomProblem(
+  { directory, node, drbd }: SetupContext,
+  size: TreeSize,
+): Promise<string | undefined> {
   const deadline = Deadline.in(walkMs);
-  const free = await freeRoom(directory, deadline);
+  const free = drbd?.needsFormat ? roomAfterFormat(drbd) : await freeRoom(directory, deadline);
   const there = await treeSize(incomingPlace(directory, node), deadline).catch(() => nothing);
   const needed = size.bytes + Math.ceil(size.bytes / 20) + reserveBytes - there.bytes;
   if (free.bytes < needed) {
@@ -363,6 +367,7 @@ export const copyBack: RemovalStep = {
     const { takesData, manifest, directory, attachments, set } = context;
     if (context.isElsewhere) return Finding.unneeded('it was copied back to the last active node');
     if (!manifest && knownProgress(set)) return Finding.done('all data has been copied');
+    if (!manifest && context.journal.pastMemo('drbd')) return Finding.unneeded('the DRBD disk is not mounted here');
     if (!manifest) {
       const doubt =
         'if it is just not mounted, mount it and start again, or xCAT will use its tables from before the set-up';

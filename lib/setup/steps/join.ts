@@ -16,7 +16,7 @@ import {
   writeNodeRecord,
 } from '../../xcat/data/manifest';
 import { moveTree, removeRecord, treeThere } from '../copy';
-import { Finding, type RemovalStep, type SetupContext, type Step } from '../step';
+import { Finding, type RemovalContext, type RemovalStep, type SetupContext, type Step } from '../step';
 
 const limitMs = 30_000;
 
@@ -108,6 +108,16 @@ function recordOf(context: SetupContext): NodeRecord {
   };
 }
 
+/** The part of leaving that needs the shared directory. Returns whether it has ended the data set. */
+export async function leaveSharedDirectory(context: RemovalContext): Promise<boolean> {
+  const { directory, node, manifest, takesData, hold } = context;
+  await removeRecord(nodeRecordPath(directory, node));
+  const ends = takesData && manifest !== undefined && (await treeThere(directory, manifestPath(directory)));
+  if (ends) await moveTree(manifestPath(directory), copiedBackPath(directory));
+  if (takesData) await hold.release();
+  return ends;
+}
+
 /** This node leaves its data set. Where the data was copied back, the copy on the shared directory no longer counts as a set. */
 export const leave: RemovalStep = {
   id: 'leave',
@@ -119,13 +129,9 @@ export const leave: RemovalStep = {
   },
 
   async run({ context, say }) {
-    const { directory, node, manifest, takesData, hold, journal } = context;
-    await removeRecord(nodeRecordPath(directory, node));
-    if (takesData && manifest && (await treeThere(directory, manifestPath(directory)))) {
-      await moveTree(manifestPath(directory), copiedBackPath(directory));
+    const { directory, journal } = context;
+    if (await leaveSharedDirectory(context))
       say(`${directory} still has its copy of the data: delete it once you have verified xCAT on this node`);
-    }
-    if (takesData) await hold.release();
     await stopTimers();
     forgetKeptFiles();
     await forgetSet();

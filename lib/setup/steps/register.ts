@@ -1,3 +1,4 @@
+import { unregisterDrbd } from '../../cluster/change/drbd';
 import { planRegistration, type RegistrationRequest, register as registerGroup } from '../../cluster/change/register';
 import { foreignResourcesProblem, ownedObjects, unregister } from '../../cluster/change/unregister';
 import { fencesOf } from '../../cluster/configuration/fencing';
@@ -24,6 +25,8 @@ const lookMs = 30_000;
 interface RegisterMemo {
   /** There was no group before this run. */
   readonly made: true;
+  /** Nor was there DRBD. */
+  readonly withDrbd?: boolean;
 }
 
 /**
@@ -52,15 +55,16 @@ export const register: Step<RegisterMemo> = {
 
   async run({ context, say, note, memo }) {
     const isThere = registeredParameters(await queryCib({ deadline: Deadline.in(limitMs) })) !== undefined;
-    if (memo === undefined && !isThere) await note({ made: true });
+    if (memo === undefined && !isThere) await note({ made: true, withDrbd: context.drbd?.isRegistered === false });
     const result = await registerGroup(requestOf(context), { deadline: Deadline.in(limitMs) });
     for (const kept of result.plan.kept) say(`left unchanged: ${kept}`);
     if (result.backup) say(`backup of the previous CIB: ${result.backup}`);
   },
 
-  async undo({ progress }) {
+  async undo({ memo, progress }) {
     progress('stopping g-xcat');
     await unregister({ stopBy: Deadline.in(stopMs) });
+    if (memo.withDrbd) await unregisterDrbd(Deadline.in(stopMs));
   },
 };
 
@@ -109,6 +113,7 @@ function requestOf(context: SetupContext): RegistrationRequest {
     addresses: addressesToRegister(context),
     after,
     filesystem,
+    withDrbd: context.drbd !== undefined,
     nodes,
     fences: fencesOf(options, context.hasWatchdog),
     noFencing: !options.fencing,

@@ -1,5 +1,6 @@
-import { existsSync, statSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { type FileSystemRequest, mountCommand } from '../../cluster/configuration/storage';
+import { blockNumbers } from '../../host/storage/block-device';
 import { isNfs, type Mount, mountAt } from '../../host/storage/mounts';
 import { type Finding, problem } from '../finding';
 
@@ -56,14 +57,6 @@ function deviceProblem(device: string, { source, mountPoint, device: mounted }: 
     `${mountPoint} is mounted from ${source}, and --device ${device} is another device`,
     'mount the right one, or correct it',
   );
-}
-
-/** major:minor of a block device, as mountinfo writes them; undefined for any other file. */
-function blockNumbers(path: string): string | undefined {
-  const stats = statSync(path, { bigint: true });
-  if (!stats.isBlockDevice()) return undefined;
-  const { rdev } = stats;
-  return `${(rdev >> 8n) & 0xfffn}:${(rdev & 0xffn) | ((rdev >> 12n) & 0xfff00n)}`;
 }
 
 /** What to do before the set-up of the next node; undefined where both may have it mounted. */

@@ -11,6 +11,7 @@ test("the data is copied first, the copy is changed, and then this node's own se
     plan.map((step) => step.id),
     [
       ...[
+        'drbd',
         'vip-free',
         'vip',
         'data',
@@ -23,7 +24,7 @@ test("the data is copied first, the copy is changed, and then this node's own se
         'policy',
         'deactivate',
       ],
-      ...['services', 'ssh', 'join', 'register'],
+      ...['services', 'ssh', 'join', 'drbd-release', 'register'],
     ],
   );
 });
@@ -40,6 +41,7 @@ test('a removal goes backwards; the data set is left last', async (t) => {
       'own-services',
       'own-units',
       'remove-ssh',
+      'remove-drbd',
       'leave',
     ],
   );

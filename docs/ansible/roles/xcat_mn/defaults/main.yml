@@ -4,6 +4,8 @@ xcat_mn_options:
   nic: eth0
   vip: 10.0.0.100
   hostname: xcatmn
+  # A blank disk of each host, to be replicated; it may differ between the hosts:
+  # drbd: /dev/sdb
   # Write a repeated option as a list:
   # fence:
   #   - mn1=fence_ipmilan:lanplus=1,ip=10.0.1.11,username=root,password=@/root/ipmi.password

@@ -1,0 +1,73 @@
+import { type ClusterAccess, queryCib, runToolOk } from '../../host/cluster/access';
+import { type Cib, constraints, findResource, type XmlElement } from '../../host/cluster/cib';
+import { clusterState } from '../../host/cluster/crm-mon';
+import { type Deadline, waitUntil } from '../../ocf/deadline';
+import { Failure } from '../../ocf/failure';
+import { drbdCloneId, drbdId } from '../configuration/drbd';
+import { filesystemId } from '../configuration/model';
+import { xmlText } from '../configuration/quoting';
+import { type DrbdRecord, drbdRecordId, drbdRecordValues, readDrbdRecord } from '../state/drbd-record';
+import { applyPatch, backUp, backupDirectory, draftPatch } from './change';
+import { namesAny } from './unregister';
+
+// The changes to the CIB that --drbd needs besides the registration.
+
+/** Stores the record, unless the cluster has one. Returns the one that counts, which may be another node's. @throws Failure `cluster-refused`. */
+export async function claimDrbd(record: DrbdRecord, access: ClusterAccess = {}): Promise<DrbdRecord> {
+  // All nodes apply changes to the CIB in one order, and --create fails for an id that exists.
+  const args = ['--create', '--scope', 'crm_config', '--xml-pipe'];
+  const refusal = await runToolOk('cibadmin', args, access, { input: recordXml(record) }).catch(
+    (error: unknown) => error,
+  );
+  const stored = readDrbdRecord(await queryCib(access));
+  if (!stored) throw refusal instanceof Error ? refusal : new Error(`the cluster does not show ${drbdRecordId}`);
+  return stored;
+}
+
+/** @throws Failure `cluster-refused`. */
+export async function updateDrbdRecord(record: DrbdRecord, access: ClusterAccess = {}): Promise<void> {
+  await runToolOk('cibadmin', ['--modify', '--xml-pipe'], access, { input: recordXml(record) });
+}
+
+/** Deletes the record if it is that of this data set. @throws Failure `cluster-down`, `cluster-refused`. */
+export async function dropDrbdRecord(set: string, access: ClusterAccess = {}): Promise<void> {
+  if (readDrbdRecord(await queryCib(access))?.set !== set) return;
+  await runToolOk('cibadmin', ['--delete', '--xml-text', `<cluster_property_set id="${drbdRecordId}"/>`], access);
+}
+
+function recordXml(record: DrbdRecord): string {
+  const pairs = Object.entries(drbdRecordValues(record)).map(
+    ([name, value]) => `<nvpair id="${name}" name="${name}" value="${xmlText(value)}"/>`,
+  );
+  return `<cluster_property_set id="${drbdRecordId}">${pairs.join('')}</cluster_property_set>`;
+}
+
+/** The DRBD clone and the file system on it, after all constraints on them, such as the one that DRBD's fence handler has set. */
+export function drbdObjects(cib: Cib): XmlElement[] {
+  const clone = findResource(cib, drbdCloneId);
+  if (!clone) return [];
+  const ids = new Set([drbdId, drbdCloneId, filesystemId]);
+  const filesystem = findResource(cib, filesystemId);
+  return [...constraints(cib).filter((one) => namesAny(one, ids)), ...(filesystem ? [filesystem] : []), clone];
+}
+
+/** Stops DRBD and its file system on all nodes, then deletes them in one atomic step. @throws Failure `cluster-wait`, `cluster-refused`. */
+export async function unregisterDrbd(stopBy: Deadline, access: ClusterAccess = {}): Promise<void> {
+  if (drbdObjects(await queryCib(access)).length === 0) return;
+  const stop = ['--resource', drbdCloneId, '--meta', '--set-parameter', 'target-role', '--parameter-value', 'Stopped'];
+  await runToolOk('crm_resource', stop, access);
+  const isStopped = async (): Promise<boolean> =>
+    (await clusterState([], access)).resources.every(
+      ({ id, nodes }) => nodes.length === 0 || ![drbdId, filesystemId].includes(id.replace(/:\d+$/, '')),
+    );
+  if (!(await waitUntil(isStopped, stopBy, 1000)))
+    throw new Failure('cluster-wait', `stopping ${drbdCloneId}: not in time`);
+  const cib = await queryCib(access);
+  const patch = await draftPatch(cib.text, access, async (draft) => {
+    for (const { name, attributes } of drbdObjects(cib)) {
+      await runToolOk('cibadmin', ['--delete', '--xml-text', `<${name} id="${attributes.id}"/>`], draft.access);
+    }
+  });
+  backUp(cib.text, backupDirectory);
+  await applyPatch(patch, access);
+}

@@ -1,0 +1,49 @@
+import { type ClusterAccess, queryCib, runToolOk } from '../../host/cluster/access';
+import { type Cib, fencingState, primitives } from '../../host/cluster/cib';
+import type { FenceRequest } from '../configuration/fencing';
+import { buildModel } from '../configuration/model';
+import { render } from '../configuration/render';
+import type { GroupOptions } from '../configuration/resources';
+import { applyPatch, backUp, backupDirectory, type Draft, draftPatch } from './change';
+import { requireValues } from './read-back';
+
+/** Whether Pacemaker starts no resource at all, because fencing is on and there is no device. */
+export function waitsForFencing(cib: Cib): boolean {
+  return fencingState(cib).enabled && !primitives(cib).some(({ attributes }) => attributes.class === 'stonith');
+}
+
+/**
+ * Registers fencing devices ahead of the group, in one atomic step; without any, turns fencing off. The arbiter and the levels come with
+ * the group. Returns the file with the previous CIB. @throws Failure `cluster-refused`, `value-altered`.
+ */
+export async function registerFencing(
+  fences: readonly FenceRequest[],
+  options: GroupOptions,
+  access: ClusterAccess = {},
+  backups: string = backupDirectory,
+): Promise<string> {
+  const cib = await queryCib(access);
+  const model = buildModel(options, { fences });
+  const patch = await draftPatch(cib.text, access, async (draft) => {
+    if (fences.length === 0) {
+      await runToolOk('crm_attribute', ['--name', 'stonith-enabled', '--update', 'false'], draft.access);
+      return;
+    }
+    // The template writes the whole configuration. It is loaded into a second copy, and the devices are taken from there.
+    const whole = { ...draft.access, cibFile: draft.writeFile('whole.xml', cib.text) };
+    await runToolOk('cibadmin', ['--modify', '--allow-create', '--xml-pipe'], whole, { input: render(model, 'cib') });
+    for (const { device, keptOff } of model.fences) {
+      await copyElement(`//primitive[@id='${device.id}']`, 'resources', whole, draft);
+      if (keptOff) await copyElement(`//rsc_location[@id='${keptOff}']`, 'constraints', whole, draft);
+    }
+    requireValues(fences, await queryCib(draft.access));
+  });
+  const backup = backUp(cib.text, backups);
+  await applyPatch(patch, access);
+  return backup;
+}
+
+async function copyElement(xpath: string, scope: string, from: ClusterAccess, to: Draft): Promise<void> {
+  const { stdout: input } = await runToolOk('cibadmin', ['--query', '--xpath', xpath], from);
+  await runToolOk('cibadmin', ['--create', '--scope', scope, '--xml-pipe'], to.access, { input });
+}

@@ -1,0 +1,57 @@
+import { ipProblem } from '../../host/network/ipaddress';
+import { printable } from '../../ocf/parameters';
+import type { FileSystemRequest } from './storage';
+
+// What --drbd registers below the Filesystem resource, and its options.
+
+/** The resource of LINBIT's agent, and the promotable clone around it. */
+export const drbdId = 'drbd-xcat';
+export const drbdCloneId = `${drbdId}-clone`;
+
+/** The file systems that the set-up can make. The first is the default. */
+export const drbdFileSystems = ['ext4', 'xfs'] as const;
+
+/** The texts of the options that concern DRBD. */
+export interface DrbdTexts {
+  readonly drbd?: string | undefined;
+  readonly drbdAddresses?: readonly string[] | undefined;
+  readonly fstype?: string | undefined;
+  readonly mountOptions?: string | undefined;
+  readonly device?: string | undefined;
+  readonly after?: string | undefined;
+}
+
+/** What is wrong with these texts, one sentence each that names the option. */
+export function drbdProblems({ drbd, drbdAddresses = [], fstype, device, after }: DrbdTexts): string[] {
+  if (drbd === undefined) return drbdAddresses.length > 0 ? ['--drbd-address requires --drbd'] : [];
+  const problems: string[] = [];
+  if (!/^\/[\w./:@+=,#-]+$/.test(drbd)) {
+    problems.push(`--drbd "${printable(drbd)}" must be the path of a blank block device, such as /dev/sdb`);
+  }
+  for (const [flag, text] of Object.entries({ '--device': device, '--after': after })) {
+    if (text !== undefined) problems.push(`--drbd and ${flag} contradict each other: ${flag} is for existing storage`);
+  }
+  if (fstype !== undefined && !drbdFileSystems.some((type) => type === fstype)) {
+    problems.push(`--fstype must be ${drbdFileSystems.join(' or ')} with --drbd`);
+  }
+  const given = drbdAddresses.map(readDrbdAddress);
+  given.forEach(({ node, ip }, index) => {
+    const isRepeated = given.slice(0, index).some((other) => other.node === node || other.ip === ip);
+    const problem = node === '' ? 'must be NODE=ADDRESS' : ipProblem(ip);
+    const found = problem ?? (isRepeated ? 'repeats a node or an address' : undefined);
+    if (found) problems.push(`--drbd-address "${printable(drbdAddresses[index] ?? '')}" ${found}`);
+  });
+  return problems;
+}
+
+/** Reads NODE=ADDRESS. */
+export function readDrbdAddress(text: string): { readonly node: string; readonly ip: string } {
+  const [, node = '', ip = ''] = /^([\w.-]+)=(.*)$/.exec(text) ?? [];
+  return { node, ip };
+}
+
+/** The file system on /dev/drbdMINOR. */
+export function drbdFileSystem(minor: number, { fstype, mountOptions }: DrbdTexts): FileSystemRequest {
+  const options = mountOptions === undefined ? {} : { options: mountOptions };
+  return { device: `/dev/drbd${minor}`, type: fstype ?? drbdFileSystems[0], ...options };
+}

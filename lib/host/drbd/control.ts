@@ -1,0 +1,37 @@
+import { Deadline, waitUntil } from '../../ocf/deadline';
+import { run, runOk } from '../programs/run';
+import { drbdResource } from './resource-file';
+import { type DrbdState, drbdState } from './state';
+
+// Controlling the resource by hand, before Pacemaker does. All functions can be repeated, and throw Failure as runOk.
+
+/** Longer than a fence handler waits, ms. */
+const limitMs = 180_000;
+
+export async function drbdadm(...words: string[]): Promise<void> {
+  await runOk('drbdadm', [...words, drbdResource], { timeoutMs: limitMs });
+}
+
+/** Undefined while the resource is down. */
+export function ownState(): Promise<DrbdState | undefined> {
+  return drbdState(drbdResource, Deadline.in(limitMs));
+}
+
+/** Brings the resource up without a connection, so that nothing written to it can reach another disk. */
+export async function attachAlone(major: number): Promise<void> {
+  await takeDown();
+  if (major >= 9) return drbdadm('adjust', '--skip-net');
+  for (const command of ['new-resource', 'new-minor', 'attach']) await drbdadm(command);
+}
+
+/** udev opens the device for a moment after it was written to, and DRBD refuses meanwhile. */
+export async function demote(): Promise<void> {
+  const isDemoted = async (): Promise<boolean> => (await run('drbdadm', ['secondary', drbdResource])).code === 0;
+  if ((await ownState())?.role !== 'Primary') return;
+  if (!(await waitUntil(isDemoted, Deadline.in(20_000), 1000))) await drbdadm('secondary');
+}
+
+export async function takeDown(): Promise<void> {
+  await demote();
+  if (await ownState()) await runOk('drbdsetup', ['down', drbdResource], { timeoutMs: limitMs });
+}

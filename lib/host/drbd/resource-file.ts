@@ -1,0 +1,72 @@
+import { isIPv4 } from '../network/ipaddress';
+
+// The configuration of the DRBD resource that the set-up makes, for DRBD 8.4 and 9.
+
+export const drbdResource = 'xcat';
+export const resourceFile = `/etc/drbd.d/${drbdResource}.res`;
+
+/** What has to be the same on both nodes. */
+export interface DrbdLayout {
+  /** The two nodes and their replication addresses, in the order of their node ids. */
+  readonly hosts: readonly { readonly node: string; readonly ip: string }[];
+  readonly port: number;
+  readonly minor: number;
+}
+
+/** The scripts by which DRBD bans an outdated node in Pacemaker, and lifts the ban. `major`: the kernel module's version. */
+export function fenceHandlers(major: number): readonly [fence: string, unfence: string] {
+  const suffix = major >= 9 ? '.9.sh' : '.sh';
+  return [`/usr/lib/drbd/crm-fence-peer${suffix}`, `/usr/lib/drbd/crm-unfence-peer${suffix}`];
+}
+
+function heading(set: string): string {
+  return `# Written by xcatha-setup for data set ${set}.`;
+}
+
+/** Whether the set-up has written this file for the data set. */
+export function isFileOfSet(text: string | undefined, set: string): boolean {
+  return text?.startsWith(heading(set)) ?? false;
+}
+
+export function resourceText(set: string, { hosts, port, minor }: DrbdLayout, disk: string, major: number): string {
+  const [fence, unfence] = fenceHandlers(major);
+  const fencing = 'fencing resource-and-stonith;';
+  const section = (name: string, ...lines: string[]): string[] => [
+    `${name} {`,
+    ...lines.map((line) => `  ${line}`),
+    '}',
+  ];
+  const handlers = [`fence-peer "${fence}";`, `unfence-peer "${unfence}";`];
+  const ofVersion =
+    major >= 9
+      ? [
+          ...section('options', 'auto-promote no;'),
+          ...section('net', 'protocol C;', fencing),
+          ...section('handlers', ...handlers),
+        ]
+      : [
+          ...section('net', 'protocol C;'),
+          ...section('disk', fencing),
+          // The module of the mainline kernel never calls unfence-peer; only the resource agent does.
+          ...section('handlers', ...handlers, `after-resync-target "${unfence}";`),
+        ];
+  const ofHosts = hosts.flatMap(({ node, ip }, index) =>
+    section(
+      `on "${node}"`,
+      ...(major >= 9 ? [`node-id ${index};`] : []),
+      `address ${isIPv4(ip) ? ip : `ipv6 [${ip}]`}:${port};`,
+    ),
+  );
+  const volume = [`device /dev/drbd${minor} minor ${minor};`, `disk "${disk}";`, 'meta-disk internal;'];
+  const lines = [
+    `${heading(set)} Your changes are kept.`,
+    '# "disk" is the disk of this node, so do not copy the file to the other one. Pacemaker starts the resource.',
+    ...section(`resource ${drbdResource}`, ...volume, ...ofVersion, ...ofHosts),
+  ];
+  return `${lines.join('\n')}\n`;
+}
+
+/** The text with another disk, and all else as the administrator has left it. */
+export function withDisk(text: string, disk: string): string {
+  return text.replace(/^(\s*disk\s+)"?\/[^;]*;/m, (_line, start: string) => `${start}"${disk}";`);
+}

@@ -1,0 +1,92 @@
+import { closeSync, constants, existsSync, openSync, realpathSync, statSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { attempt, errnoOf } from '../../ocf/failure';
+import { namesIn, readLocalFile } from '../files/localfile';
+import { allProcesses, openFiles, programName } from '../programs/processes';
+import { runOk } from '../programs/run';
+import { readMounts } from './mounts';
+
+/** A disk, a partition or a logical volume. */
+export interface BlockDevice {
+  /** A path that leads to the same device after a reboot, if there is one. */
+  readonly path: string;
+  /** The device node. */
+  readonly real: string;
+  /** major:minor, as mountinfo and sysfs write them. */
+  readonly numbers: string;
+  readonly bytes: number;
+}
+
+/** major:minor of a block device; undefined for any other file. Throws system errors. */
+export function blockNumbers(path: string): string | undefined {
+  const stats = statSync(path, { bigint: true });
+  if (!stats.isBlockDevice()) return undefined;
+  const { rdev } = stats;
+  return `${(rdev >> 8n) & 0xfffn}:${(rdev & 0xffn) | ((rdev >> 12n) & 0xfff00n)}`;
+}
+
+/** Undefined where the path does not lead to a block device. */
+export function blockDevice(given: string): BlockDevice | undefined {
+  const numbers = attempt(() => blockNumbers(given));
+  if (numbers === undefined) return undefined;
+  const real = realpathSync(given);
+  const bytes = Number(readLocalFile(`/sys/dev/block/${numbers}/size`) ?? 0) * 512;
+  return { path: real === given ? (lastingLink(real) ?? real) : given, real, numbers, bytes };
+}
+
+/** Whether a path leads to the device. */
+export function leadsTo(path: string, { numbers }: BlockDevice): boolean {
+  return attempt(() => blockNumbers(path)) === numbers;
+}
+
+/** The kernel names disks in the order in which it finds them. */
+function lastingLink(real: string): string | undefined {
+  const directory = '/dev/disk/by-id';
+  const names = namesIn(directory).filter(
+    (name) => /^[\w.:@+=,#-]+$/.test(name) && attempt(() => realpathSync(join(directory, name))) === real,
+  );
+  const name = names.find((one) => /^(wwn-|nvme-eui\.)/.test(one)) ?? names.sort()[0];
+  return name && join(directory, name);
+}
+
+/** How the device is in use, to be read after its name; undefined if it is free. Throws system errors. */
+export function deviceUse(device: BlockDevice): string | undefined {
+  const { real, numbers } = device;
+  const sysfs = `/sys/dev/block/${numbers}`;
+  const mount = readMounts().find((one) => one.device === numbers);
+  if (mount) return `is mounted at ${mount.mountPoint}`;
+  const swaps = (readLocalFile('/proc/swaps') ?? '').split('\n').map((line) => line.split(/\s/)[0] ?? '');
+  if (swaps.some((path) => path.startsWith('/dev/') && leadsTo(path, device))) return 'is in use as swap space';
+  const partitions = namesIn(sysfs).filter((name) => existsSync(join(sysfs, name, 'partition')));
+  if (partitions.length > 0) return `has partitions (${partitions.join(', ')})`;
+  const loops = namesIn('/sys/block').filter(
+    (name) => readLocalFile(`/sys/block/${name}/loop/backing_file`)?.trim() === real,
+  );
+  const holders = [...namesIn(`${sysfs}/holders`), ...loops];
+  if (holders.length > 0) return `is held by ${holders.join(', ')}`;
+  // udev opens a disk for a moment after each write.
+  const user = allProcesses().find(
+    (pid) => openFiles(pid).some(({ target }) => target === real) && !/udev/.test(programName(pid)),
+  );
+  if (user !== undefined) return `is open in ${programName(user)} (process ${user})`;
+  if (isClaimed(real)) return 'is in exclusive use, for example by a mount in another namespace';
+  if (readLocalFile(`${sysfs}/ro`)?.trim() === '1') return 'is read-only';
+  return /^drbd\d/.test(basename(real)) ? 'is a DRBD device itself' : undefined;
+}
+
+function isClaimed(path: string): boolean {
+  try {
+    closeSync(openSync(path, constants.O_RDONLY | constants.O_EXCL));
+    return false;
+  } catch (error) {
+    if (errnoOf(error) === 'EBUSY') return true;
+    throw error;
+  }
+}
+
+/** The signatures on a device: file systems, partition tables, RAID, LVM, LUKS and others. @throws Failure as runOk. */
+export async function signaturesOn(path: string): Promise<{ readonly type: string; readonly label: string }[]> {
+  const { stdout } = await runOk('wipefs', ['--no-act', '--json', '--output', 'TYPE,LABEL', path]);
+  const found: { type: string; label: string | null }[] = JSON.parse(stdout || '{}').signatures ?? [];
+  return found.map(({ type, label }) => ({ type, label: label ?? '' }));
+}

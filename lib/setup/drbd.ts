@@ -1,0 +1,290 @@
+import { randomUUID } from 'node:crypto';
+import { lookup } from 'node:dns/promises';
+import { existsSync, realpathSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { drbdCloneId, drbdFileSystem, readDrbdAddress } from '../cluster/configuration/drbd';
+import { filesystemId } from '../cluster/configuration/model';
+import type { FileSystemRequest } from '../cluster/configuration/storage';
+import { type DrbdRecord, readDrbdRecord } from '../cluster/state/drbd-record';
+import { registeredParameters } from '../cluster/state/group';
+import { findResource, valuesOf } from '../host/cluster/cib';
+import { corosyncNodes } from '../host/corosync';
+import {
+  type ConfiguredResource,
+  configuredResources,
+  missingPrograms,
+  moduleVersion,
+} from '../host/drbd/installation';
+import { deviceUuidOf, readDeviceUuid } from '../host/drbd/metadata';
+import { type DrbdLayout, drbdResource, isFileOfSet, resourceFile } from '../host/drbd/resource-file';
+import { drbdState } from '../host/drbd/state';
+import { namesIn, readLocalFile } from '../host/files/localfile';
+import { currentHostname } from '../host/names/hostname';
+import { heldAddresses } from '../host/network/addresses';
+import { listeningPorts } from '../host/network/ports';
+import { isEnabledAtBoot } from '../host/programs/units';
+import { type BlockDevice, blockDevice, deviceUse, leadsTo, signaturesOn } from '../host/storage/block-device';
+import type { FreeRoom } from '../host/storage/directory';
+import { mountAt, readMounts } from '../host/storage/mounts';
+import type { Deadline } from '../ocf/deadline';
+import type { Cluster } from '../site/facts/cluster';
+import type { StorageFacts } from '../site/facts/shared';
+import { type Finding, problem } from '../site/finding';
+import type { Journal } from '../site/journal';
+import {
+  conflictProblem,
+  type DrbdPart,
+  drbdPart,
+  hostsProblem,
+  kernelNameProblem,
+  partProblem,
+  signatureProblem,
+  sizeProblem,
+} from '../site/rules/drbd-admission';
+import { localSet } from '../xcat/data/manifest';
+import type { SetupOptions } from './options';
+import { Refusal } from './refusal';
+
+// What --drbd means on this node, found out before anything is changed.
+
+export interface DrbdSetup {
+  readonly part: DrbdPart;
+  /** What the cluster has, or what the first node is about to store there. */
+  readonly record: DrbdRecord;
+  readonly disk: BlockDevice;
+  /** Of the kernel module: 8 or 9. */
+  readonly major: number;
+  readonly filesystem: FileSystemRequest;
+  /** The disk needs meta-data. */
+  readonly isBlank: boolean;
+  /** The resource file names this disk. */
+  readonly isConfigured: boolean;
+  /** Pacemaker controls the resource. */
+  readonly isRegistered: boolean;
+  /** This is the first node, and it has not made the file system yet. */
+  readonly needsFormat: boolean;
+}
+
+/** What the step "drbd" notes. */
+export interface DrbdMemo {
+  readonly set: string;
+  readonly part: DrbdPart;
+  readonly directory: string;
+  readonly minor: number;
+  readonly major: number;
+  /** The disk, if this run has found it blank and begun to write to it. */
+  readonly blankDisk?: string | undefined;
+  readonly isFormatted?: boolean;
+}
+
+const firstPort = 7788;
+
+function refuse(...findings: readonly (Finding | undefined)[]): void {
+  const problems = findings.filter((one) => one !== undefined);
+  if (problems.length > 0) throw new Refusal(problems);
+}
+
+/** Undefined without --drbd. `interrupted`: the journal of a run that this one continues. @throws Refusal; Error. */
+export async function settleDrbd(
+  options: SetupOptions,
+  cluster: Cluster,
+  interrupted: Journal | undefined,
+  deadline: Deadline,
+): Promise<DrbdSetup | undefined> {
+  const { cib, node } = cluster;
+  const stored = readDrbdRecord(cib);
+  const isRegistered = registeredParameters(cib) !== undefined || findResource(cib, drbdCloneId) !== undefined;
+  const given = options.drbd;
+  if (given === undefined) {
+    if (stored && !isRegistered) refuse(problem(`${stored.first} was set up with --drbd`, 'give --drbd on both nodes'));
+    return undefined;
+  }
+  const candidate = { node, ownSet: localSet(), begunSet: interrupted?.set, isRegistered };
+  refuse(partProblem(stored, candidate));
+  const part = drbdPart(stored, candidate);
+  const disk = blockDevice(given);
+  if (!disk) throw new Refusal([`--drbd ${given} is not a block device on this node: see lsblk`]);
+  const major = await installedMajor(stored?.fstype ?? drbdFileSystem(0, options).type);
+  const resources = await configuredResources();
+  const others = resources.filter(({ name }) => name !== drbdResource);
+  const record = stored ?? (await newRecord(options, cluster, disk, others, interrupted?.set ?? randomUUID()));
+  const filesystem = drbdFileSystem(record.minor, record);
+
+  const own = resources.find(({ name }) => name === drbdResource);
+  const isOurs = candidate.ownSet === record.set || isFileOfSet(readLocalFile(resourceFile), record.set);
+  const state = await drbdState(drbdResource, deadline);
+  if (!isOurs && (own || state || existsSync(resourceFile))) {
+    const advice = 'remove it, or register its file system in the cluster and give --after instead of --drbd';
+    refuse(problem(`this node has a DRBD resource ${drbdResource} or a file ${resourceFile} already`, advice));
+  }
+  const isConfigured = own?.disks.some((path) => leadsTo(path, disk)) ?? false;
+  const memo = interrupted?.entry('drbd')?.memo as DrbdMemo | undefined;
+  const isAttached = state !== undefined && state.disk !== 'Diskless';
+  const content = isAttached ? undefined : await examineDisk(given, disk, record.set, memo?.blankDisk);
+  const isBlank = content?.isBlank ?? false;
+  const virtual = [options.ip, ...(options.extraVips ?? []).map((text) => text.split(/[/,]/)[0])];
+  const held = (await heldAddresses(deadline)).map(({ ip }) => ip).filter((ip) => !virtual.includes(ip));
+  refuse(
+    isAttached && !isConfigured ? otherDiskProblem(given, own) : content?.problem,
+    isBlank ? sizeProblem(given, disk, stored) : undefined,
+    isBlank && part === 'first' && memo?.isFormatted
+      ? problem(`--drbd ${given} has lost what the interrupted run wrote`, 'run xcatha-setup rollback first')
+      : undefined,
+    conflictProblem(given, disk, record, others),
+    state ? undefined : takenProblem(record),
+    kernelNameProblem(currentHostname(), node),
+    hostsProblem(record.hosts, options.nodes ?? (stored ? nodesOf(stored) : cluster.clusterNodes), node, held),
+    ...(stored ? disagreements(options, stored) : [offlineProblem(record, cluster)]),
+    isRegistered
+      ? directoryProblem(options.directory, cluster)
+      : mountPointProblem(options.directory, filesystem, cluster),
+    (await isEnabledAtBoot('drbd', deadline))
+      ? problem('drbd.service would start the resource at boot, which only Pacemaker may', 'run systemctl disable drbd')
+      : undefined,
+  );
+  const needsFormat = part === 'first' && !memo?.isFormatted;
+  return { part, record, disk, major, filesystem, isBlank, isConfigured, isRegistered, needsFormat };
+}
+
+export function nodesOf({ hosts }: DrbdLayout): string[] {
+  return hosts.map(({ node }) => node);
+}
+
+/** The room in the file system that is not made yet. Its own structures and root's reserve take up to an eighth. */
+export function roomAfterFormat({ disk }: DrbdSetup): FreeRoom {
+  return { bytes: Math.floor(disk.bytes * 0.875), inodes: undefined };
+}
+
+/** What will be at the shared directory when that file system is mounted. `now`: what is there before. */
+export function storageAfterFormat({ record }: DrbdSetup, now: StorageFacts): StorageFacts {
+  return { ...now, kind: 'directory', writable: true, mode: 0o755, type: record.fstype, ownFileSystem: undefined };
+}
+
+/** Whether the replicated file system is mounted at the directory on this node. */
+export function isMounted({ device }: Pick<FileSystemRequest, 'device'>, directory: string): boolean {
+  return mountAt(readMounts(), directory)?.source === device;
+}
+
+/**
+ * A disk that DRBD has not attached is blank, or has this data set's meta-data, or is refused. `begun`: the disk on which an interrupted run
+ * was writing meta-data; what is there may lack our mark, and is written again.
+ */
+export async function examineDisk(
+  given: string,
+  disk: BlockDevice,
+  set: string,
+  begun?: string,
+): Promise<{ readonly isBlank: boolean; readonly problem?: Finding | undefined }> {
+  const use = deviceUse(disk);
+  if (use !== undefined)
+    return { isBlank: false, problem: problem(`--drbd ${given} ${use}`, 'give a blank device that nothing uses') };
+  const uuid = readDeviceUuid(disk.real, disk.bytes);
+  if (uuid === deviceUuidOf(set)) return { isBlank: false };
+  const types = (await signaturesOn(disk.real)).map(({ type }) => type);
+  if (begun === disk.path && types.every((type) => type === 'drbd')) return { isBlank: true };
+  const found = signatureProblem(given, disk, types, uuid !== undefined);
+  return { isBlank: found === undefined, problem: found };
+}
+
+/** @throws Refusal where a part of the software is missing. */
+async function installedMajor(fstype: string): Promise<number> {
+  const version = await moduleVersion();
+  const major = Number.parseInt(version ?? '8', 10);
+  refuse(
+    version === undefined
+      ? problem('the running kernel has no module drbd', 'install it (drbd-dkms, kmod-drbd9x or linux-modules-extra)')
+      : undefined,
+    ...missingPrograms(major, fstype).map(({ program, from }) =>
+      problem(`--drbd needs ${program}`, `install the package ${from}`),
+    ),
+  );
+  return major;
+}
+
+/** Takes the first minor and port that are free here. Other resources of a pair have the same ones on both nodes. */
+async function newRecord(
+  options: SetupOptions,
+  { node, clusterNodes }: Cluster,
+  { bytes }: BlockDevice,
+  others: readonly ConfiguredResource[],
+  set: string,
+): Promise<DrbdRecord> {
+  let [minor, port] = [0, firstPort];
+  while (others.some(({ minors }) => minors.includes(minor)) || isMinorUp(minor)) minor++;
+  while (others.some(({ ports }) => ports.includes(port)) || listeningPorts().has('tcp', port)) port++;
+  const ofCorosync = async (name: string) => {
+    const address = corosyncNodes().find((one) => one.name === name)?.address ?? name;
+    return { node: name, ip: (await lookup(address).catch(() => undefined))?.address ?? '' };
+  };
+  const hosts =
+    options.drbdAddresses?.map(readDrbdAddress) ?? (await Promise.all((options.nodes ?? clusterNodes).map(ofCorosync)));
+  const { type: fstype, options: mountOptions } = drbdFileSystem(minor, options);
+  return { set, first: node, hosts, port, minor, bytes, fstype, mountOptions, isReady: false };
+}
+
+function isMinorUp(minor: number): boolean {
+  return existsSync(`/sys/block/drbd${minor}`);
+}
+
+function takenProblem({ minor, port }: DrbdLayout): Finding | undefined {
+  if (isMinorUp(minor)) return problem(`/dev/drbd${minor} is in use on this node`, 'free it: see drbdsetup show');
+  if (!listeningPorts().has('tcp', port)) return undefined;
+  return problem(`TCP port ${port}, which DRBD is to use, is in use on this node`, 'free it: see ss -ltnp');
+}
+
+function otherDiskProblem(given: string, own: ConfiguredResource | undefined): Finding {
+  return problem(
+    `DRBD uses ${own?.disks.join(', ')} on this node, not ${given}`,
+    `give that device; to replace it, first run drbdadm detach ${drbdResource} while the other disk is up to date`,
+  );
+}
+
+/** Two nodes that do not see each other could both store a record. */
+function offlineProblem(record: DrbdRecord, { situation }: Cluster): Finding | undefined {
+  const offline = situation.nodes.find(({ name, online }) => !online && nodesOf(record).includes(name));
+  if (!offline) return undefined;
+  return problem(
+    `${offline.name} is offline, so it is not certain that this node is the first`,
+    'start the cluster there',
+  );
+}
+
+/** Options that differ from the first node's. They may be left out. */
+function disagreements({ fstype, mountOptions, drbdAddresses }: SetupOptions, record: DrbdRecord): Finding[] {
+  const addresses = record.hosts.map(({ node, ip }) => `${node}=${ip}`);
+  const compared = [
+    ['--fstype', fstype, record.fstype],
+    ['--mount-options', mountOptions, record.mountOptions],
+    ['--drbd-address', drbdAddresses?.toSorted().join(' '), addresses.sort().join(' ')],
+  ];
+  return compared
+    .filter(([, here, there]) => here !== undefined && here !== there)
+    .map(([flag, here, there = 'not given']) =>
+      problem(`${flag} is ${here} here and was ${there} on ${record.first}`, 'give the same, or leave it out'),
+    );
+}
+
+function directoryProblem(directory: string, { cib }: Cluster): Finding | undefined {
+  const resource = findResource(cib, filesystemId);
+  const registered = resource && valuesOf(resource, 'instance_attributes').directory;
+  if (registered === undefined || registered === directory) return undefined;
+  return problem(`${filesystemId} mounts ${registered}, not ${directory}`, `give -p ${registered}`);
+}
+
+/** The new file system must not hide anything, nor take the place of one that the cluster has. */
+function mountPointProblem(directory: string, filesystem: FileSystemRequest, { cib }: Cluster): Finding | undefined {
+  if (findResource(cib, filesystemId))
+    return problem(`the cluster has a resource ${filesystemId} already, which --drbd registers`, 'delete or rename it');
+  if (isMounted(filesystem, directory)) return undefined;
+  let existing = directory;
+  while (!existsSync(existing)) existing = dirname(existing);
+  if (realpathSync(existing) !== existing)
+    return problem(`${existing} leads to ${realpathSync(existing)}`, 'give -p without symbolic links, on both nodes');
+  const mount = mountAt(readMounts(), directory);
+  if (mount) return problem(`${mount.source} is mounted at ${directory}`, 'unmount it, or give another directory');
+  if (namesIn(directory).length === 0) return undefined;
+  return problem(
+    `${directory} is not empty, and the new file system would hide its contents`,
+    'give an empty directory',
+  );
+}

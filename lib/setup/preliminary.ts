@@ -1,0 +1,105 @@
+import { registerFencing } from '../cluster/change/early-fencing';
+import { examineFencing } from '../cluster/change/fencing-requirements';
+import { fencesOf } from '../cluster/configuration/fencing';
+import { filesystemId, groupId } from '../cluster/configuration/model';
+import { clusterAtRest } from '../host/cluster/access';
+import { fenceId, hasWatchdog } from '../host/fencing/devices';
+import type { Log } from '../ocf/log';
+import type { Cluster } from '../site/facts/cluster';
+import { Journal } from '../site/journal';
+import type { Reporter } from '../site/reporter';
+import { localSet } from '../xcat/data/manifest';
+import { type DrbdSetup, nodesOf } from './drbd';
+import { Hold } from './hold';
+import type { SetupOptions } from './options';
+import { Refusal } from './refusal';
+import { checkPlan, performAlone, performSteps, undoSteps } from './runner';
+import { type DiskContext, Finding } from './step';
+import { drbd } from './steps/drbd';
+
+/** A step that makes the shared directory visible on this node. The other steps depend on what is there, and are planned afterwards. */
+export interface Preliminary {
+  readonly id: string;
+  readonly title: string;
+  readonly finding: Finding;
+  readonly node: string;
+  /** Set where the directory stays with another node, so that no step follows: what to tell the administrator. */
+  readonly conclusion?: string | undefined;
+  /** @throws as performPlan. */
+  perform(reporter: Reporter, stop: AbortSignal): Promise<void>;
+  /** The other steps were refused. Rolls this one back if it can, and returns the error to report. */
+  abandon(refusal: Refusal, reporter: Reporter): Promise<Error>;
+}
+
+/** Longer than the start of any storage, ms. */
+const startMs = 900_000;
+
+/** Pacemaker starts the resource of --after only when the cluster has a fencing device, or fencing is off. */
+export async function fencingFirst(options: SetupOptions, { cib, node }: Cluster): Promise<Preliminary> {
+  const { after, fencing, nodes } = options;
+  const requested = fencesOf(options, hasWatchdog(cib));
+  const { fences } = await examineFencing(cib, { fences: requested, noFencing: !fencing, nodes });
+  const title = `${fencing ? 'the fencing devices are registered' : 'fencing is off'}, so that the cluster starts ${after}`;
+  const changes = fencing
+    ? fences.map((fence) => `add fencing device ${fenceId(fence.node)} (${fence.agent})`)
+    : ['set the cluster property stonith-enabled=false'];
+  return {
+    id: 'fencing',
+    title,
+    finding: Finding.todo(...changes, `wait for ${after}`),
+    node,
+    perform: (reporter, stop) =>
+      performAlone(title, reporter, stop, async () => {
+        reporter.say(`backup of the previous CIB: ${await registerFencing(fences, options)}`);
+        reporter.progress(`waiting for ${after}`);
+        await clusterAtRest(startMs, stop);
+      }),
+    // The storage runs by now, and needs them.
+    abandon: async ({ message }) => new Error(`${message}; the change to the cluster's fencing stays`),
+  };
+}
+
+/** The step "drbd" by itself. `earlier`: this node's journal, if it has one. @throws Refusal. */
+export async function drbdFirst(
+  options: SetupOptions,
+  { node }: Cluster,
+  setup: DrbdSetup,
+  earlier: Journal | undefined,
+  log: Log,
+): Promise<Preliminary> {
+  const { directory } = options;
+  const former = localSet() === undefined ? undefined : earlier;
+  // The other options cannot be compared with the data set from here, so a node that is set up keeps the ones that it has.
+  const kept = { ...(former?.options ?? options), ...(options.drbd && { drbd: options.drbd }) };
+  const journal = earlier?.unfinished
+    ? earlier
+    : Journal.begin({ options: kept, mode: 'join', node, set: setup.record.set }, former);
+  const context: DiskContext = { options, node, directory, journal, drbd: setup, hold: new Hold(directory, node, log) };
+  const checked = await checkPlan([drbd], context);
+  const isAlone = (): boolean => journal.entries.every(({ step }) => step === drbd.id);
+  return {
+    id: drbd.id,
+    title: drbd.title(context),
+    finding: checked[0]?.finding ?? Finding.done(''),
+    node,
+    conclusion: setup.part === 'member' ? conclusionOf(context, setup) : undefined,
+    async perform(reporter, stop) {
+      await performSteps(checked, context, reporter, stop, isAlone());
+      if (setup.part === 'member' && (isAlone() || journal.isDone('join'))) await journal.complete();
+    },
+    async abandon(refusal, reporter) {
+      const leftovers = isAlone() ? await undoSteps([drbd], journal, reporter) : [];
+      return new Refusal([...refusal.problems, ...leftovers]);
+    },
+  };
+}
+
+function conclusionOf({ node, directory }: DiskContext, { record, isRegistered }: DrbdSetup): string {
+  if (!isRegistered) {
+    const other = nodesOf(record).filter((name) => name !== node);
+    return `xCAT, DNS and DHCP are off until ${other} has been set up too: run xcatha-setup there with the same options`;
+  }
+  if (localSet() !== undefined)
+    return `only the disk was examined, because ${directory} is not mounted here: for all other options, run xcatha-setup where it is`;
+  return `${node} has not joined the data set yet, because ${directory} is not mounted here: once the disk is synchronised, stop ${groupId}, move ${filesystemId} to ${node}, run this again, then clear the move and start ${groupId}`;
+}

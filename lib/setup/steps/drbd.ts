@@ -1,0 +1,266 @@
+import { mkdirSync } from 'node:fs';
+import { claimDrbd, drbdObjects, dropDrbdRecord, unregisterDrbd, updateDrbdRecord } from '../../cluster/change/drbd';
+import { drbdCloneId, drbdId } from '../../cluster/configuration/drbd';
+import { filesystemId } from '../../cluster/configuration/model';
+import { type FileSystemRequest, mountCommand, mountWords } from '../../cluster/configuration/storage';
+import { readDrbdRecord } from '../../cluster/state/drbd-record';
+import { queryCib, runToolOk } from '../../host/cluster/access';
+import { findResource } from '../../host/cluster/cib';
+import { attachAlone, demote, drbdadm, ownState, takeDown } from '../../host/drbd/control';
+import { createMetadata, deviceUuidOf, eraseMetadata, readDeviceUuid } from '../../host/drbd/metadata';
+import { drbdResource, isFileOfSet, resourceFile, resourceText, withDisk } from '../../host/drbd/resource-file';
+import { drbdVersion } from '../../host/drbd/state';
+import { removeFile, replaceFile } from '../../host/files/atomicfile';
+import { readLocalFile } from '../../host/files/localfile';
+import { runOk } from '../../host/programs/run';
+import { blockDevice, signaturesOn } from '../../host/storage/block-device';
+import { bytesText } from '../../host/storage/directory';
+import { mountAt, readMounts } from '../../host/storage/mounts';
+import { Deadline, waitUntil } from '../../ocf/deadline';
+import { attempt, messageOf } from '../../ocf/failure';
+import { findingText } from '../../site/finding';
+import { Journal } from '../../site/journal';
+import { type DrbdMemo, type DrbdSetup, examineDisk, isMounted } from '../drbd';
+import { type DiskContext, Finding, type RemovalStep, type Step, type Work } from '../step';
+import { leaveSharedDirectory } from './join';
+
+/*
+ * The first node formats its disk while DRBD has no connection, works on it, and releases it. The second node's blank disk becomes the
+ * target of a full synchronisation, during which that node can already mount the data to join. From the registration on, only Pacemaker
+ * promotes and mounts.
+ */
+
+const connectMs = 90_000;
+const stopMs = 600_000;
+/** For mkfs, and for an unmount that has to write the page cache. */
+const diskMs = 3600_000;
+const label = 'xcatha';
+
+type DrbdWork = Work<DrbdMemo, DiskContext>;
+
+function setupOf({ drbd: setup }: DiskContext): DrbdSetup {
+  if (!setup) throw new Error('--drbd was not given');
+  return setup;
+}
+
+/** This node's disk is a part of the DRBD resource, and mounted if the set-up has to work on it. */
+export const drbd: Step<DrbdMemo, DiskContext> = {
+  id: 'drbd',
+  name: 'the DRBD disk',
+  title: (context) => `DRBD replicates ${context.options.drbd} for ${context.directory}`,
+  applies: (context) => context.drbd !== undefined,
+
+  async check(context) {
+    const { directory, journal, node } = context;
+    const setup = setupOf(context);
+    const { part, record, disk, filesystem, isBlank, isConfigured, isRegistered, needsFormat } = setup;
+    const state = await ownState();
+    // Whether a registered resource is up is for Pacemaker to decide.
+    const isUp = state ? state.disk !== 'Diskless' : isRegistered;
+    const isUsable = part === 'member' ? isUp : isMounted(filesystem, directory);
+    if (isUsable && isConfigured && !isBlank && journal.entry('drbd')?.state !== 'begun')
+      return Finding.done(`${filesystem.device} on ${disk.path} is ${state?.disk ?? 'stopped'}`);
+    const ends = record.hosts.map(({ ip }) => ip).join(' and ');
+    return Finding.todo(
+      ...(needsFormat ? [`record in the cluster that ${node} is the first node`] : []),
+      ...(isConfigured
+        ? []
+        : [`write ${resourceFile}: ${disk.path}, replicated between ${ends}, TCP port ${record.port}`]),
+      ...(isBlank ? [`drbdadm create-md ${drbdResource}, on the blank ${disk.real} (${bytesText(disk.bytes)})`] : []),
+      part === 'first' ? `drbdadm primary --force ${drbdResource}, unconnected` : `drbdadm adjust ${drbdResource}`,
+      ...(isBlank && part !== 'first' ? ['start the full synchronisation from the other node'] : []),
+      ...(needsFormat ? [mkfsWords(filesystem).join(' ')] : []),
+      ...(part === 'member' ? [] : [mountCommand(filesystem, directory)]),
+      ...(isRegistered ? [`crm_resource --cleanup --resource ${drbdId} --node ${node}`] : []),
+    );
+  },
+
+  async run(work) {
+    const { context, note, progress } = work;
+    const { directory, node } = context;
+    const { part, record, major, filesystem, isBlank, isRegistered, needsFormat } = setupOf(context);
+    const memo = await prepareDisk(work);
+    if (part === 'first') {
+      if (needsFormat || (await ownState())?.disk !== 'UpToDate') await attachAlone(major);
+      await drbdadm('primary', '--force');
+    } else {
+      await drbdadm('adjust');
+      if (part === 'second' || isBlank || memo.blankDisk !== undefined) await awaitPeer(work);
+    }
+    if (needsFormat) {
+      progress(`making the ${record.fstype} file system`);
+      await makeFileSystem(filesystem);
+      await note({ ...memo, isFormatted: true });
+    }
+    if (part !== 'member') await mount(filesystem, directory);
+    // A start without a disk has failed, and would keep the resource off this node.
+    if (isRegistered) await runToolOk('crm_resource', ['--cleanup', '--resource', drbdId, '--node', node], {});
+  },
+
+  /** Only a disk that this run found blank is erased, and only while all that is on it is a copy. */
+  async undo({ memo: { set, part, directory, minor, major, blankDisk }, warn }) {
+    if (part === 'member' || (await isInClusterHands(set)))
+      return warn('the disk stays in the DRBD resource: it may hold the current data by now');
+    await unmount(minor, directory);
+    const isOurs = isFileOfSet(readLocalFile(resourceFile), set);
+    if (isOurs) await takeDown();
+    if (blankDisk !== undefined && (await hasOwnMetadata(blankDisk, set))) await eraseMetadata(blankDisk, minor, major);
+    if (isOurs && (blankDisk !== undefined || part === 'first')) removeFile(resourceFile);
+    if (part === 'first') await dropDrbdRecord(set);
+  },
+};
+
+/** Writes the record, the resource file and the meta-data, as far as they are missing. Returns the memo. */
+async function prepareDisk({ context, memo: earlier, note, progress }: DrbdWork): Promise<DrbdMemo> {
+  const { part, record, disk, major, isBlank, isConfigured } = setupOf(context);
+  const { set, minor } = record;
+  let memo = earlier ?? { set, part, directory: context.directory, minor, major };
+  await note(memo);
+  if (part === 'first') {
+    const { first, set: stored } = await claimDrbd(record);
+    if (stored !== set) throw new Error(`${first} has begun a set-up at the same time: let it finish there first`);
+  }
+  if (drbdVersion() === undefined) await runOk('modprobe', ['drbd']);
+  if (!isConfigured) {
+    const text = readLocalFile(resourceFile);
+    await replaceFile(resourceFile, text ? withDisk(text, disk.path) : resourceText(set, record, disk.path, major));
+  }
+  if (!isBlank) return memo;
+  // The plan may have waited for its confirmation for a long time.
+  const { problem } = await examineDisk(disk.path, disk, set, memo.blankDisk);
+  if (problem) throw new Error(findingText(problem));
+  memo = { ...memo, blankDisk: disk.path };
+  await note(memo);
+  progress('writing the meta-data');
+  await createMetadata(disk.path, minor, major, set);
+  return memo;
+}
+
+/** Waits until this node has access to the data. */
+async function awaitPeer({ context, progress, say, stop }: DrbdWork): Promise<void> {
+  const { record, isRegistered } = setupOf(context);
+  const other = record.hosts.find(({ node }) => node !== context.node);
+  const peer = async () => (await ownState())?.peers.find(({ disk }) => disk === 'UpToDate');
+  progress(`connecting to ${other?.node}`);
+  await waitUntil(async () => stop.aborted || (await peer()) !== undefined, Deadline.in(connectMs), 1000);
+  if (!(await peer())) {
+    const there = isRegistered ? `see drbdadm status there` : 'if it has rebooted, run xcatha-setup there again';
+    throw new Error(
+      `DRBD has no connection to up-to-date data on ${other?.node} (${other?.ip}): open TCP port ${record.port} on both nodes; ${there}; dmesg has DRBD's messages`,
+    );
+  }
+  if ((await ownState())?.disk === 'UpToDate') return;
+  say(`${context.node} cannot take over until its disk is synchronised; xcatha-setup status shows the progress`);
+}
+
+/** Discarding all blocks would take long through DRBD, and gains nothing before a full synchronisation. */
+function mkfsWords({ type, device }: FileSystemRequest): [string, ...string[]] {
+  const ofType = type === 'xfs' ? ['-f', '-K'] : ['-F', '-E', 'nodiscard'];
+  return [`mkfs.${type}`, '-q', ...ofType, '-L', label, device];
+}
+
+/** Replaces only what a killed attempt has left. */
+async function makeFileSystem(filesystem: FileSystemRequest): Promise<void> {
+  const foreign = (await signaturesOn(filesystem.device)).find((signature) => signature.label !== label);
+  if (foreign) throw new Error(`${filesystem.device} has the signature of ${foreign.type}, which is not the set-up's`);
+  const [program, ...args] = mkfsWords(filesystem);
+  await runOk(program, args, { timeoutMs: diskMs });
+}
+
+async function mount(filesystem: FileSystemRequest, directory: string): Promise<void> {
+  if (isMounted(filesystem, directory)) return;
+  await drbdadm('primary');
+  mkdirSync(directory, { recursive: true, mode: 0o755 });
+  await runOk('mount', mountWords(filesystem, directory), { timeoutMs: diskMs });
+}
+
+async function unmount(minor: number, directory: string): Promise<void> {
+  if (isMounted({ device: `/dev/drbd${minor}` }, directory)) await runOk('umount', [directory], { timeoutMs: diskMs });
+}
+
+/** @throws Failure `cluster-down`: without the cluster nobody can tell. */
+async function isInClusterHands(set: string): Promise<boolean> {
+  const cib = await queryCib();
+  return readDrbdRecord(cib)?.set === set && findResource(cib, drbdCloneId) !== undefined;
+}
+
+/** The mark is missing where the run was killed just after create-md: then there is nothing else on the disk. */
+async function hasOwnMetadata(path: string, set: string): Promise<boolean> {
+  const disk = blockDevice(path);
+  const uuid = disk && readDeviceUuid(disk.real, disk.bytes);
+  if (uuid === undefined) return false;
+  return uuid === deviceUuidOf(set) || (await signaturesOn(path)).every(({ type }) => type === 'drbd');
+}
+
+/** Hands the disk over: to the second node, and from there to Pacemaker. */
+export const releaseDrbd: Step<{
+  readonly set: string;
+  readonly filesystem: FileSystemRequest;
+  readonly directory: string;
+}> = {
+  id: 'drbd-release',
+  name: 'the release of the DRBD disk',
+  title: ({ directory }) => `${directory} is unmounted, for the other node or the cluster to mount`,
+  applies: ({ drbd: setup }) => setup !== undefined && setup.part !== 'member',
+
+  async check(context) {
+    const connect = setupOf(context).part === 'first' ? [`drbdadm adjust ${drbdResource}`] : [];
+    return Finding.todo(`umount ${context.directory}`, `drbdadm secondary ${drbdResource}`, ...connect);
+  },
+
+  async run({ context, note }) {
+    const { directory } = context;
+    const { part, record, filesystem } = setupOf(context);
+    await note({ set: record.set, filesystem, directory });
+    await unmount(record.minor, directory);
+    await demote();
+    if (part !== 'first') return;
+    await drbdadm('adjust');
+    await updateDrbdRecord({ ...record, isReady: true });
+  },
+
+  /** The earlier steps are rolled back on the shared directory too. */
+  async undo({ memo: { set, filesystem, directory }, warn }) {
+    if (await isInClusterHands(set)) return;
+    await mount(filesystem, directory).catch((error: unknown) => warn(`${directory}: ${messageOf(error)}`));
+  },
+};
+
+/** Takes DRBD out of the cluster and off this node. The disk keeps its data and its meta-data. */
+export const removeDrbd: RemovalStep = {
+  id: 'remove-drbd',
+  title: ({ node }) => `DRBD is stopped and unconfigured on ${node}; its disk keeps the data`,
+  applies: () => attempt(() => Journal.read())?.pastMemo('drbd') !== undefined,
+
+  async check({ set, directory, takesData }) {
+    const cib = await queryCib();
+    const objects = readDrbdRecord(cib)?.set === set ? drbdObjects(cib) : [];
+    const isReachable = takesData || mountAt(readMounts(), directory) !== undefined;
+    if (objects.length > 0 && !isReachable) {
+      return Finding.impossible(
+        `the cluster still has ${filesystemId}: finish xcatha-setup remove on the node that has ${directory} mounted first; start ${filesystemId} if it is stopped`,
+      );
+    }
+    if (!isReachable && (await ownState())?.peers.some(({ role }) => role === 'Primary'))
+      return Finding.impossible('the other node has the DRBD disk in use: let xcatha-setup finish there first');
+    const ids = objects.map(({ attributes }) => attributes.id).join(', ');
+    return Finding.todo(
+      ...(objects.length > 0 ? [`stop ${drbdCloneId}`, `delete ${ids}`] : []),
+      `drbdadm down ${drbdResource}; remove ${resourceFile}`,
+    );
+  },
+
+  async run({ context, progress, say }) {
+    const { set, directory, journal } = context;
+    await leaveSharedDirectory(context);
+    if (await isInClusterHands(set)) {
+      progress(`stopping ${drbdCloneId}`);
+      await unregisterDrbd(Deadline.in(stopMs));
+    }
+    await dropDrbdRecord(set);
+    await unmount(journal.pastMemo<DrbdMemo>('drbd')?.minor ?? 0, directory);
+    await takeDown();
+    removeFile(resourceFile);
+    say('the DRBD disk keeps its copy of the data: erase it with wipefs --all once you no longer need that');
+  },
+};

@@ -1,0 +1,129 @@
+import { type DrbdRecord, drbdRecordId } from '../../cluster/state/drbd-record';
+import type { ConfiguredResource } from '../../host/drbd/installation';
+import { superblockOffset } from '../../host/drbd/metadata';
+import type { DrbdLayout } from '../../host/drbd/resource-file';
+import { sameIp } from '../../host/network/ipaddress';
+import { type BlockDevice, leadsTo } from '../../host/storage/block-device';
+import { bytesText } from '../../host/storage/directory';
+import { type Finding, problem } from '../finding';
+
+// Whether this node may be set up with --drbd.
+
+/** This node, as far as it decides its part. */
+export interface Candidate {
+  readonly node: string;
+  /** The data set that it belongs to, and the one of an interrupted run. */
+  readonly ownSet: string | undefined;
+  readonly begunSet: string | undefined;
+  /** The cluster has the group, or the DRBD clone. */
+  readonly isRegistered: boolean;
+}
+
+/**
+ * `first` makes the file system. `second` receives it, and mounts it to join. `member` only needs its disk to be replicated: the cluster
+ * mounts it, or the second node is about to.
+ */
+export type DrbdPart = 'first' | 'second' | 'member';
+
+export function drbdPart(record: DrbdRecord | undefined, { node, isRegistered }: Candidate): DrbdPart {
+  if (isRegistered) return 'member';
+  if (!record?.isReady) return 'first';
+  return record.first === node ? 'member' : 'second';
+}
+
+/** Why the node cannot take any part, given what the first node has recorded. */
+export function partProblem(record: DrbdRecord | undefined, candidate: Candidate): Finding | undefined {
+  const { node, ownSet, begunSet, isRegistered } = candidate;
+  const removal = 'to change the storage, first run xcatha-setup remove on each node that is set up';
+  if (!record)
+    return ownSet !== undefined || isRegistered ? problem('this pair was set up without --drbd', removal) : undefined;
+  const { first, set, isReady } = record;
+  if (ownSet !== undefined && ownSet !== set)
+    return problem(`this node belongs to data set ${ownSet}, DRBD holds ${set}`, 'run xcatha-setup remove here first');
+  if (begunSet !== undefined && begunSet !== set)
+    return problem(`${first} began its set-up before this node did`, 'run xcatha-setup rollback here first');
+  if (isRegistered || (first === node ? (ownSet ?? begunSet) === set : isReady)) return undefined;
+  const forget = `cibadmin --delete --xml-text '<cluster_property_set id="${drbdRecordId}"/>'`;
+  return first === node
+    ? problem(`an earlier installation of ${node} began a set-up with --drbd`, `to start again, run ${forget}`)
+    : problem(
+        `xcatha-setup is running on ${first}, or was killed there`,
+        `let it finish there, or roll it back there; if that host is lost, run ${forget}`,
+      );
+}
+
+/** DRBD finds its section by the kernel's host name, and its fence handler bans every cluster node that has another name. */
+export function kernelNameProblem(hostname: string, node: string): Finding | undefined {
+  if (hostname === node) return undefined;
+  return problem(
+    `DRBD needs the host name to be the node's name in the cluster, but they are ${hostname} and ${node}`,
+    `run hostnamectl set-hostname ${node}`,
+  );
+}
+
+/** What is wrong with the two nodes' replication addresses. `held`: the addresses that stay on this node. */
+export function hostsProblem(
+  hosts: DrbdLayout['hosts'],
+  nodes: readonly string[],
+  node: string,
+  held: readonly string[],
+): Finding | undefined {
+  if (nodes.length !== 2)
+    return problem(`--drbd needs two nodes, not ${nodes.length} (${nodes.join(', ')})`, 'name two with --nodes');
+  const advice = `give --drbd-address NODE=ADDRESS for ${nodes.join(' and ')}`;
+  if (hosts.length !== 2 || nodes.some((name) => !hosts.some((host) => host.node === name)))
+    return problem(`the replication addresses are for ${hosts.map((host) => host.node).join(', ')}`, advice);
+  const unusable = hosts.find(({ ip }) => /^(127\.|::1$|$)/.test(ip));
+  if (unusable) return problem(`corosync.conf gives no address of ${unusable.node} that DRBD can use`, advice);
+  const wrong = hosts.find((host) => held.some((ip) => sameIp(ip, host.ip)) !== (host.node === node));
+  if (!wrong) return undefined;
+  const what = wrong.node === node ? 'is not a permanent address of this node' : 'is an address of this node';
+  return problem(`the replication address of ${wrong.node}, ${wrong.ip}, ${what}`, `configure it, or ${advice}`);
+}
+
+/** What is on a disk that is not this data set's. `hasMetadata`: DRBD's, which wipefs may overlook. */
+export function signatureProblem(
+  given: string,
+  { bytes }: BlockDevice,
+  types: readonly string[],
+  hasMetadata: boolean,
+): Finding | undefined {
+  const all = [...new Set([...types, ...(hasMetadata ? ['drbd'] : [])])];
+  if (all.length === 0) return undefined;
+  const block = superblockOffset(bytes) / 4096;
+  const erase = types.length > 0 ? `wipefs --all ${given}` : `dd if=/dev/zero of=${given} bs=4k seek=${block} count=1`;
+  return problem(
+    `--drbd ${given} is not blank: it has the signature of ${all.join(', ')}`,
+    `give another device; if you are sure that its data is not needed, erase it with ${erase}`,
+  );
+}
+
+/** Less than any xCAT and its file system need. */
+const leastBytes = 128 * 1024 * 1024;
+
+export function sizeProblem(given: string, { bytes }: BlockDevice, record?: DrbdRecord): Finding | undefined {
+  if (bytes >= (record?.bytes ?? leastBytes)) return undefined;
+  if (!record) return problem(`--drbd ${given} has only ${bytesText(bytes)}`, 'give a larger device');
+  return problem(
+    `--drbd ${given} has ${bytes} bytes, and the disk of ${record.first} has ${record.bytes}`,
+    'give a device that is at least as large, or remove the set-up and begin with a smaller one',
+  );
+}
+
+/** Another DRBD resource of this node that has the disk, the minor or the port. */
+export function conflictProblem(
+  given: string,
+  disk: BlockDevice,
+  { minor, port }: DrbdLayout,
+  others: readonly ConfiguredResource[],
+): Finding | undefined {
+  const user = others.find(({ disks }) => disks.some((path) => leadsTo(path, disk)));
+  if (user) return problem(`--drbd ${given} belongs to the DRBD resource ${user.name}`, 'give another device');
+  const rival = others.find(({ minors, ports }) => minors.includes(minor) || ports.includes(port));
+  if (!rival) return undefined;
+  const taken = rival.minors.includes(minor) ? `minor ${minor}` : `port ${port}`;
+  return problem(
+    `the DRBD resource ${rival.name} has ${taken}, which the first node has chosen`,
+    'change that resource, or remove the set-up and begin on this node',
+  );
+}
