@@ -59,6 +59,13 @@ export class Roles {
     const trusted = (await node.readFile('/etc/conserver.cf')).split('\n').filter((line) => /^ *trusted /.test(line));
     t.match(trusted.join(), site.lab.vip, 'the console server trusts this management node by its address');
     t.match(trusted.join(), site.lab.vipHostname, 'and by its name');
+    t.ok(
+      trusted
+        .join()
+        .split(/[\s,;]+/)
+        .includes(node.address),
+      'and by the address from which rcons connects',
+    );
     const units = ['xcatd', names.named, names.dhcpd, names.conserver, ...this.databaseUnits()];
     const states = (await node.exec(['systemctl', 'is-active', ...units])).stdout.trim().split('\n');
     t.same(

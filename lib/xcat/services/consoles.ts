@@ -1,5 +1,7 @@
 import { existsSync, statSync } from 'node:fs';
+import { networkInterfaces } from 'node:os';
 import { uptimeSeconds } from '../../host/clock';
+import { replaceFile } from '../../host/files/atomicfile';
 import { readLocalFile } from '../../host/files/localfile';
 import { beganAt, killProcess, parentOf } from '../../host/programs/processes';
 import { unitProcesses } from '../../host/programs/unitprocesses';
@@ -34,7 +36,27 @@ export const conserver: Service = {
   making: { writes: [conserverFile], before: [['makeconservercf']] },
   // It ends at once when its configuration names no console; xCAT names those of the nodes that have one.
   idle: () => (/^\s*console\s/m.test(readLocalFile(conserverFile) ?? '') ? undefined : 'no node has a console'),
+  prepare: trustThisNode,
 };
+
+/** rcons connects from the node's own address, and makeconservercf trusts only the addresses of the node on which it ran. */
+async function trustThisNode(): Promise<undefined> {
+  const text = readLocalFile(conserverFile) ?? '';
+  const own = Object.values(networkInterfaces())
+    .flatMap((nic) => nic ?? [])
+    .flatMap(({ address, family }) => (family === 'IPv4' ? address : []));
+  const changed = withTrusted(text, own);
+  if (changed !== text) await replaceFile(conserverFile, changed);
+}
+
+/** Adds the addresses that are missing to the access block that makeconservercf writes. Any other configuration stays as it is. */
+export function withTrusted(text: string, addresses: readonly string[]): string {
+  return text.replace(/^access \* \{\n\s*trusted 127\.0\.0\.1;\n[^}]*/m, (block) => {
+    const listed = block.split(/[\s,;]+/);
+    const missing = addresses.filter((address) => !listed.includes(address));
+    return missing.length === 0 ? block : `${block}  trusted ${missing.join(',')};\n`;
+  });
+}
 
 export const goconserver: Service = {
   ...runBy(['goconserver']),
