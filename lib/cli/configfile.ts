@@ -18,12 +18,16 @@ export interface Setting {
 /** Monitoring calls these also where the default file is wrong, or as a user who may not read it: they read only a file that is named. */
 const monitoringCommands = ['status', 'check'];
 
+/** The values of these keys are added to those of the command line: a unit must not lose its directory to a further --share. */
+const cumulativeKeys = ['extra-vip', 'share', 'unit'];
+
 /** A file that is no configuration at all has a problem in every line. */
 const shownProblems = 20;
 
 /**
  * Lets a program and the subcommands that it has by now take their options from a file too: `key = value`, where a key is a long option
- * without its hyphens. The command line wins. Returns what names the line of the file behind a problem with an option.
+ * without its hyphens. The command line wins, except for `cumulativeKeys`. Returns what names the line of the file behind a problem
+ * with an option.
  */
 export function addConfigFile(program: Command): (problem: string) => string {
   const places = new Map<string, string>();
@@ -153,6 +157,9 @@ function apply({ key, value, line }: Setting, command: Command, file: string): v
   if (!option) return;
   const name = option.attributeName();
   const source = command.getOptionValueSource(name);
+  if (source === 'cli' && cumulativeKeys.includes(key)) {
+    command.setOptionValueWithSource(name, [...new Set([...command.getOptionValue(name), value])], source);
+  }
   if (source !== undefined && source !== 'default' && source !== 'config') return;
   const earlier = source === 'config' ? command.getOptionValue(name) : undefined;
   try {

@@ -8,7 +8,8 @@ const introduction = [
   `Options of xcatha-setup can be set in ${configFile}, or in the file given with --config.`,
   'Each line is "key = value"; keys are the long options without their hyphens, and options without a value take yes or no.',
   'A # starts a comment; quote a value that contains one. Keys and the values yes and no are case-insensitive.',
-  'The command line takes precedence. check and status read a file only if it is given with --config.',
+  'The command line takes precedence, but adds to the keys extra-vip, share and unit.',
+  'check and status read a file only if it is given with --config.',
   `The file must be UTF-8, or UTF-16 with a byte order mark, and at most ${sizeLimit.text}. Any line endings are accepted.`,
   'It must be owned by root and not be writable by group or others. If it contains a password, only root should be able to read it.',
 ];

@@ -153,3 +153,13 @@ test('keys that generate does not use are named', async (t) => {
     stderr: `xcatha-setup: warning: ${file}: generate does not use nodes, checksum\n`,
   });
 });
+
+test('paths and units of the command line are added to those of the file', async (t) => {
+  const file = join(t.testdir(), 'xcatha.conf');
+  const lines = ['shared-directory = /s', 'vip = 10.0.0.100', 'nodes = mn1,mn2', 'no-fencing = yes'];
+  writeFileSync(file, [...lines, 'share = /srv/one', 'share = /srv/two', 'unit = jobd'].join('\n'), { mode: 0o644 });
+  const more = ['--share', '/srv/three', '--share', '/srv/two', '--unit', 'report'];
+  const { stdout } = runWith(file, 'generate', ...more, '--templates', templates);
+  t.strictSame(stdout.match(/\/srv\/\w+/g)?.sort(), ['/srv/one', '/srv/three', '/srv/two']);
+  for (const unit of ['jobd', 'report']) t.match(stdout, `systemd:${unit}`);
+});
