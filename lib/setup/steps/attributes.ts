@@ -97,6 +97,10 @@ export const attributes: Step<AttributesMemo> = {
     }
     await correct(found, work);
     if (context.mode === 'join') await regenerate(changesIn(context), work);
+    if (changes.some(({ attribute, object, found }) => attribute === 'xcatmaster' && !found && object !== 'all'))
+      warn(
+        'not every node can inherit xcatmaster from the group all: set it for new nodes, or they will boot from a single host',
+      );
     const [left, ...more] = uncorrectable(tables, addressing);
     const others = more.length > 0 ? ` (and ${more.length} more)` : '';
     if (left) warn(`${left}${others}, in a network without a virtual address: add one with --extra-vip`);
@@ -142,9 +146,9 @@ async function referencesIn(
   tables: TableRows,
   addressing: Addressing,
   ofDhcp: WrongAttribute[],
-  { attachments }: SetupContext | RemovalContext,
+  { attachments, manifest }: SetupContext | RemovalContext,
 ): Promise<References> {
-  const shared = attachments.map(({ path }) => path);
+  const shared = [...new Set([...attachments.map(({ path }) => path), ...(manifest?.paths ?? [])])];
   const files = await findBootFiles(bootPlaces(tables, shared), addressing.exchange, Deadline.in(lookMs));
   return { addressing, tables, changes: corrections(tables, addressing, ofDhcp), files, shared };
 }
@@ -163,7 +167,7 @@ function planOf(found: References): string[] {
 async function correct(found: References, work: Running): Promise<void> {
   const commands = nodeCommands(found);
   if (commands.length > 0) {
-    work.say('running nodes keep the old address until they boot; once xCAT is up again, update them with:');
+    work.say('running nodes keep the old address until they boot; when xCAT is up, update them with:');
     for (const command of commands) work.say(`  ${command}`);
     work.say('repeat that for nodes outside the group all, and remount what has changed in /etc/fstab');
   }
