@@ -4,9 +4,9 @@ import { type Finding, ok, problem, together, warning } from '../finding';
 import { type Check, check, type Look, theSettings } from '../site';
 
 const dayMs = 24 * 3600 * 1000;
-/** Service nodes have copies of the certificates, and goconserver reads them when it starts. */
+/** xcatconfig also rewrites a policy rule. Service nodes have copies of the certificates, and goconserver reads them when it starts. */
 const regenerate =
-  'xcatconfig -c on the management node, then makeconservercf (with goconserver: systemctl restart goconserver), and updatenode SERVICENODES -k where there are service nodes';
+  'xcatconfig -c on the active node (it replaces the CA and restarts xcatd), then xcatha-setup again, makeconservercf (with goconserver: systemctl restart goconserver), and updatenode SERVICENODES -k where there are service nodes';
 /** How long before its end a certificate is spoken of, in days. */
 const earlyDays = 30;
 
