@@ -57,7 +57,10 @@ async function isGreen(t: Test, site: Site): Promise<void> {
   await active.run(['sh', '-ec', issueCertificate, 'sh', site.lab.vipHostname]);
   for (const node of site.lab.nodes) {
     await node.run(['systemctl', '--quiet', 'enable', '--now', 'chrony']);
-    await node.writeFile('/etc/cron.d/xcat-dump', '0 3 * * * root dumpxCATdb -p /var/backups/xcat\n');
+    await node.writeFile(
+      '/etc/cron.d/xcat-dump',
+      '0 3 * * * root . /etc/profile.d/xcat.sh && dumpxCATdb -p /var/backups/xcat\n',
+    );
     const before = await wholePicture(node);
     const result = await node.exec(['xcatha-setup', 'check']);
     t.equal(result.code, 1, 'only what a lab cannot have');

@@ -82,8 +82,8 @@ export const databaseChecks: readonly Check[] = [
     const files = known(look.dumps);
     if (files.length > 0) return ok(files.join(', '));
     return warning(
-      'no cron file or timer of this node calls dumpxCATdb',
-      'shared storage does not replace a backup: add a nightly job on both nodes that dumps it to a place off the shared directory: /usr/sbin/xcatha-failover --is-active && /opt/xcat/sbin/dumpxCATdb -p DIR',
+      "no cron file or timer of this node calls dumpxCATdb with xCAT's commands in PATH",
+      'shared storage does not replace a backup: add a nightly job on both nodes that dumps it to a place off the shared directory: /usr/sbin/xcatha-failover --is-active && . /etc/profile.d/xcat.sh && dumpxCATdb -p DIR',
     );
   }),
 ];

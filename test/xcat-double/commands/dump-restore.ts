@@ -28,6 +28,11 @@ export async function dumpDatabase(args: readonly string[]): Promise<number> {
     refuseBinaryDump();
     return 1;
   }
+  // The real one looks for tabdump in PATH.
+  if (!process.env.PATH?.split(':').some((path) => existsSync(join(path, 'tabdump')))) {
+    terminal.err('Command failed: tabdump 2>&1. Error message: .\nError running tabdump to get list of tables\n');
+    return 1;
+  }
   const listing = await quietly({ command: 'tabdump', args: [] });
   if (listing.code !== 0) {
     complain('tabdump', listing);
