@@ -1,4 +1,4 @@
-import { readFileSync, realpathSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { basename } from 'node:path';
 import { writeOut } from './lib/host/files/output';
 import { deferDegraded, withdrawDegraded } from './lib/host/first-result';
@@ -59,7 +59,7 @@ async function runAgent<T extends ParameterTable>(agent: Agent<T>, [action = '']
   const deadline = Deadline.in((budget + (timeoutMs ?? budget)) / 2);
   let reason = '';
   const shutdown = action === 'start' ? await import('./lib/host/programs/shutdown.js') : undefined;
-  const code = await runAction(agent, action, {
+  const code = await runAction(interval > 0 && existsSync('/proc/drbd') ? await onDrbd(agent) : agent, action, {
     ...(shutdown && { awaitStart: shutdown.unlessShuttingDown }),
     env: process.env,
     release,
@@ -77,6 +77,15 @@ async function runAgent<T extends ParameterTable>(agent: Agent<T>, [action = '']
     return (await deferDegraded(answered, reason, deadline)) ? ReturnCode.success : code;
   await withdrawDegraded(answered, deadline);
   return code;
+}
+
+/** The agent with a monitor that waits out the loss of DRBD's peer. */
+async function onDrbd<T extends ParameterTable>({ definition, actions }: Agent<T>): Promise<Agent<T>> {
+  const { unlessSuspended } = await import('./lib/xcat/data/suspension.js');
+  return {
+    definition,
+    actions: { ...actions, monitor: (values, context) => unlessSuspended(actions.monitor(values, context), context) },
+  };
 }
 
 async function runFencing(args: readonly string[]): Promise<number> {

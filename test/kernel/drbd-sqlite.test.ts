@@ -1,6 +1,7 @@
 import { test } from 'tap';
 import { guestDisks, type LabNode } from '../lab';
 import { blankPair, rejoin, signatures, waitReplicated } from './drbd-pair';
+import { prepareWrites, verifyWrites, writeAndCut } from './durability';
 import { assertConfined, slowMonitors } from './support';
 
 // The life of a pair that was set up with --drbd, on SQLite: from two blank disks to the removal.
@@ -38,7 +39,6 @@ test('a pair on DRBD, from blank disks to its removal', async (t) => {
     await killAt(second, 'DRBD replicates.*Passed');
     t.comment(await site.setUp(second.name));
     active = await site.waitActive();
-    await slowMonitors(active);
     await waitReplicated(active);
     t.match(await site.xcat(active, 'nodels'), /^cn1$/m);
     for (const node of site.lab.nodes) {
@@ -47,20 +47,37 @@ test('a pair on DRBD, from blank disks to its removal', async (t) => {
     }
   });
 
+  await t.test('the loss of the passive node holds writes back, and restarts nothing', async (t) => {
+    const passive = site.other(active);
+    const starts = () => active.run(['systemctl', 'show', '--property=InvocationID', 'xcatd', 'named']);
+    const before = await starts();
+    // As long as a slow fencing device takes, and longer than any monitor waits for the storage.
+    const delay = ['--set-parameter', 'pcmk_delay_base', '--parameter-value', '40s'];
+    await active.run(['crm_resource', '--resource', `fence-${passive.name}`, ...delay]);
+    await passive.powerCut();
+    await active.run(['dd', 'if=/dev/zero', 'of=/install/held', 'count=1', 'conv=fsync'], limit);
+    t.match(site.lab.fencings(), [{ node: passive.name }], 'a write has waited for the fencing');
+    t.match(await active.run(['journalctl', '--grep', 'storage-suspended']), 'DRBD xcat holds writes back');
+    await active.run(['crm_resource', '--resource', `fence-${passive.name}`, '--delete-parameter', 'pcmk_delay_base']);
+    await slowMonitors(active);
+    await rejoin(site, passive);
+    t.equal(await starts(), before);
+  });
+
   await t.test('a move takes the data along', async (t) => {
     await site.defineComputeNode(active, 'cn2', 12);
     await site.other(active).run(['xcatha-failover', '--activate'], limit);
     active = await site.waitActive(site.other(active).name);
     t.match(await site.xcat(active, 'nodels'), /^cn2$/m);
-    t.same(site.lab.fencings(), []);
+    t.equal(site.lab.fencings().length, 1, 'no further node was fenced');
   });
 
   await t.test('a power cut loses no acknowledged write', async (t) => {
     const former = active;
-    await site.defineComputeNode(former, 'cn3', 13);
-    await former.powerCut();
+    await prepareWrites(site, former);
+    await writeAndCut(site, former);
     active = await site.waitActive(site.other(former).name);
-    t.match(await site.xcat(active, 'nodels'), /^cn3$/m);
+    await verifyWrites(t, site, active);
     await rejoin(site, former);
   });
 

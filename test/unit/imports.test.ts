@@ -18,6 +18,7 @@ const layers: Readonly<Record<string, Layer>> = {
   'xcatha.ts': {
     ours: [
       'lib/xcat/data/pendingwrites.ts',
+      'lib/xcat/data/suspension.ts',
       'lib/xcat/data/flush.ts',
       'lib/xcat/comparison/refresh.ts',
       'lib/xcat/services/clients.ts',

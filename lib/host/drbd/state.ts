@@ -32,6 +32,8 @@ export interface DrbdPeer {
   readonly replication: string;
   /** During a resynchronisation in either direction, the percentage of the device that is in sync, rounded down. */
   readonly percent: number | undefined;
+  /** Requests that it has not answered yet. */
+  readonly pending: number;
 }
 
 /** The release of the loaded module, such as 8.4.11. Undefined if it is not loaded. */
@@ -95,6 +97,7 @@ function peerOf(connection: Line, peerDevices: readonly Line[], devices: readonl
     disk: worstDisk(volumes.map((line) => line['peer-disk'])) ?? 'DUnknown',
     replication: syncing ?? states.find((state) => state !== 'Established') ?? states[0] ?? 'Off',
     percent: syncing && size > 0 ? Math.floor(100 * (1 - sum(volumes, 'out-of-sync') / size)) : undefined,
+    pending: sum(volumes, 'pending'),
   };
 }
 
