@@ -93,9 +93,17 @@ const schedulePlaces = [
   ...['/var/spool/cron', '/var/spool/cron/crontabs', '/var/spool/cron/tabs', '/etc/systemd/system'],
 ];
 
-/** Local files that dump xCAT's database on a schedule. Throws system errors. */
+/** Lines that put xCAT's commands into PATH: its profile, a PATH of their own, or a login shell. */
+const setsXcatPath =
+  /^(?!\s*#).*(\/etc\/profile|PATH\s*=.*(xcat|XCATROOT)|sh +(-\w*l|--login)|\b(su|runuser) +-l? )|^#!.* -l/m;
+
+/** Local files that dump xCAT's database on a schedule. Without xCAT's PATH, dumpxCATdb dumps nothing. Throws system errors. */
 export function dumpFiles(): string[] {
-  return filesIn(schedulePlaces).filter((file) => /^[^#]*\bdumpxCATdb\b/m.test(readLocalFile(file) ?? ''));
+  const environment = readLocalFile('/etc/environment') ?? '';
+  return filesIn(schedulePlaces).filter((file) => {
+    const text = readLocalFile(file) ?? '';
+    return /^[^#]*\bdumpxCATdb\b/m.test(text) && setsXcatPath.test(`${text}\n${environment}`);
+  });
 }
 
 /** Where distributions keep what their interfaces are given at boot. */

@@ -4,7 +4,7 @@ import { agent as xcatDb } from '../../../agents/xcat-db';
 import { staticHostname } from '../../../lib/host/names/static-hostname';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { fact } from '../../../lib/site/fact';
-import { nameFacts } from '../../../lib/site/facts/host';
+import { dumpFiles, nameFacts } from '../../../lib/site/facts/host';
 import { engineProblem } from '../../../lib/site/rules/own-xcat';
 import type { Look } from '../../../lib/site/site';
 import { parseCfgloc } from '../../../lib/xcat/data/cfgloc';
@@ -75,4 +75,16 @@ test('a manifest with a newer layout asks for an upgrade', async (t) => {
     evidence: /^upgrade xcatha on this node: .* has layout 2/,
     advice: /^upgrade xcatha/,
   });
+});
+
+test("a dump counts only if its job has xCAT's commands in PATH", async (t) => {
+  const job = '0 3 * * * root';
+  const files = {
+    '/etc/cron.d/bare': `# . /etc/profile.d/xcat.sh\nPATH=/usr/bin:/bin\n${job} /opt/xcat/sbin/dumpxCATdb -p /b\n`,
+    '/etc/cron.d/login': `${job} bash -lc 'dumpxCATdb -p /b'\n`,
+    '/etc/cron.d/path': `PATH=/opt/xcat/sbin:/bin\n${job} dumpxCATdb -p /b\n`,
+    '/etc/cron.d/profile': `${job} . /etc/profile.d/xcat.sh && dumpxCATdb -p /b\n`,
+  };
+  machine(t, { files });
+  t.strictSame(dumpFiles().sort(), Object.keys(files).slice(1));
 });
