@@ -205,7 +205,10 @@ test('a removal copies the paths back, and the units go on where the data is', a
   for (const unit of ['jobd', 'report']) {
     t.strictSame([await state(mn2, 'is-enabled', unit), await state(mn2, 'is-active', unit)], ['enabled', 'active']);
   }
-  t.equal(await state(mn1, 'is-enabled', 'jobd'), 'enabled');
+  t.strictSame(
+    [await state(mn1, 'is-enabled', 'jobd'), await state(mn1, 'is-active', 'jobd')],
+    ['disabled', 'inactive'],
+  );
   t.notMatch(await mn2.run(['cibadmin', '--query', '--scope', 'configuration']), /xcat-unit/);
   await site.lab.down();
 });

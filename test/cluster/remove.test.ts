@@ -12,6 +12,8 @@ const remove = ['xcatha-setup', 'remove'];
 test('a site is set up, and the first node has crashed as the management node and come back', async (t) => {
   site = await Site.fresh('remove', (line) => t.comment(line), { attach: 'symlink' });
   before = new Map(await Promise.all(site.lab.nodes.map(async (node) => [node.name, await ownPicture(node)] as const)));
+  // After the picture: this server must not come back, since mn2 will keep xCAT.
+  await site.lab.node('mn1').run(['systemctl', '--quiet', 'enable', site.names.dhcpd]);
   for (const node of ['mn1', 'mn2']) await site.setUp(node);
   const dead = await site.move('mn1');
   await site.waitServed();
@@ -156,6 +158,7 @@ test('set up again, the other node may only leave the set that it was in, and is
       'leave passed',
     ],
   );
+  t.match(told.remarks.join(), `left stopped and disabled, because another host keeps xCAT: ${site.names.dhcpd}`);
   t.equal(await ownPicture(mn1), before.get('mn1'));
   t.equal(await wholePicture(mn2), now, 'the new set and its node are left alone');
   t.notMatch(await mn1.run(['cibadmin', '-Q', '-o', 'configuration']), /g-xcat|xcat-db/);

@@ -45,7 +45,7 @@ import { roleStateIn } from '../../xcat/rolestate/rolestate';
 import { keepRootKeys } from '../../xcat/rolestate/rootkeys';
 import { readSavedSite } from '../../xcat/rolestate/saved-site';
 import { keepTimeConfig } from '../../xcat/rolestate/time-config';
-import { catalogue, isIndependent, madeFiles, serviceNames } from '../../xcat/services/catalogue';
+import { catalogue, isIndependent, madeFiles, serviceNames, unitsOf } from '../../xcat/services/catalogue';
 import { type Chosen, chooseServices, roleOwnedUnits, withChosenDhcp } from '../../xcat/services/chosen';
 import { hasExportsMark, nfs, nfsRuns, reexport } from '../../xcat/services/nfs';
 import { isPlain, type PlainService, startService } from '../../xcat/services/start';
@@ -272,36 +272,62 @@ export const ownServices: RemovalStep = {
   },
 };
 
-/** Restores the services of this node: those that started at boot do so again, those that ran are started, others are stopped. */
+/**
+ * Restores the services of this node: those that started at boot do so again, those that ran are started, others are stopped. Those that
+ * would compete with the host that keeps xCAT stay off.
+ */
 export const ownUnits: RemovalStep = {
   id: 'own-units',
   title: ({ node }) => `the services of ${node} start at boot as before the set-up`,
 
   async check(context) {
-    const { enabled, running, idle } = unitsBefore(context);
+    const { enabled, running, idle, withheld } = unitsToRestore(context);
     const lingering = idle.filter(runs);
-    if (enabled.length + running.length + lingering.length === 0) return Finding.unneeded('none to restore');
+    if ([enabled, running, lingering, withheld].flat().length === 0) return Finding.unneeded('none to restore');
     const atBoot = await enabledAmong(enabled);
     const commands = [
       ...enabled.filter((unit) => !atBoot.includes(unit)).map((unit) => `systemctl enable ${unit}`),
       ...running.filter((unit) => !runs(unit)).map((unit) => `systemctl start ${unit}`),
       ...lingering.map((unit) => `systemctl stop ${unit}`),
+      ...withheld.map((unit) => `leave ${unit} stopped and disabled: another host keeps xCAT`),
     ];
     if (commands.length > 0) return Finding.todo(...commands);
     return Finding.done([...new Set([...enabled, ...running])].join(', '));
   },
 
   async run({ context, warn }) {
-    const { enabled, running, idle } = unitsBefore(context);
+    const { enabled, running, idle, withheld } = unitsToRestore(context);
     await enableAtBoot(enabled, Deadline.in(unitMs));
     const told = (error: Error) => warn(error.message);
     for (const unit of running) if (!runs(unit)) await startUnit(unit, Deadline.in(unitMs)).catch(told);
     for (const unit of idle) if (runs(unit)) await stopUnit(unit, Deadline.in(unitMs), politeMs).catch(told);
+    if (withheld.length > 0) warn(`left stopped and disabled, because another host keeps xCAT: ${withheld.join(', ')}`);
+    if (isSuperseded(context) && runs(xcatdUnit))
+      warn(
+        `xCAT on ${context.node} has the data from before the set-up; to turn it off: systemctl disable --now xcatd`,
+      );
   },
 };
 
 function runs(unit: string): boolean {
   return unitProcesses(unit).length > 0;
+}
+
+/** Whether this host was the site's management node before the set-up, and another one keeps xCAT now. */
+function isSuperseded({ journal, takesData }: RemovalContext): boolean {
+  return !takesData && journal.pastMemo<DataMemo>('data') !== undefined;
+}
+
+/** `unitsBefore` without the `withheld` ones, which would now serve the site a second time, from old data. */
+function unitsToRestore(
+  context: RemovalContext,
+): Record<'enabled' | 'running' | 'idle' | 'withheld', readonly string[]> {
+  const { enabled, running, idle } = unitsBefore(context);
+  const siteUnits = context.journal.pastMemos<UnitsMemo>('units').flatMap((site) => [...site.enabled, ...site.running]);
+  const competing = isSuperseded(context) ? [...unitsOf('dhcpd'), ...siteUnits] : [];
+  const withheld = [...new Set([...enabled, ...running])].filter((unit) => competing.includes(unit));
+  const restored = (units: readonly string[]) => units.filter((unit) => !withheld.includes(unit));
+  return { enabled: restored(enabled), running: restored(running), idle, withheld };
 }
 
 /** On the first node the copying has stopped what ran, on every other one the step of the services. */
