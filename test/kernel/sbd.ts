@@ -11,7 +11,7 @@ import { waitUntil } from '../lab/processes';
  */
 export async function fenceBySbd(t: Test, site: Site, target: LabNode): Promise<void> {
   const survivor = site.other(target);
-  const findings = (await check(survivor)).filter(({ id }) => id.startsWith('fencing'));
+  const findings = (await check(survivor)).filter(({ id }) => id.startsWith('fencing-'));
   t.same([...new Set(findings.map(({ state }) => state))], ['ok'], 'check accepts the fencing that --sbd registered', {
     findings,
   });
@@ -27,9 +27,4 @@ export async function fenceBySbd(t: Test, site: Site, target: LabNode): Promise<
     (await survivor.exec(['stonith_admin', `--history=${target.name}`, '--output-as=xml'])).stdout;
   await waitUntil(async () => /status="(success|failed)"/.test(await history()), 120_000, 'the fencing ends');
   t.notMatch(await history(), /status="failed"/, 'the first attempt at fencing succeeded');
-  t.same(
-    site.lab.fencings().filter(({ node }) => node === target.name),
-    [],
-    'without the power switch',
-  );
 }

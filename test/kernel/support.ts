@@ -80,12 +80,15 @@ export async function slowMonitors(node: LabNode): Promise<void> {
   await node.run(['cibadmin', '--replace', '--scope', 'resources', '--xml-pipe'], { input: slowed });
 }
 
+/** What AppArmor has denied on a guest, or only let pass in complain mode. The console's log covers all boots. */
+export function apparmorDenials(node: LabNode): string[] {
+  return readFileSync(node.consoleLog, 'utf8').match(/apparmor="(DENIED|ALLOWED)".*/g) ?? [];
+}
+
 /** Asserts that AppArmor confines the services on each node that is on, and has denied nothing since the lab came up. */
 export async function assertConfined(t: Test, lab: Lab): Promise<void> {
   for (const node of lab.nodes) {
-    // The console's log covers all boots.
-    const denials = readFileSync(node.consoleLog, 'utf8').match(/apparmor="(DENIED|ALLOWED)".*/g) ?? [];
-    t.same(denials, [], `AppArmor denied nothing on ${node.name}`);
+    t.same(apparmorDenials(node), [], `AppArmor denied nothing on ${node.name}`);
     if (!node.hasPower()) continue;
     const profiles = (await node.readFile('/sys/kernel/security/apparmor/profiles')).split('\n');
     const lax = ['named', '/usr/sbin/dhcpd'].filter((name) => !profiles.includes(`${name} (enforce)`));

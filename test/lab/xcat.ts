@@ -25,8 +25,8 @@ export async function installXcat(node: LabNode, address: XcatAddress, signal?: 
     node.run(['xcatconfig', '-i'], { env: xcatEnvironment, timeoutMs: 180_000, ...(signal && { signal }) });
   await (address === 'own' ? configure() : withVirtualAddress(node, configure));
   if (await has('/etc/apache2/conf-available/xcat.conf.apach24')) await enableApacheConf(node);
-  // This kernel has no NFS: a site that exports nothing. A server that cannot run would be degraded for ever.
-  await node.run(['truncate', '--size=0', '/etc/exports']);
+  // A container has no NFS: a site that exports nothing. A server that cannot run would be degraded for ever.
+  if (await has('/run/host/container-manager')) await node.run(['truncate', '--size=0', '/etc/exports']);
   await mustAnswer(node);
 }
 
