@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
+import { linkTarget } from '../files/paths';
 import { isInstalled, runOk } from '../programs/run';
 import { hasUnitFile, startUnit } from '../programs/units';
 import { nfsSetting } from './settings';
@@ -48,7 +49,8 @@ const writing = `${opening}
 
 /** The program that keeps the records on this host, if any. */
 export function clientTracker(): 'nfsdcld' | 'nfsdcltrack' | undefined {
-  if (hasUnitFile('nfsdcld.service')) return 'nfsdcld';
+  const isMasked = linkTarget('/etc/systemd/system/nfsdcld.service') === '/dev/null';
+  if (hasUnitFile('nfsdcld.service') && !isMasked) return 'nfsdcld';
   return isInstalled('nfsdcltrack') ? 'nfsdcltrack' : undefined;
 }
 

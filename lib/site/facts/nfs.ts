@@ -2,6 +2,7 @@ import { configuredExports } from '../../host/exports';
 import { isBelow } from '../../host/files/paths';
 import { clientTracker } from '../../host/nfs/client-records';
 import { isInstalled } from '../../host/programs/run';
+import { unitProcesses } from '../../host/programs/unitprocesses';
 import type { Attachment } from '../../host/storage/attachment';
 import { hasExportsMark, nfs, rolePlaces } from '../../xcat/services/nfs';
 
@@ -12,6 +13,8 @@ export interface NfsFacts {
   readonly own: readonly string[];
   /** Programs that a failover of NFS needs and that are not installed. */
   readonly missing: readonly string[];
+  /** xcatha-clients.service runs. */
+  readonly isTracked: boolean;
 }
 
 /** Undefined where the management node exports nothing, as far as this node knows. Throws system errors. */
@@ -21,5 +24,6 @@ export function nfsFacts(attachments: readonly Attachment[]): NfsFacts | undefin
   const shared = paths.filter((path) => isBelow(path, places));
   if (nfs.units().length === 0 || (shared.length === 0 && !hasExportsMark())) return undefined;
   const missing = [...(isInstalled('nft') ? [] : ['nft']), ...(clientTracker() ? [] : ['nfsdcld'])];
-  return { shared, own: paths.filter((path) => !shared.includes(path)), missing };
+  const own = paths.filter((path) => !shared.includes(path));
+  return { shared, own, missing, isTracked: unitProcesses('xcatha-clients').length > 0 };
 }

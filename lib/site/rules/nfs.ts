@@ -10,7 +10,7 @@ export const nfsCheck = check('exports-failover', 'NFS clients keep their mounts
   if (!facts) throw new NotApplicable('no path of the shared data is exported');
   if (seen(look.roleServices)?.running.some(({ name }) => name === 'nfs') === false)
     throw new NotApplicable('the cluster does not run the NFS server');
-  const { shared, own, missing } = facts;
+  const { shared, own, missing, isTracked } = facts;
   const active = isActive(look);
   const warnings = [
     !active &&
@@ -19,6 +19,9 @@ export const nfsCheck = check('exports-failover', 'NFS clients keep their mounts
         `this passive node's exports name ${listText(shared)}, and its next start replaces those lines`,
         'change them on the active node, and run the set-up here again',
       ),
+    active &&
+      !isTracked &&
+      warning('without xcatha-clients.service, clients lose their locks at a power cut', 'unmask and start it'),
     missing.includes('nft') && warning('without nft, clients get errors during a failover', 'install nftables'),
     missing.includes('nfsdcld') &&
       warning('without nfsdcld, NFSv4 clients lose their locks', 'install or unmask nfsdcld.service'),

@@ -119,6 +119,7 @@ export const servicesDefects: readonly Defect[] = [
       storage: 'known' in storage ? { known: { ...storage.known, type: 'gfs2' } } : storage,
     }),
   },
+  withNfs(/^without xcatha-clients/, { isTracked: false }),
   withNfs(/^without nft/, { missing: ['nft'] }),
   withNfs(/^without nfsdcld/, { missing: ['nfsdcld'] }),
   withNfs(/^this host also exports \/home:/, { own: ['/home'] }),
@@ -137,7 +138,7 @@ function withNfs(evidence: RegExp, facts: object, attach: 'bind' | 'symlink' = '
     state: 'warning',
     evidence,
     look: ({ settings, storage }) => ({
-      nfs: { known: { shared: ['/install'], own: [], missing: [], ...facts } },
+      nfs: { known: { shared: ['/install'], own: [], missing: [], isTracked: true, ...facts } },
       roleServices: { known: { running: [{ name: 'nfs', unit: 'nfs-server' }], missing: [] } },
       settings: settings && { ...settings, attach },
       storage: { known: { ...known(storage), type } },
