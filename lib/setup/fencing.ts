@@ -4,6 +4,7 @@ import { plannedFencing } from '../cluster/configuration/arbiter';
 import { exposedSecrets, type FenceRequest, strippedValues } from '../cluster/configuration/fencing';
 import { unusedDevices } from '../cluster/fencing/gaps';
 import { isArbitrated } from '../cluster/fencing/plan';
+import { registeredParameters } from '../cluster/state/group';
 import { type Cib, findResource } from '../host/cluster/cib';
 import { fenceId } from '../host/fencing/devices';
 import { levelsFor, readFencing } from '../host/fencing/topology';
@@ -29,8 +30,13 @@ export async function reviewFencing(
 
 /** Where a device will not have the effect that the administrator expects. */
 export function fencingWarnings(cib: Cib, fences: readonly FenceRequest[]): string[] {
+  // For --after, this set-up registers the devices ahead of the group.
+  const isFromThisSetup = (fence: FenceRequest): boolean =>
+    !registeredParameters(cib) &&
+    findResource(cib, fenceId(fence.node))?.attributes.type === fence.agent &&
+    differingParameters(fence, cib).length === 0;
   const kept = fences
-    .filter(({ node }) => findResource(cib, fenceId(node)))
+    .filter((fence) => findResource(cib, fenceId(fence.node)) && !isFromThisSetup(fence))
     .map((fence) => {
       const differing = differingParameters(fence, cib).join(', ');
       const detail = differing && `, with another ${differing}`;

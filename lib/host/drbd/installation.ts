@@ -43,7 +43,8 @@ export async function configuredResources(): Promise<ConfiguredResource[]> {
   const resources: ConfiguredResource[] = [];
   for (const name of listed.stdout.split(/\s+/).filter((word) => word !== '')) {
     const ask = async (command: string): Promise<string> => (await runOk('drbdadm', [command, name])).stdout;
-    const dump = await ask('dump');
+    // It also complains of an address that is not up at the moment.
+    const { stdout: dump } = await run('drbdadm', ['dump', name]);
     const numbers = (pattern: RegExp): number[] => [...dump.matchAll(pattern)].map(([, number]) => Number(number));
     const disks = `${await ask('sh-ll-dev')}\n${await ask('sh-md-dev')}`.split('\n');
     resources.push({

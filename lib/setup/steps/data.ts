@@ -79,6 +79,8 @@ export interface DataMemo {
   readonly moved: readonly string[];
   /** A database server that was started only to test access to it. */
   readonly testedUnit?: string;
+  /** A rollback erases the whole file system. */
+  readonly isOnDrbd?: true;
 }
 
 /** A copy of xCAT's data on the shared directory, complete or not at all. */
@@ -129,7 +131,13 @@ export const data: Step<DataMemo> = {
     const { directory, node, attachments, hold } = context;
     const incoming = incomingPlace(directory, node);
     const running = [...runningServices(context.database), ...(await runningSiteUnits(context))];
-    const memo: DataMemo = work.memo ?? { directory, node, running, moved: [] };
+    const memo: DataMemo = work.memo ?? {
+      directory,
+      node,
+      running,
+      moved: [],
+      ...(context.drbd && { isOnDrbd: true }),
+    };
     await note(memo);
     await testStoppedServer(context, async (testedUnit) => {
       progress(`starting ${testedUnit} to test access to it`);
@@ -196,7 +204,7 @@ export const data: Step<DataMemo> = {
       if (await treeThere(directory, source)) await moveTree(source, join(incoming, path));
       await removeEmptyParents(path, directory);
     }
-    if (!(await treeThere(directory, incoming))) return;
+    if (memo.isOnDrbd || !(await treeThere(directory, incoming))) return;
     warn(`the copied data is kept in ${incoming} for the next attempt; remove it if you do not plan one`);
   },
 };

@@ -9,7 +9,7 @@ import { findResource } from '../../host/cluster/cib';
 import { attachAlone, demote, drbdadm, ownState, takeDown } from '../../host/drbd/control';
 import { createMetadata, deviceUuidOf, eraseMetadata, readDeviceUuid } from '../../host/drbd/metadata';
 import { drbdResource, isFileOfSet, resourceFile, resourceText, withDisk } from '../../host/drbd/resource-file';
-import { drbdVersion } from '../../host/drbd/state';
+import { type DrbdState, drbdVersion } from '../../host/drbd/state';
 import { removeFile, replaceFile } from '../../host/files/atomicfile';
 import { readLocalFile } from '../../host/files/localfile';
 import { runOk } from '../../host/programs/run';
@@ -56,7 +56,7 @@ export const drbd: Step<DrbdMemo, DiskContext> = {
     const { part, record, disk, filesystem, isBlank, isConfigured, isRegistered, needsFormat } = setup;
     const state = await ownState();
     // Whether a registered resource is up is for Pacemaker to decide.
-    const isUp = state ? state.disk !== 'Diskless' : isRegistered;
+    const isUp = state ? hasData(state) : isRegistered;
     const isUsable = part === 'member' ? isUp : isMounted(filesystem, directory);
     if (isUsable && isConfigured && !isBlank && journal.entry('drbd')?.state !== 'begun')
       return Finding.done(`${filesystem.device} on ${disk.path} is ${state?.disk ?? 'stopped'}`);
@@ -85,7 +85,7 @@ export const drbd: Step<DrbdMemo, DiskContext> = {
       await drbdadm('primary', '--force');
     } else {
       await drbdadm('adjust');
-      if (part === 'second' || isBlank || memo.blankDisk !== undefined) await awaitPeer(work);
+      if (part === 'second' || isBlank || !hasData(await ownState())) await awaitPeer(work);
     }
     if (needsFormat) {
       progress(`making the ${record.fstype} file system`);
@@ -134,6 +134,12 @@ async function prepareDisk({ context, memo: earlier, note, progress }: DrbdWork)
   progress('writing the meta-data');
   await createMetadata(disk.path, minor, major, set);
   return memo;
+}
+
+/** Whether the disk is attached, and has a whole copy or is receiving one. */
+function hasData(state: DrbdState | undefined): boolean {
+  if (state?.disk === 'Inconsistent') return state.peers.some(({ disk }) => disk === 'UpToDate');
+  return state !== undefined && state.disk !== 'Diskless';
 }
 
 /** Waits until this node has access to the data. */

@@ -14,6 +14,7 @@ test('a value that has been altered is named, and never quoted', async (t) => {
     message: /^password of fence-mn1 did not arrive(?!.*Gr)/,
   });
   t.match(fencingWarnings(altered, wanted), [/has fence-mn1 already, which stays as it is, with another password:/]);
+  t.same(fencingWarnings(await stored('Gr&#252;&#223;e1'), wanted), [], 'the same device is no cause for a warning');
 });
 
 test('so is unfencing that a template has left out', async (t) => {

@@ -14,7 +14,8 @@
       {% endfor %}
   register: xcat_mn_conf
 
-# If the cluster mounts the shared directory, only the active node sees it. A passive node that is already set up is then skipped.
+# If the cluster mounts the shared directory, only the active node sees it. A passive node that is already set up is then skipped,
+# except with DRBD, where the set-up examines its disk.
 - name: Check whether the host is set up
   ansible.builtin.stat:
     path: /var/lib/xcatha/set.json
@@ -34,7 +35,7 @@
   changed_when: xcat_mn_plan.rc == 0 and (xcat_mn_plan.stdout | from_json).changes
   when:
     - not (ansible_check_mode and xcat_mn_conf is changed)
-    - xcat_mn_data.stat.exists or not xcat_mn_set.stat.exists
+    - xcat_mn_data.stat.exists or not xcat_mn_set.stat.exists or 'drbd' in xcat_mn_options
   check_mode: false
   throttle: 1
 
