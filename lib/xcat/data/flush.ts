@@ -36,7 +36,7 @@ export async function flushSharedData(): Promise<void> {
   if (mountPoints.length === 0) return;
   const result = await askChild(['/bin/sync', '--file-system', '--', ...mountPoints], undefined, dayMs);
   if ('late' in result) throw new Error(`the storage under ${mountPoints.join(', ')} hangs`);
-  if (result.code !== 0) throw new Error(errorLine(result.stderr) || 'sync was killed');
+  if (result.code !== 0) throw new Error(errorLine(result.stderr) || 'sync failed without a message');
 }
 
 /** The program of xcatha-flush.service. It ends when the data is detached. */

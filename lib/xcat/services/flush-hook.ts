@@ -14,6 +14,8 @@ export const flushHookFile = '/opt/xcat/lib/perl/xCAT_schema/xcatha.pm';
 export const flushedCommands = [
   ...['nodeset', 'rinstall', 'winstall', 'makehosts', 'makedns', 'makedhcp'],
   ...['mknb', 'copycds', 'genimage', 'packimage'],
+  // The last request of a genimage whose client has built the image itself.
+  'saveimgdata',
 ];
 
 /** `flush`: the program to run after one of `flushedCommands`. `tables`: the directory of the SQLite files. */
@@ -40,9 +42,11 @@ sub flush_result {
     local $SIG{CHLD} = 'DEFAULT';
     my $failed = 'xcatha: a power cut may lose the result of this command';
     if ($writes_files{$command}) {
+        # This file may outlive xcatha, or a downgrade to a release that lacks the flush and exits with 2.
+        return if grep { m{^/} && !-e } @flush;
         open(my $child, '-|', @flush) or return "$failed: $flush[0]: $!";
         my $cause = join(' ', split(' ', <$child>));
-        return close($child) ? () : "$failed: " . ($cause || "wait status $?");
+        return close($child) || $? >> 8 == 2 ? () : "$failed: " . ($cause || "wait status $?");
     }
     # SQLite commits by deleting its journal, and does not flush the deletion.
     return if (stat $tables)[9] < $began - 1;

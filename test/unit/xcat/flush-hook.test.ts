@@ -16,17 +16,23 @@ plugin_command({ command => [$0] }, 'client');
 interface Conditions {
   /** The shell commands of the flush. */
   readonly flush?: string;
+  readonly isRemoved?: boolean;
   readonly tablesChanged?: boolean;
   readonly env?: Readonly<Record<string, string>>;
 }
 
-function perl(t: Test, command: string, program: string, { flush = '', tablesChanged, env }: Conditions = {}) {
+function perl(
+  t: Test,
+  command: string,
+  program: string,
+  { flush = '', isRemoved, tablesChanged, env }: Conditions = {},
+) {
   const directory = t.testdir({});
   const [module, tables, shell] = ['xcatha.pm', 'tables', "it's a shell"].map((name) => join(directory, name));
   mkdirSync(tables);
   if (!tablesChanged) utimesSync(tables, 0, 0);
   else utimesSync(tables, Date.now() / 1000 + 3600, Date.now() / 1000 + 3600);
-  symlinkSync('/bin/sh', shell);
+  if (!isRemoved) symlinkSync('/bin/sh', shell);
   writeFileSync(module, flushHookText([shell, '-c', `echo flushed >&2; ${flush}`], tables));
   const start = `BEGIN { $0 = shift; require(shift); $| = 1; open(STDERR, '>&', STDOUT); *IO::Handle::sync = sub { print "tables flushed\\n" } }`;
   const { status, stdout } = spawnSync('perl', ['-e', `${start} ${program}`, command, module], {
@@ -45,6 +51,11 @@ test('a flush that fails is an error of the command', async (t) => {
   const error = 'client: error errorcode (xcatha: a power cut may lose the result of this command: no space left)';
   const { lines } = perl(t, 'makehosts', xcatd, { flush: 'echo no space left; exit 1' });
   t.strictSame(lines, ['client: data', 'flushed', error, 'client: serverdone']);
+});
+
+test('a module that is left after xcatha was removed or downgraded fails no command', async (t) => {
+  t.strictSame(perl(t, 'nodeset', xcatd, { isRemoved: true }).lines, ['client: data', 'client: serverdone']);
+  t.strictSame(perl(t, 'nodeset', xcatd, { flush: 'exit 2' }).lines, ['client: data', 'flushed', 'client: serverdone']);
 });
 
 test('other commands wait only for the SQLite files, and only if those have changed', async (t) => {
