@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { keepClock } from './guest/clock';
+import { balanceCores } from './guest/cores';
 import { instanceDirectory, isOrphan, readRecord } from './instance';
 import { servePowerSwitch } from './power-switch';
 import { takeDown } from './teardown';
@@ -12,7 +13,10 @@ const ownerCheckMs = 1_000;
 async function main(instance: string): Promise<void> {
   const record = readRecord(instance);
   servePowerSwitch(record);
-  if (record.kernel) keepClock(record);
+  if (record.kernel) {
+    keepClock(record);
+    void balanceCores(record);
+  }
   while (!isOrphan(instance)) await sleep(ownerCheckMs);
   if (existsSync(instanceDirectory(instance))) await takeDown(instance);
   process.exit(0);

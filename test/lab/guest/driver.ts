@@ -1,7 +1,5 @@
 import { spawn } from 'node:child_process';
-import { createHash } from 'node:crypto';
 import { closeSync, existsSync, openSync, rmSync } from 'node:fs';
-import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { processesIn, removeGroup, startIn } from '../cgroup';
 import type { Driver } from '../driver';
@@ -14,6 +12,7 @@ import { setPort } from '../network';
 import { labFile } from '../paths';
 import { signalQuietly, waitUntil } from '../processes';
 import { clockVariables } from './clock';
+import { pinned } from './cores';
 import { withMounted } from './disks';
 import { execIn, interact } from './exec';
 import type { Guest } from './hardware';
@@ -69,8 +68,7 @@ export function guestDriver(guest: Guest): Driver {
 function start(guest: Guest, consoleLog: string): void {
   const { directory, control } = guest;
   rmSync(join(directory, 'uml'), { recursive: true, force: true });
-  const pinned = ['taskset', '--cpu-list', String(coreOf(guest))];
-  const kernel = [...pinned, 'env', ...clockVariables(guest.lab), './linux', ...kernelArguments(guest)];
+  const kernel = [...pinned(guest), 'env', ...clockVariables(guest.lab), './linux', ...kernelArguments(guest)];
   const command = ['sh', labFile('guest-power'), control.host, control.guest, ...kernel];
   const console = openSync(consoleLog, 'a');
   spawn('nsenter', [`--net=/run/netns/${switchNamespace(guest.lab)}`, ...command], {
@@ -80,11 +78,6 @@ function start(guest: Guest, consoleLog: string): void {
     env: { PATH: hostPath(), TMPDIR: '/dev/shm', HOME: directory }, // the guest's memory is a file in TMPDIR
   }).unref();
   closeSync(console);
-}
-
-/** Each system call in a guest is a switch between two processes of the host, which costs least on one core. */
-function coreOf({ lab, index }: Guest): number {
-  return (createHash('sha256').update(lab).digest().readUInt8() + index) % availableParallelism();
 }
 
 function kernelArguments({ lab, cards, files }: Guest): string[] {
