@@ -80,9 +80,13 @@ export async function slowMonitors(node: LabNode): Promise<void> {
   await node.run(['cibadmin', '--replace', '--scope', 'resources', '--xml-pipe'], { input: slowed });
 }
 
+/** Debian's dhcpd tries to read this at every start, whatever its configuration, and runs without it. */
+const debiansOwnDenial = 'profile="/usr/sbin/dhcpd" name="/proc/sys/net/ipv4/ip_local_port_range"';
+
 /** What AppArmor has denied on a guest, or only let pass in complain mode. The console's log covers all boots. */
 export function apparmorDenials(node: LabNode): string[] {
-  return readFileSync(node.consoleLog, 'utf8').match(/apparmor="(DENIED|ALLOWED)".*/g) ?? [];
+  const denials = readFileSync(node.consoleLog, 'utf8').match(/apparmor="(DENIED|ALLOWED)".*/g) ?? [];
+  return denials.filter((line) => !line.includes(debiansOwnDenial));
 }
 
 /** Asserts that AppArmor confines the services on each node that is on, and has denied nothing since the lab came up. */
