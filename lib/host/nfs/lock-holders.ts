@@ -33,16 +33,23 @@ function filesIn(directory: string): string[] {
   return namesIn(directory).flatMap((name) => (name.startsWith('.') ? [] : join(directory, name)));
 }
 
-/** statd also lists the servers that this host mounts from. Those would drop this host's locks if they were notified. */
-function holdersIn(file: string): string[] {
-  const servers = [...(readLocalFile('/proc/self/mountinfo') ?? '').matchAll(/ - nfs .*,addr=([^,\s]+)/g)];
-  const peers = [...(readLocalFile(file) ?? '').matchAll(/ (\S+) \S+$/gm)].map(([, peer = '']) => peer);
-  return peers.filter((peer) => !servers.some(([, server]) => server === peer));
+/** The addresses of the servers from which this host has NFSv3 mounts that can take locks. They keep lockd running. */
+export function mountedServers(): string[] {
+  const mounts = [...(readLocalFile('/proc/self/mountinfo') ?? '').matchAll(/ - nfs .*,addr=([^,\s]+)/g)];
+  return mounts.filter(([options]) => !options.includes(',nolock,')).map(([, address = '']) => address);
+}
+
+function peersIn(file: string): string[] {
+  return [...(readLocalFile(file) ?? '').matchAll(/ (\S+) \S+$/gm)].map(([, peer = '']) => peer);
 }
 
 /** The clients that may hold NFSv3 locks. Throws system errors. */
 export function lockHolders(): string[] {
-  return filesIn(lockHoldersDirectory()).flatMap(holdersIn);
+  // statd lists these too. They would drop this host's locks if they were notified.
+  const servers = mountedServers();
+  return filesIn(lockHoldersDirectory())
+    .flatMap(peersIn)
+    .filter((peer) => !servers.includes(peer));
 }
 
 /** Empties the list after the server and lockd have stopped. Throws system errors. */

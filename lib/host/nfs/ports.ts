@@ -2,6 +2,7 @@ import type { Deadline } from '../../ocf/deadline';
 import { familyOf, hexDigits } from '../network/ipaddress';
 import { removeTable, replaceTable } from '../network/nftables';
 import { run } from '../programs/run';
+import { mountedServers } from './lock-holders';
 
 // A client that gets no answer repeats its request for as long as it takes. One that gets "stale file handle" or "permission denied" passes
 // that on to the application. So the NFS ports are blocked while the server could give such an answer.
@@ -9,7 +10,6 @@ import { run } from '../programs/run';
 export const nfsPort = 2049;
 const rpcbindPort = 111;
 const programs = { nfsd: '100003', mountd: '100005', lockd: '100021' } as const;
-const protocols = ['tcp', 'udp'] as const;
 const pauseTable = 'inet xcatha_nfs';
 /** A pause ends by itself after this time, in case the action is killed. */
 const pauseSeconds = 60;
@@ -34,14 +34,13 @@ export async function lockdRuns(deadline: Deadline): Promise<boolean> {
   return (await registrations(deadline)).some(({ program }) => program === programs.lockd);
 }
 
-/**
- * Drops what other hosts send to the NFS ports of an address. With `new`, packets of existing TCP connections pass, so that the kernel
- * resets those which clients had with another host. @throws Failure as runOk.
- */
-export async function blockNfs(ip: string, connections: 'new' | 'all', deadline: Deadline): Promise<void> {
-  const to = `${familyOf(ip) === 6 ? 'ip6' : 'ip'} daddr ${ip}`;
-  const conditions = { tcp: connections === 'new' ? `${to} tcp flags & (syn | ack) == syn` : to, udp: to };
-  await replaceTable(tableOf(ip), await dropping(conditions, '', deadline), deadline);
+/** Keeps other hosts from the NFS ports of an address. @throws Failure as runOk. */
+export async function blockNfs(ip: string, deadline: Deadline): Promise<void> {
+  await replaceTable(
+    tableOf(ip),
+    await dropping(`${familyOf(ip) === 6 ? 'ip6' : 'ip'} daddr ${ip}`, '', deadline),
+    deadline,
+  );
 }
 
 /** @throws Failure as runOk. */
@@ -51,7 +50,7 @@ export function unblockNfs(ip: string, deadline: Deadline): Promise<void> {
 
 /** Blocks the NFS ports of all addresses, for a restart of the server. @throws Failure as runOk. */
 export async function pauseNfs(deadline: Deadline): Promise<void> {
-  await replaceTable(pauseTable, await dropping({ tcp: '', udp: '' }, ` timeout ${pauseSeconds}s`, deadline), deadline);
+  await replaceTable(pauseTable, await dropping('', ` timeout ${pauseSeconds}s`, deadline), deadline);
 }
 
 /** @throws Failure as runOk. */
@@ -63,20 +62,30 @@ function tableOf(ip: string): string {
   return `${pauseTable}_${hexDigits(ip)}`;
 }
 
-/** mountd and lockd may get other ports at a restart, but clients learn those from rpcbind. */
-async function dropping(
-  conditions: Readonly<Record<'tcp' | 'udp', string>>,
-  expiry: string,
-  deadline: Deadline,
-): Promise<string> {
-  const known: readonly string[] = Object.values(programs);
-  const registered = (await registrations(deadline)).filter(({ program }) => known.includes(program));
-  const sets = protocols.map((protocol) => {
-    const own = registered.filter((one) => one.protocol === protocol).map(({ port }) => port);
-    const elements = [...new Set([rpcbindPort, nfsPort, ...own])].map((port) => `${port}${expiry}`);
-    return `set ${protocol}_ports { type inet_service; flags timeout; elements = { ${elements.join(', ')} }; }`;
+/**
+ * Packets of open TCP connections pass: nfsd stops before anything is unexported, and a Linux client whose connection cannot close in order
+ * waits a minute before it makes a new one. The exception is requests to a lockd that outlives nfsd. mountd and lockd may get other ports
+ * at a restart, but clients learn those from rpcbind.
+ */
+async function dropping(destination: string, expiry: string, deadline: Deadline): Promise<string> {
+  const registered = await registrations(deadline);
+  const portsOf = (protocol: string, ...wanted: string[]) =>
+    registered.filter((one) => one.protocol === protocol && wanted.includes(one.program)).map(({ port }) => port);
+  const allPorts = (protocol: string) => [rpcbindPort, nfsPort, ...portsOf(protocol, ...Object.values(programs))];
+  const kinds = [
+    { set: 'connections', match: 'tcp flags & (syn | ack) == syn tcp', ports: allPorts('tcp') },
+    { set: 'datagrams', match: 'udp', ports: allPorts('udp') },
+    {
+      set: 'locks',
+      match: 'tcp flags & (psh | fin) == psh tcp',
+      ports: mountedServers().length > 0 ? portsOf('tcp', programs.lockd) : [],
+    },
+  ].filter(({ ports }) => ports.length > 0);
+  const sets = kinds.map(({ set, ports }) => {
+    const elements = [...new Set(ports)].map((port) => `${port}${expiry}`);
+    return `set ${set} { type inet_service; flags timeout; elements = { ${elements.join(', ')} }; }`;
   });
-  const rules = protocols.map((one) => `iifname != "lo" ${conditions[one]} ${one} dport @${one}_ports drop`);
+  const rules = kinds.map(({ set, match }) => `iifname != "lo" ${destination} ${match} dport @${set} drop`);
   const chain = ['chain input {', 'type filter hook input priority 0; policy accept;', ...rules, '}'];
   return ['', ...sets, ...chain, ''].join('\n');
 }

@@ -17,7 +17,7 @@ const heldName = (ip: string): string => `nfs-hold+${ip}`;
 /** For an address that is about to be added. The start of the network services releases it. */
 export async function holdUntilExported(ip: string, context: ActionContext): Promise<void> {
   if (isServed() || !isSetUp() || !(roleUsesNfs() || listeningPorts().has('tcp', nfsPort))) return;
-  await holdNfsClients([ip], 'new', context);
+  await holdNfsClients([ip], context);
   if (isServed()) await releaseNfsClients([ip], context);
 }
 
@@ -34,15 +34,11 @@ export function isHeld(ip: string): boolean {
   return recall(heldName(ip)) !== undefined;
 }
 
-export async function holdNfsClients(
-  ips: readonly string[],
-  connections: 'new' | 'all',
-  { deadline, log }: ActionContext,
-): Promise<void> {
+export async function holdNfsClients(ips: readonly string[], { deadline, log }: ActionContext): Promise<void> {
   const hold = async (ip: string) => {
     try {
       remember(heldName(ip), true);
-      await blockNfs(ip, connections, deadline);
+      await blockNfs(ip, deadline);
     } catch (error) {
       log.warning(`NFS clients of ${ip} may get errors: ${messageOf(error)}`);
       // nft may have run out of time after it had made the table.

@@ -79,7 +79,6 @@ export async function takeOverNfs<T>(
     nfsRuns(deadline),
     holdNfsClients(
       ips.filter((ip) => !isHeld(ip)),
-      'new',
       context,
     ),
     servesOwn && pauseNfs(deadline).catch(warn),

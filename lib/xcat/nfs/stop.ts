@@ -42,7 +42,7 @@ export async function handOverNfs(
 ): Promise<void> {
   const { deadline, log } = context;
   const warn = (error: unknown) => log.warning(`nfs: ${messageOf(error)}`);
-  await holdNfsClients(virtualIps(), 'all', context);
+  await holdNfsClients(virtualIps(), context);
   if (roleState && state && servesNfs(state)) await inTurnToSave(deadline, () => saveClients(roleState)).catch(warn);
   const wasStarted = state !== undefined && serviceNamesOf(state.services).includes('nfs');
   const servesOwn = !exportsBelongToRole() && (wasStarted ? state.nfsRanBefore : await nfsRuns(deadline));

@@ -16,6 +16,7 @@ const address = { ip: '10.0.0.100', nic: 'eth0', hostname: 'xcatmn' };
 const manifest = { layout: 1, set: 'our-set', database: 'sqlite', xcatVersion: '2.17', paths: ['/etc/xcat'] };
 const savedClients = '/shared/.xcatha/luggage/nfs-clients.json';
 const savedExports = '/shared/.xcatha/luggage/nfs-exports.json';
+const onNfs3 = '1 0 8:1 / / rw - ext4 /dev/sda1 rw\n2 1 0:9 / /shared rw - nfs nas:/xcat rw,vers=3,addr=10.0.0.9\n';
 const etab = '/var/lib/nfs/etab';
 const monitored = (peer: string, name: string) =>
   `0100007f 000186b5 00000003 00000010 ${'0'.repeat(32)} ${peer} ${name}\n`;
@@ -161,8 +162,10 @@ test("a server with the host's own exports is restarted, and keeps its own clien
 
 test('where lockd runs for mounts of the host, NFSv3 clients get the grace period of NFSv4', async (t) => {
   const rpcinfo = '    100021    4    tcp       0.0.0.0.150.1          nlockmgr   superuser\n';
-  const { mn1, records, network } = await node(t, {}, rpcinfo);
-  t.match(mn1.changes().join('\n'), /tcp_ports .* elements = { 111, 2049, 38401 }/, "lockd's port is blocked too");
+  const { mn1, records, network } = await node(t, { '/proc/self/mountinfo': onNfs3 }, rpcinfo);
+  const rules = mn1.changes().join('\n');
+  t.match(rules, /locks .* elements = { 38401 }/, 'only its open connections are held');
+  t.match(rules, /connections .* elements = { 111, 2049, 38401 }/, "lockd's port is blocked too");
   t.strictSame(await network('start'), well);
   t.strictSame(records, ['0a', absentClient]);
   t.strictSame(await network('stop'), well);
@@ -171,8 +174,7 @@ test('where lockd runs for mounts of the host, NFSv3 clients get the grace perio
 
 test('changes are saved while the node is active; clients that may still reclaim stay on the list', async (t) => {
   const grace = '/proc/fs/lockd/nlm_end_grace';
-  const mounts = '1 0 8:1 / / rw - ext4 /dev/sda1 rw\n2 1 0:9 / /shared rw - nfs nas:/xcat rw,vers=3,addr=10.0.0.9\n';
-  const { network } = await node(t, { [grace]: 'N\n', '/proc/self/mountinfo': mounts });
+  const { network } = await node(t, { [grace]: 'N\n', '/proc/self/mountinfo': onNfs3 });
   const save = nfsChangeSaver();
   await save();
   t.strictSame(saved(savedClients).v4, ['0a'], 'not before the start');
