@@ -9,7 +9,7 @@ import { mountedServers } from './lock-holders';
 
 export const nfsPort = 2049;
 const rpcbindPort = 111;
-const programs = { nfsd: '100003', mountd: '100005', lockd: '100021' } as const;
+const programs = { nfsd: '100003', lockd: '100021' } as const;
 const pauseTable = 'inet xcatha_nfs';
 /** A pause ends by itself after this time, in case the action is killed. */
 const pauseSeconds = 60;
@@ -64,8 +64,8 @@ function tableOf(ip: string): string {
 
 /**
  * Packets of open TCP connections pass: nfsd stops before anything is unexported, and a Linux client whose connection cannot close in order
- * waits a minute before it makes a new one. The exception is requests to a lockd that outlives nfsd. mountd and lockd may get other ports
- * at a restart, but clients learn those from rpcbind.
+ * waits a minute before it makes a new one. The exception is requests to a lockd that outlives nfsd. mountd is not blocked, because a mount
+ * that has got past rpcbind fails if mountd is silent. lockd may get another port at a restart, but clients learn that from rpcbind.
  */
 async function dropping(destination: string, expiry: string, deadline: Deadline): Promise<string> {
   const registered = await registrations(deadline);
