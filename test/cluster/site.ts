@@ -124,7 +124,16 @@ export class Site {
     await first.run(['mkdir', '-p', this.directory]);
     await this.defineComputeNode(first, 'cn1', 11);
     if (this.engine.name !== 'sqlite' && this.choices.movedBy !== 'setup') await this.moveToServer(first);
+    if (this.engine.name === 'mariadb' && this.choices.kernel) await this.prepareMariadbForGuests(first);
     return this;
+  }
+
+  private async prepareMariadbForGuests(first: LabNode): Promise<void> {
+    // By default InnoDB reserves 8 TiB of addresses, which is more than a guest has.
+    const limit = '[mysqld]\nloose-innodb-buffer-pool-size-max = 128M\n';
+    for (const node of this.lab.nodes) await node.writeFile('/etc/mysql/mariadb.conf.d/90-guest.cnf', limit);
+    // The guests boot after this, and xcatd waits for its database.
+    await first.run(['systemctl', 'enable', 'mariadb']);
   }
 
   /** Has xCAT's own program move a node's tables to the chosen database server, at the node's own address. */
