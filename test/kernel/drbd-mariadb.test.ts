@@ -1,0 +1,140 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'tap';
+import { guestDisks, type LabNode } from '../lab';
+import { waitUntil } from '../lab/processes';
+import { sourceTree } from '../unit/support';
+import { blankPair, rejoin, waitReplicated } from './drbd-pair';
+import { assertConfined, setUpPair, slowMonitors } from './support';
+
+// A pair on DRBD with MariaDB and a replication network: a power cut, then the faults of docs/guide/drbd.md, with that page's own commands.
+
+const limit = { timeoutMs: 300_000 };
+
+/** The blocks of commands in a section of the guide. */
+function guideCommands(heading: string): string[] {
+  const page = readFileSync(join(sourceTree, 'docs/guide/drbd.md'), 'utf8');
+  const section = page.split('\n## ').find((text) => text.startsWith(heading)) ?? '';
+  return section.match(/(^ {4}.*\n)+/gm) ?? [];
+}
+
+async function status(node: LabNode) {
+  const { code, stdout } = await node.exec(['xcatha-setup', 'status', '--json'], limit);
+  const report = JSON.parse(stdout);
+  return { ...report, code, notes: report.notes.join('\n') };
+}
+
+async function checksNotPassed(node: LabNode): Promise<{ id: string; state: string }[]> {
+  const results = JSON.parse((await node.exec(['xcatha-setup', 'check', '--json'], limit)).stdout);
+  return results.filter(({ state }: { state: string }) => state !== 'ok' && state !== 'skipped');
+}
+
+function waitDrbd(node: LabNode, state: string): Promise<unknown> {
+  const isSo = async () => (await node.readFile('/proc/drbd')).includes(state);
+  return waitUntil(isSo, limit.timeoutMs, `DRBD on ${node.name} has ${state}`);
+}
+
+test('a pair on DRBD through power cuts, a broken link, a split brain and a new disk', async (t) => {
+  const site = await blankPair(t, 'drbd-mariadb', { engine: 'mariadb', secondNetwork: true, dataDiskMb: 512 });
+  let active = await setUpPair(site);
+  await slowMonitors(active);
+  await waitReplicated(active);
+
+  await t.test('a power cut loses no acknowledged write', async (t) => {
+    const former = active;
+    await site.defineComputeNode(former, 'cn2', 12);
+    await former.powerCut();
+    active = await site.waitActive(site.other(former).name);
+    t.match(await site.xcat(active, 'nodels'), /^cn2$/m);
+    await rejoin(site, former);
+  });
+
+  await t.test('both nodes report a pair that is in sync', async (t) => {
+    await waitUntil(async () => (await status(active)).notes === '', limit.timeoutMs, 'the pair can fail over');
+    for (const node of site.lab.nodes) {
+      t.match(await status(node), { replication: [{ inSync: true }], mountedElsewhere: node !== active, notes: /^$/ });
+      const found = await checksNotPassed(node);
+      t.comment(found.map((result) => JSON.stringify(result)).join('\n'));
+      t.same(
+        found.filter(({ id, state }) => state === 'problem' || id.startsWith('drbd-')),
+        [],
+      );
+    }
+  });
+
+  await t.test('with the replication cut, both nodes say "cannot fail over", and a move is refused', async (t) => {
+    const passive = site.other(active);
+    await passive.cutNetwork('second');
+    await waitDrbd(active, 'ds:UpToDate/Outdated');
+    await waitDrbd(passive, 'cs:WFConnection');
+    for (const node of site.lab.nodes) {
+      t.match(await status(node), { code: 1, notes: /cannot fail over: DRBD xcat is disconnected/ });
+    }
+    t.match(await passive.exec(['xcatha-failover', '--activate'], limit), { code: 2, stderr: /is disconnected/ });
+    await site.defineComputeNode(active, 'cn3', 13);
+  });
+
+  await t.test('after a power cut the outdated node does not start, and says why', async (t) => {
+    const survivor = site.other(active);
+    const fencings = site.lab.fencings().length;
+    await active.powerCut();
+    await waitUntil(async () => site.lab.fencings().length > fencings, limit.timeoutMs, 'the lost node is fenced');
+    await survivor.run(['crm_resource', '--cleanup'], limit);
+    await survivor.run(['systemctl', 'start', 'xcatha-retry.service'], limit);
+    await survivor.run(['crm_resource', '--wait'], limit);
+    t.match(await survivor.readFile('/proc/drbd'), 'ro:Secondary/');
+    t.match(await status(survivor), { code: 2, state: 'stopped', notes: /must not start on mn\d: .* was fenced/ });
+    t.comment((await survivor.exec(['xcatha-setup', 'status'], limit)).stdout);
+  });
+
+  await t.test('the administrator starts it from the old copy', async (t) => {
+    const survivor = site.other(active);
+    // The guide's longer case: DRBD knows that the copy is old.
+    await survivor.run(['drbdadm', 'outdate', 'xcat']);
+    const score = [
+      'crm_attribute',
+      '--query',
+      '--lifetime',
+      'reboot',
+      '--node',
+      survivor.name,
+      '--name',
+      'master-drbd-xcat',
+    ];
+    await waitUntil(async () => (await survivor.exec(score)).code !== 0, limit.timeoutMs, 'the score is withdrawn');
+    await survivor.run(['sh', '-ec', guideCommands('An outdated survivor').join('')], limit);
+    active = await site.waitActive(survivor.name);
+    t.match(await site.xcat(active, 'nodels'), /^cn1\ncn2\n?$/);
+  });
+
+  await t.test('the other node returns to a split brain, which the guide repairs', async (t) => {
+    const victim = site.other(active);
+    await active.restoreNetwork('second');
+    await victim.boot();
+    await site.lab.cluster.waitQuorate();
+    await waitDrbd(active, 'cs:StandAlone');
+    t.match(await status(active), { code: 1, activeNode: active.name, notes: /cannot fail over: .*split brain/ });
+    await victim.run(['crm_resource', '--wait'], limit);
+    const [mount, discard, connect] = guideCommands('Split brain');
+    t.match(await victim.run(['sh', '-ec', `${mount} ls /mnt; umount /mnt`], limit), /^install$/m);
+    await victim.run(['sh', '-c', `${discard}`], limit);
+    await active.run(['sh', '-c', `${connect}`], limit);
+    await waitReplicated(active);
+    t.match(await site.xcat(active, 'nodels'), /^cn1\ncn2\n?$/);
+  });
+
+  await t.test('the set-up takes a new disk into the pair', async (t) => {
+    const passive = site.other(active);
+    await passive.run(['drbdadm', 'detach', 'xcat']);
+    t.match(await status(active), { code: 1, notes: /cannot fail over: DRBD xcat has no disk/ });
+    await passive.run(['wipefs', '--all', guestDisks.data]);
+    await active.run(['drbdadm', 'pause-sync', 'xcat']);
+    await site.setUp(passive.name);
+    t.match(await status(passive), { code: 1, notes: /cannot fail over: .* synchronising to mn\d, \d+% done, paused/ });
+    await active.run(['drbdadm', 'resume-sync', 'xcat']);
+    await waitReplicated(active);
+    await waitUntil(async () => (await status(active)).notes === '', limit.timeoutMs, 'the pair can fail over');
+  });
+
+  await assertConfined(t, site.lab);
+});
