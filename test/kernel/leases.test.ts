@@ -88,7 +88,9 @@ test('the shared directory on NFSv4', async (t) => {
   await t.test('check names the setting until it is made', async (t) => {
     t.match(await delegationFinding(next), { state: 'warning', evidence: /grants delegations.* 3600 s/ });
     await server.run(['sysctl', '-w', 'fs.leases-enable=0']);
-    t.match(await delegationFinding(next), { state: 'ok' });
+    // The node may still be returning earlier delegations.
+    const isOk = async () => (await delegationFinding(next))?.state === 'ok';
+    await t.resolves(waitUntil(isOk, 240_000, 'the check finds no delegation'));
   });
 
   await assertConfined(t, site.lab);

@@ -21,19 +21,21 @@ export async function delegationFacts(directory: string, deadline: Deadline): Pr
   if (!mount) throw new NotApplicable('the shared directory is not on NFSv4');
   const ask = (...words: string[]) => programOnStorage(directory, words, deadline, storageLimitMs);
   const path = manifestPath(directory);
-  const before = returnedDelegations(mount);
-  let isDelayed = false;
-  try {
+  const getsOne = async () => {
     await ask('/bin/cat', '--', path);
+    const before = returnedDelegations(mount);
     await ask('/bin/dd', 'if=/dev/null', `of=${path}`, 'conv=notrunc,nocreat');
-  } catch (error) {
-    isDelayed = error instanceof Failure && error.id === 'storage-delayed';
-    if (!isDelayed) throw error;
-  }
+    return returnedDelegations(mount) > before;
+  };
+  const areGranted = await getsOne().catch((error: unknown) => {
+    // Another client has one.
+    if (error instanceof Failure && error.id === 'storage-delayed') return true;
+    throw error;
+  });
   return {
     server: mount.source.replace(/:\/.*/, ''),
     version: nfsVersion(mount),
     leaseSeconds: leaseSeconds(mount),
-    areGranted: isDelayed || returnedDelegations(mount) > before,
+    areGranted,
   };
 }
