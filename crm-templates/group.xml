@@ -37,28 +37,6 @@
       </operations>
     </primitive>
 {{/each}}
-{{#each drbds}}
-{{! DRBD replicates the disk of the shared directory (--drbd). One node is promoted, and mounts it. }}
-    <clone id="{{clone}}">
-      <meta_attributes id="{{metaSet}}">
-{{#each meta}}
-        <nvpair id="{{id}}" name="{{name}}" value="{{value}}"/>
-{{/each}}
-      </meta_attributes>
-      <primitive id="{{id}}" class="ocf" provider="linbit" type="{{type}}">
-        <instance_attributes id="{{paramSet}}">
-{{#each params}}
-          <nvpair id="{{id}}" name="{{name}}" value="{{value}}"/>
-{{/each}}
-        </instance_attributes>
-        <operations>
-{{#each operations}}
-          <op id="{{id}}" name="{{name}}" interval="{{interval}}" timeout="{{timeout}}"{{#if role}} role="{{role}}"{{/if}}/>
-{{/each}}
-        </operations>
-      </primitive>
-    </clone>
-{{/each}}
 {{#each filesystems}}
 {{! Mounts the shared directory, on one node at a time. }}
     <primitive id="{{id}}" class="ocf" provider="heartbeat" type="{{type}}">
@@ -189,6 +167,28 @@
 {{/each}}
       </operations>
     </primitive>
+{{/each}}
+{{#each drbds}}
+{{! DRBD replicates the disk of the shared directory (--drbd). One node is promoted, and mounts it. }}
+    <clone id="{{clone}}">
+      <meta_attributes id="{{metaSet}}">
+{{#each meta}}
+        <nvpair id="{{id}}" name="{{name}}" value="{{value}}"/>
+{{/each}}
+      </meta_attributes>
+      <primitive id="{{id}}" class="ocf" provider="linbit" type="{{type}}">
+        <instance_attributes id="{{paramSet}}">
+{{#each params}}
+          <nvpair id="{{id}}" name="{{name}}" value="{{value}}"/>
+{{/each}}
+        </instance_attributes>
+        <operations>
+{{#each operations}}
+          <op id="{{id}}" name="{{name}}" interval="{{interval}}" timeout="{{timeout}}"{{#if role}} role="{{role}}"{{/if}}/>
+{{/each}}
+        </operations>
+      </primitive>
+    </clone>
 {{/each}}
 {{#each pings}}
 {{! Counts how many of the ping addresses each node can reach. }}

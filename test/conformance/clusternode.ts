@@ -56,9 +56,14 @@ export async function difference(node: LabNode, one: string, other: string): Pro
       / (epoch|num_updates|admin_epoch|cib-last-written|update-\w+)="[^"]*"/g,
       '',
     );
+    // pcs writes a clone's meta attributes after its primitive, crm before it.
+    const ordered = text.replace(
+      /(<clone id="drbd-xcat-clone">)(\s*<primitive .*?<\/primitive>)(\s*<meta_attributes .*?<\/meta_attributes>)/s,
+      (whole, clone, primitive, meta) => (primitive.includes('</clone>') ? whole : clone + meta + primitive),
+    );
     await node.writeFile(
       `${file}.unversioned`,
-      text.replace('<cib ', '<cib epoch="1" num_updates="0" admin_epoch="0" '),
+      ordered.replace('<cib ', '<cib epoch="1" num_updates="0" admin_epoch="0" '),
     );
     return `${file}.unversioned`;
   };

@@ -164,7 +164,14 @@ export function scopeOf(model: ClusterModel, format: Format): Scope {
       ? [{ ...resourceScope(model.filesystem), metaSet: model.filesystemMeta.id, meta: model.filesystemMeta.settings }]
       : [],
     drbds: drbd
-      ? [{ ...resourceScope(drbd.resource), clone: drbd.clone, metaSet: drbd.meta.id, meta: drbd.meta.settings }]
+      ? [
+          {
+            ...resourceScope(drbd.resource, format),
+            clone: drbd.clone,
+            metaSet: drbd.meta.id,
+            meta: drbd.meta.settings,
+          },
+        ]
       : [],
     orders: [drbd?.order, model.order].flatMap((order) =>
       order ? [{ id: order.id, first: order.first, firstAction: order['first-action'], next: order.next }] : [],
@@ -210,7 +217,10 @@ function colocationScope({ id, rsc, 'with-rsc': other, 'with-rsc-role': role }: 
   return { id, resource: rsc, with: other, plain, promoted: !plain, promotedRole: role };
 }
 
-function resourceScope({ id, type, params, operations }: Resource): Scope {
+/** pcs translates the names of the roles for an old schema by itself, and from 0.12 on refuses the old ones. */
+const pcsRoles: Readonly<Record<string, string>> = { Master: 'Promoted', Slave: 'Unpromoted' };
+
+function resourceScope({ id, type, params, operations }: Resource, format?: Format): Scope {
   return {
     id,
     class: 'ocf',
@@ -220,7 +230,7 @@ function resourceScope({ id, type, params, operations }: Resource): Scope {
     params: params.settings,
     operations: operations.map(({ attributes, role = '', ...operation }) => ({
       ...operation,
-      role,
+      role: format === 'pcs' ? (pcsRoles[role] ?? role) : role,
       attributeSet: attributes.id,
       attributes: attributes.settings,
     })),

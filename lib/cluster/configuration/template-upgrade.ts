@@ -23,14 +23,14 @@ const additions = {
     ['{{#if levels}}', '{{#each members}}'],
     ['{{#each secrets}}', '{{#each members}}'],
     ['{{#each units}}', '{{#each pings}}'],
-    ['{{#each drbds}}', '{{#each filesystems}}'],
+    ['{{#each drbds}}', '{{#each pings}}'],
   ],
   cib: [
     ['{{#each network}}', '</resources>', '</constraints>'],
     ['{{#each addresses}}', '</resources>', '</constraints>'],
     ['{{#if levels}}', '</configuration>'],
     ['{{#each units}}', '</resources>', '</constraints>'],
-    ['{{#each drbds}}', '{{#each filesystems}}'],
+    ['{{#each drbds}}', '{{#each pings}}'],
   ],
 } as const satisfies Readonly<Record<string, Additions>>;
 
