@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import {
   appendFileSync,
   existsSync,
@@ -9,6 +10,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import { execa } from 'execa';
 import { run } from '../host';
 import { machineNames } from '../instance';
 import { hostsText } from '../network';
@@ -51,15 +53,21 @@ export async function makeGuestDisks(guest: Guest, tree: string, image: GuestIma
   });
 }
 
-/** Runs a task on the root file system of a guest without power. */
+/**
+ * Runs a task on the root file system of a guest without power. It is mounted in a namespace of its own: a container that starts
+ * meanwhile would keep a copy of the host's mount, and the disk would still be mounted when the guest boots.
+ */
 export async function withMounted<Result>(guest: Guest, task: (root: string) => Promise<Result>): Promise<Result> {
   const root = join(guest.directory, 'disk');
   mkdirSync(root, { recursive: true });
-  await run('mount', ['-t', 'ext4', '-o', 'loop', guest.files.root, root]);
+  const script = 'mount -t ext4 -o loop "$1" "$2"; echo mounted; cat; umount "$2"';
+  const holder = execa('unshare', ['--mount', 'sh', '-ec', script, 'sh', guest.files.root, root]);
+  await Promise.race([once(holder.stdout, 'data'), holder]);
   try {
-    return await task(root);
+    return await task(`/proc/${holder.pid}/root${root}`);
   } finally {
-    await run('umount', [root]);
+    holder.stdin.end();
+    await holder;
   }
 }
 
