@@ -20,5 +20,5 @@ function removal(table: string): string[] {
 
 /** The commands take effect together or not at all. */
 async function nft(commands: readonly string[], deadline: Deadline): Promise<void> {
-  if (isInstalled('nft')) await runOk('nft', [commands.join('\n')], { deadline, timeoutMs: 3000 });
+  if (isInstalled('nft')) await runOk('nft', [commands.join('\n')], { deadline, timeoutMs: 10_000 });
 }

@@ -1,6 +1,8 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
+import { attempt } from '../../ocf/failure';
+import { namesIn, readLocalFile } from '../files/localfile';
 import { linkTarget } from '../files/paths';
 import { isInstalled, runOk } from '../programs/run';
 import { hasUnitFile, startUnit } from '../programs/units';
@@ -59,12 +61,31 @@ export function clientRecordsFile(): string {
   return join(nfsSetting(tracker, 'storagedir') ?? `/var/lib/nfs/${tracker}`, 'main.sqlite');
 }
 
-/** The clients that may reclaim after a restart now. @throws Failure as runOk. */
+/** The clients that should be able to reclaim after a restart now. @throws Failure as runOk. */
 export async function readClientRecords(deadline: Deadline): Promise<ClientRecord[]> {
   const [tracker, file] = [clientTracker(), clientRecordsFile()];
   if (tracker === undefined || !existsSync(file)) return [];
   const { stdout } = await runOk('perl', ['-e', reading, tracker, file], { deadline, timeoutMs: limitMs });
-  return stdout.split('\n').filter((record) => record !== '' && record !== absentClient);
+  const records = stdout.split('\n').filter((record) => record !== '' && record !== absentClient);
+  const ids = new Set(records.map((record) => record.split(':')[0]));
+  return [...records, ...unrecordedClients().filter((id) => !ids.has(id))];
+}
+
+/**
+ * The NFSv4.0 clients of the running server. Linux does not record such a client again when it reclaims, so it would be unknown at the
+ * second restart.
+ */
+export function unrecordedClients(): ClientRecord[] {
+  const directory = '/proc/fs/nfsd/clients';
+  return namesIn(directory).flatMap((entry) => {
+    const info = attempt(() => readLocalFile(join(directory, entry, 'info'), 'latin1')) ?? '';
+    const name = /^name: "(.*)"$/m.exec(info)?.[1];
+    if (name === undefined || !/^minor version: 0$/m.test(info) || /^status: (?!confirmed)/m.test(info)) return [];
+    const bytes = name.replace(/\\x([0-9a-f]{2})/g, (_whole, hex: string) =>
+      String.fromCharCode(Number.parseInt(hex, 16)),
+    );
+    return Buffer.from(bytes, 'latin1').toString('hex');
+  });
 }
 
 /** Adds records, or replaces all. The server must be stopped. @throws Failure `unit-start`, or as runOk. */

@@ -22,6 +22,8 @@ export interface NfsClients {
   readonly v3: readonly string[];
 }
 
+export const noClients: NfsClients = { v4: [], v3: [] };
+
 /** Undefined where none were ever saved. @throws Failure `storage-*`. */
 export async function readSavedClients(roleState: RoleState): Promise<NfsClients | undefined> {
   return withFields<NfsClients>(await roleState.read(recordName), { v4: 'list', v3: 'list' });

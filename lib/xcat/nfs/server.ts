@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { listeningPorts } from '../../host/network/ports';
-import { absentClient, writeClientRecords } from '../../host/nfs/client-records';
-import { cancelNotifications, endLockdGracePeriod, notifyLockHolders } from '../../host/nfs/lock-holders';
+import { absentClient, unrecordedClients, writeClientRecords } from '../../host/nfs/client-records';
+import { cancelNotifications, endLockdGracePeriod, lockHolders, notifyLockHolders } from '../../host/nfs/lock-holders';
 import { lockdRuns, nfsPort } from '../../host/nfs/ports';
 import { run } from '../../host/programs/run';
 import { stopUnit } from '../../host/programs/units';
@@ -36,6 +36,11 @@ export async function dropLocks(deadline: Deadline): Promise<void> {
       await onStorage(directory, { op: 'overwrite', path: unlockFile, text: `${path}\n` }, deadline, limitMs);
     }
   }
+}
+
+/** What has to be noted of the running server's clients before it stops. Throws system errors. */
+export function presentClients(): NfsClients {
+  return { v4: unrecordedClients(), v3: lockHolders() };
 }
 
 /** Makes the stopped server wait for these clients after its start. @throws Failure `unit-start`, or as runOk. */

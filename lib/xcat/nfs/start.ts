@@ -1,5 +1,4 @@
 import { hostname } from 'node:os';
-import { lockHolders } from '../../host/nfs/lock-holders';
 import { pauseNfs, resumeNfs } from '../../host/nfs/ports';
 import type { ActionContext } from '../../ocf/agent';
 import { messageOf } from '../../ocf/failure';
@@ -9,8 +8,8 @@ import { exportsBelongToRole, hasExportsMark, nfs, nfsRuns, reexport } from '../
 import { note, type Running, running, servesNfs } from '../services/running';
 import { installExports, restoreOwnExports } from './exports';
 import { holdNfsClients, isHeld, releaseNfsClients, virtualIps } from './hold';
-import { readSavedClients } from './saved-clients';
-import { announceRestart, expectClients, stopServer } from './server';
+import { noClients, readSavedClients } from './saved-clients';
+import { announceRestart, expectClients, presentClients, stopServer } from './server';
 
 // The NFS part of a start of xcat-services.
 
@@ -83,18 +82,19 @@ export async function takeOverNfs<T>(
     ),
     servesOwn && pauseNfs(deadline).catch(warn),
   ]);
-  const { v4 = [], v3 = [] } = saved ?? {};
-  const own = servesOwn ? lockHolders() : [];
+  const { v4, v3 } = saved ?? noClients;
+  const own = servesOwn ? presentClients() : noClients;
+  const all = { v4: [...v4, ...own.v4], v3: [...v3, ...own.v3] };
   try {
     if (runs) await stopServer(units, deadline);
     // Old records of this node would make the grace period wait for clients that have gone.
-    await expectClients({ v4, v3: [...v3, ...own] }, saved && !servesOwn ? 'replace' : 'add', deadline).catch(warn);
+    await expectClients(all, saved && !servesOwn ? 'replace' : 'add', deadline).catch(warn);
     return await start();
   } finally {
     note(instance, () => ({ nfs: 'serving' }));
     await Promise.all([releaseNfsClients(virtualIps(), context), servesOwn && resumeNfs(deadline).catch(warn)]);
     // Nothing records which address a client has mounted. It ignores the others.
-    const holders = new Map([[node, own], ...ips.map((ip) => [ip, v3] as const)]);
+    const holders = new Map([[node, own.v3], ...ips.map((ip) => [ip, v3] as const)]);
     if (v4.length + v3.length > 0)
       log.info(`nfs: ${v4.length} NFSv4 and ${v3.length} NFSv3 clients may reclaim their locks`);
     await announceRestart(holders, deadline).catch(warn);

@@ -1,6 +1,6 @@
 import { hostname } from 'node:os';
 import { listeningPorts } from '../../host/network/ports';
-import { announceUnderOwnName, cancelNotifications, forgetLockHolders, lockHolders } from '../../host/nfs/lock-holders';
+import { announceUnderOwnName, cancelNotifications, forgetLockHolders } from '../../host/nfs/lock-holders';
 import { lockdRuns, nfsPort, pauseNfs, resumeNfs } from '../../host/nfs/ports';
 import { run } from '../../host/programs/run';
 import { startUnit } from '../../host/programs/units';
@@ -13,8 +13,8 @@ import { exportsBelongToRole, hasExportsMark, nfsRuns, roleExportsNow, rolePlace
 import { type Running, running, servesNfs } from '../services/running';
 import { saveExports, withdrawExports } from './exports';
 import { holdNfsClients, virtualIps } from './hold';
-import { inTurnToSave, saveClients } from './saved-clients';
-import { announceRestart, dropLocks, expectClients, stopServer } from './server';
+import { inTurnToSave, type NfsClients, noClients, saveClients } from './saved-clients';
+import { announceRestart, dropLocks, expectClients, presentClients, stopServer } from './server';
 
 // The NFS part of a stop of xcat-services.
 
@@ -47,7 +47,7 @@ export async function handOverNfs(
   const wasStarted = state !== undefined && serviceNamesOf(state.services).includes('nfs');
   const servesOwn = !exportsBelongToRole() && (wasStarted ? state.nfsRanBefore : await nfsRuns(deadline));
   if (servesOwn) await pauseNfs(deadline).catch(warn);
-  const own = servesOwn ? lockHolders() : [];
+  const own = servesOwn ? presentClients() : noClients;
   await stopServer(units, deadline);
   await withdrawExports(rolePlaces()).catch(warn);
   const keepsLocks = await lockdRuns(deadline);
@@ -62,10 +62,10 @@ export async function handOverNfs(
 }
 
 /** A server that does not start is no reason to fence the node. @throws as stopServer. */
-async function resumeOwnExports(units: readonly string[], holders: string[], context: ActionContext): Promise<void> {
+async function resumeOwnExports(units: readonly string[], clients: NfsClients, context: ActionContext): Promise<void> {
   const { node = hostname(), deadline, log } = context;
   const warn = (error: unknown) => log.warning(`nfs: this node's own exports: ${messageOf(error)}`);
-  await expectClients({ v4: [], v3: holders }, 'add', deadline).catch(warn);
+  await expectClients(clients, 'add', deadline).catch(warn);
   await startUnit(units[0] ?? '', deadline.within(Math.min(startLimitMs, deadline.remaining() / 2))).catch(warn);
   if (roleExportsNow().length > 0) {
     log.error(
@@ -74,7 +74,7 @@ async function resumeOwnExports(units: readonly string[], holders: string[], con
     await stopServer(units, deadline);
   }
   await resumeNfs(deadline).catch(warn);
-  await announceRestart(new Map([[node, holders]]), deadline).catch(warn);
+  await announceRestart(new Map([[node, clients.v3]]), deadline).catch(warn);
 }
 
 /** For a boot, before the server starts: does what a crash has kept the stop from doing. Throws system errors. */

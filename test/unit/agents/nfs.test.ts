@@ -172,6 +172,16 @@ test('where lockd runs for mounts of the host, NFSv3 clients get the grace perio
   t.strictSame(saved(savedClients).v4, ['0a']);
 });
 
+test('an NFSv4.0 client that the kernel has not recorded again is saved, and known after a restart', async (t) => {
+  const { records, network } = await node(t, { '/etc/exports': '/install *(ro)\n/home *(rw)\n' });
+  t.strictSame(await network('start'), well);
+  write('/proc/fs/nfsd/clients/3/info', 'status: confirmed\nname: "A\\x00\\x22"\nminor version: 0\n');
+  write('/proc/fs/nfsd/clients/4/info', 'status: courtesy\nname: "B"\nminor version: 0\n');
+  t.strictSame(await network('stop'), well);
+  t.strictSame(saved(savedClients).v4, ['0a', '410022', 'ff']);
+  t.strictSame(records.toSorted(), ['0a', '410022', 'ff']);
+});
+
 test('changes are saved while the node is active; clients that may still reclaim stay on the list', async (t) => {
   const grace = '/proc/fs/lockd/nlm_end_grace';
   const { network } = await node(t, { [grace]: 'N\n', '/proc/self/mountinfo': onNfs3 });
