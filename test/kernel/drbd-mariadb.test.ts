@@ -4,10 +4,10 @@ import { test } from 'tap';
 import { guestDisks, type LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { sourceTree } from '../unit/support';
-import { blankPair, rejoin, waitReplicated } from './drbd-pair';
+import { blankPair, waitReplicated } from './drbd-pair';
 import { assertConfined, setUpPair, slowMonitors } from './support';
 
-// A pair on DRBD with MariaDB and a replication network: a power cut, then the faults of docs/guide/drbd.md, with that page's own commands.
+// A pair on DRBD with MariaDB and a replication network: the faults of docs/guide/drbd.md, with that page's own commands, then a power cut.
 
 const limit = { timeoutMs: 300_000 };
 
@@ -40,15 +40,6 @@ test('a pair on DRBD through power cuts, a broken link, a split brain and a new 
   await slowMonitors(active);
   await waitReplicated(active);
 
-  await t.test('a power cut loses no acknowledged write', async (t) => {
-    const former = active;
-    await site.defineComputeNode(former, 'cn2', 12);
-    await former.powerCut();
-    active = await site.waitActive(site.other(former).name);
-    t.match(await site.xcat(active, 'nodels'), /^cn2$/m);
-    await rejoin(site, former);
-  });
-
   await t.test('both nodes report a pair that is in sync', async (t) => {
     await waitUntil(async () => (await status(active)).notes === '', limit.timeoutMs, 'the pair can fail over');
     for (const node of site.lab.nodes) {
@@ -64,6 +55,7 @@ test('a pair on DRBD through power cuts, a broken link, a split brain and a new 
 
   await t.test('with the replication cut, both nodes say "cannot fail over", and a move is refused', async (t) => {
     const passive = site.other(active);
+    await site.defineComputeNode(active, 'cn2', 12);
     await passive.cutNetwork('second');
     await waitDrbd(active, 'ds:UpToDate/Outdated');
     await waitDrbd(passive, 'cs:WFConnection');
@@ -134,6 +126,14 @@ test('a pair on DRBD through power cuts, a broken link, a split brain and a new 
     await active.run(['drbdadm', 'resume-sync', 'xcat']);
     await waitReplicated(active);
     await waitUntil(async () => (await status(active)).notes === '', limit.timeoutMs, 'the pair can fail over');
+  });
+
+  await t.test('a power cut loses no acknowledged write', async (t) => {
+    const former = active;
+    await site.defineComputeNode(former, 'cn4', 14);
+    await former.powerCut();
+    active = await site.waitActive(site.other(former).name);
+    t.match(await site.xcat(active, 'nodels'), /^cn4$/m);
   });
 
   await assertConfined(t, site.lab);
