@@ -1,4 +1,6 @@
 import type { Command } from 'commander';
+import { groupId } from '../cluster/configuration/model';
+import { type Remedy, remedyText } from '../cluster/remedy';
 import { type OptionTexts, readOptions, type SetupOptions } from '../setup/options';
 import type { Preliminary } from '../setup/preliminary';
 import { Refusal, XcatMissing } from '../setup/refusal';
@@ -195,11 +197,15 @@ function nextSteps({ context }: Prepared): string {
   if (isLate && activeOn !== node) {
     return `\nnow run xcatha-setup on ${activeOn} again, with the same options as before: until then ${node} may have no access to the database, and xCAT does not trust it\n`;
   }
-  const next = {
-    'xcatha-setup status': `show the active node${activeOn === undefined ? '; the first start takes about a minute' : ''}`,
-    'xcatha-setup check': 'on each node: list what still needs attention',
-    'xcatha-failover --deactivate': 'on the active node: move the management node to the other node',
-  };
-  const lines = Object.entries(next).map(([command, what]) => `  ${command.padEnd(32)}${what}\n`);
+  const next: [Remedy, string][] = [
+    [{ status: true }, `show the active node${activeOn === undefined ? '; the first start takes about a minute' : ''}`],
+    ['lsxcatd -a', 'on the active node: check that xCAT responds'],
+    ['xcatha-setup check', 'on each node: list what still needs attention'],
+    ['xcatha-failover --deactivate', 'on the active node: move the management node to the other node'],
+    [{ move: groupId }, 'the same, without a warning about running xCAT commands'],
+    // pcs does that itself from 0.11 on.
+    [{ clear: groupId }, 'after that command: allow failover again'],
+  ];
+  const lines = next.map(([command, what]) => `  ${remedyText(command).padEnd(36)}${what}\n`);
   return `\nNext:\n${lines.join('')}`;
 }
