@@ -6,7 +6,7 @@
 For each mount it holds a lock on the file NAME, and keeps writing, flushing and reading. /run/nfs-client/NAME counts the rounds.
 The mount named `mounts` is mounted and unmounted again and again instead, as by nodes that boot.
 """
-import fcntl, mmap, os, subprocess, sys, threading, time
+import fcntl, mmap, multiprocessing, os, subprocess, sys, time
 
 STATE = '/run/nfs-client'
 BLOCK = 4096
@@ -72,4 +72,5 @@ os.makedirs(STATE, exist_ok=True)
 open(f'{STATE}/log', 'a').close()
 for argument in sys.argv[1:]:
     name, rest = argument.split('=', 1)
-    threading.Thread(target=run, args=(name, *rest.split(',', 1))).start()
+    # Not threads: starting `mount` would close the files of all mounts, and wait for a server that is off.
+    multiprocessing.Process(target=run, args=(name, *rest.split(',', 1))).start()
