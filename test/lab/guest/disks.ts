@@ -46,9 +46,11 @@ export async function makeGuestDisks(guest: Guest, tree: string, image: GuestIma
   if (dataDiskMb !== undefined) makeBlankDisk(files.data, dataDiskMb);
   await run('cp', ['--sparse=always', '--reflink=auto', image.disk, files.root]);
   await run('tune2fs', ['-U', 'random', files.root]);
-  await withMounted(guest, async (root) => {
+  await withMounted(guest, async (root, inNamespace) => {
     const kept = ['/var/cache/apparmor', '/var/log/journal/*', '/lost+found'].map((path) => `--exclude=${path}`);
-    await run('rsync', ['--archive', '--numeric-ids', '--delete', '--sparse', ...kept, `${tree}/`, root]);
+    // Given a path through /proc, rsync would resolve it, and fill the host's empty mount point.
+    const flags = ['--archive', '--numeric-ids', '--delete', '--sparse', ...kept];
+    await run('nsenter', [inNamespace, 'rsync', ...flags, `${tree}/`, mountPoint(guest)]);
     await configure(guest, root, plan);
   });
 }
@@ -57,18 +59,25 @@ export async function makeGuestDisks(guest: Guest, tree: string, image: GuestIma
  * Runs a task on the root file system of a guest without power. It is mounted in a namespace of its own: a container that starts
  * meanwhile would keep a copy of the host's mount, and the disk would still be mounted when the guest boots.
  */
-export async function withMounted<Result>(guest: Guest, task: (root: string) => Promise<Result>): Promise<Result> {
-  const root = join(guest.directory, 'disk');
+export async function withMounted<Result>(
+  guest: Guest,
+  task: (root: string, nsenterOption: string) => Promise<Result>,
+): Promise<Result> {
+  const root = mountPoint(guest);
   mkdirSync(root, { recursive: true });
   const script = 'mount -t ext4 -o loop "$1" "$2"; echo mounted; cat; umount "$2"';
   const holder = execa('unshare', ['--mount', 'sh', '-ec', script, 'sh', guest.files.root, root]);
   await Promise.race([once(holder.stdout, 'data'), holder]);
   try {
-    return await task(`/proc/${holder.pid}/root${root}`);
+    return await task(`/proc/${holder.pid}/root${root}`, `--mount=/proc/${holder.pid}/ns/mnt`);
   } finally {
     holder.stdin.end();
     await holder;
   }
+}
+
+function mountPoint({ directory }: Guest): string {
+  return join(directory, 'disk');
 }
 
 function makeBlankDisk(file: string, sizeMb: number): void {
