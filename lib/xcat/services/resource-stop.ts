@@ -55,7 +55,7 @@ export async function prepareStop(options: ServiceOptions, context: ActionContex
   const [storageAnswers] = await Promise.all([sharedStorageAnswers(), holdClients(vipState.all(), context)]);
   const retry = { ...serviceContext(options, context), hurried: !storageAnswers };
   const state = recallRunning(instance);
-  if (state?.settled) await stopTrigger(saveTrigger, deadline);
+  if (serviceNamesOf(state?.services ?? []).includes('xcatd')) await stopTrigger(saveTrigger, deadline);
   const roleState = storageAnswers ? await openRoleState(context.node, deadline).catch(() => undefined) : undefined;
   if (state?.settled) await saveBeforeStop(state.site, roleState, log);
   await saveExportsBeforeStop(roleState, context);
