@@ -12,6 +12,8 @@ export interface Point {
   readonly command?: Command;
   /** The call is not the action's own but that of the child that works on shared storage; it is known by this path. */
   readonly storagePath?: string;
+  /** The action's own call is known by this path, and `ordinal` counts only the calls with it. */
+  readonly path?: string;
 }
 
 export interface Command {
@@ -48,10 +50,12 @@ export function pointsOf({ calls, ends }: Trace): Point[] {
     const storagePath = pid !== main && storage.has(pid) ? (fileOf(call) ?? stringsOf(call)[0]) : undefined;
     if (pid !== main && storagePath === undefined) return [];
     // strace counts the calls of one process, and of those the ones with the path that it is told to look for.
-    const ordinal = counted.next([pid, syscall, storagePath].join(' '));
+    const overall = counted.next([pid, syscall, storagePath].join(' '));
+    const path = pid === main ? constantPath(call) : undefined;
+    const ordinal = path === undefined ? overall : counted.next([pid, syscall, path].join(' '));
     const kind = kindOf(call);
     if (kind === undefined) return [];
-    const at = { name: described(call), syscall, ordinal, kind };
+    const at = { name: described(call), syscall, ordinal, kind, ...(path && { path }) };
     if (storagePath !== undefined) return storagePath.startsWith('/run/') ? [] : [{ ...at, storagePath }];
     if (kind !== 'spawn') return [at];
     const child = Number(call.result.split(' ')[0]);
@@ -61,6 +65,16 @@ export function pointsOf({ calls, ends }: Trace): Point[] {
     const command = { program, byName: program === called, ordinal: programs.next(program), ms };
     return [{ ...at, name: normalised([program, ...words].join(' ')), command }];
   });
+}
+
+/**
+ * The file that a call opens or renames, if its name is the same in every run. The number of such calls before it is not: an action reads
+ * /proc for each process, and its services start in parallel.
+ */
+function constantPath(call: TracedCall): string | undefined {
+  const [path] = ['openat', 'rename'].includes(call.name) ? stringsOf(call) : [];
+  const endsWithPid = /\.\d+$/.test(path ?? '');
+  return path?.startsWith('/') && normalised(path) === path && !endsWithPid ? path : undefined;
 }
 
 /**

@@ -63,6 +63,7 @@ export async function strike(node: LabNode, swept: Swept, blow: Strike): Promise
 }
 
 /** The child that works on storage is another process, found by the file that it works on. */
-function follow({ storagePath }: Point): string[] {
+function follow({ storagePath, path }: Point): string[] {
+  if (path !== undefined) return ['-P', path];
   return storagePath === undefined ? [] : ['-f', '-P', storagePath];
 }
