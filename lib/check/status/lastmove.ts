@@ -63,7 +63,10 @@ export function lastMove(
   const began = notices.findLast((one) => one.what === 'began' && one.at <= at && one.at >= at - windowSeconds);
   const previous = latest(own.filter((one) => is(one, 'start', first) && one.code === 0 && one.ended < at));
   const isRecent = (time: number) => time <= at && time >= (began?.at ?? at - windowSeconds);
-  const before = (time: number) => isRecent(time) && time >= (previous?.since ?? 0);
+  const registered = notices.findLast(
+    (one) => one.what === 'registered' && isRecent(one.at) && one.at >= (previous?.since ?? 0),
+  );
+  const before = (time: number) => isRecent(time) && time >= (registered?.at ?? previous?.since ?? 0);
   const failures = own.filter((one) => hasFailed(one) && before(one.since));
   // A node on which the group started only in part was never the active one.
   const wasThere = (node: string) => {
@@ -100,6 +103,7 @@ export function lastMove(
   }
   if (here) return move(active, `restarted in place: ${failureText(here)}`, [failed(here)]);
   if (elsewhere) return move(undefined, failureText(elsewhere), [failed(elsewhere)]);
+  if (registered) return move(undefined, 'first start after the set-up', []);
   const gap = began ? `before Pacemaker started on this node (${localTime(began.at)})` : 'that led to this start';
   return move(undefined, `cause unknown: nothing is on record ${gap}`, []);
 }

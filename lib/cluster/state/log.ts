@@ -13,10 +13,19 @@ export interface Notice {
   /**
    * `joined`, `lost`: the node has joined the cluster, or was lost. `fenced`: it is known to be off. `leaving`: its cluster software ends in order.
    * `standby`: it was put in standby. `unreachable`: it does not reach the network. `constraint`: a move has set one.
-   * `began`: the cluster software has started on the node that writes the log.
+   * `began`: the cluster software has started on the node that writes the log. `registered`: the group was added to the configuration.
    */
-  readonly what: 'began' | 'joined' | 'lost' | 'fenced' | 'leaving' | 'standby' | 'unreachable' | 'constraint';
-  /** The node; for a constraint, its id; empty for `began`. */
+  readonly what:
+    | 'began'
+    | 'joined'
+    | 'lost'
+    | 'fenced'
+    | 'leaving'
+    | 'standby'
+    | 'unreachable'
+    | 'constraint'
+    | 'registered';
+  /** The node; for a constraint, its id; empty for `began` and `registered`. */
   readonly subject: string;
   /** For `fenced`: the action, the node that did it, and who asked for it. */
   readonly details?: readonly string[];
@@ -58,6 +67,7 @@ const telling = [
   'Setting (shutdown|standby|pingd|xcat-ping)',
   '"standby"|-standby',
   'cli-(ban|prefer)-(g-)?xcat',
+  '<group id="g-xcat"',
   'lrm_rsc_op.*xcat-[a-z0-9.-]+_last_(failure_)?0',
 ].join('|');
 
@@ -99,6 +109,7 @@ const notices: readonly (readonly [Notice['what'], RegExp])[] = [
   // pingd: in sets that an older version has registered, or a site itself.
   ['unreachable', /^Setting (?:pingd|xcat-ping)\[(\S+)\].*: .* -> 0\b/],
   ['constraint', /^\+\+ .*<rsc_location id="(cli-(?:ban|prefer)-(?:g-)?xcat[^"]*)"/],
+  ['registered', /^\+\+ .*<group id="g-xcat"()/],
   ['standby', /^\+\+ .*<nvpair id="nodes-(\d+)-standby".* value="(?:on|true)"/],
   ['standby', /^\+ .*\[@id='nodes-(\d+)-standby'\]: .*@value=(?:on|true)\b/],
 ];

@@ -247,6 +247,16 @@ test('an administrator restarts it in place', async (t) => {
   t.match(lastMove(history, [], 'mn1'), { from: 'mn1', why: /^restarted in place: cause unknown/ });
 });
 
+test('the first start follows the registration, also after a removal', async (t) => {
+  const line =
+    'Nov 25 04:06:20.108 mn1 pacemaker-based     [77] (log_info) \tinfo: ++ /cib/configuration/resources:  <group id="g-xcat"/>';
+  const { notices } = parseLog(line, new Map(), new Date('2026-11-26'));
+  const first = [operated('mn1', 'stop', at - 40), operated('mn1', 'start', at)];
+  t.match(lastMove(first, [], 'mn1', notices), { from: undefined, why: 'first start after the set-up' });
+  const moved = [...first, operated('mn1', 'stop', at + 60), operated('mn2', 'start', at + 62)];
+  t.match(lastMove(moved, [], 'mn2', notices), { from: 'mn1', why: /stopped cleanly/ });
+});
+
 test('both hosts lost their power: what the log has from before that is not the cause', async (t) => {
   const line =
     'Nov 25 04:06:20.108 mn1 pacemaker-controld  [81] (do_started) \tnotice: Pacemaker controller successfully started and accepting connections';
