@@ -85,6 +85,8 @@ install: build $(if $(DESTDIR),,runnable) ## install below DESTDIR and PREFIX
 	ln -sfn ../xcatha-tidy.service $(unitsdir)/basic.target.wants/xcatha-tidy.service
 	for timer in $(filter %.timer,$(UNITS)); do ln -sfn ../$$timer $(unitsdir)/pacemaker.service.wants/$$timer; done
 	install -m 644 crm-templates/* $(datadir)/crm-templates
+	install -m 755 packaging/monitoring/mail-alert $(datadir)
+	install -m 644 packaging/monitoring/xcatha.rules.yml $(datadir)
 	install -m 644 $(PAGES) $(docdir)
 	install -m 644 docs/*.md docs/*.svg $(docdir)/docs
 	cd docs && find ansible guide -type f -exec install -D -m 644 {} $(abspath $(docdir))/docs/{} \;
@@ -172,7 +174,7 @@ test-kernel: build/js/.stamp trees ## run the tests on nodes with their own kern
 	node build/js/test/run.js $(if $(FILES),,kernel)
 
 # The same installed from the build for Node, for the conformance tests.
-build/node.stamp: build/node/xcatha $(DOCUMENTS) $(wildcard crm-templates/* docs/* docs/guide/* packaging/units/*) $(PAGES)
+build/node.stamp: build/node/xcatha $(DOCUMENTS) $(wildcard crm-templates/* docs/* docs/guide/* packaging/monitoring/* packaging/units/*) $(PAGES)
 	rm -rf build/root-node
 	$(MAKE) --no-print-directory install RUNTIME=node DESTDIR=build/root-node
 	@touch $@
@@ -212,7 +214,7 @@ export LAB_XCAT
 .PHONY: trees
 trees: build/root.stamp $(if $(LAB_XCAT),,xcat-double)
 
-build/root.stamp: $(PROGRAM) $(DOCUMENTS) $(wildcard crm-templates/* docs/* docs/guide/* packaging/units/*) $(PAGES)
+build/root.stamp: $(PROGRAM) $(DOCUMENTS) $(wildcard crm-templates/* docs/* docs/guide/* packaging/monitoring/* packaging/units/*) $(PAGES)
 	rm -rf build/root
 	$(MAKE) --no-print-directory install DESTDIR=build/root
 	@touch $@

@@ -1,5 +1,15 @@
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmdirSync, rmSync, symlinkSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmdirSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+} from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { removeFile, replaceFile } from '../../lib/host/files/atomicfile';
 import { type Contents, contentsPath, pathsOf, programPath } from './contents';
@@ -45,7 +55,8 @@ export class Installation {
     await this.write(contentsPath, JSON.stringify(contents));
     await this.write(programPath, `#!${interpreter}\n${scriptBody(join(this.source, programPath))}`, 0o755);
     for (const path of contents.files.filter((file) => file !== programPath)) {
-      await this.write(path, readFileSync(join(this.source, path)));
+      const file = join(this.source, path);
+      await this.write(path, readFileSync(file), statSync(file).mode & 0o100 ? 0o755 : 0o644);
     }
     for (const [path, target] of Object.entries(contents.links)) this.link(path, target);
   }

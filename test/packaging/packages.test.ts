@@ -25,6 +25,8 @@ const wanted = [
   '/usr/share/doc/xcatha/xcatha.conf.example',
   '/usr/share/crmsh/scripts/xcat-mn/main.yml',
   '/usr/share/xcatha/crm-templates/group.crm',
+  '/usr/share/xcatha/mail-alert',
+  '/usr/share/xcatha/xcatha.rules.yml',
 ];
 
 let deb: string;

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs';
+import { chmodSync, existsSync, readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { outputFileSync } from 'fs-extra';
 import { type Test, test } from 'tap';
@@ -40,6 +40,18 @@ test('an upgrade replaces the program in one step, and deletes what the new vers
   t.equal(readlinkSync(usr(agent)), '../../../xcatha/xcatha');
   t.equal(readFileSync(usr(unit), 'utf8'), 'second');
   t.notOk(existsSync(usr('share/xcatha')));
+});
+
+test('an alert agent stays executable for hacluster', async (t) => {
+  const { top, usr } = treeIn(t);
+  const alert = 'share/xcatha/mail-alert';
+  const installation = packageIn(top, 'first', [unit, alert]);
+  chmodSync(join(top, 'first', alert), 0o700);
+  await installation.install('/usr/bin/node');
+  t.same(
+    [alert, unit].map((path) => statSync(usr(path)).mode & 0o777),
+    [0o755, 0o644],
+  );
 });
 
 test("removal is refused on a node that is set up, and leaves a site's own files", async (t) => {
