@@ -1,7 +1,9 @@
 import type { Command } from 'commander';
 import { groupId } from '../cluster/configuration/model';
 import { type Remedy, remedyText } from '../cluster/remedy';
-import { type OptionTexts, readOptions, type SetupOptions } from '../setup/options';
+import { completeOptions, takenText } from '../setup/known-options';
+import { lacksRequired, type OptionTexts, readOptions, type SetupOptions } from '../setup/options';
+import { hasExposedSecret } from '../setup/pending-options';
 import type { Preliminary } from '../setup/preliminary';
 import { Refusal, XcatMissing } from '../setup/refusal';
 import { hasWork, performPlan } from '../setup/runner';
@@ -22,8 +24,10 @@ import { print } from './terminal';
 
 const examples = `
 Examples:
-  Run on the first node, then with the same options on the second:
+  On the first node:
     xcatha-setup -p /shared -i eth0 -v 10.0.0.100 -n xcatmn
+  On the second node, on a host that replaces another, after an upgrade, or to continue an interrupted run:
+    xcatha-setup
   Also register fencing devices:
     xcatha-setup -p /shared -i eth0 -v 10.0.0.100 -n xcatmn \\
       --fence mn1=fence_ipmilan:lanplus=1,ip=10.0.1.11,username=root,password=@/root/ipmi.password \\
@@ -54,8 +58,8 @@ export function runSetup(args: readonly string[]): Promise<number> {
 /** Its command line; the file of options is made from it, too. */
 export function setupCommand(): Command {
   const description =
-    'Sets up this node as one of a high-availability pair of xCAT management nodes, and registers the cluster resources.';
-  const program = newProgram('xcatha-setup', '-p DIRECTORY -i NIC -v ADDRESS [options]', description, examples);
+    'Sets up this node as one of a high-availability pair of xCAT management nodes, and registers the cluster resources. Options that the pair has already need not be given.';
+  const program = newProgram('xcatha-setup', '[-p DIRECTORY -i NIC -v ADDRESS] [options]', description, examples);
   program.configureOutput({
     outputError: (text, write) => {
       // commander knows no commands where there is something to do without one.
@@ -69,7 +73,14 @@ export function setupCommand(): Command {
   addCheckCommand(program);
   addStatusCommand(program);
   const placed = addConfigFile(program);
-  return program.action((texts: OptionTexts) => guarded(() => telling(placed, () => setUp(texts))));
+  return program.action(() => guarded(() => telling(placed, () => setUp(givenTexts(program)))));
+}
+
+/** The options of the command line and the configuration file, without commander's defaults. */
+function givenTexts(program: Command): OptionTexts {
+  return Object.fromEntries(
+    Object.entries(program.opts()).filter(([name]) => program.getOptionValueSource(name) !== 'default'),
+  );
 }
 
 /** Names the line of the file of options behind a problem. */
@@ -81,8 +92,18 @@ async function telling(placed: (problem: string) => string, work: () => Promise<
   }
 }
 
-async function setUp(texts: OptionTexts): Promise<void> {
-  const options = readOptions(texts);
+/** The given options, and those that the pair has already. @throws Refusal. */
+async function allOptions(given: OptionTexts): Promise<SetupOptions> {
+  const { texts, taken } = await completeOptions(given);
+  const say = (text: string) => process.stderr.write(`xcatha-setup: ${text}\n`);
+  for (const one of taken) say(takenText(one));
+  if (lacksRequired(texts))
+    say('found no earlier set-up; to take its options, run this as root on a node that has joined the cluster');
+  return readOptions(texts);
+}
+
+async function setUp(given: OptionTexts): Promise<void> {
+  const options = await allOptions(given);
   await changeNode(async (stop) => {
     // xCAT's tables take many seconds on a busy host.
     if (process.stderr.isTTY) process.stderr.write('checking this node, xCAT and the cluster ...\n');
@@ -178,12 +199,18 @@ function partOf({ node, mode, records }: Prepared['context']): string {
   return `${node} becomes ${mode === 'create' ? 'the first node' : 'an additional node'}`;
 }
 
+/** The next node gets all options from the cluster, but no secret. */
+function secretsAdvice(options: SetupOptions): string {
+  if (hasExposedSecret(options)) return ', with the same --fence options';
+  return options.fences?.some((text) => text.includes('@/')) ? ', after copying the password files of --fence' : '';
+}
+
 /** What the administrator does next. */
 function nextSteps({ context }: Prepared): string {
   const waiting = notJoined(context);
   if (waiting.length > 0) {
     const first = context.drbd ? undefined : context.filesystem && handOver(context.filesystem, context.directory);
-    const command = 'run xcatha-setup there with the same options';
+    const command = `run xcatha-setup there${secretsAdvice(context.options)}`;
     // A host with a data set elsewhere waits as well, and neither sees the other.
     const elsewhere = 'if you already did, it used a different directory: run xcatha-setup remove there first';
     const names = waiting.join(', ');
@@ -195,7 +222,7 @@ function nextSteps({ context }: Prepared): string {
   const { registered, activeOn, node, isNew } = context;
   const isLate = registered && activeOn !== undefined && isNew;
   if (isLate && activeOn !== node) {
-    return `\nnow run xcatha-setup on ${activeOn} again, with the same options as before: until then ${node} may have no access to the database, and xCAT does not trust it\n`;
+    return `\nnow run xcatha-setup on ${activeOn} again: until then ${node} may have no access to the database, and xCAT does not trust it\n`;
   }
   const next: [Remedy, string][] = [
     [{ status: true }, `show the active node${activeOn === undefined ? '; the first start takes about a minute' : ''}`],

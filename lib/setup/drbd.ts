@@ -219,7 +219,7 @@ async function newRecord(
   const hosts =
     options.drbdAddresses?.map(readDrbdAddress) ?? (await Promise.all((options.nodes ?? clusterNodes).map(ofCorosync)));
   const { type: fstype, options: mountOptions } = drbdFileSystem(minor, options);
-  return { set, first: node, hosts, port, minor, bytes, fstype, mountOptions, isReady: false };
+  return { set, first: node, device: options.drbd, hosts, port, minor, bytes, fstype, mountOptions, isReady: false };
 }
 
 function isMinorUp(minor: number): boolean {

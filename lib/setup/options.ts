@@ -326,6 +326,22 @@ export function valuesOf(texts: OptionTexts): Options {
   );
 }
 
+/** The reverse, for values that a journal has stored. */
+export function textsOf(values: Options): OptionTexts {
+  return Object.fromEntries(
+    rows.flatMap(([name, { repeats }]) => {
+      const value = values[name];
+      if (value === undefined) return [];
+      return [[name, Array.isArray(value) && !repeats ? value.join(',') : value]];
+    }),
+  );
+}
+
+/** Whether an option is missing that the set-up cannot do without. */
+export function lacksRequired(texts: OptionTexts): boolean {
+  return rows.some(([name, { required }]) => required !== undefined && texts[name] === undefined);
+}
+
 /** Reads the options of the set-up. Judges the texts alone. @throws Refusal naming every bad one. */
 export function readOptions(texts: OptionTexts): SetupOptions {
   const problems = rows.flatMap(([name, { required, problem }]) => {

@@ -6,6 +6,7 @@ import { database } from './steps/database';
 import { drbd, releaseDrbd, removeDrbd } from './steps/drbd';
 import { extraVips } from './steps/extra-vips';
 import { join, leave } from './steps/join';
+import { pendingOptions } from './steps/pending-options';
 import { policy } from './steps/policy';
 import { register, removeGroup } from './steps/register';
 import { ownFiles, ownServices, ownUnits, services } from './steps/services';
@@ -33,6 +34,7 @@ export const plan: readonly Step[] = [
   services,
   ssh,
   join,
+  pendingOptions,
   releaseDrbd,
   register,
 ];

@@ -97,7 +97,7 @@ export async function drbdFirst(
 function conclusionOf({ node, directory }: DiskContext, { record, isRegistered }: DrbdSetup): string {
   if (!isRegistered) {
     const other = nodesOf(record).filter((name) => name !== node);
-    return `xCAT, DNS and DHCP are off until ${other} has been set up too: run xcatha-setup there with the same options`;
+    return `xCAT, DNS and DHCP are off until ${other} has been set up too: run xcatha-setup there`;
   }
   if (localSet() !== undefined)
     return `only the disk was examined, because ${directory} is not mounted here: for all other options, run xcatha-setup where it is`;

@@ -78,7 +78,7 @@ export async function installMissingXcat(
 export async function prepare(options: SetupOptions, log: Log): Promise<Prepared | Preliminary> {
   const earlier = journalHere();
   if (earlier?.unfinished && essenceOf(earlier.options) !== essenceOf(options)) {
-    const advice = 'run it again with those options, or undo it first with xcatha-setup rollback';
+    const advice = 'run xcatha-setup without options to continue it, or undo it first with xcatha-setup rollback';
     throw new Refusal([`an earlier run with other options (${essenceOf(earlier.options)}) was interrupted: ${advice}`]);
   }
   const context = await lookAround(options, earlier, log);

@@ -25,6 +25,7 @@ export type StepId =
   | 'services'
   | 'ssh'
   | 'join'
+  | 'options'
   | 'drbd-release'
   | 'register';
 

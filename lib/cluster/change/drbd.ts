@@ -5,9 +5,9 @@ import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { drbdCloneId, drbdId } from '../configuration/drbd';
 import { filesystemId } from '../configuration/model';
-import { xmlText } from '../configuration/quoting';
 import { type DrbdRecord, drbdRecordId, drbdRecordValues, readDrbdRecord } from '../state/drbd-record';
 import { applyPatch, backUp, backupDirectory, draftPatch } from './change';
+import { createPropertySet, dropPropertySet, propertySetXml } from './property-set';
 import { namesAny } from './unregister';
 
 // The changes to the CIB that --drbd needs besides the registration.
@@ -15,8 +15,7 @@ import { namesAny } from './unregister';
 /** Stores the record, unless the cluster has one. Returns the one that counts, which may be another node's. @throws Failure `cluster-refused`. */
 export async function claimDrbd(record: DrbdRecord, access: ClusterAccess = {}): Promise<DrbdRecord> {
   // All nodes apply changes to the CIB in one order, and --create fails for an id that exists.
-  const args = ['--create', '--scope', 'crm_config', '--xml-pipe'];
-  const refusal = await runToolOk('cibadmin', args, access, { input: recordXml(record) }).catch(
+  const refusal = await createPropertySet(drbdRecordId, drbdRecordValues(record), access).catch(
     (error: unknown) => error,
   );
   const stored = readDrbdRecord(await queryCib(access));
@@ -26,20 +25,14 @@ export async function claimDrbd(record: DrbdRecord, access: ClusterAccess = {}):
 
 /** @throws Failure `cluster-refused`. */
 export async function updateDrbdRecord(record: DrbdRecord, access: ClusterAccess = {}): Promise<void> {
-  await runToolOk('cibadmin', ['--modify', '--xml-pipe'], access, { input: recordXml(record) });
+  await runToolOk('cibadmin', ['--modify', '--xml-pipe'], access, {
+    input: propertySetXml(drbdRecordId, drbdRecordValues(record)),
+  });
 }
 
 /** Deletes the record if it is that of this data set. @throws Failure `cluster-down`, `cluster-refused`. */
 export async function dropDrbdRecord(set: string, access: ClusterAccess = {}): Promise<void> {
-  if (readDrbdRecord(await queryCib(access))?.set !== set) return;
-  await runToolOk('cibadmin', ['--delete', '--xml-text', `<cluster_property_set id="${drbdRecordId}"/>`], access);
-}
-
-function recordXml(record: DrbdRecord): string {
-  const pairs = Object.entries(drbdRecordValues(record)).map(
-    ([name, value]) => `<nvpair id="${name}" name="${name}" value="${xmlText(value)}"/>`,
-  );
-  return `<cluster_property_set id="${drbdRecordId}">${pairs.join('')}</cluster_property_set>`;
+  await dropPropertySet(drbdRecordId, set, access);
 }
 
 /** The DRBD clone and the file system on it, after all constraints on them, such as the one that DRBD's fence handler has set. */

@@ -1,4 +1,4 @@
-import { type Cib, clusterNodes, fencingState } from '../../host/cluster/cib';
+import { type Cib, clusterNodes, fencingState, findConstraint } from '../../host/cluster/cib';
 import { corosyncConf } from '../../host/corosync';
 import { fenceId } from '../../host/fencing/devices';
 import { deviceOf, type Fencing, readFencing } from '../../host/fencing/topology';
@@ -6,6 +6,7 @@ import { readLocalFile } from '../../host/files/localfile';
 import { Failure } from '../../ocf/failure';
 import { plannedFencing } from '../configuration/arbiter';
 import type { FenceRequest } from '../configuration/fencing';
+import { locationPrefix } from '../configuration/model';
 import { fencingGap } from '../fencing/gaps';
 import { inspectDevice, inspectDevices } from '../fencing/traits';
 import { remedyText } from '../remedy';
@@ -15,7 +16,7 @@ import { registeredParameters } from '../state/group';
 export interface FencingRequest {
   readonly fences?: readonly FenceRequest[] | undefined;
   readonly noFencing?: boolean | undefined;
-  /** The nodes that can run the group; unset: all. */
+  /** The nodes that can run the group; unset: all that an earlier --nodes has not left out. */
   readonly nodes?: readonly string[] | undefined;
 }
 
@@ -33,7 +34,7 @@ export async function examineFencing(cib: Cib, request: FencingRequest): Promise
   );
   const fences = await Promise.all(inspected);
   if (!request.noFencing) {
-    const nodes = request.nodes ?? clusterNodes(cib);
+    const nodes = request.nodes ?? clusterNodes(cib).filter((node) => !findConstraint(cib, `${locationPrefix}${node}`));
     requireFencing(cib, plannedFencing(existing, fences), nodes, readLocalFile(corosyncConf) ?? '');
   }
   return { existing, fences };

@@ -66,6 +66,11 @@ export function resourceText(set: string, { hosts, port, minor }: DrbdLayout, di
   return `${lines.join('\n')}\n`;
 }
 
+/** The disk that the text of a resource file names. */
+export function diskIn(text: string | undefined): string | undefined {
+  return /^\s*disk\s+"?(\/[^";]*)/m.exec(text ?? '')?.[1];
+}
+
 /** The text with another disk, and all else as the administrator has left it. */
 export function withDisk(text: string, disk: string): string {
   return text.replace(/^(\s*disk\s+)"?\/[^;]*;/m, (_line, start: string) => `${start}"${disk}";`);

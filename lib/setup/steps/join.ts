@@ -1,4 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
+import { dropPropertySet } from '../../cluster/change/property-set';
+import { pendingSetupId } from '../../cluster/state/property-set';
 import { clusterVouches } from '../../host/fencing/node-state';
 import { forgetKeptFiles } from '../../host/files/keptfiles';
 import { isTriggerActive, startTrigger, stopTrigger } from '../../host/programs/units';
@@ -132,6 +134,7 @@ export const leave: RemovalStep = {
     const { directory, journal } = context;
     if (await leaveSharedDirectory(context))
       say(`${directory} still has its copy of the data: delete it once you have verified xCAT on this node`);
+    await dropPropertySet(pendingSetupId, context.set);
     await stopTimers();
     forgetKeptFiles();
     await forgetSet();

@@ -1,9 +1,11 @@
 import { unregisterDrbd } from '../../cluster/change/drbd';
+import { deletePropertySet } from '../../cluster/change/property-set';
 import { planRegistration, type RegistrationRequest, register as registerGroup } from '../../cluster/change/register';
 import { foreignResourcesProblem, ownedObjects, unregister } from '../../cluster/change/unregister';
 import { fencesOf } from '../../cluster/configuration/fencing';
 import { network, services as xcatServices } from '../../cluster/configuration/resources';
 import { registeredParameters } from '../../cluster/state/group';
+import { pendingSetupId } from '../../cluster/state/property-set';
 import { registeredUnits } from '../../cluster/state/site-units';
 import { queryCib } from '../../host/cluster/access';
 import { Deadline } from '../../ocf/deadline';
@@ -57,6 +59,7 @@ export const register: Step<RegisterMemo> = {
     const isThere = registeredParameters(await queryCib({ deadline: Deadline.in(limitMs) })) !== undefined;
     if (memo === undefined && !isThere) await note({ made: true, withDrbd: context.drbd?.isRegistered === false });
     const result = await registerGroup(requestOf(context), { deadline: Deadline.in(limitMs) });
+    await deletePropertySet(pendingSetupId);
     for (const kept of result.plan.kept) say(`left unchanged: ${kept}`);
     if (result.backup) say(`backup of the previous CIB: ${result.backup}`);
   },

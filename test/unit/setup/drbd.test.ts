@@ -101,7 +101,7 @@ test('the replication addresses and the size of the disk must fit', async (t) =>
 
 test('the record is read from the CIB as it was written', async (t) => {
   const pairs = Object.entries(drbdRecordValues(record)).map(
-    ([name, value]) => `<nvpair name="${name}" value="${value}"/>`,
+    ([name, value]) => `<nvpair name="xcatha-drbd-${name}" value="${value}"/>`,
   );
   const set = `<cluster_property_set id="xcatha-drbd">${pairs.join('')}</cluster_property_set>`;
   t.strictSame(readDrbdRecord(await cluster('', '', set)), record);

@@ -24,7 +24,7 @@ test("the data is copied first, the copy is changed, and then this node's own se
         'policy',
         'deactivate',
       ],
-      ...['services', 'ssh', 'join', 'drbd-release', 'register'],
+      ...['services', 'ssh', 'join', 'options', 'drbd-release', 'register'],
     ],
   );
 });

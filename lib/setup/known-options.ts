@@ -1,0 +1,202 @@
+import { existsSync } from 'node:fs';
+import { pingId } from '../cluster/configuration/model';
+import { readDrbdRecord } from '../cluster/state/drbd-record';
+import { registeredParameters } from '../cluster/state/group';
+import { pendingSetupId, readPropertySet } from '../cluster/state/property-set';
+import { queryCib } from '../host/cluster/access';
+import { type Cib, clusterNodes, fencingState, findResource, valuesOf } from '../host/cluster/cib';
+import { diskIn, resourceFile } from '../host/drbd/resource-file';
+import { arbiterId, everyNode, fenceId } from '../host/fencing/devices';
+import { readLocalFile } from '../host/files/localfile';
+import { absolutePathProblem, trimSlash } from '../host/files/paths';
+import { type HeldAddress, heldAddresses } from '../host/network/addresses';
+import { splitAlias } from '../host/network/interfaces';
+import { prefixLength } from '../host/network/ipaddress';
+import { shellWord } from '../host/programs/shell-word';
+import { Deadline } from '../ocf/deadline';
+import { attempt } from '../ocf/failure';
+import { storageFacts } from '../site/facts/shared';
+import { Journal } from '../site/journal';
+import { ownAddressBeside } from '../site/rules/extra-vips';
+import { isSetUp, type NodeRecord } from '../xcat/data/manifest';
+import { keyOf, type Options, type OptionTexts, textsOf } from './options';
+import { pairOptions, pendingTexts } from './pending-options';
+
+// The options that need not be given, because the pair has them already.
+
+type Name = keyof OptionTexts;
+
+export interface KnownOptions {
+  /** Where they are from, to be read after "taken from". */
+  readonly source: string;
+  readonly texts: OptionTexts;
+}
+
+export interface CompletedOptions {
+  readonly texts: OptionTexts;
+  /** Those of them that were not given. */
+  readonly taken: readonly KnownOptions[];
+}
+
+/** What this node can find out about an earlier set-up. */
+export interface Evidence {
+  /** The options of a run that was interrupted on this node, or else of its last complete one. */
+  readonly interrupted?: Options | undefined;
+  readonly last?: Options | undefined;
+  readonly cib?: Cib | undefined;
+  /** The disk in this node's DRBD resource file. */
+  readonly drbdDisk?: string | undefined;
+  /** Those on the shared directory, if that was given. */
+  readonly records?: readonly NodeRecord[] | undefined;
+  readonly held: readonly HeldAddress[];
+}
+
+const lookMs = 30_000;
+
+/** Adds what is known to the given options. `fallback` counts last. Never throws: the set-up reports what cannot be read. */
+export async function completeOptions(given: OptionTexts, fallback?: KnownOptions): Promise<CompletedOptions> {
+  const deadline = Deadline.in(lookMs);
+  const journal = attempt(() => Journal.read());
+  const cib = await queryCib({ deadline }).catch(() => undefined);
+  const { directory } = given;
+  const needsRecords = cib && !registeredParameters(cib) && directory && !absolutePathProblem(directory);
+  const storage = needsRecords ? await storageFacts(trimSlash(directory), deadline).catch(() => undefined) : undefined;
+  const evidence: Evidence = {
+    interrupted: journal?.unfinished ? journal.options : undefined,
+    last: isSetUp() ? journal?.options : undefined,
+    cib,
+    drbdDisk: diskIn(attempt(() => readLocalFile(resourceFile))),
+    records: storage?.records.filter(({ set }) => set === storage.manifest?.set),
+    held: await heldAddresses(deadline).catch(() => []),
+  };
+  return completedBy(given, evidence, fallback);
+}
+
+/** The same from evidence that has been gathered. */
+export function completedBy(given: OptionTexts, evidence: Evidence, fallback?: KnownOptions): CompletedOptions {
+  if (evidence.interrupted) return fillIn(given, [ofInterruptedRun(evidence.interrupted)]);
+  const sources = [...sourcesOf(given, evidence), ...(fallback ? [fallback] : [])];
+  const ip = given.ip ?? sources.find(({ texts }) => texts.ip !== undefined)?.texts.ip;
+  if (sources.length === 0 || ip === undefined) return fillIn(given, sources);
+  const beside = (nic?: string) => ownAddressBeside({ ip, nic: nic && splitAlias(nic).nic }, evidence.held);
+  const own = beside(given.nic) ?? beside();
+  // The interface may have another name on this host, and the netmask of its network is the default.
+  const fitted = sources.map(({ source, texts }) => {
+    const isForeign = own !== undefined && texts.nic !== undefined && !beside(texts.nic);
+    const isUsual = texts.netmask !== undefined && prefixLength(texts.netmask) === own?.prefix;
+    return { source, texts: without(texts, ...(isForeign ? ['nic'] : []), ...(isUsual ? ['netmask'] : [])) };
+  });
+  return fillIn(given, [...fitted, ...(own ? [{ source: "this node's addresses", texts: { nic: own.nic } }] : [])]);
+}
+
+/** A run continues only with the options that it began with. */
+function ofInterruptedRun(options: Options): KnownOptions {
+  const { databasePasswordFile: file } = options;
+  const spent = file !== undefined && !existsSync(file) ? ['databasePasswordFile'] : [];
+  return { source: 'the interrupted run', texts: without(textsOf(options), 'dryRun', 'yes', 'json', ...spent) };
+}
+
+/** The best source first. The cluster's configuration comes before all records, since an administrator may have changed it. */
+function sourcesOf({ directory }: OptionTexts, { last, cib, drbdDisk, records = [] }: Evidence): KnownOptions[] {
+  const lastRun = "this node's last set-up";
+  const disk = cib && readDrbdRecord(cib) && drbdDisk ? [{ source: resourceFile, texts: { drbd: drbdDisk } }] : [];
+  const registered = cib && registeredTexts(cib);
+  if (registered) {
+    return [
+      ...disk,
+      { source: "the cluster's configuration", texts: registered },
+      ...(last ? [{ source: lastRun, texts: stillNeeded(last, cib) }] : []),
+    ];
+  }
+  const pending = cib && readPropertySet(cib, pendingSetupId);
+  const sources = [
+    ...(last ? [{ source: lastRun, texts: only(textsOf(last), ...pairOptions) }] : []),
+    ...(pending ? [{ source: "the first node's set-up", texts: pendingTexts(pending) }] : []),
+    ...records.slice(0, 1).map(ofRecord),
+  ];
+  // The options of another shared directory are those of another data set.
+  const isSameSet = ({ texts }: KnownOptions) => directory === undefined || texts.directory === trimSlash(directory);
+  return [...disk, ...sources.filter(isSameSet)];
+}
+
+function registeredTexts(cib: Cib): OptionTexts | undefined {
+  const parameters = registeredParameters(cib);
+  if (!parameters) return undefined;
+  const { ip, nic, hostname, cidr_netmask: netmask } = parameters['xcat-vip'] ?? {};
+  const { directory, database } = parameters['xcat-shareddata'] ?? {};
+  const drbd = readDrbdRecord(cib)?.device;
+  // That changes nothing in the cluster, and the set-up warns of it.
+  const fencing = fencingState(cib).enabled;
+  return only({ directory, nic, ip, hostname, netmask, database, drbd, fencing }, ...pairOptions);
+}
+
+/**
+ * What a registered group does not tell. Release 3e3a6b7 registered fencing devices without the arbiter, which comes with --fence or
+ * --sbd. Their parameters are in the cluster, so they are only named.
+ */
+function stillNeeded({ nic, templates, fences = [], sbd }: Options, cib: Cib): OptionTexts {
+  const lacksArbiter = fencingState(cib).enabled && !findResource(cib, arbiterId);
+  const hasDevice = (node = ''): boolean =>
+    lacksArbiter && [everyNode, ...clusterNodes(cib)].includes(node) && findResource(cib, fenceId(node)) !== undefined;
+  const named = fences.map(deviceName).filter((text) => hasDevice(text.split('=')[0]));
+  const fencing = { ...(named.length > 0 && { fences: named }), ...(sbd && hasDevice(everyNode) && { sbd }) };
+  const pinging = Object.keys(fencing).length > 0 ? findResource(cib, pingId) : undefined;
+  const ping = pinging && valuesOf(pinging, 'instance_attributes').host_list;
+  return only({ nic, templates, ping, ...fencing }, 'ping', ...pairOptions);
+}
+
+function ofRecord({ node, directory, nic, ip, hostname, prefix, database, nodes }: NodeRecord): KnownOptions {
+  const texts = { directory, nic, ip, hostname, netmask: String(prefix), database, nodes: nodes?.join(',') };
+  return { source: `the record of ${node} in ${directory}`, texts: only(texts, ...pairOptions) };
+}
+
+/** Options that exclude each other. With one of either side, none of the other is taken. */
+const rivals: readonly (readonly [readonly Name[], readonly Name[]])[] = [
+  [['fences', 'sbd'], ['fencing']],
+  [['after'], ['device', 'drbd', 'drbdAddresses', 'fstype', 'mountOptions']],
+  [['device'], ['drbd', 'drbdAddresses']],
+];
+
+const defaults: OptionTexts = { database: 'sqlite', fencing: true };
+
+function fillIn(given: OptionTexts, sources: readonly KnownOptions[]): CompletedOptions {
+  let texts = given;
+  const taken: KnownOptions[] = [];
+  const has = (names: readonly Name[]): boolean => names.some((name) => texts[name] !== undefined);
+  const hasRival = (name: Name): boolean =>
+    rivals.some(([one, other]) => (one.includes(name) && has(other)) || (other.includes(name) && has(one)));
+  for (const { source, texts: known } of sources) {
+    const names = (Object.keys(known) as Name[]).filter(
+      (name) => known[name] !== undefined && known[name] !== defaults[name] && !has([name]) && !hasRival(name),
+    );
+    if (names.length > 0) taken.push({ source, texts: only(known, ...names) });
+    texts = { ...texts, ...only(known, ...names) };
+  }
+  return { texts, taken };
+}
+
+/** One line for the administrator. The parameters of fencing devices are left out. */
+export function takenText({ source, texts }: KnownOptions): string {
+  const words = Object.entries(texts).flatMap(([name, text]) => {
+    const flag = `--${keyOf(name)}`;
+    if (typeof text === 'boolean') return [flag];
+    return [text].flat().flatMap((one) => [flag, shellWord(name === 'fences' ? deviceName(one) : one)]);
+  });
+  return `taken from ${source}: ${words.join(' ')}`;
+}
+
+/** NODE=AGENT of the text of --fence. */
+function deviceName(text: string): string {
+  return text.replace(/:.*/s, '');
+}
+
+function only(
+  texts: { readonly [Key in Name]?: OptionTexts[Key] | undefined },
+  ...names: readonly string[]
+): OptionTexts {
+  return Object.fromEntries(Object.entries(texts).filter(([name, text]) => names.includes(name) && text !== undefined));
+}
+
+function without(texts: OptionTexts, ...names: readonly string[]): OptionTexts {
+  return Object.fromEntries(Object.entries(texts).filter(([name]) => !names.includes(name)));
+}

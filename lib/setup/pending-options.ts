@@ -1,0 +1,49 @@
+import { exposedSecrets } from '../cluster/configuration/fencing';
+import { keyOf, type Options, type OptionTexts, textsOf } from './options';
+
+// The first node's options in the CIB, where the next node finds them before it knows the shared directory.
+
+const plainOptions = [
+  'directory',
+  'nic',
+  'ip',
+  'hostname',
+  'netmask',
+  'database',
+  'after',
+  'drbd',
+  'nodes',
+  'templates',
+] as const;
+
+/** What a set-up must be told. It inherits all other options of the pair from the records on the shared directory. */
+export const pairOptions = [...plainOptions, 'fences', 'sbd', 'fencing'] as const;
+
+/** Whether a --fence has a secret in its text instead of in a file. Such options are not passed on. */
+export function hasExposedSecret({ fences = [] }: Options): boolean {
+  return fences.some((text) => exposedSecrets(text).length > 0);
+}
+
+/** The options as the values of a property set. */
+export function pendingValues(options: Options): Record<string, string> {
+  const texts = textsOf(options);
+  const fences = hasExposedSecret(options) ? [] : (options.fences ?? []);
+  const pairs = [
+    ...plainOptions.map((name) => [keyOf(name), texts[name]]),
+    ...fences.map((text, index) => [`fence-${index + 1}`, text]),
+    ['sbd', options.sbd ? 'true' : undefined],
+    ['no-fencing', options.fencing === false ? 'true' : undefined],
+  ];
+  return Object.fromEntries(pairs.filter(([, value]) => value !== undefined));
+}
+
+/** The reverse. */
+export function pendingTexts(values: Readonly<Record<string, string>>): OptionTexts {
+  const fences = Object.entries(values).flatMap(([name, text]) => (/^fence-\d+$/.test(name) ? [text] : []));
+  return {
+    ...Object.fromEntries(plainOptions.map((name) => [name, values[keyOf(name)]])),
+    ...(fences.length > 0 && { fences }),
+    ...(values.sbd === 'true' && { sbd: true }),
+    ...(values['no-fencing'] === 'true' && { fencing: false }),
+  };
+}
