@@ -39,7 +39,7 @@ interface ResolvedServer {
 }
 
 const owner = 'xcat-vip';
-const resolvFile = '/etc/resolv.conf';
+export const resolvFile = '/etc/resolv.conf';
 const nsswitchFile = '/etc/nsswitch.conf';
 
 /** What of a node's name resolution is to be set, in the order in which it is done. Throws system errors. */

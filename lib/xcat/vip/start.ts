@@ -13,6 +13,7 @@ import { localSet } from '../data/manifest';
 import { holdUntilExported } from '../nfs/hold';
 import { endXcatdOnOwnData } from '../services/stop';
 import { holdClients } from './hold';
+import { restrainNetworkManagers } from './network-managers';
 import { hostnamesOf, nameSettingsOf, type VipState, vipState } from './state';
 
 /** The parameters of xcat-vip that a start needs. */
@@ -82,9 +83,11 @@ export async function bringUpAddress(state: VipState, options: Options, context:
 }
 
 /** Sets name resolution and the host name. A setting that fails is logged, and monitor reports it for as long as it is missing. */
-export function applyNames(state: VipState, { instance, deadline, log }: ActionContext): Promise<void> {
+export function applyNames(state: VipState, context: ActionContext): Promise<void> {
+  const { instance, deadline, log } = context;
   return changingNames(deadline, async () => {
     const others = vipState.all(instance);
+    await restrainNetworkManagers([...others, state], context);
     const names = await putNameSettings(nameSettingsOf(state), deadline, others.flatMap(nameSettingsOf));
     for (const text of names.done) log.info(text);
     for (const text of names.left) log.warning(text);

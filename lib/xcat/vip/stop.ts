@@ -4,6 +4,7 @@ import { heldAddresses, removeAddress } from '../../host/network/addresses';
 import { cutConnections } from '../../host/network/neighbours';
 import type { ActionContext } from '../../ocf/agent';
 import { Failure, messageOf } from '../../ocf/failure';
+import { restrainNetworkManagers } from './network-managers';
 import { hostnamesOf, nameSettingsOf, vipState } from './state';
 
 /** Restores the node's own names, except for the entries of its other virtual addresses. A failure is only logged. */
@@ -14,6 +15,7 @@ export function restoreNames(ip: string, hostname: string | undefined, context: 
     const others = vipState.all(instance);
     await restoreHostname(hostname, deadline, hostnamesOf(others)).catch(warn);
     await undoNameSettings(ip, deadline, others.flatMap(nameSettingsOf)).catch(warn);
+    await restrainNetworkManagers(others, context);
   });
 }
 

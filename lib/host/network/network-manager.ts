@@ -1,0 +1,40 @@
+import { existsSync, mkdirSync } from 'node:fs';
+import { dirname } from 'node:path';
+import type { Deadline } from '../../ocf/deadline';
+import { removeFile, replaceFile } from '../files/atomicfile';
+import { dropInFiles, iniSetting } from '../files/ini-file';
+import { isInstalled, runOk } from '../programs/run';
+import { unitProcesses } from '../programs/unitprocesses';
+
+// NetworkManager rewrites /etc/resolv.conf whenever a connection changes, and resets the host name when it restarts. A file in its runtime
+// configuration stops both. No connection is touched: reapplying one removes the virtual address.
+
+const runtimeFile = '/run/NetworkManager/conf.d/zz-xcatha.conf';
+
+/**
+ * Has NetworkManager leave these alone, and returns the others to it. It reads `hostname-mode` only when it starts.
+ * @throws Failure as runOk; system errors.
+ */
+export async function protectFromNetworkManager(
+  { resolvConf, hostname }: Readonly<Record<'resolvConf' | 'hostname', boolean>>,
+  deadline: Deadline,
+): Promise<void> {
+  const settings = [...(resolvConf ? ['rc-manager=unmanaged'] : []), ...(hostname ? ['hostname-mode=none'] : [])];
+  const isWanted = settings.length > 0 && isInstalled('NetworkManager');
+  if (!isWanted && !existsSync(runtimeFile)) return;
+  mkdirSync(dirname(runtimeFile), { recursive: true, mode: 0o755 });
+  await replaceFile(runtimeFile, `${['[main]', ...settings].join('\n')}\n`);
+  if (unitProcesses('NetworkManager').length > 0)
+    await runOk('nmcli', ['general', 'reload', 'conf'], { deadline, timeoutMs: 5000 });
+  // Only now, so that a stop that was killed before the reload repeats it.
+  if (!isWanted) removeFile(runtimeFile);
+}
+
+/** The file of the site that makes a running NetworkManager write /etc/resolv.conf anyway: /etc takes precedence. Throws system errors. */
+export function resolvConfOverride(): string | undefined {
+  if (unitProcesses('NetworkManager').length === 0) return undefined;
+  const files = ['/etc/NetworkManager/NetworkManager.conf', ...dropInFiles(['/etc/NetworkManager/conf.d'])];
+  if (iniSetting(files, 'main', 'dns')?.value === 'none') return undefined;
+  const manager = iniSetting(files, 'main', 'rc-manager');
+  return manager?.value === 'unmanaged' ? undefined : manager?.file;
+}
