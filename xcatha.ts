@@ -147,6 +147,10 @@ async function runInternal([role, ...args]: readonly string[]): Promise<number> 
     for (const line of await correctDhcpConfiguration(args[0])) write(1, `${line}\n`);
     return 0;
   }
+  if (role === 'dhcp-condition') {
+    const { dhcpConditionCode } = await import('./lib/failover/dhcp-condition.js');
+    return dhcpConditionCode((line) => write(1, `${line}\n`));
+  }
   if (role === 'tidy') return (await import('./lib/cli/tidy.js')).runTidy();
   if (role === 'retry') {
     const { retryFailedResources } = await import('./lib/failover/retry.js');

@@ -26,6 +26,7 @@ const layers: Readonly<Record<string, Layer>> = {
       'lib/xcat/services/save-state.ts',
       'lib/xcat/vip/ssh.ts',
       'lib/failover/is-active.ts',
+      'lib/failover/dhcp-condition.ts',
       'agents',
       'lib/cli',
       'lib/failover/retry.ts',

@@ -33,7 +33,7 @@ export const dhcpd: Service = {
   // Debian's unit is an init script. systemd would not notice the daemon's end, and a stop would signal only a process that it knows: not
   // the IPv6 server, and not one that was started without these settings.
   settings: { 'isc-dhcp-server': ['PIDFile=/run/dhcpd.pid', 'RemainAfterExit=no', 'KillMode=control-group'] },
-  hooks: correctionHooks,
+  hooks: serverHooks,
   data: {
     directories: ['/etc/dhcp', '/var/lib/dhcp', '/var/lib/dhcpd', ...kea.directories],
     // ISC dhcpd flushes its leases itself.
@@ -55,17 +55,23 @@ export const dhcpd: Service = {
   ask: silence,
 };
 
-/** makedhcp restarts ISC dhcpd and reloads Kea. Before either reads its configuration, the virtual addresses are put into it. */
-function correctionHooks(unit: string): string[] {
-  const correct = (backend: DhcpBackend) => {
-    const words = selfCommand(['dhcp', backend]).map((word) => JSON.stringify(word).replace(/[%$]/g, '$&$&'));
-    // -: the server starts even if this fails. +: as root. Through env: under SELinux, systemd may not execute a file in a library directory.
-    return `-+/usr/bin/env ${words.join(' ')}`;
+/**
+ * The server does not start on a passive node. makedhcp restarts ISC dhcpd and reloads Kea: before either reads its configuration, the
+ * virtual addresses are put into it.
+ */
+function serverHooks(unit: string): string[] {
+  const command = (...args: string[]) => {
+    const words = selfCommand(args).map((word) => JSON.stringify(word).replace(/[%$]/g, '$&$&'));
+    // +: as root. Through env: under SELinux, systemd may not execute a file in a library directory.
+    return `+/usr/bin/env ${words.join(' ')}`;
   };
-  if (unitNames(iscUnit).includes(unit)) return [`ExecStartPre=${correct('isc')}`];
+  const condition = `ExecCondition=${command('dhcp-condition')}`;
+  // -: the server starts even if this fails.
+  const correct = (backend: DhcpBackend) => `-${command('dhcp', backend)}`;
+  if (unitNames(iscUnit).includes(unit)) return [condition, `ExecStartPre=${correct('isc')}`];
   if (!unitNames(kea.server).includes(unit)) return [];
   const reload = ['', correct('kea'), '/bin/kill -HUP $MAINPID'];
-  return [`ExecStartPre=${correct('kea')}`, ...reload.map((command) => `ExecReload=${command}`)];
+  return [condition, `ExecStartPre=${correct('kea')}`, ...reload.map((line) => `ExecReload=${line}`)];
 }
 
 /** The units of a DHCP server that this node has, the one that serves IPv4 first; none when that one is not installed. */

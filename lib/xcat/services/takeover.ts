@@ -33,17 +33,18 @@ export async function roleServices(
   const asked: ServiceName[] = [];
   const running: Expected[] = [];
   for (const resource of serviceResources.filter((id) => id in parameters)) {
-    const { services = '', except } = parameters[resource] ?? {};
-    const { names } = askedServices({
-      services: servicesProblem(services) ? [] : wordsOf(services),
-      except: wordsOf(except),
-    });
+    const names = askedByParameters(parameters[resource]);
     const reported = activeNode === undefined ? undefined : await runningOn(activeNode, resource, deadline);
     const own = reported ?? (await recorded(resource, directory, deadline)) ?? [];
     asked.push(...names);
     running.push(...own.filter(({ name }) => names.includes(name)));
   }
   return running.length > 0 ? { asked, running } : undefined;
+}
+
+/** The services that the registered parameters of a resource ask for. */
+export function askedByParameters({ services = '', except }: Parameters[string] = {}): readonly ServiceName[] {
+  return askedServices({ services: servicesProblem(services) ? [] : wordsOf(services), except: wordsOf(except) }).names;
 }
 
 async function recorded(resource: string, directory: string | undefined, deadline: Deadline) {

@@ -1,0 +1,30 @@
+import { registeredParameters } from '../cluster/state/group';
+import { savedCib } from '../host/cluster/access';
+import { lockHolder } from '../host/lock';
+import { pacemakerRuns } from '../host/pacemaker';
+import { isEnabledAtBoot } from '../host/programs/units';
+import { Deadline } from '../ocf/deadline';
+import { lockFile } from '../site/journal';
+import { attachedSet } from '../xcat/data/attached';
+import { isSetUp } from '../xcat/data/manifest';
+import { askedByParameters, serviceResources } from '../xcat/services/takeover';
+
+/**
+ * The ExecCondition of the DHCP server: exit code 1 makes systemd skip the start. Package upgrades start the server, and on Ubuntu so does
+ * xcatd. On a passive node it would answer compute nodes from that node's own, old data. In doubt it may start.
+ */
+export async function dhcpConditionCode(say: (line: string) => void): Promise<0 | 1> {
+  if (!(await isLeftToActiveNode().catch(() => false))) return 0;
+  say('xcatha: not started, because this node is passive and the cluster runs DHCP on the active node');
+  return 1;
+}
+
+async function isLeftToActiveNode(): Promise<boolean> {
+  if (attachedSet() !== undefined || !isSetUp()) return false;
+  // A rollback or removal restarts the node's own services.
+  if (lockHolder(lockFile) !== undefined) return false;
+  if (!pacemakerRuns() && !(await isEnabledAtBoot('pacemaker', Deadline.in(10_000)))) return false;
+  const cib = await savedCib();
+  const parameters = (cib && registeredParameters(cib)) ?? {};
+  return serviceResources.some((id) => id in parameters && askedByParameters(parameters[id]).includes('dhcpd'));
+}
