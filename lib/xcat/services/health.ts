@@ -4,6 +4,7 @@ import { type ListeningPorts, listeningPorts } from '../../host/network/ports';
 import { takesConnections } from '../../host/network/talk';
 import { commandLine, isSuspended, openFiles } from '../../host/programs/processes';
 import { run } from '../../host/programs/run';
+import { unitError } from '../../host/programs/unitlog';
 import { unitProcesses } from '../../host/programs/unitprocesses';
 import { changingUnits } from '../../host/programs/units';
 import { programOnStorage } from '../../host/storage/storage';
@@ -176,9 +177,31 @@ export async function watchServices(
       (units.includes(xcatdUnit) && xcatdIsStarting()) ||
       (await changingUnits(units, after, context.deadline)).length > 0;
     const patience = context.deadline.keeping(lastLookMs);
-    if (units.length === 0 || patience.passed() || !(await change(since))) return verdict(problems, critical);
+    if (units.length === 0 || patience.passed() || !(await change(since)))
+      return verdict(await withCauses(problems, known, critical, context.deadline), critical);
     await waitUntil(async () => !(await change(Number.POSITIVE_INFINITY)), patience, 300);
   }
+}
+
+/** Older log entries do not explain why a service has just ended, ms. */
+const recentLogMs = 120_000;
+
+/** Adds the error from its journal to the problem of each critical service whose unit has ended. */
+async function withCauses(
+  problems: Problems,
+  { services }: Watched,
+  critical: readonly string[],
+  deadline: Deadline,
+): Promise<Problems> {
+  const explained = new Map(problems);
+  for (const { name, units } of services.filter((service) => critical.includes(service.name))) {
+    const problem = problems.get(name);
+    if (problem?.id !== 'service-down' || catalogue[name].inKernel) continue;
+    const unit = units.find((one) => unitProcesses(one).length === 0);
+    const cause = unit && (await unitError(unit, Date.now() - recentLogMs, deadline.keeping(verdictMs)));
+    if (cause) explained.set(name, new Failure('service-down', `${problem.message}: ${cause}`));
+  }
+  return explained;
 }
 
 /** Whether something is missing, as during a restart; a process that hangs is not. */
