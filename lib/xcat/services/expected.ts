@@ -74,9 +74,13 @@ export function missingAtStart({ expected }: ServiceRecord, asked: AskedServices
 
 /** Such as `package bind9 (service named)`. */
 export function packagesText(missing: readonly Expected[]): string {
-  const plural = missing.length > 1 ? 's' : '';
-  const packages = missing.map(({ unit }) => packageOf(unit)).join(', ');
-  return `package${plural} ${packages} (service${plural} ${missing.map(({ name }) => name).join(', ')})`;
+  const list = (noun: string, words: readonly string[]) => {
+    const distinct = [...new Set(words)];
+    return `${noun}${distinct.length > 1 ? 's' : ''} ${distinct.join(', ')}`;
+  };
+  const packages = missing.map(({ unit }) => packageOf(unit));
+  const services = missing.map(({ name }) => name);
+  return `${list('package', packages)} (${list('service', services)})`;
 }
 
 /** Why services that were missing at the start of `resource` do not run, and what to do. */

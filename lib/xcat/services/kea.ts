@@ -25,6 +25,7 @@ const socket = '/run/kea/kea4-ctrl-socket';
 /** Kea, which provides the service dhcpd where xCAT does not work with ISC's server. */
 export const kea = {
   server: parts[0].unit,
+  ddnsServer: parts[2].unit,
   units: parts.map(({ unit }) => unit),
   files: parts.map(({ file }) => file),
   namesNode: [parts[0].file, parts[2].file],

@@ -12,6 +12,7 @@ interface Software {
 const named: Software = { program: 'named', deb: 'bind9', rpm: 'bind' };
 const dhcpd: Software = { program: 'dhcpd', deb: 'isc-dhcp-server', rpm: 'dhcp-server' };
 const kea: Software = { program: 'kea-dhcp4', deb: 'kea-dhcp4-server', rpm: 'kea' };
+const keaDdns: Software = { program: 'kea-dhcp-ddns', deb: 'kea-dhcp-ddns-server', rpm: 'kea' };
 const nfs: Software = { program: 'rpc.nfsd', deb: 'nfs-kernel-server', rpm: 'nfs-utils' };
 const chrony: Software = { program: 'chronyd', deb: 'chrony', rpm: 'chrony' };
 const ntp: Software = { program: 'ntpd', deb: 'ntp', rpm: 'ntp' };
@@ -27,6 +28,9 @@ const software: Readonly<Record<string, Software>> = {
   'kea-dhcp4': kea,
   'kea-dhcp4-server': kea,
   'isc-kea-dhcp4-server': { ...kea, deb: 'isc-kea-dhcp4' },
+  'kea-dhcp-ddns': keaDdns,
+  'kea-dhcp-ddns-server': keaDdns,
+  'isc-kea-dhcp-ddns-server': { ...keaDdns, deb: 'isc-kea-dhcp-ddns' },
   conserver: { program: 'conserver', deb: 'conserver-xcat', rpm: 'conserver-xcat' },
   'conserver-server': { program: 'conserver', deb: 'conserver-server', rpm: 'conserver' },
   goconserver: { program: 'goconserver', deb: 'goconserver', rpm: 'goconserver' },

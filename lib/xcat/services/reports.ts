@@ -10,6 +10,7 @@ import { openRoleState } from '../rolestate/rolestate';
 import { catalogue, isIndependent, serviceNames, unitsOf } from './catalogue';
 import type { AskedServices, Expected } from './chosen';
 import { installedServices, writeServiceRecord } from './expected';
+import { programOf } from './packages';
 import type { Running } from './running';
 
 // What one node tells the others about services, in private node attributes: Pacemaker keeps those out of the CIB, so that a change causes
@@ -78,7 +79,11 @@ function servicesOf(known: Running, asked: AskedServices): Record<'expected' | '
   const isAsked = ({ name }: Expected) => asked.names.includes(name) && isIndependent(name);
   const runs = ({ name, unit }: Expected) => unmade.includes(name) || catalogue[name].inKernel || hasProcess(unit);
   const own = [...started, ...later].filter(isAsked);
-  return { expected: [...own, ...missing.filter(isAsked)], running: own.filter(runs) };
+  // Kea's DDNS server is a package of its own, which the next node needs too.
+  const beside = services.flatMap(({ name, units }) =>
+    name === 'dhcpd' ? units.slice(1).flatMap((unit) => (programOf(unit) ? [{ name, unit }] : [])) : [],
+  );
+  return { expected: [...own, ...missing.filter(isAsked)], running: [...own, ...beside.filter(isAsked)].filter(runs) };
 }
 
 /** Returns whether that is done. Without Pacemaker there is nobody to tell. */
