@@ -14,29 +14,33 @@ import { hostChecks } from '../site/rules/host';
 import { localStateChecks } from '../site/rules/local-state';
 import { nameChecks } from '../site/rules/names';
 import { networkChecks } from '../site/rules/network';
+import { networkdCheck, resolverCheck } from '../site/rules/network-managers';
 import { nodeChecks } from '../site/rules/nodes';
 import { runningChecks } from '../site/rules/running';
+import { selinuxCheck } from '../site/rules/selinux';
 import { serviceChecks } from '../site/rules/services';
 import { sshCheck } from '../site/rules/ssh';
 import { storageChecks } from '../site/rules/storage';
+import { upgradeChecks } from '../site/rules/upgrades';
 import { xcatChecks } from '../site/rules/xcat';
 import { type Check, type Look, siteQuestions } from '../site/site';
 
 /** All checks by group, with what the group is about, in the order in which they are shown. */
 export const groups: Readonly<Record<string, readonly [about: string, checks: readonly Check[]]>> = {
-  host: ['this node', hostChecks],
+  host: ['this node', [...hostChecks, selinuxCheck]],
   cluster: ['the cluster', clusterChecks],
   fencing: ['fencing', fencingChecks],
   group: ['the group g-xcat', [...groupChecks, ...runningChecks]],
   storage: ['the shared directory', [...storageChecks, ...drbdChecks]],
   data: ["xCAT's data", dataChecks],
   nodes: ['differences between the nodes', [...nodeChecks, ...localStateChecks]],
-  network: ['the virtual IP address', [...networkChecks, sshCheck, extraVipsCheck]],
-  names: ['names', nameChecks],
+  network: ['the virtual IP address', [...networkChecks, networkdCheck, sshCheck, extraVipsCheck]],
+  names: ['names', [...nameChecks, resolverCheck]],
   database: ['the database', databaseChecks],
   xcat: ['xCAT', xcatChecks],
   services: ['services', serviceChecks],
   certificates: ['certificates', certificateChecks],
+  upgrades: ['upgrades', upgradeChecks],
 };
 
 /** What came of one check. */

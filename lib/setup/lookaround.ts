@@ -46,11 +46,14 @@ import {
 import { conflicts, nodeNamesFinding, quorumDeviceFinding } from '../site/rules/cluster';
 import { unsharedFinding } from '../site/rules/data';
 import { unsafeRepairProblem } from '../site/rules/device';
+import { keaDdnsFinding } from '../site/rules/dhcp';
 import { mountProblems } from '../site/rules/mounts';
 import { bootAddressFinding } from '../site/rules/network';
+import { resolverFinding } from '../site/rules/network-managers';
 import { engineProblem, leftBehindProblem } from '../site/rules/own-xcat';
 import { quorumFinding, startupFinding } from '../site/rules/readiness';
 import { releaseFinding } from '../site/rules/release';
+import { selinuxFinding } from '../site/rules/selinux';
 import { exportsFinding, namedVariantFinding } from '../site/rules/services';
 import { accessFindings, directoryFinding, symlinkFinding } from '../site/rules/storage';
 import { setupQuestions } from '../site/site';
@@ -229,6 +232,9 @@ export async function lookAround(
     bootAddressFinding(ip, seen(await site.persistent()) ?? []),
     ...ofExtraVips,
     ...extraVips.map((one) => bootAddressFinding(one.ip, filesWithAddress(one.ip))),
+    resolverFinding(ip, seen(await site.resolverObstacle())),
+    selinuxFinding(seen(await site.selinux())),
+    manifest ? undefined : keaDdnsFinding(seen(await site.missingKeaDdns())),
     quorumDeviceFinding(seen(await site.clusterUnits()) ?? []),
     exportsFinding(seen(await site.exportsWithoutFsid()) ?? [], storage.type),
     ...differenceWarnings(compared),

@@ -2,7 +2,7 @@ import { registeredParameters } from '../cluster/state/group';
 import { savedCib } from '../host/cluster/access';
 import { takeLock } from '../host/lock';
 import { readHosts } from '../host/names/hosts-file';
-import { addressesOfName, isInPlace, lossText, nameSettings, namesOfAddress } from '../host/names/nameservice';
+import { addressesOfName, namesOfAddress } from '../host/names/nameservice';
 import { isInstalled, shieldCommands } from '../host/programs/run';
 import { fileSystemAdvice, fileSystemProblem, lacksAttributes } from '../host/storage/mounts';
 import { Failure, messageOf } from '../ocf/failure';
@@ -153,8 +153,6 @@ function warningsOf(context: SetupContext): string[] {
       `the local xCAT defines ${unusedNodes} nodes, the data on ${directory} only ${origin.nodes}: the local data stays on this node's disk, unused`,
     );
   warnings.push(...context.warnings, ...unenteredWarning(context));
-  const foreign = nameSettings(address, undefined, true).find((one) => one.keeper !== undefined && !isInPlace(one));
-  if (foreign) warnings.push(`${lossText(foreign)}; otherwise the management node is shown as degraded`);
   const assumed = assumptions();
   if (assumed) warnings.push(assumed);
   return warnings;

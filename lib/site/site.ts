@@ -11,7 +11,9 @@ import { readLocalFile } from '../host/files/localfile';
 import { lockHolder } from '../host/lock';
 import { heldAddresses } from '../host/network/addresses';
 import { kernelNic, linkState, splitAlias } from '../host/network/interfaces';
+import { upgradedUnattended } from '../host/packages';
 import { isInstalled } from '../host/programs/run';
+import { selinuxState } from '../host/selinux';
 import { readMounts } from '../host/storage/mounts';
 import type { Deadline } from '../ocf/deadline';
 import { ReturnCode } from '../ocf/returncodes';
@@ -35,10 +37,13 @@ import { clientsWithoutAccess, databaseAnswer, databaseFilesOutside, databaseMis
 import { delegationFacts } from './facts/delegations';
 import { extraVipFacts } from './facts/extra-vips';
 import * as host from './facts/host';
+import { missingKeaDdns } from './facts/kea';
 import { namedVariantsInUse } from './facts/named-variants';
+import { networkdLinks, resolverObstacle } from './facts/network-managers';
 import { nfsFacts } from './facts/nfs';
 import { outsidePlaces } from './facts/outside';
 import { engineHere, inventoryHere } from './facts/own-xcat';
+import { packagedFileFacts } from './facts/packaged-files';
 import { addressingHere, clusterAddresses } from './facts/references';
 import { drbdSettings } from './facts/replication';
 import { flushingFacts, roleServiceFacts } from './facts/services';
@@ -193,6 +198,7 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
       host.nameFacts((await role()) === 'active' ? await settings() : undefined, seen(await addresses())),
     ),
     units: fact(async () => host.unitFacts((await settings())?.database ?? 'sqlite', deadline)),
+    siteTable,
     siteUnits: fact(async () => siteUnitFacts(seen(await cluster())?.cib, deadline)),
     services: fact(host.serviceFacts),
     roleServices: ofXcat(async (_, directory) => roleServiceFacts(seen(await cluster()), directory, deadline)),
@@ -255,6 +261,25 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
     ),
     /** What the nodes report of the files and settings that stay on each. */
     comparison: ofSetup(async () => comparisonFacts(seen(await cluster()), seen(await scope()), deadline)),
+    selinux: fact(selinuxState),
+    networkdLinks: ofSetup(async (own) => networkdLinks(own, known(await addresses()))),
+    resolverObstacle: ofSetup(resolverObstacle),
+    missingKeaDdns: ofXcat(async () => {
+      if ((await role()) === 'passive') throw new NotApplicable('on the passive node, see services-installed');
+      return missingKeaDdns(deadline);
+    }),
+    packagedFiles: ofXcat(async (_, directory) => {
+      if (directory === undefined || (await role()) !== 'active') throw new NotApplicable(notActive);
+      return packagedFileFacts(directory, deadline);
+    }),
+    /** Packages of the cluster and the database that may be upgraded at any time. */
+    unattended: fact(async () => {
+      const servers = { sqlite: [], postgresql: ['postgresql'], mariadb: ['mariadb'] };
+      return upgradedUnattended(
+        ['corosync', 'pacemaker', ...servers[(await settings())?.database ?? 'sqlite']],
+        deadline,
+      );
+    }),
     ssh: ofSetup(() => sshState(deadline)),
     dumps: fact(host.dumpFiles),
     nfs: fact(async () => nfsFacts((await settings())?.attachments ?? [])),
@@ -316,6 +341,7 @@ export function theSettings({ settings }: { readonly settings: Settings | undefi
   throw new NotApplicable('this node is not set up');
 }
 
+const notActive = 'this node is not the management node';
 const storageSilent = 'the shared directory does not answer, see storage-answers';
 
 /** What is on the shared directory: not where it is mounted on the other node only, or does not answer, which has a check of its own. */
@@ -367,7 +393,7 @@ export function isActive(look: Look): boolean {
 }
 
 export function requireActive(look: Look): void {
-  if (!isActive(look)) throw new NotApplicable('this node is not the management node');
+  if (!isActive(look)) throw new NotApplicable(notActive);
 }
 
 /** Not in the middle of a set-up, which has a check of its own: what it is about to make is not there yet. */

@@ -56,3 +56,12 @@ export function interfaceFindings(look: Look): Finding[] {
 function command(wrong: WrongAttribute): string {
   return `${commandText(wrong)}, or ${setUpAgain}`;
 }
+
+/** `missing`: the package of Kea's DDNS server, where xCAT needs it. */
+export function keaDdnsFinding(missing: string | undefined): Finding | undefined {
+  if (missing === undefined) return undefined;
+  return warning(
+    "site.dnshandler is ddns, and Kea's DDNS server is not installed, so makedhcp -n fails",
+    `install ${missing} on both nodes`,
+  );
+}

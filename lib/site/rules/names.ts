@@ -25,7 +25,8 @@ export const nameChecks: readonly Check[] = [
       }
       if (lost.length > 0) {
         requireActive(look);
-        const advice = remedy`${{ restart: 'xcat-vip' }} fixes it, but restarts the whole group`;
+        const restart = remedy`${{ restart: 'xcat-vip' }} fixes it, but restarts the whole group`;
+        const advice = seen(look.resolverObstacle) ? 'see names-resolver' : restart;
         return warning(lost.join('; '), advice);
       }
       const isThere = addressesOfName(hosts, name).some((address) => sameIp(address, ip));

@@ -4,7 +4,7 @@ import { flushHookFile } from '../../xcat/services/flush-hook';
 import { known, NotApplicable } from '../fact';
 import { type Finding, listText, ok, problem, together, warning } from '../finding';
 import { type Check, check, isActive, theSettings, theStorage } from '../site';
-import { dhcpFinding } from './dhcp';
+import { dhcpFinding, keaDdnsFinding } from './dhcp';
 import { nfsCheck } from './nfs';
 import { siteUnitsCheck } from './site-units';
 
@@ -40,7 +40,7 @@ export const serviceChecks: readonly Check[] = [
     theSettings(look);
     const services = known(look.roleServices);
     if (!services) throw new NotApplicable('the management node has not reported its services');
-    if (services.missing.length === 0) return ok(services.running.map(({ name }) => name).join(', '));
+    if (services.missing.length === 0) return ok([...new Set(services.running.map(({ name }) => name))].join(', '));
     return problem(
       `not installed: ${packagesText(services.missing)}`,
       'install what is missing; to give a service up, add it to the parameter except of its resource',
@@ -66,6 +66,11 @@ export const serviceChecks: readonly Check[] = [
   }),
   siteUnitsCheck,
   check('dhcp-addresses', 'DHCP hands out virtual addresses only', dhcpFinding),
+  check(
+    'dhcp-ddns',
+    "Kea's DDNS server is installed if xCAT needs it",
+    (look) => keaDdnsFinding(known(look.missingKeaDdns)) ?? ok('it is installed'),
+  ),
   check(
     'services-named',
     'BIND does not run as named-chroot or under another unit than named',

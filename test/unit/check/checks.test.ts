@@ -37,6 +37,7 @@ const skippedOnPassive = [
   ...['services-flush', 'site-units'],
   'dhcp-addresses',
   'exports-failover',
+  'upgrade-files',
 ];
 
 function idsOf(results: ReturnType<typeof checked>, ...wanted: Severity[]): string[] {
@@ -128,6 +129,7 @@ test('every check is shown to find something', async (t) => {
     'cluster-running',
     'cluster-conflicts',
     'cluster-tuning',
+    'upgrade-unattended',
     'group-registered',
     // In replication.test.ts.
     'drbd-replication',

@@ -6,6 +6,7 @@ import type { Defect } from './defects/edits';
 import { fencingDefects } from './defects/fencing';
 import { groupDefects } from './defects/group';
 import { hostDefects } from './defects/host';
+import { hostSoftwareDefects } from './defects/host-software';
 import { localStateDefects } from './defects/local-state';
 import { namesDefects } from './defects/names';
 import { networkDefects } from './defects/network';
@@ -23,6 +24,7 @@ export const defects: readonly Defect[] = [
   ...fencingDefects,
   ...groupDefects,
   ...hostDefects,
+  ...hostSoftwareDefects,
   ...localStateDefects,
   ...namesDefects,
   ...networkDefects,

@@ -8,6 +8,7 @@ import { clusterNodes, parseCib } from '../../../lib/host/cluster/cib';
 import { settingsKnown } from '../../../lib/site/facts/settings';
 import { toolFacts } from '../../../lib/site/facts/tools';
 import type { Look } from '../../../lib/site/site';
+import { unknownSite } from '../../../lib/xcat/client';
 import type { NodeRecord } from '../../../lib/xcat/data/manifest';
 import { pairAddressing } from '../../../lib/xcat/references/addressing';
 import { sectionOf, templates, usual } from '../cluster/sources';
@@ -93,6 +94,13 @@ export function record(node: string, changes: Partial<NodeRecord> = {}): NodeRec
     ...changes,
   };
 }
+
+export const networkdLink = {
+  nic: 'eth0',
+  keeps: true,
+  dropIn: '/run/systemd/network/10-netplan-eth0.network.d/zz-xcatha.conf',
+  setting: 'KeepConfiguration=static',
+};
 
 const certificate = { names: ['xcatmn', 'xcatmn.xl.test'], expires: new Date('2046-11-20'), trusted: true };
 
@@ -227,6 +235,13 @@ export async function goodLook(changes: Partial<Look> = {}, edits: Edits = {}): 
     },
     comparison: comparison(),
     ssh: { known: { state: 'serving', addresses: ['10.88.0.100'] } },
+    selinux: { known: { isEnforcing: false, atBoot: undefined } },
+    networkdLinks: { known: [networkdLink] },
+    resolverObstacle: { known: undefined },
+    siteTable: { known: { ...unknownSite, master: '10.88.0.100' } },
+    missingKeaDdns: { known: undefined },
+    packagedFiles: { known: { family: 'debian', total: 120, outdated: [] } },
+    unattended: { known: [] },
     dumps: { known: ['/etc/cron.d/xcat'] },
     nfs: { known: undefined },
     exportsWithoutFsid: { known: [] },

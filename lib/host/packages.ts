@@ -1,0 +1,67 @@
+import { statSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Deadline } from '../ocf/deadline';
+import { attempt } from '../ocf/failure';
+import { namesIn, readLocalFile } from './files/localfile';
+import { isInstalled, runOk } from './programs/run';
+
+// What the package managers know.
+
+/** A regular file as its package has it. */
+export interface PackagedFile {
+  readonly path: string;
+  /** MD5 or SHA-256, in hex. */
+  readonly digest: string;
+  readonly package: string;
+  /** When the package was built, in seconds since the epoch. */
+  readonly built: number;
+}
+
+const dpkgDirectory = '/var/lib/dpkg/info';
+
+/** The files of the installed deb packages whose names match. Throws system errors. */
+export function debFiles(names: RegExp): PackagedFile[] {
+  return namesIn(dpkgDirectory).flatMap((entry) => {
+    const name = /^([^:]+)(?::.*)?\.md5sums$/.exec(entry)?.[1];
+    if (name === undefined || !names.test(name)) return [];
+    const list = join(dpkgDirectory, entry);
+    // dpkg unpacks this list with the time that it has in the package.
+    const built = Math.floor(statSync(list).mtimeMs / 1000);
+    const lines = [...(readLocalFile(list) ?? '').matchAll(/^([0-9a-f]{32}) [ *](.+)$/gm)];
+    return lines.map(([, digest = '', path = '']) => ({ path: join('/', path), digest, package: name, built }));
+  });
+}
+
+/** The same for rpm packages. @throws Failure as runOk. */
+export async function rpmFiles(names: RegExp, deadline: Deadline): Promise<PackagedFile[]> {
+  if (!isInstalled('rpm')) return [];
+  const query = async (format: string, words: readonly string[]) =>
+    (await runOk('rpm', ['--query', `--queryformat=${format}`, ...words], { deadline, timeoutMs: 20_000 })).stdout;
+  const all = await query('%{NAME}\\n', ['--all', '--nodigest', '--nosignature']);
+  const installed = all.split('\n').filter((name) => names.test(name));
+  if (installed.length === 0) return [];
+  const files = await query('[%{=NAME} %{=BUILDTIME} %{FILEDIGESTS} %{FILENAMES}\\n]', installed);
+  const lines = [...files.matchAll(/^(\S+) (\d+) ([0-9a-f]{64}|[0-9a-f]{32}) (.+)$/gm)];
+  return lines.map(([, name = '', built, digest = '', path = '']) => ({
+    path,
+    digest,
+    package: name,
+    built: Number(built),
+  }));
+}
+
+/** Those of these package name prefixes that apt's unattended-upgrades does not exclude; none where it is off. @throws Failure as runOk. */
+export async function upgradedUnattended(prefixes: readonly string[], deadline: Deadline): Promise<string[]> {
+  if (!isInstalled('unattended-upgrade')) return [];
+  const { stdout } = await runOk('apt-config', ['dump'], { deadline, timeoutMs: 10_000 });
+  const valuesOf = (key: string) =>
+    [...stdout.matchAll(new RegExp(`^${key} "(.+)";$`, 'gim'))].map(([, value = '']) => value);
+  const [enabled = '1'] = valuesOf('APT::Periodic::Enable');
+  const [interval = '0'] = valuesOf('APT::Periodic::Unattended-Upgrade');
+  if (enabled === '0' || interval === '0') return [];
+  // Each entry is a regular expression for the beginning of a name.
+  const entries = valuesOf('Unattended-Upgrade::Package-Blacklist::\\S*');
+  const excludes = (entry: string, prefix: string) =>
+    entry.startsWith(prefix) || attempt(() => prefix.match(`^(?:${entry})`));
+  return prefixes.filter((prefix) => !entries.some((entry) => excludes(entry, prefix)));
+}

@@ -1,0 +1,26 @@
+import { isInPlace, nameSettings, resolvFile } from '../../host/names/nameservice';
+import type { HeldAddress } from '../../host/network/addresses';
+import { sameIp } from '../../host/network/ipaddress';
+import { resolvConfOverride } from '../../host/network/network-manager';
+import { type NetworkdLink, networkdLink } from '../../host/network/networkd';
+import type { Settings } from './settings';
+
+/** The interfaces of the virtual addresses that systemd-networkd manages. Throws system errors. */
+export function networkdLinks(settings: Settings, held: readonly HeldAddress[]): NetworkdLink[] {
+  const nics = [settings, ...settings.extraVips].flatMap(
+    ({ ip, nic }) => held.find((address) => sameIp(address.ip, ip))?.nic ?? nic ?? [],
+  );
+  return [...new Set(nics)].flatMap((nic) => networkdLink(nic) ?? []);
+}
+
+/** Why xcat-vip cannot make the virtual address the first name server of this node, or keep it so. */
+export type ResolverObstacle = { readonly keeper: string } | { readonly override: string };
+
+/** Throws system errors. */
+export function resolverObstacle({ ip, nic = '', setNameserver }: Settings): ResolverObstacle | undefined {
+  const setting = nameSettings({ ip, nic }, undefined, setNameserver).find(({ where }) => where === resolvFile);
+  if (!setting) return undefined;
+  if (setting.keeper !== undefined) return isInPlace(setting) ? undefined : { keeper: setting.keeper };
+  const override = resolvConfOverride();
+  return override === undefined ? undefined : { override };
+}

@@ -1,0 +1,69 @@
+import { dirname } from 'node:path';
+import { remedy } from '../../cluster/remedy';
+import { shellWord } from '../../host/programs/shell-word';
+import { known, NotApplicable, seen } from '../fact';
+import type { ResolverObstacle } from '../facts/network-managers';
+import { type Finding, ok, together, warning } from '../finding';
+import { type Check, check, isActive, theSettings } from '../site';
+
+// Programs that configure the host's network, and would undo what xcat-vip sets.
+
+export const networkdCheck: Check = check(
+  'vip-kept',
+  'systemd-networkd does not remove the virtual addresses',
+  (look) => {
+    theSettings(look);
+    const links = known(look.networkdLinks);
+    if (links.length === 0) throw new NotApplicable('systemd-networkd does not manage their interfaces');
+    const findings = links.map(({ nic, keeps, dropIn, setting }) => {
+      if (keeps) return ok(`${nic} has KeepConfiguration`);
+      if (!isActive(look)) return ok(`xcat-vip sets KeepConfiguration for ${nic} when it starts`);
+      return warning(
+        `${nic} has no KeepConfiguration, so a restart of systemd-networkd would restart the management node`,
+        `the next start of xcat-vip sets it; to set it now: mkdir -p ${shellWord(dirname(dropIn))} && printf '[Network]\\n${setting}\\n' > ${shellWord(dropIn)}`,
+      );
+    });
+    return together(...findings);
+  },
+);
+
+const giveUp = remedy`${{ setParameter: { resource: 'xcat-vip', name: 'set_nameserver', value: 'false' } }}, which restarts the group`;
+
+export const resolverCheck: Check = check(
+  'names-resolver',
+  'the virtual address can be the first name server',
+  (look) => {
+    const { ip, setNameserver } = theSettings(look);
+    if (!setNameserver) throw new NotApplicable('set_nameserver is false');
+    if (seen(look.siteTable)?.externalDns)
+      return warning(`site.externaldns is set, so the cluster runs no name server at ${ip}`, giveUp);
+    return resolverFinding(ip, known(look.resolverObstacle)) ?? ok('no other program overwrites it');
+  },
+);
+
+/** How to give each program that writes resolv.conf a first name server. */
+const keeperAdvice: Readonly<Record<string, (ip: string) => string>> = {
+  NetworkManager: () =>
+    'replace the link with a file: cp --remove-destination /run/NetworkManager/resolv.conf /etc/resolv.conf',
+  resolvconf: (ip) =>
+    `add "nameserver ${ip}" to /etc/resolvconf/resolv.conf.d/head (openresolv: name_servers=${ip} in /etc/resolvconf.conf) and run resolvconf -u`,
+  netconfig: (ip) =>
+    `put ${ip} first in NETCONFIG_DNS_STATIC_SERVERS in /etc/sysconfig/network/config and run netconfig update -f`,
+  dhclient: (ip) => `add "prepend domain-name-servers ${ip};" to dhclient.conf`,
+  dhcpcd: (ip) => `add "nameserver ${ip}" to /etc/resolv.conf.head`,
+};
+
+export function resolverFinding(ip: string, obstacle: ResolverObstacle | undefined): Finding | undefined {
+  if (!obstacle) return undefined;
+  if ('override' in obstacle) {
+    return warning(
+      `${obstacle.override} sets rc-manager, so NetworkManager overwrites /etc/resolv.conf while this node is active`,
+      'remove that line, then run nmcli general reload conf',
+    );
+  }
+  const advice = keeperAdvice[obstacle.keeper]?.(ip) ?? `make it list ${ip} first`;
+  return warning(
+    `/etc/resolv.conf is managed by ${obstacle.keeper} and does not begin with nameserver ${ip}, so xcat-vip is degraded on this node`,
+    remedy`${advice}; or ${giveUp}`,
+  );
+}

@@ -1,0 +1,33 @@
+import { type SelinuxState, selinuxConfig } from '../../host/selinux';
+import { known } from '../fact';
+import { type Finding, ok, together, warning } from '../finding';
+import { type Check, check } from '../site';
+
+export const selinuxCheck: Check = check(
+  'selinux',
+  'SELinux is disabled or permissive',
+  (look) => selinuxFinding(known(look.selinux)) ?? ok('it is not enforcing, now or after a reboot'),
+);
+
+const bootFindings = {
+  configuration: warning(
+    `${selinuxConfig} makes SELinux enforcing at the next boot`,
+    `sed -i 's/^SELINUX=.*/SELINUX=permissive/' ${selinuxConfig}`,
+  ),
+  kernel: warning(
+    "the kernel's command line makes SELinux enforcing at the next boot",
+    'grubby --update-kernel=ALL --remove-args=enforcing',
+  ),
+};
+
+/** xCAT has no SELinux policy, and the files on the shared directory have no labels that would let the services read them. */
+export function selinuxFinding(state: SelinuxState | undefined): Finding | undefined {
+  const { isEnforcing, atBoot } = state ?? {};
+  if (!isEnforcing && atBoot === undefined) return undefined;
+  return together(
+    isEnforcing
+      ? warning('SELinux is enforcing, which can deny the services their shared files', 'setenforce 0')
+      : undefined,
+    atBoot && bootFindings[atBoot],
+  );
+}

@@ -1,0 +1,37 @@
+import { known } from '../fact';
+import { listText, ok, warning } from '../finding';
+import { type Check, check, requireActive } from '../site';
+
+const reinstallCommands = {
+  debian: 'apt-get install --reinstall',
+  redHat: 'dnf reinstall',
+  suse: 'zypper install --force',
+  unknown: 'reinstall',
+} as const;
+
+const shownFiles = 3;
+
+/** What an upgrade of xCAT or of the database server leaves to do. */
+export const upgradeChecks: readonly Check[] = [
+  check('upgrade-files', "the files in /install and /tftpboot are not older than xCAT's packages", (look) => {
+    requireActive(look);
+    const { family, total, outdated } = known(look.packagedFiles);
+    if (outdated.length === 0) return ok(`${total} files are current, or were edited later`);
+    const packages = [...new Set(outdated.map((file) => file.package))];
+    const shown = outdated.slice(0, shownFiles).map(({ path }) => path);
+    const more = outdated.length > shownFiles ? [`${outdated.length - shownFiles} more`] : [];
+    return warning(
+      `older than the installed ${listText(packages)}: ${listText([...shown, ...more])}`,
+      `save any that you have edited, then run on this node: ${reinstallCommands[family]} ${packages.join(' ')}; if you use discovery, also mknb ARCH`,
+    );
+  }),
+  check('upgrade-unattended', 'unattended upgrades leave the cluster and the database server alone', (look) => {
+    const packages = known(look.unattended);
+    if (packages.length === 0) return ok('unattended-upgrades is off, or excludes them');
+    const entries = packages.map((name) => `"${name}";`).join(' ');
+    return {
+      ...ok(`unattended-upgrades may upgrade and restart ${listText(packages)}`),
+      remedy: `recommended on both nodes: echo 'Unattended-Upgrade::Package-Blacklist { ${entries} };' >> /etc/apt/apt.conf.d/51xcatha`,
+    };
+  }),
+];

@@ -1,0 +1,23 @@
+import { unknownSite } from '../../../../lib/xcat/client';
+import { networkdLink } from '../samples';
+import type { Defect } from './edits';
+
+const warning = (id: string, evidence: RegExp, look: Defect['look'], more: Partial<Defect> = {}): Defect => ({
+  ...{ id, state: 'warning', evidence, look },
+  ...more,
+});
+
+export const hostSoftwareDefects: readonly Defect[] = [
+  warning('selinux', /is enforcing/, () => ({ selinux: { known: { isEnforcing: true, atBoot: undefined } } })),
+  warning('selinux', /config makes/, () => ({ selinux: { known: { isEnforcing: false, atBoot: 'configuration' } } })),
+  warning('vip-kept', /eth0 has no Keep/, () => ({ networkdLinks: { known: [{ ...networkdLink, keeps: false }] } })),
+  warning('names-resolver', /by netconfig/, () => ({ resolverObstacle: { known: { keeper: 'netconfig' } } }), {
+    on: 'passive',
+  }),
+  warning('names-resolver', /a\.conf sets rc-manager/, () => ({ resolverObstacle: { known: { override: 'a.conf' } } })),
+  warning('names-resolver', /externaldns/, () => ({ siteTable: { known: { ...unknownSite, externalDns: true } } })),
+  warning('dhcp-ddns', /makedhcp -n fails/, () => ({ missingKeaDdns: { known: 'kea-dhcp-ddns-server' } })),
+  warning('upgrade-files', /installed xCAT: \/install\/a$/, () => ({
+    packagedFiles: { known: { family: 'redHat', total: 9, outdated: [{ path: '/install/a', package: 'xCAT' }] } },
+  })),
+];
