@@ -219,7 +219,7 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
     missingOfXcat: once(async () => missingOfXcat((await settings())?.directory ?? '/')),
     versions: ofXcat(async (database) => versionsHere(database, deadline, undefined, seen(await storage())?.records)),
     cfgloc: ofData(async (_, directory) => parseCfgloc(await cfglocText(directory, deadline))),
-    databaseAnswer: ofXcat((database, directory) => databaseAnswer(database, directory, deadline)),
+    databaseAnswer: ofData((database, directory) => databaseAnswer(database, directory, deadline)),
     /** Clients of the database without access; looked for where its server runs. */
     withoutAccess: ofXcat(async (database) =>
       (await role()) === 'active' ? clientsWithoutAccess(database, deadline) : [],
