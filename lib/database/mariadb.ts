@@ -118,7 +118,7 @@ export function runMariadb(args: readonly string[], options: RunOptions): Promis
   return runEither(['mariadb', 'mysql'], args, options);
 }
 
-async function runEither(
+export async function runEither(
   [name, former]: readonly [string, string],
   args: readonly string[],
   options: RunOptions,

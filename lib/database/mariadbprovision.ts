@@ -267,7 +267,7 @@ async function withdraw(before: ServerBefore, deadline: Deadline): Promise<void>
 }
 
 /** Runs statements as root, whom the server knows by its socket. */
-function sql(statements: string, deadline: Deadline, database?: string, stop?: AbortSignal): Promise<string> {
+export function sql(statements: string, deadline: Deadline, database?: string, stop?: AbortSignal): Promise<string> {
   const words = ['--batch', '--skip-column-names', '--protocol=socket', ...(database ? [database] : [])];
   return runStatements('MariaDB', (options) => runMariadb(words, options), statements, deadline, stop);
 }

@@ -76,12 +76,12 @@ function missing(): string[] {
 }
 
 /** xCAT's connection to PostgreSQL; one to the default port while xCAT uses another engine. */
-async function xcatConnection(deadline: Deadline): Promise<Connection> {
+export async function xcatConnection(deadline: Deadline): Promise<Connection> {
   const cfgloc = (await readCfgloc(deadline)) ?? '';
   return parseConnection(parseCfgloc(cfgloc).engine === 'postgresql' ? cfgloc : 'Pg:');
 }
 
-async function localServer(deadline: Deadline): Promise<Server> {
+export async function localServer(deadline: Deadline): Promise<Server> {
   return postgresql.find(await xcatConnection(deadline), { deadline, log: noLog, statementTimeoutMs: 0 });
 }
 
@@ -290,6 +290,6 @@ async function sql(statements: string, deadline: Deadline, database = 'postgres'
   return runStatements('PostgreSQL', (options) => run(program, args, options), statements, deadline, stop);
 }
 
-function asPostgres(...words: string[]): string[] {
+export function asPostgres(...words: string[]): string[] {
   return ['runuser', '-u', 'postgres', '--', ...words];
 }

@@ -1,5 +1,6 @@
-import { existsSync } from 'node:fs';
+import { closeSync, existsSync, openSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Readable } from 'node:stream';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { errnoOf, Failure } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/returncodes';
@@ -33,6 +34,9 @@ export interface RunOptions {
   readonly env?: Readonly<Record<string, string>>;
   /** Text for the command's standard input; without one it reads nothing. */
   readonly input?: string;
+  /** A file for its standard input, and a new one for its standard output. This process opens them: the command may run as another user. */
+  readonly inputFile?: string;
+  readonly outputFile?: string;
   /** Called with each piece of standard output as it comes, for progress; the result has only the end of it then. */
   readonly onOutput?: (piece: string) => void;
   /** Ends the command early, politely. */
@@ -75,6 +79,8 @@ export async function run(program: string, args: readonly string[], options: Run
   const { execa } = await import('execa');
   const limit = options.deadline?.limit(options.timeoutMs ?? defaultTimeoutMs) ?? options.timeoutMs ?? defaultTimeoutMs;
   const command = [program, ...args].map(shellWord).join(' ');
+  const inputFile = options.inputFile === undefined ? undefined : openSync(options.inputFile, 'r');
+  const outputFile = options.outputFile === undefined ? undefined : openSync(options.outputFile, 'wx', 0o600);
   const child = execa(program, args, {
     reject: false,
     buffer: false,
@@ -82,12 +88,16 @@ export async function run(program: string, args: readonly string[], options: Run
     detached: shielded,
     extendEnv: false,
     env: { ...plainEnvironment, ...options.env },
-    ...(options.input === undefined ? { stdin: 'ignore' as const } : { input: options.input }),
+    // execa's types know only the first few descriptors.
+    ...(options.input === undefined ? { stdin: (inputFile as 0) ?? 'ignore' } : { input: options.input }),
+    stdout: (outputFile as 1) ?? 'pipe',
   });
+  for (const file of [inputFile, outputFile]) if (file !== undefined) closeSync(file);
+  const piped = child.stdout as Readable | null;
   let stdout = '';
   let stderr = '';
   // A letter may lie across two pieces.
-  child.stdout.setEncoding('utf8').on('data', (piece: string) => {
+  piped?.setEncoding('utf8').on('data', (piece: string) => {
     stdout += piece;
     if (!options.onOutput) return;
     // A copy of millions of files says more than a string can hold.
@@ -116,7 +126,7 @@ export async function run(program: string, args: readonly string[], options: Run
   clearTimeout(timer);
   options.stop?.removeEventListener('abort', end);
   if (timedOut) kill('SIGKILL');
-  child.stdout.destroy();
+  piped?.destroy();
   child.stderr.destroy();
   const survives = timedOut && child.pid !== undefined && !(await endsSoon(child.pid));
   const refusal = errnoOf(cause);

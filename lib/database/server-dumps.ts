@@ -1,0 +1,112 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { redact } from '../host/programs/redact';
+import { type CommandResult, failureCause, run, runOk } from '../host/programs/run';
+import { Deadline } from '../ocf/deadline';
+import { placesOf, type ServerEngine } from '../xcat/data/servers';
+import { runEither, runMariadb } from './mariadb';
+import { sql as mariadbSql } from './mariadbprovision';
+import { pgdgProgram, pgdgVersionOf, psqlProgram } from './postgresql-servers';
+import { asPostgres, localServer, xcatConnection } from './postgresqlprovision';
+
+/** Dumps of a running server by its own tools. They have all its databases, since all of them are on the shared storage. */
+interface ServerDumps {
+  /** Writes database.sql, and possibly more, into a directory. @throws Error. */
+  dump(directory: string, stop: AbortSignal): Promise<void>;
+  /** Loads them, replacing databases of the same names. Returns what was left out. @throws Error. */
+  load(directory: string, stop: AbortSignal): Promise<string[]>;
+  /** The server's configuration files that move with the management node. */
+  configuration(): Promise<string[]>;
+}
+
+export const serverDumps: Readonly<Record<ServerEngine, ServerDumps>> = {
+  postgresql: { dump: dumpPostgresql, load: loadPostgresql, configuration: postgresqlConfiguration },
+  mariadb: { dump: dumpMariadb, load: loadMariadb, configuration: async () => belowEtc('mariadb') },
+};
+
+const dumpName = 'database.sql';
+const accountsName = 'accounts.sql';
+const dumpMs = 24 * 3600_000;
+const queryMs = 60_000;
+
+function belowEtc(engine: ServerEngine): string[] {
+  return placesOf(engine).shared.filter((path) => path.startsWith('/etc/'));
+}
+
+function requireSuccess(what: string, result: CommandResult): void {
+  if (result.code !== 0) throw new Error(`${what}: ${failureCause({ ...result, stdout: '' })}`);
+}
+
+async function dumpPostgresql(directory: string, stop: AbortSignal): Promise<void> {
+  const deadline = Deadline.in(queryMs);
+  const version = pgdgVersionOf((await localServer(deadline)).unit);
+  const tool = version === undefined ? 'pg_dumpall' : pgdgProgram(version, 'pg_dumpall');
+  const port = String((await xcatConnection(deadline)).port);
+  const [program = '', ...args] = asPostgres(tool, '--no-password', '--port', port, '--clean', '--if-exists');
+  const options = { outputFile: join(directory, dumpName), timeoutMs: dumpMs, stop };
+  requireSuccess('pg_dumpall failed', await run(program, args, options));
+}
+
+/** Every such dump tries to drop and create the role that loads it. Its next statement sets the attributes of a role that has stayed. */
+const expectedError = /current user cannot be dropped|role ".*" (already exists|cannot be dropped)/;
+
+async function loadPostgresql(directory: string, stop: AbortSignal): Promise<string[]> {
+  const port = String((await xcatConnection(Deadline.in(queryMs))).port);
+  const [program = '', ...args] = asPostgres(psqlProgram(), '-X', '-w', '-q', '-p', port, '-d', 'postgres');
+  const env = { PGOPTIONS: '-c lc_messages=C' };
+  const result = await run(program, args, { inputFile: join(directory, dumpName), env, timeoutMs: dumpMs, stop });
+  const error = result.stderr.split('\n').find((line) => /\bERROR: /.test(line) && !expectedError.test(line));
+  if (error !== undefined) throw new Error(`PostgreSQL rejected the dump: ${redact(error)}`);
+  requireSuccess('PostgreSQL rejected the dump', result);
+  return [];
+}
+
+/** The data directory has what ALTER SYSTEM has set, and except on Debian all other settings too. */
+async function postgresqlConfiguration(): Promise<string[]> {
+  const { data } = await localServer(Deadline.in(queryMs));
+  const names = (await runOk('ls', ['-1', '--', `${data}/`])).stdout.split('\n');
+  const files = names.filter((name) => /\.(conf|crt|key)$|^conf\.d$/.test(name));
+  return [...belowEtc('postgresql'), ...files.map((name) => join(data, name))];
+}
+
+/** These belong to the installation: another version cannot use them, and root has to keep its access while it loads the dump. */
+const systemDatabases = ['information_schema', 'performance_schema', 'mysql', 'sys'];
+const systemAccounts = "'', 'root', 'mysql', 'mariadb.sys', 'debian-sys-maint'";
+
+async function dumpMariadb(directory: string, stop: AbortSignal): Promise<void> {
+  const all = (await mariadbSql('SHOW DATABASES', Deadline.in(queryMs))).split('\n');
+  // MariaDB shows a directory such as lost+found under this prefix.
+  const databases = all.filter((name) => !systemDatabases.includes(name) && !name.startsWith('#mysql50#'));
+  const flags = ['--single-transaction', '--routines', '--events', '--hex-blob', '--no-tablespaces'];
+  const args = ['--protocol=socket', ...flags, '--add-drop-database', '--databases', '--', ...databases];
+  const options = { outputFile: join(directory, dumpName), timeoutMs: dumpMs, stop };
+  requireSuccess('mariadb-dump failed', await runEither(['mariadb-dump', 'mysqldump'], args, options));
+  writeFileSync(join(directory, accountsName), await mariadbAccounts(stop), { mode: 0o600 });
+}
+
+/** The statements that create the site's accounts, with their password hashes and privileges. */
+async function mariadbAccounts(stop: AbortSignal): Promise<string> {
+  const query = async (input: string) => {
+    const result = await runMariadb(['--batch', '--raw', '--skip-column-names', '--protocol=socket'], { input, stop });
+    requireSuccess("cannot read MariaDB's accounts", result);
+    return result.stdout.split('\n').filter(Boolean);
+  };
+  const accounts = await query(`SELECT CONCAT(QUOTE(user), '@', QUOTE(host)) FROM mysql.user
+    WHERE is_role = 'N' AND user NOT IN (${systemAccounts}, SUBSTRING_INDEX(CURRENT_USER(), '@', 1));`);
+  const statements = await query(accounts.map((one) => `SHOW CREATE USER ${one}; SHOW GRANTS FOR ${one};`).join('\n'));
+  return statements.map((line) => `${line.replace(/^CREATE USER/, 'CREATE OR REPLACE USER')};\n`).join('');
+}
+
+async function loadMariadb(directory: string, stop: AbortSignal): Promise<string[]> {
+  const load = (name: string, ...flags: string[]) =>
+    runMariadb(['--batch', '--protocol=socket', ...flags], {
+      inputFile: join(directory, name),
+      timeoutMs: dumpMs,
+      stop,
+    });
+  requireSuccess('MariaDB rejected the dump', await load(dumpName, '--max-allowed-packet=1G'));
+  // A grant of a role, or an authentication plugin that this host lacks, must not keep xCAT from its tables.
+  const { stderr } = await load(accountsName, '--force');
+  const lines = [...stderr.matchAll(/^ERROR .*? at line (\d+)/gm)].map(([, line]) => line);
+  return lines.length === 0 ? [] : [`MariaDB rejected these lines of ${accountsName}: ${lines.join(', ')}`];
+}
