@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, statSync } from 'node:fs';
+import { accessSync, constants, existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { agentDefinitions } from '../../cluster/configuration/resources';
 import type { Situation } from '../../cluster/state/situation';
@@ -25,7 +25,7 @@ import {
 } from '../../host/storage/attachment';
 import { freeRoom } from '../../host/storage/directory';
 import type { Deadline } from '../../ocf/deadline';
-import { messageOf } from '../../ocf/failure';
+import { attempt, messageOf } from '../../ocf/failure';
 import { standingAttachments } from '../../xcat/data/attached';
 import type { DatabaseEngine } from '../../xcat/data/layout';
 import { catalogue } from '../../xcat/services/catalogue';
@@ -80,10 +80,28 @@ export async function timeFacts(deadline: Deadline) {
 
 const ownDirectory = '/var/lib/xcatha';
 
+export interface LocalRoom {
+  readonly path: string;
+  readonly freeBytes: number;
+  /** Undefined where the file system has no fixed number. */
+  readonly freeInodes?: number | undefined;
+  readonly isReadOnly?: boolean;
+}
+
 /** What is free where this node itself writes while it is, or becomes, the management node. @throws Failure as runOk. */
 export function localRoom(deadline: Deadline) {
-  const places = ['/run', '/tmp', existsSync(ownDirectory) ? ownDirectory : '/var/lib', '/var/log'];
-  return Promise.all(places.map(async (path) => ({ path, freeBytes: (await freeRoom(path, deadline)).bytes })));
+  const places = ['/run', '/tmp', existsSync(ownDirectory) ? ownDirectory : '/var/lib', '/var/log', '/etc'];
+  return Promise.all(
+    places.map(async (path): Promise<LocalRoom> => {
+      const { bytes, inodes } = await freeRoom(path, deadline);
+      return {
+        path,
+        freeBytes: bytes,
+        freeInodes: inodes,
+        isReadOnly: !attempt(() => accessSync(path, constants.W_OK) ?? true, 'EROFS'),
+      };
+    }),
+  );
 }
 
 /** Where scheduled jobs are configured. */

@@ -7,6 +7,7 @@ import { type Check, check, type Look, theSettings } from '../site';
 /** systemd reads no changed units with less free in /run (its RELOAD_DISK_SPACE_MIN), and every start changes some. */
 const runBytes = 16 * 1024 * 1024;
 const lowBytes = 64 * 1024 * 1024;
+const lowInodes = 500;
 
 /** Runs of xcatha-setup on this node. */
 export type OwnRuns = Pick<Look, 'atWork' | 'unfinished' | 'removing'>;
@@ -66,16 +67,26 @@ export const hostChecks: readonly Check[] = [
   check('room-here', 'the file systems of this node have free space', ({ room }) => {
     const places = known(room);
     const text = ({ path, freeBytes }: (typeof places)[number]) => `${path} has ${bytesText(freeBytes)} free`;
+    const readOnly = places.filter(({ isReadOnly }) => isReadOnly).map(({ path }) => path);
+    if (readOnly.length > 0)
+      return problem(
+        `mounted read-only: ${readOnly.join(', ')}`,
+        'the management node could not start here: dmesg says why',
+      );
     const run = places.find(({ path, freeBytes }) => path === '/run' && freeBytes < runBytes);
     if (run) {
       const need = bytesText(runBytes);
       const advice = `the management node could not start here, systemd needs ${need}: du -x /run shows what fills it`;
       return problem(text(run), advice);
     }
-    const low = places.filter(({ path, freeBytes }) => path !== '/run' && freeBytes < lowBytes);
+    const low = places.flatMap((place) => {
+      const { path, freeBytes, freeInodes = lowInodes } = place;
+      if (path !== '/run' && freeBytes < lowBytes) return [text(place)];
+      return freeInodes < lowInodes ? [`${path} has ${freeInodes} free inodes`] : [];
+    });
     if (low.length === 0) return ok(places.map(text).join(', '));
     return warning(
-      low.map(text).join(', '),
+      low.join(', '),
       'free some space: logs, the cluster and the services of the management node write there',
     );
   }),

@@ -45,6 +45,18 @@ export const hostDefects: readonly Defect[] = [
     }),
   },
   {
+    id: 'room-here',
+    state: 'warning',
+    evidence: /^\/var\/log has 3 free inodes$/,
+    look: () => ({ room: { known: [{ path: '/var/log', freeBytes: 1e9, freeInodes: 3 }] } }),
+  },
+  {
+    id: 'room-here',
+    state: 'problem',
+    evidence: /^mounted read-only: \/etc$/,
+    look: () => ({ room: { known: [{ path: '/etc', freeBytes: 1e9, isReadOnly: true }] } }),
+  },
+  {
     id: 'distribution-known',
     state: 'warning',
     evidence: /gentoo/,
