@@ -124,11 +124,14 @@ async function runInternal([role, ...args]: readonly string[]): Promise<number> 
     await (await import('./lib/xcat/data/flush.js')).keepFlushing(say);
     return 0;
   }
-  if (role === 'compare') {
+  if (role === 'compare' && args[0] === '--now') {
     const { refreshReport } = await import('./lib/xcat/comparison/refresh.js');
-    if (args[0] === '--now')
-      write(1, JSON.stringify((await refreshReport(JSON.parse(readFileSync(0, 'utf8')))) ?? null));
-    else await refreshReport();
+    write(1, JSON.stringify((await refreshReport(JSON.parse(readFileSync(0, 'utf8')))) ?? null));
+    return 0;
+  }
+  if (role === 'compare') {
+    const { runCompareTimer } = await import('./lib/check/standby/timer.js');
+    await runCompareTimer((line) => write(1, `${line}\n`));
     return 0;
   }
   if (role === 'ssh') {

@@ -2,6 +2,7 @@ import { waitingForLeases } from '../lib/host/storage/storage';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
 import type { KnownValues, ParameterTable, ParameterValues } from '../lib/ocf/parameters';
 import { ReturnCode } from '../lib/ocf/returncodes';
+import { announceTestSupport } from '../lib/xcat/comparison/test-support';
 import { requireSharedData } from '../lib/xcat/data/attached';
 import { type DatabaseEngine, databaseEngines } from '../lib/xcat/data/layout';
 import { catalogue, serviceNames } from '../lib/xcat/services/catalogue';
@@ -117,7 +118,7 @@ async function stop(values: KnownValues<typeof parameters>, context: ActionConte
 async function monitor(values: Values, context: ActionContext): Promise<Outcome> {
   const state = recallRunning(context.instance);
   const asked = askedOf(values, context, state?.asked);
-  if (context.isProbe) await reportServices(state, asked, context);
+  if (context.isProbe) await Promise.all([reportServices(state, asked, context), announceTestSupport()]);
   if (!state) return { code: ReturnCode.notRunning };
   const { critical, database } = values;
   const watched = { ...state, database, services: monitoredServices(state, asked) };

@@ -1,20 +1,23 @@
 import type { Command } from 'commander';
 import { type LastMove, type Moment, secondsInto } from '../check/status/lastmove';
 import { type GroupState, reportOf, type StatusReport, statusCode, statusFacts } from '../check/status/report';
+import { remedyText } from '../cluster/remedy';
 import { isInTransition } from '../cluster/state/situation';
 import { localTime, localTimeOf } from '../host/cluster/time';
-import { findingText } from '../site/finding';
+import { type Finding, findingText } from '../site/finding';
 import { replicationText } from '../site/rules/replication';
+import { readinessText } from '../site/standby/verdict';
 import { addLookingCommand } from './command';
 import { painted, print, standardTerminal, type Terminal } from './terminal';
 
 const exitCodes = `
-Exit codes: 0 the management node runs; 1 it runs, and something is degraded, has failed or keeps it from failing over; 2 it does
-not run, or no cluster answers here; 3 nothing was checked (not root, or wrong options).`;
+Exit codes: 0 the management node runs; 1 it runs, and something is degraded, has failed or keeps it from failing over, or a passive
+node's readiness test has failed or is stale; 2 it does not run, or no cluster answers here; 3 nothing was checked (not
+root, or wrong options).`;
 
 /** Adds `status`: where the management node runs, since when, and how it is. */
 export function addStatusCommand(program: Command): void {
-  const description = 'show the active node, since when and why, and what is degraded';
+  const description = 'show the active node, since when and why, what is degraded, and whether it can fail over';
   addLookingCommand(program, 'status', description, exitCodes, async ({ json }) => {
     const report = reportOf(await statusFacts());
     const terminal = standardTerminal(process.stdout, process.env);
@@ -41,6 +44,7 @@ export function describeStatus(report: StatusReport, terminal: Terminal, now: Da
   const rows: readonly (readonly [string, readonly string[]])[] = [
     ['management node', [headline(report, terminal, now)]],
     ['nodes', nodes.map(({ name, state }) => `${name} ${state}${name === thisNode ? ' (this node)' : ''}`)],
+    ['readiness', readinessLines(report, terminal)],
     ['resources', members.map(resourceLine)],
     ['services', serviceLines(report, terminal)],
     [
@@ -91,6 +95,18 @@ function absenceText({ notes, directory }: StatusReport): string {
 export function moveLines({ at, from, to, why, course }: LastMove): string[] {
   const moments = course.map(({ event }, index) => `${event} ${secondsInto(course)[index] ?? '?'}`);
   return [`${localTime(at)} ${from ? `from ${from} ` : ''}to ${to}: ${why}`, `${moments.join(' → ')} s`];
+}
+
+/** A reason that is among the notes is not repeated in full. */
+function readinessLines({ readiness, notes }: StatusReport, terminal: Terminal): string[] {
+  const reasonText = (reason: Finding) =>
+    notes.some(({ evidence }) => evidence.includes(reason.evidence))
+      ? `${reason.evidence} (see the note)`
+      : findingText(reason);
+  return readiness.flatMap((one) => [
+    painted(terminal, one.reasons.length > 0 ? 'red' : one.state === 'ready' ? 'green' : 'yellow', readinessText(one)),
+    ...[...one.reasons.map(reasonText), ...one.remarks].map((line) => `  ${line}`),
+  ]);
 }
 
 function resourceLine({ id, role, node, since, managed }: StatusReport['members'][number]): string {
@@ -148,6 +164,10 @@ export function statusAsJson(report: StatusReport): string {
   const whole = {
     ...rest,
     notes: report.notes.map((note) => findingText(note)),
+    readiness: report.readiness.map(({ reasons, ...one }) => ({
+      ...one,
+      reasons: reasons.map(({ remedy, ...reason }) => ({ ...reason, advice: remedy && remedyText(remedy) })),
+    })),
     since: isoTime(since),
     members: members.map((resource) => ({ ...resource, since: isoTime(resource.since) })),
     lastMove: lastMove && { ...lastMove, at: isoTime(lastMove.at), course: courseAsJson(lastMove.course) },

@@ -9,6 +9,8 @@ import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { findingText } from '../site/finding';
 import { unitFindings } from '../site/rules/site-units';
+import { readReadiness } from '../site/standby/exchange';
+import { readinessText } from '../site/standby/verdict';
 import {
   ask,
   clear,
@@ -72,7 +74,13 @@ export async function byCluster(
   const from =
     direction === 'deactivate' ? node : situation.resources.flatMap(({ nodes }) => nodes).find((one) => one !== node);
   const stops = from === undefined ? undefined : { node: from, isHere: from === node };
-  return { parameters, plan, standing, stops, go };
+  return { parameters, plan, standing, stops, warnings: await readinessWarnings(found, targets, deadline), go };
+}
+
+/** A bad verdict refuses no move: it may be minutes old, and the repair already done. */
+async function readinessWarnings(found: Found, targets: readonly string[], deadline: Deadline): Promise<string[]> {
+  const ofTargets = (await readReadiness(found, deadline)).filter(({ node }) => targets.includes(node));
+  return ofTargets.flatMap((one) => one.reasons.map((reason) => `${readinessText(one)}: ${findingText(reason)}`));
 }
 
 /** Moves the group, and returns how the cluster is then. @throws Failure `failover-failed`, `failover-interrupted`, as ask and clear. */

@@ -29,6 +29,8 @@ export interface FailoverPlan {
   readonly standing: string;
   /** The node whose xcatd it would stop, if any. */
   readonly stops?: { readonly node: string; readonly isHere: boolean } | undefined;
+  /** What may make it fail. */
+  readonly warnings?: readonly string[];
   /** Does it, and returns how things stand then. @throws Failure. */
   go(work: FailoverWork): Promise<string>;
 }

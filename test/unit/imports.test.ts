@@ -25,6 +25,7 @@ const layers: Readonly<Record<string, Layer>> = {
       'lib/xcat/dhcp/configuration.ts',
       'lib/xcat/services/save-state.ts',
       'lib/xcat/vip/ssh.ts',
+      'lib/check/standby/timer.ts',
       'lib/failover/is-active.ts',
       'lib/failover/dhcp-condition.ts',
       'agents',

@@ -23,6 +23,7 @@ import { copyFinding, holders, isAvailable, outdatedSurvivor, replicationReport 
 import { groupFailures } from '../../site/rules/running';
 import { unitFindings } from '../../site/rules/site-units';
 import { isGroupInTransition, isMountedElsewhere, siteQuestions } from '../../site/site';
+import { readReadiness } from '../../site/standby/exchange';
 import { packagesText } from '../../xcat/services/expected';
 import { retryUnderWay } from '../../xcat/services/runservice';
 import { type LastMove, lastMove } from './lastmove';
@@ -75,6 +76,10 @@ export async function statusFacts() {
     retrying: fact(retryUnderWay),
     leaseWaits: fact(leaseWaits),
     isRetryTimerActive: fact(() => isTriggerActive('xcatha-retry.timer', Deadline.in(statusMs))),
+    readiness: once(async () => {
+      const here = seen(await cluster());
+      return here ? readReadiness(here, Deadline.in(statusMs)) : [];
+    }),
     /** What this node has logged of the cluster. */
     log: once(async () => {
       const cib = seen(await cluster())?.cib;
@@ -132,6 +137,8 @@ export function reportOf(found: StatusFacts) {
     address: settings?.ip,
     hostname: settings?.hostname,
     nodes: (situation?.nodes ?? []).map((node) => ({ name: node.name, state: nodeState(node) })),
+    /** Whether each passive node can take over. */
+    readiness: found.readiness,
     members,
     /** The site's own units. */
     units: (facts ? unitStates(facts.cib, facts.situation) : []).map(({ id, name, critical, role, node }) => ({
@@ -290,8 +297,10 @@ function moveNote({ id, resource, way, node, ends }: MoveConstraint, cluster: Cl
 }
 
 /** Exit code: 0 the management node runs, 1 it runs with problems, 2 it does not run, or that is unknown. */
-export function statusCode({ state, degraded, failures, notes, services, storageProblem }: StatusReport): 0 | 1 | 2 {
+export function statusCode(report: StatusReport): 0 | 1 | 2 {
+  const { state, degraded, failures, notes, services, storageProblem, readiness } = report;
   if (state !== 'running') return 2;
   const isDegraded = services.some(({ problem }) => problem !== undefined) || storageProblem !== undefined;
-  return degraded.length + failures.length + notes.length > 0 || isDegraded ? 1 : 0;
+  const isUnready = readiness.some(({ reasons }) => reasons.length > 0);
+  return degraded.length + failures.length + notes.length > 0 || isDegraded || isUnready ? 1 : 0;
 }

@@ -29,11 +29,16 @@ function topLevel(resource: XmlElement | undefined): XmlElement | undefined {
   return resource?.parent && resource.parent.name !== 'resources' ? topLevel(resource.parent) : resource;
 }
 
-/** The Filesystem and DRBD primitives without which the group does not start. */
+/** The primitives without which the group does not start, its own included. */
+export function neededPrimitives(cib: Cib): XmlElement[] {
+  return neededResources(cib).flatMap((resource) =>
+    resource.name === 'primitive' ? [resource] : descendants(resource, 'primitive'),
+  );
+}
+
+/** The Filesystem and DRBD primitives among them. */
 export function storagePrimitives(cib: Cib): XmlElement[] {
-  return neededResources(cib)
-    .flatMap((resource) => (resource.name === 'primitive' ? [resource] : descendants(resource, 'primitive')))
-    .filter(({ attributes: { type } }) => type === 'Filesystem' || type === 'drbd');
+  return neededPrimitives(cib).filter(({ attributes: { type } }) => type === 'Filesystem' || type === 'drbd');
 }
 
 export function storageIds(cib: Cib): string[] {

@@ -3,7 +3,7 @@ import { failureCause, run } from '../../host/programs/run';
 import { selfCommand } from '../../host/programs/self';
 import { isTriggerActive } from '../../host/programs/units';
 import type { Deadline } from '../../ocf/deadline';
-import { compareTimer, type Demand } from '../../xcat/comparison/refresh';
+import { compareTimer, type Demand, refreshReport } from '../../xcat/comparison/refresh';
 import { areComparable, type NodeReport, type Report, readReports } from '../../xcat/comparison/report';
 import type { Scope } from '../../xcat/comparison/scope';
 import { NotApplicable } from '../fact';
@@ -33,15 +33,26 @@ export async function comparisonFacts(
   const patience = deadline.keeping(10_000).within(answerMs);
   let own = await ownReport({ scope }, deadline);
   for (;;) {
-    const others = (await readReports(deadline)).filter(
-      ({ node }) => node !== cluster.node && cluster.clusterNodes.includes(node),
-    );
+    const others = await otherReports(cluster, deadline);
     const awaited = others.filter((other) => !areComparable(own, other) && Date.now() / 1000 - other.at < staleSeconds);
     if (awaited.length === 0 || patience.passed()) return { own, others, timerRuns };
     await patience.sleep(1000);
     if (awaited.some(({ key, version }) => version > own.version || !(key in own.digests)))
       own = await ownReport({ scope }, deadline);
   }
+}
+
+/** The same for the timer itself, which measures only what is due and waits for no other node. */
+export async function publishedComparison(cluster: Cluster, deadline: Deadline): Promise<Comparison> {
+  const own = await refreshReport();
+  if (!own) throw new NotApplicable('this node is not set up');
+  return { own, others: await otherReports(cluster, deadline), timerRuns: true };
+}
+
+async function otherReports(cluster: Cluster, deadline: Deadline): Promise<NodeReport[]> {
+  return (await readReports(deadline)).filter(
+    ({ node }) => node !== cluster.node && cluster.clusterNodes.includes(node),
+  );
 }
 
 /** By a child, because a source may be on dead storage. */

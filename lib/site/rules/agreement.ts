@@ -191,7 +191,7 @@ export function versionProblems(here: Versions, there: Versions, node: string): 
 }
 
 /** A difference of clocks that does no harm yet, s: certificates and logs are of minutes. */
-const toleranceSeconds = 60;
+export const clockToleranceSeconds = 60;
 
 /**
  * Nodes whose clocks are ahead of this one's: they have joined in its future. One that is behind cannot be told from one that
@@ -200,7 +200,7 @@ const toleranceSeconds = 60;
 export function clockProblems(records: readonly NodeRecord[], now: number): Finding[] {
   return records.flatMap(({ node, joined }) => {
     const ahead = Math.round((joined ?? 0) - now);
-    if (ahead <= toleranceSeconds) return [];
+    if (ahead <= clockToleranceSeconds) return [];
     return [
       problem(
         `the clock of ${node} is at least ${ahead} s ahead of this node's`,

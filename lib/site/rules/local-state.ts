@@ -3,7 +3,7 @@ import { compareTimer } from '../../xcat/comparison/refresh';
 import { areComparable, type NodeReport, type Report } from '../../xcat/comparison/report';
 import { known, NotApplicable } from '../fact';
 import { staleSeconds } from '../facts/comparison';
-import { type Finding, ok, together, warning } from '../finding';
+import { ageText, type Finding, ok, together, warning } from '../finding';
 import { type Check, check, type Look, requireFinished, theCluster } from '../site';
 
 /** How many differences a finding names. */
@@ -89,9 +89,4 @@ function differing(here: Values, there: Values): string[] {
   return Object.keys({ ...here, ...there })
     .filter((name) => here[name] !== there[name])
     .sort();
-}
-
-function ageText(seconds: number): string {
-  if (seconds < 120) return `${Math.round(seconds)} s`;
-  return seconds < 7200 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3600)} h`;
 }

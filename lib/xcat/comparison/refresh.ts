@@ -15,6 +15,7 @@ import { isSetUp } from '../data/manifest';
 import { running } from '../services/running';
 import { xcatdUnit } from '../services/xcatd';
 import { forwarding, measure } from './measure';
+import { withdrawReadiness } from './readiness-attributes';
 import {
   confirmReport,
   type KeyPair,
@@ -27,10 +28,10 @@ import {
 } from './report';
 import { emptyScope, readScope, type Scope } from './scope';
 
-/** Runs `refreshReport` on every node that is set up, so that no monitor has to. */
+/** Runs `refreshReport` and the readiness test on every node that is set up, so that no monitor has to. */
 export const compareTimer = 'xcatha-compare.timer';
 
-const stateDirectory = '/run/xcatha-compare';
+export const stateDirectory = '/run/xcatha-compare';
 const stateFile = join(stateDirectory, 'state.json');
 const limitMs = 50_000;
 /** How often the timer reads xCAT's tables, and confirms a report that has not changed, in seconds. */
@@ -116,5 +117,6 @@ async function currentScope(deadline: Deadline): Promise<Scope | undefined> {
 export async function stopComparing(deadline: Deadline): Promise<void> {
   await stopTrigger(compareTimer, deadline);
   await withdrawReport(deadline);
+  await withdrawReadiness(deadline);
   rmSync(stateDirectory, { recursive: true, force: true });
 }

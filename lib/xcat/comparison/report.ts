@@ -1,20 +1,22 @@
 import { createECDH, createHmac } from 'node:crypto';
-import { deflateSync, inflateSync } from 'node:zlib';
-import { jsonValue, withFields } from '../../host/files/json';
-import { run, runOk } from '../../host/programs/run';
+import {
+  publishAttribute,
+  publishRecord,
+  readAttribute,
+  readRecords,
+  withdrawAttribute,
+} from '../../host/cluster/private-attributes';
 import type { Deadline } from '../../ocf/deadline';
-import { attempt } from '../../ocf/failure';
 import { type Digests, type Values, valuesOf } from './measure';
 import type { Scope } from './scope';
 
-// Nodes exchange their reports in private node attributes, because a passive node may not see the shared directory. Pacemaker logs these,
-// and the group haclient can read them. So each digest is keyed with a secret that two nodes derive from each other's public keys.
+// Nodes exchange their reports in private node attributes, which are not secret. So each digest is keyed with a secret that two nodes derive
+// from each other's public keys.
 
 const reportAttribute = 'xcatha-compare';
 /** Apart from the report, which is long and seldom changes: Pacemaker logs every new value. */
 const timeAttribute = 'xcatha-compare-time';
 const curve = 'prime256v1';
-const limitMs = 15_000;
 
 /** What a node tells the others about its local files and settings. */
 export interface Report {
@@ -68,49 +70,36 @@ export function areComparable(own: Report, other: Report): boolean {
 
 /** The reports of all nodes that have one, this node's included; none where Pacemaker does not run. */
 export async function readReports(deadline: Deadline): Promise<NodeReport[]> {
-  const [texts, times] = await Promise.all([query(reportAttribute, deadline), query(timeAttribute, deadline)]);
-  return [...texts].flatMap(([node, text]) => {
-    const report = withFields<Report>(
-      jsonValue(attempt(() => inflateSync(Buffer.from(text, 'base64url')).toString())),
-      {
-        at: 'number',
-        key: 'string',
-        scope: 'object',
-        version: 'number',
-        forwarding: 'object',
-        digests: 'object',
-      },
-    );
-    return report ? [{ ...report, node, at: Math.max(report.at, Number(times.get(node)) || 0) }] : [];
-  });
+  const fields = {
+    at: 'number',
+    key: 'string',
+    scope: 'object',
+    version: 'number',
+    forwarding: 'object',
+    digests: 'object',
+  } as const;
+  const [reports, times] = await Promise.all([
+    readRecords<Report>(reportAttribute, fields, deadline),
+    readAttribute(timeAttribute, deadline),
+  ]);
+  return [...reports].map(([node, report]) => ({
+    ...report,
+    node,
+    at: Math.max(report.at, Number(times.get(node)) || 0),
+  }));
 }
 
 /** @throws Failure as runOk. */
-export async function publishReport(report: Report, deadline: Deadline): Promise<void> {
-  const args = updateArguments(reportAttribute, deflateSync(JSON.stringify(report)).toString('base64url'));
-  await runOk('attrd_updater', args, { deadline, timeoutMs: limitMs });
+export function publishReport(report: Report, deadline: Deadline): Promise<void> {
+  return publishRecord(reportAttribute, report, deadline);
 }
 
 /** Says that this node's report was true at a time, in seconds since 1970. @throws Failure as runOk. */
-export async function confirmReport(at: number, deadline: Deadline): Promise<void> {
-  await runOk('attrd_updater', updateArguments(timeAttribute, String(at)), { deadline, timeoutMs: limitMs });
+export function confirmReport(at: number, deadline: Deadline): Promise<void> {
+  return publishAttribute(timeAttribute, String(at), deadline);
 }
 
 /** For a node that leaves the pair. Never throws. */
-export async function withdrawReport(deadline: Deadline): Promise<void> {
-  await run('attrd_updater', updateArguments(reportAttribute, '-'), { deadline, timeoutMs: limitMs });
-}
-
-function updateArguments(attribute: string, value: string): string[] {
-  return ['--name', attribute, '--private', `--update=${value}`];
-}
-
-async function query(attribute: string, deadline: Deadline): Promise<Map<string, string>> {
-  const { stdout } = await run('attrd_updater', ['--name', attribute, '--query', '--all'], {
-    deadline,
-    timeoutMs: limitMs,
-  });
-  return new Map(
-    [...stdout.matchAll(/ host="([^"]*)" value="([^"]+)"/g)].map(([, node = '', value = '']) => [node, value]),
-  );
+export function withdrawReport(deadline: Deadline): Promise<void> {
+  return withdrawAttribute(reportAttribute, deadline);
 }

@@ -16,6 +16,7 @@ async function answers(pair: Pair) {
     log: emptyLog,
     retrying: { known: undefined },
     leaseWaits: { known: [] },
+    readiness: [],
     isRetryTimerActive: { known: true },
   });
   const cluster = requiredCluster(look.cluster);

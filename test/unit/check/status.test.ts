@@ -21,6 +21,7 @@ async function report(
     ...(await goodLook({}, edits)),
     ...changes,
     log: emptyLog,
+    readiness: [],
     retrying: { known: retrying },
     leaseWaits: { known: leaseWaits },
     isRetryTimerActive: { known: true },
@@ -78,6 +79,7 @@ test('a failure that "degraded" has overwritten in the CIB is shown from the log
       log: { ...emptyLog, operations },
       retrying: { known: undefined },
       leaseWaits: { known: [] },
+      readiness: [],
       isRetryTimerActive: { known: true },
     }).failures;
   const place = '<nvpair id="status-1-.feature-set"';

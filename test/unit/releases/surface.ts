@@ -82,6 +82,7 @@ async function statusKeys(): Promise<string[]> {
         log: emptyLog,
         retrying: { known: undefined },
         leaseWaits: { known: [] },
+        readiness: [],
         isRetryTimerActive: { known: true },
       }),
     ),

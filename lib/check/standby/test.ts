@@ -1,0 +1,132 @@
+import { randomUUID } from 'node:crypto';
+import { clusterSituation } from '../../cluster/state/situation';
+import { uptimeSeconds } from '../../host/clock';
+import { blockedPorts, expectProbes, stopExpectingProbes } from '../../host/network/firewall-probe';
+import { isIPv4 } from '../../host/network/ipaddress';
+import { attributeOf, setAttribute } from '../../host/node-attributes';
+import { bootId } from '../../host/runstate';
+import { type Deadline, waitUntil } from '../../ocf/deadline';
+import { messageOf } from '../../ocf/failure';
+import { fact, seen } from '../../site/fact';
+import { publishedComparison } from '../../site/facts/comparison';
+import { type Finding, findingText } from '../../site/finding';
+import { ownAddressBeside } from '../../site/rules/extra-vips';
+import { siteQuestions } from '../../site/site';
+import { type Exchanged, standbyQuestions } from '../../site/standby/facts';
+import { publishRequest, publishVerdict, readAnswer, type Verdict } from '../../site/standby/messages';
+import { portsOf, readNeeds } from '../../site/standby/needs';
+import { readyAttribute } from '../../xcat/comparison/readiness-attributes';
+import { supportAttribute } from '../../xcat/comparison/test-support';
+import { attachedSet } from '../../xcat/data/attached';
+import { reasonsAgainst } from './judge';
+
+/** A period of the active node's timer, and time for its work. */
+const answerMs = 60_000;
+
+/**
+ * Tests this passive node and publishes the verdict. Nothing is tested or published while the group does not run on another node, or
+ * xcatha-setup runs here: the findings would be about work in progress. @throws Failure as runOk.
+ */
+export async function testReadiness(
+  last: Verdict | undefined,
+  demands: readonly string[],
+  say: (line: string) => void,
+  deadline: Deadline,
+): Promise<void> {
+  const uptime = uptimeSeconds();
+  const site = siteQuestions(deadline);
+  const cluster = seen(await site.cluster());
+  const settings = await site.settings();
+  const activeNode = cluster?.situation.activeNode;
+  if (!cluster || !settings || activeNode === undefined || activeNode === cluster.node) return;
+  const own = ownAddressBeside({ ...settings, nic: undefined }, seen(await site.addresses()) ?? [])?.ip;
+  const { remarks, activeAt, ...exchanged } = await exchange({ activeNode, own, virtual: settings.ip }, last, deadline);
+  if (attachedSet() || (await site.atWork()) !== undefined) return;
+  const at = Math.round(Date.now() / 1000);
+  const reasons = await reasonsAgainst({
+    ...site,
+    ...standbyQuestions(exchanged, cluster, settings, deadline),
+    comparison: fact(() => publishedComparison(cluster, deadline)),
+  });
+  if ((await clusterSituation({ deadline })).activeNode !== activeNode) return;
+  const { blocked } = exchanged;
+  await publishVerdict({ boot: bootId(), uptime, at, activeAt, demands, reasons, remarks, blocked }, deadline);
+  await setAttribute(readyAttribute, summary(reasons), 'public');
+  if (summary(reasons) === summary(last?.reasons ?? [])) return;
+  if (reasons.length === 0) say('this node is ready to fail over again');
+  for (const reason of reasons) say(`this node is not ready: ${findingText(reason)}`);
+}
+
+function summary(reasons: readonly Finding[]): string {
+  return reasons.length === 0 ? 'yes' : `no: ${[...new Set(reasons.map(({ id }) => id))].join()}`;
+}
+
+interface Parties {
+  readonly activeNode: string;
+  /** This node's address in the network of the virtual one. */
+  readonly own: string | undefined;
+  readonly virtual: string;
+}
+
+/** Asks the active node for its needs, its time and probes of the firewall. */
+async function exchange(
+  { activeNode, own, virtual }: Parties,
+  last: Verdict | undefined,
+  deadline: Deadline,
+): Promise<Exchanged & Pick<Verdict, 'activeAt' | 'remarks'>> {
+  const address = own !== undefined && isIPv4(own) ? own : undefined;
+  const id = randomUUID().slice(0, 8);
+  try {
+    let obstacle = address
+      ? await expectProbes({ own: address, virtual }, deadline).then(() => undefined, messageOf)
+      : 'no IPv4 address';
+    const asked = Date.now() / 1000;
+    await publishRequest({ id, address: obstacle ? undefined : address }, deadline);
+    const activeAt = await awaitAnswer(activeNode, id, deadline);
+    const needs = await readNeeds(activeNode, deadline);
+    // An incomplete test must not clear a fault.
+    let blocked = last?.blocked ?? [];
+    if (activeAt === undefined || !needs) {
+      const what = needs
+        ? 'the firewall and the clock'
+        : 'programs, Perl modules, ports, accounts, versions and the clock';
+      return {
+        activeNode,
+        needs,
+        blocked,
+        clockAhead: 0,
+        remarks: [`not tested, because ${activeNode} did not answer: ${what}`],
+      };
+    }
+    // The active node read its clock between the request and now.
+    const clockAhead = Math.max(0, asked - activeAt) + Math.min(0, Date.now() / 1000 - activeAt);
+    try {
+      if (!obstacle) blocked = await blockedPorts(portsOf(needs), deadline);
+    } catch (error) {
+      obstacle = messageOf(error);
+    }
+    return {
+      activeNode,
+      needs,
+      blocked,
+      clockAhead,
+      activeAt,
+      remarks: obstacle ? [`the firewall was not tested: ${obstacle}`] : [],
+    };
+  } finally {
+    await stopExpectingProbes(deadline);
+  }
+}
+
+/** The active node's time, if it answers. One with an earlier release is not waited for. */
+async function awaitAnswer(activeNode: string, id: string, deadline: Deadline): Promise<number | undefined> {
+  const canAnswer =
+    (await attributeOf(activeNode, supportAttribute, deadline)) ?? (await readNeeds(activeNode, deadline));
+  let activeAt: number | undefined;
+  const isOver = async () => {
+    activeAt = await readAnswer(activeNode, id, deadline);
+    return activeAt !== undefined || attachedSet() !== undefined;
+  };
+  if (canAnswer) await waitUntil(isOver, deadline.within(answerMs), 3000);
+  return activeAt;
+}

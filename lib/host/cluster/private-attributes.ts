@@ -1,0 +1,44 @@
+import { deflateSync, inflateSync } from 'node:zlib';
+import type { Deadline } from '../../ocf/deadline';
+import { attempt } from '../../ocf/failure';
+import { type Fields, jsonValue, withFields } from '../files/json';
+import { run, runOk } from '../programs/run';
+
+// Messages between the nodes, for which a passive node needs no shared directory. Private node attributes stay out of the CIB, so a change
+// causes no transition. Pacemaker logs each new value, and the group haclient can read them.
+
+const limitMs = 15_000;
+/** An attribute cannot be empty. */
+const none = '-';
+
+/** The values of an attribute by node; none where Pacemaker does not run. */
+export async function readAttribute(name: string, deadline: Deadline): Promise<Map<string, string>> {
+  const { stdout } = await run('attrd_updater', ['--name', name, '--query', '--all'], { deadline, timeoutMs: limitMs });
+  const pairs = [...stdout.matchAll(/ host="([^"]*)" value="([^"]+)"/g)];
+  return new Map(pairs.flatMap(([, node = '', value = '']) => (value === none ? [] : [[node, value] as const])));
+}
+
+/** @throws Failure as runOk. */
+export async function publishAttribute(name: string, value: string, deadline: Deadline): Promise<void> {
+  await runOk('attrd_updater', ['--name', name, '--private', `--update=${value}`], { deadline, timeoutMs: limitMs });
+}
+
+/** Never throws. */
+export function withdrawAttribute(name: string, deadline: Deadline): Promise<void> {
+  return publishAttribute(name, none, deadline).catch(() => undefined);
+}
+
+/** Publishes a record as compressed JSON. @throws Failure as runOk. */
+export function publishRecord(name: string, record: object, deadline: Deadline): Promise<void> {
+  return publishAttribute(name, deflateSync(JSON.stringify(record)).toString('base64url'), deadline);
+}
+
+/** The records of all nodes. One that lacks a field, as another release's may, is left out. */
+export async function readRecords<T>(name: string, fields: Fields<T>, deadline: Deadline): Promise<Map<string, T>> {
+  const records = [...(await readAttribute(name, deadline))].flatMap(([node, text]) => {
+    const json = attempt(() => inflateSync(Buffer.from(text, 'base64url')).toString());
+    const record = withFields<T>(jsonValue(json), fields);
+    return record ? [[node, record] as const] : [];
+  });
+  return new Map(records);
+}

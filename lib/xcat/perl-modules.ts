@@ -1,0 +1,48 @@
+import { statSync } from 'node:fs';
+import { join } from 'node:path';
+import { namesIn, readLocalFile } from '../host/files/localfile';
+import { type LoadedModules, loadModules } from '../host/programs/perl';
+import type { Deadline } from '../ocf/deadline';
+import type { DatabaseEngine } from './data/layout';
+
+const directory = '/opt/xcat/lib/perl';
+const daemon = '/opt/xcat/sbin/xcatd';
+/** A larger file is no Perl source. */
+const maxSourceBytes = 4_000_000;
+/** Without one of these, xcatd does not start or answers no request. */
+const essential = ['DBI', 'IO::Socket::SSL', 'XML::Simple', 'JSON'];
+/** One driver is enough. */
+const drivers: Readonly<Record<DatabaseEngine, readonly [string, ...string[]]>> = {
+  sqlite: ['DBD::SQLite'],
+  postgresql: ['DBD::Pg'],
+  mariadb: ['DBD::mysql', 'DBD::MariaDB'],
+};
+
+/**
+ * The Perl modules that xcatd uses on this node: the essential ones, and those that xCAT's code names and that load here. No plugin is
+ * loaded, because some open tables when they are. @throws Error if Perl does not run.
+ */
+export async function modulesInUse(database: DatabaseEngine, deadline: Deadline): Promise<string[]> {
+  const sources = ['xCAT', 'xCAT_plugin', 'xCAT_monitoring'].flatMap((place) =>
+    namesIn(join(directory, place)).flatMap((name) => (name.endsWith('.pm') ? [join(directory, place, name)] : [])),
+  );
+  const ofDaemon = modulesIn(daemon).filter((name) => !name.startsWith('xCAT_'));
+  const ofOthers = sources.flatMap(modulesIn).filter((name) => !name.startsWith('xCAT'));
+  const named = [...new Set([...drivers[database], ...ofDaemon, ...ofOthers])];
+  const { loaded } = await loadModules(named, { directory, all: true }, deadline);
+  const driver = drivers[database].find((name) => loaded.includes(name)) ?? drivers[database][0];
+  return [...new Set([...essential, driver, ...loaded.filter((name) => !name.startsWith('DBD::'))])];
+}
+
+/** Loads modules as xcatd would, up to the first failure. @throws Error if Perl does not run. */
+export function loadForXcatd(names: readonly string[], deadline: Deadline): Promise<LoadedModules> {
+  return loadModules(names, { directory, all: false }, deadline);
+}
+
+function modulesIn(file: string): string[] {
+  if ((statSync(file, { throwIfNoEntry: false })?.size ?? 0) > maxSourceBytes) return [];
+  const statements = (readLocalFile(file, 'latin1') ?? '').matchAll(
+    /(?:^|\{)[ \t]*(?:use|require) +((?:[A-Z]|xCAT)[\w:]*)/gm,
+  );
+  return [...statements].map(([, name = '']) => name);
+}
