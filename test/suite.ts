@@ -37,6 +37,8 @@ export const extended: readonly string[] = [
   'cluster/own-services',
   'cluster/life-sqlite',
   'cluster/life-mariadb',
+  'cluster/readiness-postgresql',
+  'cluster/readiness-mariadb',
   // The lab and the stand-in for xCAT themselves, except for the comparison with recordings of the real xCAT.
   'lab/lab',
   ...['daemon', 'faults', 'move', 'kea', 'mariadb', 'postgresql'].map((name) => `cluster/xcat-double/${name}`),

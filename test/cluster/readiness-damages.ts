@@ -1,0 +1,179 @@
+import type { EngineName } from './engine';
+
+/** Damage to the passive node, as shell text. */
+export interface Damage {
+  readonly what: string;
+  readonly make: string;
+  readonly undo: string;
+  /** What the active node must have for it. */
+  readonly onActive?: { readonly make: string; readonly undo: string };
+  /** The reasons that it gives, each with its id in front. */
+  readonly reason: RegExp;
+}
+
+function removed(files: string): Pick<Damage, 'make' | 'undo'> {
+  const away = files.replace(/\S+/g, '$&.away');
+  return {
+    make: `for file in ${files}; do mv $file $file.away; done`,
+    undo: `for file in ${away}; do mv $file \${file%.away}; done`,
+  };
+}
+
+function edited(file: string, command: string): Pick<Damage, 'make' | 'undo'> {
+  return { make: `cp -p ${file} ${file}.good; ${command}`, undo: `mv ${file}.good ${file}` };
+}
+
+function firewall(table: string, rule: string): Pick<Damage, 'make' | 'undo'> {
+  return {
+    make: `nft 'table inet ${table} { chain in { type filter hook input priority 0; ${rule}; }; }'`,
+    undo: `nft delete table inet ${table}`,
+  };
+}
+
+const drivers = { sqlite: 'SQLite', postgresql: 'Pg', mariadb: 'mysql' } as const;
+const versionFile = '/opt/xcat/lib/perl/xCAT/Version.pm';
+const plugins = '/opt/xcat/lib/perl/xCAT_plugin';
+const lan = (host: number) =>
+  `ip link add lan type veth; ip address add 10.91.0.${host}/24 dev lan; ip link set veth0 up`;
+
+const ofServers: Readonly<Record<EngineName, readonly Damage[]>> = {
+  sqlite: [],
+  postgresql: [
+    {
+      what: 'the server has another version',
+      ...removed('/usr/lib/postgresql/15/bin/postgres'),
+      reason: /^standby-programs: postgresql cannot start: \/usr\/lib\/postgresql\/15\/bin\/postgres is missing/m,
+    },
+    {
+      what: 'a locale is missing',
+      onActive: {
+        make: `localedef -i de_DE -f UTF-8 de_DE.UTF-8; su - postgres -c "psql -c \\"ALTER SYSTEM SET lc_time = 'de_DE.UTF-8'\\" -c 'SELECT pg_reload_conf()'"`,
+        undo: '',
+      },
+      make: '',
+      undo: 'localedef -i de_DE -f UTF-8 de_DE.UTF-8',
+      reason: /^standby-locales: PostgreSQL needs the locale de_DE.UTF-8/m,
+    },
+  ],
+  mariadb: [
+    {
+      what: 'the server has another version',
+      make: `printf '#!/bin/sh\\necho mariadbd Ver 10.5.1-MariaDB\\n' > /usr/local/sbin/mariadbd; chmod +x /usr/local/sbin/mariadbd`,
+      undo: 'rm /usr/local/sbin/mariadbd',
+      reason: /^nodes-versions: mn\d has the database server 10\.11, this node 10\.5/m,
+    },
+  ],
+};
+
+/** The damage of one round is done together, by the round's title. */
+export function damagesFor(engine: EngineName): Record<string, readonly Damage[]> {
+  return {
+    'packages, the firewall, disks and ports': [
+      {
+        what: 'bind9 is removed',
+        ...removed('/usr/sbin/named /usr/lib/systemd/system/named.service'),
+        reason: /^services-installed: not installed: package bind9/m,
+      },
+      {
+        what: "Perl's database driver is removed",
+        ...removed(`/usr/lib/*/perl5/*/DBD/${drivers[engine]}.pm`),
+        reason: new RegExp(
+          `^standby-modules: xcatd cannot load the Perl module DBD::${drivers[engine]}: Can't locate`,
+          'm',
+        ),
+      },
+      {
+        what: 'UDP is dropped',
+        ...firewall('a', 'udp dport 53 drop'),
+        reason: /^standby-firewall: .*udp port 53 \(named\)/m,
+      },
+      {
+        what: 'TCP is rejected, as if nothing listened',
+        ...firewall('b', 'tcp dport 3001 reject with tcp reset'),
+        reason: /^standby-firewall: .*tcp port 3001 \(xcatd\)/m,
+      },
+      {
+        what: 'a rule names the virtual address',
+        ...firewall('c', 'ip daddr 10.88.0.100 tcp dport 80 drop'),
+        reason: /^standby-firewall: (?!.*tcp port 53).*tcp port 80 \(http\)/m,
+      },
+      {
+        what: 'the state directory is full',
+        make: `cd /var/lib; cp -a xcatha /root/state; mount -t tmpfs -o size=2m full xcatha; cp -a /root/state/. xcatha
+          cat /dev/zero > xcatha/filler || true`,
+        undo: 'umount --lazy /var/lib/xcatha',
+        reason: /^room-here: .*\/var\/lib\/xcatha has 0 B free/m,
+      },
+      {
+        what: 'no inode is free',
+        make: 'mount -t tmpfs -o nr_inodes=1,size=1g full /tmp',
+        undo: 'umount --lazy /tmp',
+        reason: /^room-here: .*\/tmp has 0 free inodes/m,
+      },
+      {
+        what: 'a unit is masked',
+        make: 'systemctl --quiet mask isc-dhcp-server',
+        undo: 'systemctl --quiet unmask isc-dhcp-server',
+        reason: /^standby-units: the unit isc-dhcp-server is masked/m,
+      },
+      {
+        what: 'another program has a port',
+        make: `systemd-run --quiet --unit=other perl -MIO::Socket::INET -e 'my $s = IO::Socket::INET->new(LocalPort => 3002, Listen => 1); sleep'`,
+        undo: 'systemctl stop other',
+        reason: /^standby-ports: tcp port 3002 of xcatd is held by process \d+ \(perl, unit other\)/m,
+      },
+    ],
+    'accounts, libraries, versions, interfaces and the shared directory': [
+      {
+        what: 'the account of a daemon is deleted',
+        ...edited('/etc/passwd', "sed -i '/^bind:/d' /etc/passwd"),
+        reason: /^standby-accounts: named lacks the user bind/m,
+      },
+      {
+        what: 'an owner of shared files has another uid',
+        onActive: { make: 'useradd -M -u 4711 keeper; install -d -o keeper /install/kept', undo: '' },
+        make: 'useradd -M -u 4712 keeper',
+        undo: 'usermod -u 4711 keeper',
+        reason: /^nodes-accounts: user 4711, who owns files there, is keeper/m,
+      },
+      {
+        what: 'a library is removed',
+        ...removed('/usr/lib/*/libns-9*.so'),
+        reason: /^standby-programs: named cannot start: \/usr\/sbin\/named lacks libns-/m,
+      },
+      {
+        what: "the web server's configuration has an error",
+        ...edited('/etc/apache2/ports.conf', 'echo Lisen 81 >> /etc/apache2/ports.conf'),
+        reason: /^standby-web-server: .*(Lisen|ports\.conf)/m,
+      },
+      {
+        what: 'xCAT has another version',
+        ...edited(versionFile, `sed -i "/'Version '/s/'2\\./'1./" ${versionFile}`),
+        reason: /^nodes-versions: mn\d has xCAT 2\.\S+, this node 1\./m,
+      },
+      {
+        what: 'a plugin is on one node only',
+        make: `mkdir -p ${plugins}; echo '1;' > ${plugins}/site.pm`,
+        undo: `rm ${plugins}/site.pm`,
+        reason: /^nodes-plugins: .*site\.pm is missing on/m,
+      },
+      {
+        what: 'an interface that xCAT serves is down',
+        onActive: {
+          make: `${lan(1)}; ip link set lan up; chdef -t site dnsinterfaces=eth0,lan`,
+          undo: '',
+        },
+        make: lan(2),
+        undo: 'ip link set lan up',
+        reason: /^nodes-interfaces: site.dnsinterfaces names lan, which has no address on/m,
+      },
+      {
+        what: 'the shared directory is not mounted',
+        make: 'mount -t tmpfs empty /shared',
+        undo: 'umount --lazy /shared',
+        reason: /^(storage-answers: there is no directory|data-set: \S+ holds no data set)/m,
+      },
+      ...ofServers[engine],
+    ],
+  };
+}

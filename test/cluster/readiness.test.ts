@@ -1,0 +1,3 @@
+import { tellReadiness } from './readiness';
+
+tellReadiness('sqlite');
