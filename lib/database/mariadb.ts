@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { withSecretFile } from '../host/files/secretfile';
-import { type CommandResult, type RunOptions, run } from '../host/programs/run';
+import { type CommandResult, isInstalled, type RunOptions, run } from '../host/programs/run';
 import { runningUnits } from '../host/programs/unitprocesses';
 import { installedUnit } from '../host/programs/units';
 import { onStorage } from '../host/storage/storage';
@@ -80,6 +80,18 @@ async function requireFittingVersion({ data }: Server, context: DatabaseContext)
   if (!ofData || !installed || compare(installed, ofData) >= 0) return;
   const text = `${data} is of MariaDB ${ofData.join('.')}, this node has ${installed.join('.')}`;
   throw new Failure('db-version', `${text}; install the same version on both nodes`, ReturnCode.installed);
+}
+
+/** The upgrade of the system tables that is due because the installed server is of a newer series than the data. @throws Failure `storage-*`. */
+export async function pendingUpgrade(
+  data: string,
+  context: DatabaseContext,
+): Promise<Readonly<Record<'server' | 'data' | 'command', string>> | undefined> {
+  const ofData = await versionOfData(data, context);
+  const installed = await installedVersion(context);
+  if (!ofData || !installed || compare(installed, ofData) <= 0) return undefined;
+  const command = isInstalled('mariadb-upgrade') ? 'mariadb-upgrade' : 'mysql_upgrade';
+  return { server: installed.join('.'), data: ofData.join('.'), command };
 }
 
 const ownLogFile = '/var/log/mariadb/mariadb.log';

@@ -4,6 +4,7 @@ import { stoppedOnPurpose } from '../cluster/state/group';
 import { operations } from '../cluster/state/history';
 import { isInTransition } from '../cluster/state/situation';
 import { filesystemResources } from '../cluster/state/storage';
+import { pendingUpgrade } from '../database/mariadb';
 import { localAccounts } from '../host/accounts';
 import { findConstraint } from '../host/cluster/cib';
 import { corosyncConf } from '../host/corosync';
@@ -24,6 +25,7 @@ import { attachedSet } from '../xcat/data/attached';
 import { cfglocFile, parseCfgloc } from '../xcat/data/cfgloc';
 import { type DatabaseEngine, standardPaths } from '../xcat/data/layout';
 import { readCopiedBack, localSet as readLocalSet } from '../xcat/data/manifest';
+import { placesOf } from '../xcat/data/servers';
 import { runningDhcp } from '../xcat/dhcp/configuration';
 import { activePlacement } from '../xcat/dhcp/placement';
 import { missingOfXcat } from '../xcat/installation';
@@ -56,6 +58,7 @@ import { versionsHere } from './facts/versions';
 import { certificateFacts, cfglocText, requireXcatd, tableFacts } from './facts/xcat';
 import type { Finding } from './finding';
 import { Journal, lockFile } from './journal';
+import { databaseContext } from './local-services';
 import { knownProgress } from './removal-progress';
 import type { Request } from './request';
 import { orderOf } from './rules/registration';
@@ -227,6 +230,11 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
     /** Why the database server of this node cannot work on the shared data; undefined: it can. */
     databaseMisfit: ofData((database, directory) =>
       directory === undefined ? undefined : databaseMisfit(database, directory, deadline),
+    ),
+    mariadbUpgrade: ofData(async (database) =>
+      database === 'mariadb' && (await role()) === 'active'
+        ? pendingUpgrade(placesOf(database).data, { ...databaseContext(), deadline })
+        : undefined,
     ),
     databaseFilesOutside: ofData(async (_, directory) =>
       databaseFilesOutside(await settings(), directory, (await role()) === 'active', deadline),

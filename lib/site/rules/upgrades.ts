@@ -1,6 +1,6 @@
-import { known } from '../fact';
+import { known, NotApplicable } from '../fact';
 import { listText, ok, warning } from '../finding';
-import { type Check, check, requireActive } from '../site';
+import { type Check, check, requireActive, theSettings } from '../site';
 
 const reinstallCommands = {
   debian: 'apt-get install --reinstall',
@@ -23,6 +23,16 @@ export const upgradeChecks: readonly Check[] = [
     return warning(
       `older than the installed ${listText(packages)}: ${listText([...shown, ...more])}`,
       `save any that you have edited, then run on this node: ${reinstallCommands[family]} ${packages.join(' ')}; if you use discovery, also mknb ARCH`,
+    );
+  }),
+  check('upgrade-database', "MariaDB's system tables have the version of the server", (look) => {
+    if (theSettings(look).database !== 'mariadb') throw new NotApplicable('the database is not MariaDB');
+    requireActive(look);
+    const pending = known(look.mariadbUpgrade);
+    if (!pending) return ok('mariadb-upgrade is not needed');
+    return warning(
+      `the server is MariaDB ${pending.server}, and its data is still that of ${pending.data}`,
+      `install ${pending.server} on the other node too, then run on this node: ${pending.command}`,
     );
   }),
   check('upgrade-unattended', 'unattended upgrades leave the cluster and the database server alone', (look) => {

@@ -18,6 +18,7 @@ const skippedOnActive = [
   'database-version',
   'site-units',
   'exports-failover',
+  'upgrade-database',
 ];
 
 const skippedOnPassive = [
@@ -38,6 +39,7 @@ const skippedOnPassive = [
   'dhcp-addresses',
   'exports-failover',
   'upgrade-files',
+  'upgrade-database',
 ];
 
 function idsOf(results: ReturnType<typeof checked>, ...wanted: Severity[]): string[] {

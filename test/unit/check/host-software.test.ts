@@ -1,9 +1,11 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, statSync, utimesSync } from 'node:fs';
 import { test } from 'tap';
+import { pendingUpgrade } from '../../../lib/database/mariadb';
 import { upgradedUnattended } from '../../../lib/host/packages';
 import { selinuxState } from '../../../lib/host/selinux';
 import { Deadline } from '../../../lib/ocf/deadline';
+import { noLog } from '../../../lib/ocf/log';
 import { missingKeaDdns } from '../../../lib/site/facts/kea';
 import { packagedFileFacts } from '../../../lib/site/facts/packaged-files';
 import { installedServices, missingServices, packagesText } from '../../../lib/xcat/services/expected';
@@ -85,6 +87,17 @@ test('the same with rpm', async (t) => {
   const files = { ...onDisk, '/usr/bin/rpm': '' };
   machine(t, { files, programs: { ...fileTools, rpm } });
   t.strictSame(await outdatedFiles('redHat'), outdated);
+});
+
+test('mariadb-upgrade is due after a new series, not after a new patch level', async (t) => {
+  let server = '10.11.9';
+  const files = { '/data/mysql_upgrade_info': '10.11.6-MariaDB', '/usr/bin/mariadb-upgrade': '' };
+  machine(t, { files, programs: { mariadbd: () => `mariadbd  Ver ${server}-MariaDB for Linux` } });
+  const context = { deadline: soon(), log: noLog, statementTimeoutMs: 5000 };
+  t.equal(await pendingUpgrade('/data', context), undefined);
+  server = '11.4.2';
+  t.strictSame(await pendingUpgrade('/data', context), { server: '11.4', data: '10.11', command: 'mariadb-upgrade' });
+  t.equal(await pendingUpgrade('/other', context), undefined, 'data that does not say');
 });
 
 test("Kea's DDNS package", async (t) => {

@@ -241,6 +241,7 @@ export async function goodLook(changes: Partial<Look> = {}, edits: Edits = {}): 
     siteTable: { known: { ...unknownSite, master: '10.88.0.100' } },
     missingKeaDdns: { known: undefined },
     packagedFiles: { known: { family: 'debian', total: 120, outdated: [] } },
+    mariadbUpgrade: { known: undefined },
     unattended: { known: [] },
     dumps: { known: ['/etc/cron.d/xcat'] },
     nfs: { known: undefined },

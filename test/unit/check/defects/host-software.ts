@@ -20,4 +20,13 @@ export const hostSoftwareDefects: readonly Defect[] = [
   warning('upgrade-files', /installed xCAT: \/install\/a$/, () => ({
     packagedFiles: { known: { family: 'redHat', total: 9, outdated: [{ path: '/install/a', package: 'xCAT' }] } },
   })),
+  warning(
+    'upgrade-database',
+    /MariaDB 11\.8, .* 10\.11/,
+    ({ settings }) => ({
+      settings: settings && { ...settings, database: 'mariadb' },
+      mariadbUpgrade: { known: { server: '11.8', data: '10.11', command: 'mariadb-upgrade' } },
+    }),
+    { also: ['database-cfgloc', 'xcatd-answers', 'data-set', 'nodes-agree'] },
+  ),
 ];
