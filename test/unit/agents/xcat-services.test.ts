@@ -139,6 +139,18 @@ test('a service that is lost: a failure where it is critical, else only a note',
   t.match(await mn1.run(agent, 'monitor'), { code: 1, reason: /^\[service-down\].*xcatd/ });
 });
 
+test('the reason of a critical service that has ended quotes its journal', async (t) => {
+  const entry = { MESSAGE: 'AH00526: Syntax error on line 3', PRIORITY: '3', _PID: '77' };
+  const mn1 = machine(t, { files, units, programs: { ...programs, journalctl: () => JSON.stringify(entry) } });
+  await mn1.run(sharedData, 'start', data);
+  await mn1.run(agent, 'start');
+  mn1.systemd.end('apache2');
+  t.strictSame(await mn1.run(agent, 'monitor', { critical: 'http' }), {
+    code: 1,
+    reason: '[service-down] http: unit apache2 has no process: AH00526: Syntax error on line 3',
+  });
+});
+
 test("a node's address that has changed since this node's own makehosts is the new one; a stop gives the file back", async (t) => {
   const former = `127.0.0.1 localhost\n${nodeLine}10.0.0.12 gone gone.cluster \n10.0.0.9 printer\n`;
   const saved = JSON.stringify(['10.0.0.21 node1 node1.cluster ']);
