@@ -1,7 +1,7 @@
 import { Command, Option } from 'commander';
 import { messageOf } from '../ocf/failure';
 import { release } from '../release';
-import { type CommandName, type OptionRow, type Options, optionTable } from '../setup/options';
+import { type CommandName, type OptionRow, type Options, type OptionTexts, optionTable } from '../setup/options';
 import { guardValues, subcommandFirst } from './arguments';
 
 /** Exit codes of both programs. */
@@ -60,6 +60,13 @@ export function addOptions(command: Command, name: CommandName): Command {
     command.addOption(option);
   }
   return command;
+}
+
+/** The options of the command line and the configuration file, without commander's defaults. */
+export function givenTexts(command: Command): OptionTexts {
+  return Object.fromEntries(
+    Object.entries(command.opts()).filter(([name]) => command.getOptionValueSource(name) !== 'default'),
+  );
 }
 
 /** Adds a subcommand with its options. Usage errors refer to the subcommand's own help. */

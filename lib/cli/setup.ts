@@ -12,12 +12,14 @@ import { Finding } from '../setup/step';
 import { notJoined, outdatedText } from '../setup/steps/register';
 import type { Reporter } from '../site/reporter';
 import { handOver } from '../site/rules/mounts';
+import { addBackupCommand } from './backup';
 import { addCheckCommand } from './check';
-import { addOptions, complaint, newProgram, runProgram } from './command';
+import { addOptions, complaint, givenTexts, newProgram, runProgram } from './command';
 import { addConfigFile } from './configfile';
 import { addGenerateCommand } from './generate';
 import { firstStepAsJson, outcomeAsJson, planAsJson, runAsJson, tellAtEnd } from './json';
 import { addRemoveCommands } from './remove';
+import { addRestoreCommand } from './restore';
 import { changeNode, consent, describePlan, guarded, linesOf, newReporter, warningLog } from './session';
 import { addStatusCommand } from './status';
 import { print } from './terminal';
@@ -43,6 +45,9 @@ Examples:
   Show the active node and check the pair (see status --help and check --help for their exit codes):
     xcatha-setup status
     xcatha-setup check
+  Save the management node, and bring it back after the loss of the shared storage:
+    xcatha-setup backup /var/backups/xcat
+    xcatha-setup restore /var/backups/xcat
   Remove the set-up, first on the active node, then on the passive node:
     xcatha-setup remove --dry-run
     xcatha-setup remove
@@ -69,18 +74,13 @@ export function setupCommand(): Command {
   });
   addOptions(program, 'setup');
   addRemoveCommands(program);
+  addBackupCommand(program);
+  addRestoreCommand(program, perform);
   addGenerateCommand(program);
   addCheckCommand(program);
   addStatusCommand(program);
   const placed = addConfigFile(program);
   return program.action(() => guarded(() => telling(placed, () => setUp(givenTexts(program)))));
-}
-
-/** The options of the command line and the configuration file, without commander's defaults. */
-function givenTexts(program: Command): OptionTexts {
-  return Object.fromEntries(
-    Object.entries(program.opts()).filter(([name]) => program.getOptionValueSource(name) !== 'default'),
-  );
 }
 
 /** Names the line of the file of options behind a problem. */
@@ -104,14 +104,16 @@ async function allOptions(given: OptionTexts): Promise<SetupOptions> {
 
 async function setUp(given: OptionTexts): Promise<void> {
   const options = await allOptions(given);
-  await changeNode(async (stop) => {
-    // xCAT's tables take many seconds on a busy host.
-    if (process.stderr.isTTY) process.stderr.write('checking this node, xCAT and the cluster ...\n');
-    const found = await prepareOrInstall(options, stop);
-    if (!found) return;
-    if ('perform' in found) await beginWith(found, options, stop);
-    else await carryOut(found, options, stop);
-  });
+  await changeNode((stop) => perform(options, stop));
+}
+
+async function perform(options: SetupOptions, stop: AbortSignal): Promise<void> {
+  // xCAT's tables take many seconds on a busy host.
+  if (process.stderr.isTTY) process.stderr.write('checking this node, xCAT and the cluster ...\n');
+  const found = await prepareOrInstall(options, stop);
+  if (!found) return;
+  if ('perform' in found) await beginWith(found, options, stop);
+  else await carryOut(found, options, stop);
 }
 
 async function carryOut(prepared: Prepared, options: SetupOptions, stop: AbortSignal): Promise<void> {
@@ -194,7 +196,8 @@ async function performForPeople(prepared: Prepared, stop: AbortSignal): Promise<
   process.stdout.write(nextSteps(prepared));
 }
 
-function partOf({ node, mode, records }: Prepared['context']): string {
+function partOf({ node, mode, records, options }: Prepared['context']): string {
+  if (options.restore) return `${node} restores the data`;
   if (records.some((record) => record.node === node)) return `${node} is a node`;
   return `${node} becomes ${mode === 'create' ? 'the first node' : 'an additional node'}`;
 }
@@ -208,6 +211,10 @@ function secretsAdvice(options: SetupOptions): string {
 /** What the administrator does next. */
 function nextSteps({ context }: Prepared): string {
   const waiting = notJoined(context);
+  if (context.options.restore && context.registered) {
+    const others = waiting.length > 0 ? `; then run xcatha-setup on ${waiting.join(', ')}` : '';
+    return `\nthe cluster starts the management node: watch it with xcatha-setup status${others}\n`;
+  }
   if (waiting.length > 0) {
     const first = context.drbd ? undefined : context.filesystem && handOver(context.filesystem, context.directory);
     const command = `run xcatha-setup there${secretsAdvice(context.options)}`;

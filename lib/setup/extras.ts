@@ -93,6 +93,7 @@ function isAttached(directory: string, path: string): boolean {
 
 /** The paths that are shared already: by this option, and by an administrator who has added them to the parameter `links`. */
 function presentShares({ options, cluster, manifest, interrupted }: Found): { present: string[]; linked: string[] } {
+  if (options.restore) return { present: [...options.restore.shares], linked: [] };
   const copied = manifest?.paths ?? (interrupted?.entry('data')?.memo as DataMemo | undefined)?.moved ?? [];
   const extra = (paths: readonly string[]) => paths.filter((path) => !standardPaths(options.database).includes(path));
   const parameters = registeredParameters(cluster.cib)?.[shareddata.name];

@@ -94,7 +94,7 @@ export async function lookAround(
   earlier: Journal | undefined,
   log: Log,
 ): Promise<SetupContext | Preliminary> {
-  const { directory, database, ip } = options;
+  const { directory, database, ip, restore } = options;
   const deadline = Deadline.in(lookMs);
   const site = setupQuestions(deadline, options);
   const problems: (Finding | string)[] = [];
@@ -130,14 +130,15 @@ export async function lookAround(
   const { node, clusterNodes } = cluster;
   const { manifest, origin } = storage;
   const registered = parameters !== undefined;
-  const activeOn = groupNode(cluster);
-  const records = clusterNodes.flatMap((name) =>
-    storage.records.filter((one) => one.node === name && one.set === manifest?.set),
-  );
+  // A restore stops the group before all else.
+  const activeOn = restore ? undefined : groupNode(cluster);
+  const recorded = manifest ? storage.records.filter(({ set }) => set === manifest.set) : (restore?.records ?? []);
+  const records = clusterNodes.flatMap((name) => recorded.filter((one) => one.node === name));
   const { hosts } = known(await site.names());
-  const engine = manifest ? database : await site.ownEngine();
+  const usesOwnTables = !manifest && !restore?.backup;
+  const engine = usesOwnTables ? await site.ownEngine() : database;
   const moves = !manifest && engine === 'sqlite' && database !== 'sqlite';
-  if (!manifest && !moves) add(engineProblem(database, ip, await site.ownCfgloc(), { held: placed.held, hosts }));
+  if (usesOwnTables && !moves) add(engineProblem(database, ip, await site.ownCfgloc(), { held: placed.held, hosts }));
   add(...(provisionFor(database)?.missing() ?? []), moves ? missingReader() : undefined);
   const password = moves
     ? await tried(() => databasePassword(database, options.databasePasswordFile, process.env))
@@ -152,7 +153,7 @@ export async function lookAround(
   const interrupted = isBegun ? earlier : undefined;
   // Only the first node, and later the active one, has the tables and the data that they name.
   const takesData = manifest ? activeOn === node : !interrupted?.isDone('data');
-  const outside = takesData ? await site.outside() : { known: [] };
+  const outside = takesData && !restore ? await site.outside() : { known: [] };
   const needed = (seen(outside) ?? []).flatMap(({ path, found }) => (found === 'data' ? [path] : []));
   const extras = await settleExtras(
     { options, cluster, manifest, realDirectory: storage.real, records, interrupted, needed },
@@ -164,7 +165,7 @@ export async function lookAround(
   const registeredNic = parameters?.['xcat-vip']?.nic;
   const registeredAttach = parameters?.['xcat-shareddata']?.attach as AttachMode | undefined;
   add(
-    setProblem(directory, manifest, cluster, localSet, known(await site.removing())),
+    restore ? undefined : setProblem(directory, manifest, cluster, localSet, known(await site.removing())),
     hostnameProblem(settled.hostname, ip, clusterNodes, hosts),
     ...disagreements(options, settled, placed.address.prefix, records),
     nodesProblem(node, settled.nodes, living),
@@ -211,7 +212,7 @@ export async function lookAround(
   const mode = manifest ? 'join' : 'create';
   // The journal of a removal that was killed at its very end no longer describes this node.
   const former = localSet === undefined ? undefined : earlier;
-  const set = manifest?.set ?? drbd?.record.set ?? randomUUID();
+  const set = manifest?.set ?? drbd?.record.set ?? restore?.set ?? randomUUID();
   const journal = unfinished ?? Journal.begin({ options, mode, node, set }, former);
   const { address } = placed;
   const ownAddresses = ownAddressesOf(placed.held, [address, ...extraVips]);
@@ -272,7 +273,7 @@ export async function lookAround(
     engine: engine === 'other' ? database : engine,
     databasePassword: password,
     unusedNodes,
-    inventory: manifest ? undefined : await site.inventory(),
+    inventory: manifest || restore ? undefined : await site.inventory(),
     hold: new Hold(directory, node, log),
   };
 }

@@ -9,14 +9,25 @@ import { interfaceProblem } from '../host/network/interfaces';
 import { familyOf, ipProblem, netmaskProblem } from '../host/network/ipaddress';
 import type { AttachMode } from '../host/storage/attachment';
 import { parseDuration, printable, wordsOf } from '../ocf/parameters';
+import type { Request } from '../site/request';
 import { engineOf } from '../xcat/data/cfgloc';
 import { type DatabaseEngine, databaseEngines, standardPaths } from '../xcat/data/layout';
 import { installProblem } from '../xcat/installation';
 import { extrasProblems } from './extra-options';
 import { Refusal } from './refusal';
+import type { Restore } from './restore/source';
 
 /** A command, by the name that rows have for it; `setup` and `failover` are the programs themselves. */
-export type CommandName = 'setup' | 'generate' | 'rollback' | 'remove' | 'check' | 'status' | 'failover';
+export type CommandName =
+  | 'setup'
+  | 'generate'
+  | 'rollback'
+  | 'remove'
+  | 'backup'
+  | 'restore'
+  | 'check'
+  | 'status'
+  | 'failover';
 
 /** One row of the table of options: under the name of each command that has the option, what its help says of it. */
 export interface OptionRow extends Partial<Record<CommandName, string>> {
@@ -233,6 +244,13 @@ export const optionTable = {
     generate: 'a directory with customized configuration templates',
     problem: absolutePathProblem,
   },
+  withInstall: { flags: '--with-install', backup: 'also save /install and /tftpboot, with all node images' },
+  keep: {
+    flags: '--keep <number>',
+    backup:
+      'then delete all but this many backups; those with --with-install are counted separately (default: keep all)',
+    problem: (text: string) => (/^[1-9]\d*$/.test(text) ? undefined : 'must be a whole number, 1 or more'),
+  },
   ownerIsOff: {
     flags: '--owner-is-off <node>',
     failover: 'without Pacemaker: confirm that the given node, which owns the shared data, is powered off',
@@ -301,6 +319,8 @@ export interface SetupOptions extends Options {
   readonly database: DatabaseEngine;
   readonly attach?: AttachMode;
   readonly fencing: boolean;
+  /** Set by `xcatha-setup restore`: where the data comes from. */
+  readonly restore?: Restore;
 }
 
 const rows = Object.entries(optionTable) as [keyof Table, OptionRow][];
@@ -369,14 +389,15 @@ export function readOptions(texts: OptionTexts): SetupOptions {
 }
 
 /** What decides what is done to a node, as it is given: two runs with the same were asked for the same. */
-export function essenceOf(options: SetupOptions): string {
+export function essenceOf(options: Options & Request): string {
   const names = ['directory', 'nic', 'ip', 'hostname', 'netmask', 'database', 'attach', 'drbd'] as const;
   const given = names.filter((name) => options[name] !== undefined);
   const extraVips = (options.extraVips ?? []).map((text) => `--extra-vip ${text}`).sort();
   const repeated = (['shares', 'units'] as const).flatMap((name) =>
     (options[name] ?? []).map((text) => `${flagsOf(name)} ${text}`),
   );
-  return [...given.map((name) => `${flagsOf(name).split(',')[0]} ${options[name]}`), ...extraVips, ...repeated].join(
+  const single = given.map((name) => `${flagsOf(name).split(',')[0]} ${options[name]}`);
+  return [...(options.restore ? [`restore ${options.restore.path}`] : []), ...single, ...extraVips, ...repeated].join(
     ' ',
   );
 }

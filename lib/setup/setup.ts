@@ -9,6 +9,7 @@ import { Failure, messageOf } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 import { Journal, lockFile } from '../site/journal';
 import type { Reporter } from '../site/reporter';
+import type { Request } from '../site/request';
 import { assumptions } from '../xcat/assumptions';
 import { installXcat, notInstalled } from '../xcat/installation';
 import { lookAround } from './lookaround';
@@ -16,6 +17,7 @@ import { essenceOf, type SetupOptions } from './options';
 import { plan } from './plan';
 import type { Preliminary } from './preliminary';
 import { Interrupted, Refusal, SetupFailure } from './refusal';
+import { restorePlan, restoreWarnings } from './restore/plan';
 import { type Checked, checkPlan, performAlone, undoSteps } from './runner';
 import type { SetupContext, Step } from './step';
 import { unenteredWarning } from './steps/extra-vips';
@@ -78,7 +80,9 @@ export async function installMissingXcat(
 export async function prepare(options: SetupOptions, log: Log): Promise<Prepared | Preliminary> {
   const earlier = journalHere();
   if (earlier?.unfinished && essenceOf(earlier.options) !== essenceOf(options)) {
-    const advice = 'run xcatha-setup without options to continue it, or undo it first with xcatha-setup rollback';
+    const { restore } = earlier.options;
+    const again = restore ? `restore ${restore.path}` : 'without options';
+    const advice = `run xcatha-setup ${again} to continue it, or undo it first with xcatha-setup rollback`;
     throw new Refusal([`an earlier run with other options (${essenceOf(earlier.options)}) was interrupted: ${advice}`]);
   }
   const context = await lookAround(options, earlier, log);
@@ -87,10 +91,14 @@ export async function prepare(options: SetupOptions, log: Log): Promise<Prepared
     throw new Refusal(["rsync is not installed, but is needed to copy xCAT's data: install the package rsync"]);
   }
   const checked = await checkPlan(
-    plan.filter((step) => step.applies?.(context) ?? true),
+    planOf(options).filter((step) => step.applies?.(context) ?? true),
     context,
   );
   return { context, checked, warnings: warningsOf(context) };
+}
+
+function planOf({ restore }: Request): readonly Step[] {
+  return restore ? restorePlan : plan;
 }
 
 /** Whether the shared data would come from an xCAT without a single node: right on a new site only. */
@@ -114,9 +122,9 @@ function journalHere(): Journal | undefined {
  * Whether the unfinished run has steps that today's cannot continue or undo. The first release changed the first node's own xCAT before
  * it copied the data, partly in steps of the same names: what they noted tells them apart.
  */
-function hasFormerSteps({ entries, mode }: Journal): boolean {
+function hasFormerSteps({ entries, mode, options }: Journal): boolean {
   return entries.some(({ step, memo }) => {
-    if (!plan.some(({ id }) => id === step)) return true;
+    if (!planOf(options).some(({ id }) => id === step)) return true;
     if (typeof memo !== 'object' || memo === null) return false;
     if (step === 'vip' || step === 'links') return !('setting' in memo);
     return (step === 'attributes' && 'changed' in memo) || (step === 'database' && mode === 'create' && 'from' in memo);
@@ -126,7 +134,7 @@ function hasFormerSteps({ entries, mode }: Journal): boolean {
 function warningsOf(context: SetupContext): string[] {
   const { ownFileSystem, fileSystem, directory, database, options, address, hostname } = context;
   const { origin, unusedNodes } = context;
-  const warnings: string[] = [];
+  const warnings = options.restore ? restoreWarnings(context) : [];
   if (takesEmptyXcat(context)) {
     const advice = 'if your nodes are defined on another host, run xcatha-setup there first';
     warnings.push(`xCAT on ${context.node} has no nodes defined, and its data will become the shared data: ${advice}`);
@@ -162,18 +170,19 @@ function warningsOf(context: SetupContext): string[] {
 export function unfinishedSteps(): string[] | undefined {
   const journal = journalHere();
   if (!journal?.unfinished) return undefined;
-  const begun = plan.filter((step) => journal.entry(step.id));
+  const begun = planOf(journal.options).filter((step) => journal.entry(step.id));
   return begun.map((step) => step.name).reverse();
 }
 
 /**
  * A run that was killed after its last step, before it could record that, is complete: the management node works on its data by now, and
- * only a removal may take that away. The first node's last step is to join, where others register the group. Noted on a dry run too: it is
+ * only a removal may take that away. The first node's last step is to join, where others register the group. The
+ * data of a restore is ready for a registered group earlier. Noted on a dry run too: it is
  * so already.
  */
 export async function closeFinishedRun(): Promise<void> {
   const journal = journalHere();
-  if (!journal?.unfinished || !journal.isDone('join')) return;
+  if (!journal?.unfinished || !journal.isDone(journal.options.restore ? 'deactivate' : 'join')) return;
   if (journal.mode !== 'create' && !journal.entry('register')) return;
   const cib = await savedCib();
   if (cib && registeredParameters(cib)) await journal.complete();
@@ -183,7 +192,7 @@ export async function closeFinishedRun(): Promise<void> {
 export async function rollBack(reporter: Reporter): Promise<boolean> {
   const journal = journalHere();
   if (!journal?.unfinished) return false;
-  const leftovers = await undoSteps(plan, journal, reporter);
+  const leftovers = await undoSteps(planOf(journal.options), journal, reporter);
   if (leftovers.length > 0) throw new SetupFailure('the rollback is incomplete', leftovers);
   return true;
 }

@@ -14,6 +14,11 @@ export type StepId =
   | 'vip-free'
   | 'vip'
   | 'data'
+  | 'stop-group'
+  | 'restore-files'
+  | 'restore-database'
+  | 'restore-tables'
+  | 'start-group'
   | 'units'
   | 'shares'
   | 'links'
@@ -163,7 +168,10 @@ export class Journal {
     await this.write({ ...this.text, entries: [...rest, entry] });
   }
 
-  private async write(text: JournalText): Promise<void> {
+  private async write(given: JournalText): Promise<void> {
+    // Later runs take their options from a complete one, and are not restores.
+    const { restore: _source, ...options } = given.options;
+    const text = given.state === 'complete' ? { ...given, options } : given;
     mkdirSync(dirname(this.path), { recursive: true, mode: 0o755 });
     await replaceFile(this.path, `${JSON.stringify(text, null, 2)}\n`, 0o600);
     this.text = text;

@@ -21,4 +21,6 @@ export interface Request {
   readonly prefer?: string;
   readonly ping?: string[];
   readonly shares?: readonly string[];
+  /** Set while a restore is unfinished. */
+  readonly restore?: { readonly path: string };
 }

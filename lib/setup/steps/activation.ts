@@ -98,7 +98,7 @@ export function needsActivation({ mode, journal }: SetupContext): boolean {
 }
 
 /** As the group will be registered, but for the name server: none answers at the address yet. */
-function settingNow(context: SetupContext): AgentSetting {
+export function settingNow(context: SetupContext): AgentSetting {
   const { address, hostname, directory, database, attach, node } = context;
   const { ip, prefix, nic } = address;
   const shareList = context.shares.join(',');

@@ -31,7 +31,8 @@ test('every option of every subcommand reaches it from before its name', async (
       const program = setupCommand();
       const command = program.commands[at]?.action(() => undefined);
       const value = option.required ? [option.argChoices?.at(-1) ?? config] : [];
-      const words = [option.long ?? '', ...value, command?.name() ?? '', '--config', config];
+      const operands = command?.registeredArguments.map(() => '/backups') ?? [];
+      const words = [option.long ?? '', ...value, command?.name() ?? '', ...operands, '--config', config];
       t.equal(await runProgram(program, words), 0, words.join(' '));
       t.equal(command?.getOptionValueSource(option.attributeName()), 'cli', words.join(' '));
     }

@@ -1,0 +1,58 @@
+import { resolve } from 'node:path';
+import type { Command } from 'commander';
+import { openSyslog } from '../host/syslog';
+import { messageOf } from '../ocf/failure';
+import { backUp } from '../setup/backup/backup';
+import { type OptionTexts, optionTable } from '../setup/options';
+import { Refusal } from '../setup/refusal';
+import { addSubcommand } from './command';
+import { guarded, interruption } from './session';
+import { print } from './terminal';
+
+const help = `
+Examples:
+  In /etc/cron.d on both nodes:
+    0 3 * * * root /usr/sbin/xcatha-setup backup /var/backups/xcat --keep 14 >/dev/null
+
+Each backup is a new directory in the given one, and its path is printed. On the passive node the command does nothing.
+
+Exit codes: 0 the backup is complete, or another node is active; 1 no backup was made, also because no node is active; 2 refused.`;
+
+/** Adds `xcatha-setup backup`. */
+export function addBackupCommand(program: Command): void {
+  addSubcommand(program, 'backup', 'save what is needed to rebuild the management node, while it runs')
+    .argument('<directory>', 'where the backups are kept, away from the shared storage')
+    .addHelpText('after', help)
+    .action((directory: string, texts: OptionTexts) => guarded(() => run(directory, texts)));
+}
+
+async function run(directory: string, { withInstall = false, keep }: OptionTexts): Promise<void> {
+  const problem = keep === undefined ? undefined : optionTable.keep.problem(keep);
+  if (problem !== undefined) throw new Refusal([`--keep "${keep}" ${problem}`]);
+  if (directory === '') throw new Refusal(['the directory for the backups must not be empty']);
+  if (process.getuid?.() !== 0) throw new Refusal(["a backup has xCAT's keys and passwords: run this as root"]);
+  const log = openSyslog('xcatha-setup');
+  const tell = (text: string) => process.stderr.write(`xcatha-setup: ${text}\n`);
+  // cron mails all other output.
+  const tellPerson = (text: string) => process.stderr.isTTY && tell(text);
+  const running = {
+    stop: interruption(),
+    progress: tellPerson,
+    say(text: string) {
+      log(text);
+      tellPerson(text);
+    },
+    warn(text: string) {
+      log(`warning: ${text}`);
+      tell(`warning: ${text}`);
+    },
+  };
+  const request = { destination: resolve(directory), withInstall, keep: keep === undefined ? undefined : Number(keep) };
+  const result = await backUp(request, running).catch((error: unknown) => {
+    log(`backup failed: ${messageOf(error)}`);
+    throw error;
+  });
+  if ('activeOn' in result) return running.say(`no backup on this node: ${result.activeOn} is active`);
+  log(`backup complete: ${result.path}`);
+  print(`${result.path}\n`);
+}

@@ -1,0 +1,74 @@
+import { groupId } from '../../cluster/configuration/model';
+import { network } from '../../cluster/configuration/resources';
+import { remedyText } from '../../cluster/remedy';
+import { stoppedOnPurpose } from '../../cluster/state/group';
+import { clusterSituation } from '../../cluster/state/situation';
+import { clusterAtRest, queryCib, runToolOk } from '../../host/cluster/access';
+import { ownFileSystem, readMounts } from '../../host/storage/mounts';
+import { Deadline, waitUntil } from '../../ocf/deadline';
+import { messageOf } from '../../ocf/failure';
+import { attachedSet } from '../../xcat/data/attached';
+import { Finding, type Step } from '../step';
+import { needsActivation } from '../steps/activation';
+
+// Where the hosts are still set up, the cluster's configuration stays as it is. The group is only stopped for the time of the restore.
+
+/** Longer than the stop timeouts of all resources together, ms. */
+const stopMs = 900_000;
+
+function changeRole(...words: string[]): Promise<unknown> {
+  return runToolOk('crm_resource', ['--resource', groupId, '--meta', ...words], {});
+}
+
+const allowStart = () => changeRole('--delete-parameter', 'target-role');
+
+/** Pacemaker keeps trying to start the group, and would find half of the data. */
+export const stopGroup: Step<{ readonly wasStopped: boolean }> = {
+  id: 'stop-group',
+  name: `the stop of ${groupId}`,
+  title: () => `the group ${groupId} is stopped`,
+  applies: ({ registered }) => registered,
+
+  async check(context) {
+    return needsActivation(context) ? Finding.todo(`stop ${groupId}`) : Finding.done('stopped by an earlier run');
+  },
+
+  async run({ context: { directory }, memo, note, progress, stop }) {
+    await note(memo ?? { wasStopped: stoppedOnPurpose(await queryCib()).includes(groupId) });
+    progress(`stopping ${groupId}`);
+    await changeRole('--set-parameter', 'target-role', '--parameter-value', 'Stopped');
+    const deadline = Deadline.in(stopMs);
+    const isStopped = async () => (await clusterSituation()).resources.every(({ nodes }) => nodes.length === 0);
+    await waitUntil(async () => stop.aborted || (await isStopped()), deadline, 1000);
+    await clusterAtRest(deadline.remaining(), stop);
+    if (!(await isStopped())) throw new Error(`${groupId} has not stopped: see crm_mon -1rf`);
+    if (ownFileSystem(readMounts(), directory) === undefined) return;
+    const advice = `run ${remedyText({ stop: groupId })}, and restore on the node that has it mounted then`;
+    throw new Error(`the cluster has unmounted ${directory} here meanwhile: ${advice}`);
+  },
+
+  async undo({ memo: { wasStopped } }) {
+    if (attachedSet()) throw new Error('it stays stopped while incomplete data is attached on this node');
+    if (!wasStopped) await allowStart();
+  },
+};
+
+/** The last step. It only warns, since a failure would roll back data that is complete. */
+export const startGroup: Step = {
+  id: 'start-group',
+  name: `the start of ${groupId}`,
+  title: () => `the cluster may start ${groupId}`,
+  applies: ({ registered }) => registered,
+
+  check: async () => Finding.todo(`clear the failures of ${groupId} and ${network.name}`, `start ${groupId}`),
+
+  async run({ warn }) {
+    try {
+      for (const id of [groupId, network.name]) await runToolOk('crm_resource', ['--cleanup', '--resource', id], {});
+      await allowStart();
+    } catch (error) {
+      const commands = [{ cleanup: groupId }, ' and ', { start: groupId }];
+      warn(`the data is restored, but ${groupId} is not started: ${messageOf(error)}; run ${remedyText(commands)}`);
+    }
+  },
+};

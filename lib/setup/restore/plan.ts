@@ -1,0 +1,85 @@
+import { readUnit } from '../../cluster/configuration/site-units';
+import type { StepId } from '../../site/journal';
+import { standardPaths } from '../../xcat/data/layout';
+import { plan } from '../plan';
+import { Finding, type SetupContext, type Step } from '../step';
+import { needsActivation } from '../steps/activation';
+import { files, ownData, ownPart, restoreOf } from './files';
+import { startGroup, stopGroup } from './group';
+import { csvDump, isSameServer, serverDump } from './tables';
+
+const isNewPair = ({ registered }: SetupContext) => !registered;
+const isFromDump = (context: SetupContext) => restoreOf(context).backup === undefined;
+
+function onlyIf(condition: (context: SetupContext) => boolean, step: Step): Step {
+  return { ...step, applies: (context) => condition(context) && (step.applies?.(context) ?? true) };
+}
+
+/** What takes the place of a step of the set-up. */
+const variants: Partial<Record<StepId, (step: Step) => readonly Step[]>> = {
+  // Until it is stopped, the group itself may hold the address.
+  'vip-free': (step) => [onlyIf(isNewPair, step), stopGroup],
+  data: () => [ownData, files],
+  shares: () => [],
+  links: (step) => [serverDump, step, csvDump],
+  // A backup's tables name the virtual addresses already, and come back unchanged.
+  attributes: (step) => [onlyIf(isFromDump, step)],
+  database: (step) => [{ ...step, check: async (context) => withAccess(await step.check(context), context) }],
+  ssh: withSavedKeys,
+  register: (step) => [onlyIf(isNewPair, step)],
+};
+
+/** The set-up of a first node, with the data of a backup. Where the group is registered, it is stopped first and started last. */
+export const restorePlan: readonly Step[] = [
+  ...plan.flatMap((step) => variants[step.id]?.(step) ?? [step]),
+  startGroup,
+];
+
+/** The step has looked at this node's own server. The restored one has yet to admit the service nodes, which only xcatd knows. */
+function withAccess(found: Finding, context: SetupContext): Finding {
+  const isPending = context.database !== 'sqlite' && needsActivation(context) && !context.journal.isDone('database');
+  if (!isPending || found.state === 'impossible' || isFromDump(context)) return found;
+  return Finding.todo(`grant the nodes and service nodes access to ${context.database}`);
+}
+
+/** As on a node that joins, the host keys are those on the shared directory. */
+function withSavedKeys(step: Step): Step[] {
+  const run: Step['run'] = async (work) => step.run?.({ ...work, context: { ...work.context, mode: 'join' } });
+  return [{ ...step, run }];
+}
+
+/** What a restore does not bring back, or brings back differently. */
+export function restoreWarnings(context: SetupContext): string[] {
+  const { node, database, versions, units } = context;
+  const { backup, kept } = restoreOf(context);
+  const server = standardPaths(database).filter((path) => !standardPaths('sqlite').includes(path));
+  const own = ownPart(context)
+    .attachments.map(({ path }) => path)
+    .filter((path) => !server.includes(path));
+  const copied = own.length === 0 ? [] : [`not in the backup, and taken from the disk of ${node}: ${own.join(', ')}`];
+  const stays = kept.map((path) => `not in the backup, and used as it is on the storage: ${path}`);
+  if (!backup) {
+    return [
+      ...copied,
+      ...stays,
+      `a dump has only the tables: the certificates and ssh keys are those of ${node}, which compute and service nodes may not know; DNS and DHCP are regenerated, without leases, dynamic records and manual changes; text outside ASCII has become ?`,
+    ];
+  }
+  const missing = (backup.options.units ?? []).filter(
+    (text) => !units.some(({ name }) => name === readUnit(text).name),
+  );
+  const [saved, here] = [backup.versions, versions];
+  return [
+    ...copied,
+    ...stays,
+    ...missing.map((text) => `not restored: --unit ${text}; install it on both nodes, then add it with xcatha-setup`),
+    ...(saved.xcatVersion === here.xcatVersion
+      ? []
+      : [`the backup is of xCAT ${saved.xcatVersion}, ${node} has ${here.xcatVersion}: afterwards, run xcatconfig -u`]),
+    ...(database === 'sqlite' || isSameServer(context)
+      ? []
+      : [
+          `not restored: the configuration of ${database} ${saved.databaseVersion} on ${saved.distribution}; it is in server.tar`,
+        ]),
+  ];
+}

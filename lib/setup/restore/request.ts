@@ -1,0 +1,121 @@
+import { groupId } from '../../cluster/configuration/model';
+import { shareddata } from '../../cluster/configuration/resources';
+import { readUnit } from '../../cluster/configuration/site-units';
+import { registeredParameters } from '../../cluster/state/group';
+import { isBelow, trimSlash } from '../../host/files/paths';
+import { Deadline } from '../../ocf/deadline';
+import { messageOf } from '../../ocf/failure';
+import { wordsOf } from '../../ocf/parameters';
+import { required } from '../../site/fact';
+import { type Cluster, requiredCluster } from '../../site/facts/cluster';
+import { localUnits } from '../../site/facts/site-units';
+import { Journal } from '../../site/journal';
+import { restoreProblem, runningProblem } from '../../site/rules/restore';
+import { siteQuestions } from '../../site/site';
+import { standardPaths } from '../../xcat/data/layout';
+import { knownDirectories } from '../../xcat/services/servicedata';
+import type { BackupIndex } from '../backup/format';
+import { treeThere } from '../copy';
+import { type CompletedOptions, completeOptions, type KnownOptions } from '../known-options';
+import { keyOf, type OptionTexts, readOptions, type SetupOptions } from '../options';
+import { Refusal } from '../refusal';
+import { closeFinishedRun } from '../setup';
+import { type Restore, restoredPaths, type Source } from './source';
+
+// A restore is a set-up of the first node whose data comes from a backup. This turns its command line into the options of that set-up.
+
+const lookMs = 60_000;
+
+/** `show` is called with what was not given. @throws Refusal. */
+export async function restoreOptions(
+  source: Source,
+  given: OptionTexts,
+  show: (completed: CompletedOptions) => void,
+): Promise<SetupOptions> {
+  try {
+    const cluster = requiredCluster(await siteQuestions(Deadline.in(lookMs)).cluster());
+    // Somebody has started the group on the complete data of a restore that was killed at its end.
+    if (runningProblem(cluster)) await closeFinishedRun();
+    const completed = await completeOptions(given, await otherOptions(source, given, cluster));
+    show(completed);
+    const options = readOptions(completed.texts);
+    const journal = Journal.read();
+    // The set-up refuses to mix two runs.
+    const begun = journal?.unfinished ? (journal.options as SetupOptions).restore : undefined;
+    if (journal?.unfinished) return { ...options, restore: { shares: [], kept: [], records: [], ...begun, ...source } };
+    return { ...options, restore: await examine(source, options, cluster) };
+  } catch (error) {
+    throw error instanceof Refusal ? error : new Refusal([messageOf(error)]);
+  }
+}
+
+/** A registered pair keeps its options. New hosts get those of the backup. */
+async function otherOptions(
+  { backup }: Source,
+  given: OptionTexts,
+  { cib }: Cluster,
+): Promise<KnownOptions | undefined> {
+  const registered = registeredParameters(cib)?.[shareddata.name];
+  // The node records of a backup have the rest.
+  if (registered)
+    return backup ? undefined : { source: shareddata.name, texts: { attach: registered.attach ?? 'symlink' } };
+  if (!backup) return undefined;
+  const { drbd, after, device, fstype, mountOptions, units = [], ...texts } = backup.options;
+  const isSameDirectory = trimSlash(given.directory ?? texts.directory ?? '') === texts.directory;
+  // A disk is formatted only if the administrator names it.
+  const isSameStorage = isSameDirectory && (drbd === undefined) === (given.drbd === undefined) && !given.device;
+  const storage = isSameStorage ? Object.entries({ after, device, fstype, mountOptions }) : [];
+  // xCAT comes back without waiting for the site's other software.
+  const local = await localUnits(
+    units.map((text) => readUnit(text).name),
+    Deadline.in(lookMs),
+  );
+  const installed = units.filter((_text, at) => local[at]?.installed);
+  return {
+    source: 'the backup',
+    texts: { ...texts, ...Object.fromEntries(storage), ...(installed.length > 0 && { units: installed }) },
+  };
+}
+
+/** @throws Refusal; Failure `storage-*`. */
+async function examine(source: Source, options: SetupOptions, cluster: Cluster): Promise<Restore> {
+  const { backup } = source;
+  const { directory, database } = options;
+  const deadline = Deadline.in(lookMs);
+  const site = siteQuestions(deadline, options);
+  const registered = registeredParameters(cluster.cib)?.[shareddata.name];
+  const set = required(await site.ownSet()) ?? (registered && backup?.set);
+  if (required(await site.removing()))
+    throw new Refusal(['a removal on this node was interrupted: finish it with xcatha-setup remove --without-storage']);
+  const storage = required(await site.storage());
+  const leftovers = (await knownDirectories(directory, deadline)).map((path) => directory + path);
+  const problem = restoreProblem({ options, cluster, storage, leftovers, hadDrbd: backup?.options.drbd !== undefined });
+  const problems = [
+    ...(problem ? [problem] : []),
+    ...(backup ? differences(backup, options) : []),
+    ...(registered && set === undefined
+      ? [`${cluster.node} is not set up: run this on a node of ${groupId} that is`]
+      : []),
+  ];
+  if (problems.length > 0) throw new Refusal(problems);
+
+  const listed = [...wordsOf(registered?.shares), ...wordsOf(registered?.links)].map(trimSlash);
+  const shares = [...new Set([...(backup?.shares ?? []), ...listed])].filter(
+    (path) => !standardPaths(database).includes(path),
+  );
+  const kept: string[] = [];
+  for (const path of ['/install', '/tftpboot', ...shares])
+    if (!isBelow(path, restoredPaths(source)) && (await treeThere(directory, directory + path))) kept.push(path);
+  const records = registered && set ? (backup?.records ?? []).map((record) => ({ ...record, set, directory })) : [];
+  return { ...source, set, shares, kept, records };
+}
+
+/** These options are in xCAT's tables and certificates, in cfgloc, and on the compute nodes. */
+function differences({ options: saved }: BackupIndex, options: SetupOptions): string[] {
+  return (['ip', 'hostname', 'database'] as const)
+    .filter((name) => options[name] !== undefined && options[name] !== saved[name])
+    .map(
+      (name) =>
+        `the backup is of a management node with --${keyOf(name)} ${saved[name]}, not ${options[name]}: give the right backup; a restore cannot change this option`,
+    );
+}

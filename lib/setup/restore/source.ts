@@ -1,0 +1,76 @@
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { messageOf } from '../../ocf/failure';
+import type { NodeRecord } from '../../xcat/data/manifest';
+import { type BackupIndex, backupsIn, isBackup, verifyBackup } from '../backup/format';
+import { Refusal } from '../refusal';
+
+/** What a restore reads. */
+export interface Source {
+  readonly path: string;
+  /** Undefined for a directory of dumpxCATdb. */
+  readonly backup?: BackupIndex | undefined;
+}
+
+/** A source, and what a restore has found out before it began. The journal keeps it for a run that continues. */
+export interface Restore extends Source {
+  /** The id of the data set, where the nodes of a pair expect a certain one. */
+  readonly set?: string | undefined;
+  /** The paths of the data set beside xCAT's standard ones. */
+  readonly shares: readonly string[];
+  /** Paths that the source lacks and that are on the shared directory already. They stay as they are. */
+  readonly kept: readonly string[];
+  /** The records of the nodes that are still set up. */
+  readonly records: readonly NodeRecord[];
+}
+
+/** The paths that come out of the backup. */
+export function restoredPaths({ backup }: Source): string[] {
+  return [...new Set(Object.values(backup?.trees ?? {}).flat())];
+}
+
+/** Finds and verifies a backup, the newest one in a directory of backups, or the files of dumpxCATdb. @throws Refusal. */
+export async function openSource(given: string, stop: AbortSignal): Promise<Source> {
+  if (!statSync(given, { throwIfNoEntry: false })?.isDirectory())
+    throw new Refusal([`${given} is not a directory: give a backup, or a directory that dumpxCATdb has written`]);
+  const [path, previous] = isBackup(given) ? [given] : backupsIn(given);
+  if (path === undefined) return openDump(given);
+  try {
+    return { path, backup: await verifyBackup(path, stop) };
+  } catch (error) {
+    if (stop.aborted) throw new Refusal(['interrupted: nothing was changed']);
+    const other = previous === undefined ? '' : `; the one before it is ${previous}`;
+    throw new Refusal([`the backup ${path} cannot be used: ${messageOf(error)}${other}`]);
+  }
+}
+
+/** xCAT cannot work without these. */
+export const vitalTables = ['site', 'policy', 'nodelist'];
+
+/** The files of a dump, by the names of their tables. Throws system errors. */
+export function dumpedTables(directory: string): Map<string, string> {
+  const files = readdirSync(directory).filter((name) => /^\w+\.csv$/.test(name));
+  return new Map(files.sort().map((name) => [basename(name, '.csv'), join(directory, name)]));
+}
+
+function openDump(path: string): Source {
+  const tables = dumpedTables(path);
+  if (tables.size === 0) throw new Refusal([`${path} holds neither a backup of xcatha-setup nor a dump of dumpxCATdb`]);
+  const problems = [
+    ...vitalTables.filter((table) => !existsSync(join(path, `${table}.csv`))).map((table) => `${table}.csv is missing`),
+    ...[...tables].flatMap(([table, file]) => {
+      const problem = csvProblem(readFileSync(file, 'utf8'), table);
+      return problem === undefined ? [] : [`${table}.csv ${problem}`];
+    }),
+  ];
+  if (problems.length > 0) throw new Refusal(problems.map((problem) => `the dump ${path} cannot be used: ${problem}`));
+  return { path };
+}
+
+/** A dump has no checksums, so only a file that tabdump cannot have written is recognised. */
+function csvProblem(text: string, table: string): string | undefined {
+  if (text === '') return 'is empty: the dump may have failed';
+  if (!/^"?#/.test(text) || text.includes('\0')) return "is not tabdump's plain text, which begins with a # line";
+  if (!/\n$/.test(text) || text.split('"').length % 2 === 0) return 'ends in the middle of a row';
+  return table !== 'nodelist' && vitalTables.includes(table) && !/\n./.test(text) ? 'has no rows' : undefined;
+}

@@ -1,0 +1,90 @@
+import { groupId } from '../../cluster/configuration/model';
+import { shareddata } from '../../cluster/configuration/resources';
+import { remedy } from '../../cluster/remedy';
+import { readDrbdRecord } from '../../cluster/state/drbd-record';
+import { registeredParameters, stoppedOnPurpose } from '../../cluster/state/group';
+import { isStarted } from '../../cluster/state/situation';
+import { filesystemsOf } from '../../cluster/state/storage';
+import type { Cluster } from '../facts/cluster';
+import type { StorageFacts } from '../facts/shared';
+import { type Finding, problem } from '../finding';
+import type { Request } from '../request';
+
+// Whether a restore may begin: the data is really gone, and this node sees the storage that is to replace it.
+
+export interface RestoreTarget {
+  readonly options: Pick<Request, 'directory' | 'drbd' | 'after'>;
+  readonly cluster: Cluster;
+  readonly storage: Pick<StorageFacts, 'manifest' | 'ownFileSystem'>;
+  /** Directories of DNS, DHCP and consoles on the storage. */
+  readonly leftovers: readonly string[];
+  /** The pair that was backed up was set up with --drbd. */
+  readonly hadDrbd: boolean;
+}
+
+export function restoreProblem(target: RestoreTarget): Finding | undefined {
+  const { options, cluster, storage, leftovers } = target;
+  if (storage.manifest) {
+    return problem(
+      `${options.directory} holds data set ${storage.manifest.set}, and a restore never overwrites data`,
+      remedy`to go back to the backup, stop the management node (${{ stop: groupId }}) and move everything out of that directory, .xcatha too`,
+    );
+  }
+  const inTheWay = problem(
+    `${leftovers.join(', ')}: already exists, and a restore never overwrites data`,
+    'move it away',
+  );
+  return (
+    runningProblem(cluster) ??
+    unmountedProblem(target) ??
+    (leftovers.length > 0 ? inTheWay : undefined) ??
+    unmanagedProblem(cluster)
+  );
+}
+
+/** The storage may be mounted on the other node only. */
+export function runningProblem({ cib, situation }: Cluster): Finding | undefined {
+  const data = situation.resources.find(({ id }) => id === shareddata.name);
+  if (!data || !isStarted(data) || stoppedOnPurpose(cib).includes(groupId)) return undefined;
+  return problem(
+    `the management node runs on ${data.nodes.join(', ')} with its data`,
+    remedy`if that data is lost, stop it first (${{ stop: groupId }})`,
+  );
+}
+
+function unmanagedProblem({ situation }: Cluster): Finding | undefined {
+  if (situation.resources.every(({ managed }) => managed)) return undefined;
+  const action = situation.maintenanceMode
+    ? { setProperty: { name: 'maintenance-mode', value: 'false' } }
+    : { manage: groupId };
+  return problem(`Pacemaker does not manage ${groupId}, so it cannot stop it`, remedy`first run ${action}`);
+}
+
+/** The management node would start on a directory of this node's own disk. */
+function unmountedProblem({ options, cluster, storage, hadDrbd }: RestoreTarget): Finding | undefined {
+  const { directory, drbd, after } = options;
+  const { cib, situation } = cluster;
+  const isRegistered = registeredParameters(cib) !== undefined;
+  // There the set-up has it mounted first.
+  if (storage.ownFileSystem === undefined || (!isRegistered && (drbd ?? after) !== undefined)) return undefined;
+  const evidence = `${directory} is on ${storage.ownFileSystem}`;
+  const [resource] = isRegistered ? filesystemsOf(cib, directory).flat() : [];
+  if (resource === undefined) {
+    const otherwise = hadDrbd && !isRegistered ? ', or name a blank disk with --drbd, as the pair had one' : '';
+    return problem(evidence, `mount the new storage there${otherwise}`);
+  }
+  const [node] = situation.allResources
+    .filter((one) => one.id === resource && isStarted(one))
+    .flatMap((one) => one.nodes);
+  if (node !== undefined) return problem(evidence, `${resource} has mounted the storage on ${node}: run this there`);
+  if (readDrbdRecord(cib)) {
+    return problem(
+      `${evidence}, and ${resource} does not run`,
+      'if both DRBD disks are lost, run xcatha-setup remove --without-storage on both nodes, then restore with --drbd and a blank disk',
+    );
+  }
+  return problem(
+    `${evidence}, and ${resource} does not run`,
+    remedy`give it a device with an empty file system, run ${{ cleanup: resource }}, and restore on the node where it starts`,
+  );
+}
