@@ -3,7 +3,9 @@ import { savedCib } from '../host/cluster/access';
 import { lockHolder } from '../host/lock';
 import { pacemakerRuns } from '../host/pacemaker';
 import { isEnabledAtBoot } from '../host/programs/units';
+import { attachmentState } from '../host/storage/attachment';
 import { Deadline } from '../ocf/deadline';
+import { settingsKnown } from '../site/facts/settings';
 import { lockFile } from '../site/journal';
 import { attachedSet } from '../xcat/data/attached';
 import { isSetUp } from '../xcat/data/manifest';
@@ -25,6 +27,8 @@ async function isLeftToActiveNode(): Promise<boolean> {
   if (lockHolder(lockFile) !== undefined) return false;
   if (!pacemakerRuns() && !(await isEnabledAtBoot('pacemaker', Deadline.in(10_000)))) return false;
   const cib = await savedCib();
+  // The agents' memory is elsewhere if Pacemaker has HA_RSCTMP set.
+  if (settingsKnown(cib)?.attachments.some((one) => attachmentState(one) === 'attached')) return false;
   const parameters = (cib && registeredParameters(cib)) ?? {};
   return serviceResources.some((id) => id in parameters && askedByParameters(parameters[id]).includes('dhcpd'));
 }
