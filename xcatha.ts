@@ -131,7 +131,10 @@ async function runInternal([role, ...args]: readonly string[]): Promise<number> 
   }
   if (role === 'compare') {
     const { runCompareTimer } = await import('./lib/check/standby/timer.js');
-    await runCompareTimer((line) => write(1, `${line}\n`));
+    const { answerRequests } = await import('./lib/setup/relay/answer.js');
+    const say = (line: string) => write(1, `${line}\n`);
+    const answering = answerRequests().catch((error: unknown) => say(messageOf(error)));
+    await runCompareTimer(say).finally(() => answering);
     return 0;
   }
   if (role === 'ssh') {

@@ -1,9 +1,10 @@
 import type { Command } from 'commander';
 import type { Options } from '../setup/options';
 import { removalSteps } from '../setup/plan';
-import { prepareRemoval } from '../setup/removal';
+import { lossesOf, prepareRemoval } from '../setup/removal';
 import { checkPlan, performRemoval } from '../setup/runner';
 import { closeFinishedRun, rollBack, unfinishedSteps } from '../setup/setup';
+import type { RemovalContext } from '../setup/step';
 import type { Reporter } from '../site/reporter';
 import { addSubcommand } from './command';
 import { removalAsJson, removalPlanAsJson, tellAtEnd } from './json';
@@ -47,30 +48,39 @@ function unfinishedText(steps: readonly string[] | undefined): string {
   return `a run of the set-up was interrupted, to be rolled back: ${steps.join(', ')}\n`;
 }
 
-async function remove({ dryRun, yes, json }: Options, stop: AbortSignal): Promise<void> {
-  if (dryRun) print(await planned(json));
-  else if (json) await removeForMachines(stop);
-  else await removeForPeople(yes, stop);
+async function remove(options: Options, stop: AbortSignal): Promise<void> {
+  if (options.dryRun) print(await planned(options));
+  else if (options.json) await removeForMachines(options, stop);
+  else await removeForPeople(options, stop);
+}
+
+/** Without the storage, it says what that costs before anything is asked or changed. */
+async function prepare({ withoutStorage }: Options): Promise<RemovalContext | undefined> {
+  const context = await prepareRemoval(warningLog, withoutStorage);
+  if (context?.withoutStorage) for (const loss of lossesOf(context)) warningLog.warning(loss);
+  return context;
 }
 
 /** What would be done. What follows a run of the set-up that is to be taken back first is not known before that. */
-async function planned(json: boolean | undefined): Promise<string> {
+async function planned(options: Options): Promise<string> {
+  const { json } = options;
   const unfinished = unfinishedSteps();
   if (unfinished) return json ? removalPlanAsJson(null, [], unfinished) : unfinishedText(unfinished);
-  const context = await prepareRemoval(warningLog);
+  const context = await prepare(options);
   if (!context) return json ? removalPlanAsJson(null, []) : nothingToDo;
   const lines = linesOf(await checkPlan(removalSteps(), context), context);
   return json ? removalPlanAsJson(context.node, lines) : describePlan(lines);
 }
 
-async function removeForPeople(yes: boolean | undefined, stop: AbortSignal): Promise<void> {
+async function removeForPeople(options: Options, stop: AbortSignal): Promise<void> {
+  const { yes, withoutStorage } = options;
   const unfinished = unfinishedSteps();
   const reporter = newReporter();
   if (unfinished) {
     if (!yes) await consent(unfinishedText(unfinished), 'Roll it back?', stop);
     await rollBack(reporter);
   }
-  const context = await prepareRemoval(warningLog);
+  const context = await prepare(options);
   if (!context) {
     if (unfinished) reporter.line('done: this node is not set up');
     else print(nothingToDo);
@@ -80,14 +90,15 @@ async function removeForPeople(yes: boolean | undefined, stop: AbortSignal): Pro
   if (!yes) await consent(describePlan(linesOf(checked, context)), 'Run the steps marked [to do]?', stop);
   reporter.line(`removing the set-up from ${context.node}`);
   await performRemoval(checked, context, reporter, stop);
-  reporter.line('done; if the other node is still set up, run xcatha-setup remove there too');
+  const command = `xcatha-setup remove${withoutStorage ? ' --without-storage' : ''}`;
+  reporter.line(`done; if the other node is still set up, run ${command} there too`);
 }
 
-async function removeForMachines(stop: AbortSignal): Promise<void> {
+async function removeForMachines(options: Options, stop: AbortSignal): Promise<void> {
   let node: string | null = null;
   const work = async (reporter: Reporter) => {
     await rollBack(reporter);
-    const context = await prepareRemoval(warningLog);
+    const context = await prepare(options);
     if (!context) return;
     node = context.node;
     await performRemoval(await checkPlan(removalSteps(), context), context, reporter, stop);

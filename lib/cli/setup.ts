@@ -226,11 +226,7 @@ function nextSteps({ context }: Prepared): string {
   }
   const outdated = outdatedText(context);
   if (outdated !== undefined) return `\n${outdated}\n`;
-  const { registered, activeOn, node, isNew } = context;
-  const isLate = registered && activeOn !== undefined && isNew;
-  if (isLate && activeOn !== node) {
-    return `\nnow run xcatha-setup on ${activeOn} again: until then ${node} may have no access to the database, and xCAT does not trust it\n`;
-  }
+  const { activeOn } = context;
   const next: [Remedy, string][] = [
     [{ status: true }, `show the active node${activeOn === undefined ? '; the first start takes about a minute' : ''}`],
     ['lsxcatd -a', 'on the active node: check that xCAT responds'],

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { drbdCloneId, drbdFileSystem, readDrbdAddress } from '../cluster/configuration/drbd';
 import { filesystemId } from '../cluster/configuration/model';
 import type { FileSystemRequest } from '../cluster/configuration/storage';
@@ -16,7 +17,7 @@ import {
   moduleVersion,
 } from '../host/drbd/installation';
 import { deviceUuidOf, readDeviceUuid } from '../host/drbd/metadata';
-import { type DrbdLayout, drbdResource, isFileOfSet, resourceFile } from '../host/drbd/resource-file';
+import { type DrbdHost, type DrbdLayout, drbdResource, isFileOfSet, resourceFile } from '../host/drbd/resource-file';
 import { drbdState } from '../host/drbd/state';
 import { namesIn, readLocalFile } from '../host/files/localfile';
 import { currentHostname } from '../host/names/hostname';
@@ -36,7 +37,10 @@ import {
   type DrbdPart,
   drbdPart,
   hostsProblem,
+  hostsWith,
   kernelNameProblem,
+  type NewHost,
+  noPlaceProblem,
   partProblem,
   signatureProblem,
   sizeProblem,
@@ -61,6 +65,10 @@ export interface DrbdSetup {
   readonly isConfigured: boolean;
   /** Pacemaker controls the resource. */
   readonly isRegistered: boolean;
+  /** This host takes the place of one with another name or address, which the other node's resource file still has. */
+  readonly changesPeer: boolean;
+  /** The resource file of the active node, with the site's changes, where this node needs one. */
+  readonly activeFile: string | undefined;
   /** This is the first node, and it has not made the file system yet. */
   readonly needsFormat: boolean;
 }
@@ -84,12 +92,16 @@ function refuse(...findings: readonly (Finding | undefined)[]): void {
   if (problems.length > 0) throw new Refusal(problems);
 }
 
-/** Undefined without --drbd. `interrupted`: the journal of a run that this one continues. @throws Refusal; Error. */
+/**
+ * Undefined without --drbd. `interrupted`: the journal of a run that this one continues. `activeFile`: the resource file of the active node,
+ * if that has answered. @throws Refusal; Error.
+ */
 export async function settleDrbd(
   options: SetupOptions,
   cluster: Cluster,
   interrupted: Journal | undefined,
   deadline: Deadline,
+  activeFile?: string,
 ): Promise<DrbdSetup | undefined> {
   const { cib, node } = cluster;
   const stored = readDrbdRecord(cib);
@@ -107,7 +119,21 @@ export async function settleDrbd(
   const major = await installedMajor(stored?.fstype ?? drbdFileSystem(0, options).type);
   const resources = await configuredResources();
   const others = resources.filter(({ name }) => name !== drbdResource);
-  const record = stored ?? (await newRecord(options, cluster, disk, others, interrupted?.set ?? randomUUID()));
+  const virtual = [options.ip, ...(options.extraVips ?? []).map((text) => text.split(/[/,]/)[0])];
+  const held = (await heldAddresses(deadline)).filter(({ ip }) => !virtual.includes(ip));
+  const isNewHost = stored !== undefined && isRegistered && candidate.ownSet === undefined;
+  const record = isNewHost
+    ? await recordWithThisHost(stored, options, cluster, held)
+    : (stored ?? (await newRecord(options, cluster, disk, others, interrupted?.set ?? randomUUID())));
+  const changesPeer = isNewHost && !isDeepStrictEqual(record.hosts, stored.hosts);
+  if (isNewHost) refuse(noPlaceProblem(record.hosts, node));
+  if (changesPeer && activeFile === undefined)
+    refuse(
+      problem(
+        `the other node's DRBD has to learn the name and address of ${node}`,
+        'start the management node there first',
+      ),
+    );
   const filesystem = drbdFileSystem(record.minor, record);
 
   const own = resources.find(({ name }) => name === drbdResource);
@@ -122,8 +148,6 @@ export async function settleDrbd(
   const isAttached = state !== undefined && state.disk !== 'Diskless';
   const content = isAttached ? undefined : await examineDisk(given, disk, record.set, memo?.blankDisk);
   const isBlank = content?.isBlank ?? false;
-  const virtual = [options.ip, ...(options.extraVips ?? []).map((text) => text.split(/[/,]/)[0])];
-  const held = (await heldAddresses(deadline)).map(({ ip }) => ip).filter((ip) => !virtual.includes(ip));
   refuse(
     isAttached && !isConfigured ? otherDiskProblem(given, own) : content?.problem,
     isBlank ? sizeProblem(given, disk, stored) : undefined,
@@ -133,8 +157,13 @@ export async function settleDrbd(
     conflictProblem(given, disk, record, others),
     state ? undefined : takenProblem(record),
     kernelNameProblem(currentHostname(), node),
-    hostsProblem(record.hosts, options.nodes ?? (stored ? nodesOf(stored) : cluster.clusterNodes), node, held),
-    ...(stored ? disagreements(options, stored) : [offlineProblem(record, cluster)]),
+    hostsProblem(
+      record.hosts,
+      options.nodes ?? (stored ? nodesOf(record) : cluster.clusterNodes),
+      node,
+      held.map(({ ip }) => ip),
+    ),
+    ...(stored ? disagreements(options, record) : [offlineProblem(record, cluster)]),
     isRegistered
       ? directoryProblem(options.directory, cluster)
       : mountPointProblem(options.directory, filesystem, cluster),
@@ -143,7 +172,19 @@ export async function settleDrbd(
       : undefined,
   );
   const needsFormat = part === 'first' && !memo?.isFormatted;
-  return { part, record, disk, major, filesystem, isBlank, isConfigured, isRegistered, needsFormat };
+  return {
+    part,
+    record,
+    disk,
+    major,
+    filesystem,
+    isBlank,
+    isConfigured,
+    isRegistered,
+    changesPeer,
+    activeFile,
+    needsFormat,
+  };
 }
 
 export function nodesOf({ hosts }: DrbdLayout): string[] {
@@ -212,14 +253,26 @@ async function newRecord(
   let [minor, port] = [0, firstPort];
   while (others.some(({ minors }) => minors.includes(minor)) || isMinorUp(minor)) minor++;
   while (others.some(({ ports }) => ports.includes(port)) || listeningPorts().has('tcp', port)) port++;
-  const ofCorosync = async (name: string) => {
-    const address = corosyncNodes().find((one) => one.name === name)?.address ?? name;
-    return { node: name, ip: (await lookup(address).catch(() => undefined))?.address ?? '' };
-  };
   const hosts =
     options.drbdAddresses?.map(readDrbdAddress) ?? (await Promise.all((options.nodes ?? clusterNodes).map(ofCorosync)));
   const { type: fstype, options: mountOptions } = drbdFileSystem(minor, options);
   return { set, first: node, device: options.drbd, hosts, port, minor, bytes, fstype, mountOptions, isReady: false };
+}
+
+async function ofCorosync(node: string): Promise<DrbdHost> {
+  const address = corosyncNodes().find(({ name }) => name === node)?.address ?? node;
+  return { node, ip: (await lookup(address).catch(() => undefined))?.address ?? '' };
+}
+
+async function recordWithThisHost(
+  record: DrbdRecord,
+  { drbdAddresses = [] }: SetupOptions,
+  { node, clusterNodes }: Cluster,
+  held: NewHost['held'],
+): Promise<DrbdRecord> {
+  const given = drbdAddresses.map(readDrbdAddress).find((host) => host.node === node)?.ip;
+  const host = { node, given, held, ofCorosync: (await ofCorosync(node)).ip };
+  return { ...record, hosts: hostsWith(record.hosts, host, clusterNodes) };
 }
 
 function isMinorUp(minor: number): boolean {
@@ -255,7 +308,7 @@ function disagreements({ fstype, mountOptions, drbdAddresses }: SetupOptions, re
   const compared = [
     ['--fstype', fstype, record.fstype],
     ['--mount-options', mountOptions, record.mountOptions],
-    ['--drbd-address', drbdAddresses?.toSorted().join(' '), addresses.sort().join(' ')],
+    ['--drbd-address', drbdAddresses?.find((text) => !addresses.includes(text)), addresses.sort().join(' ')],
   ];
   return compared
     .filter(([, here, there]) => here !== undefined && here !== there)

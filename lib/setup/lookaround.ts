@@ -20,6 +20,7 @@ import { known, required, seen } from '../site/fact';
 import { type Cluster, requiredCluster } from '../site/facts/cluster';
 import { filesWithAddress } from '../site/facts/host';
 import { clusterAddresses } from '../site/facts/references';
+import { versionsHere } from '../site/facts/versions';
 import { type Finding, findingText, isProblem } from '../site/finding';
 import { Journal } from '../site/journal';
 import {
@@ -47,7 +48,7 @@ import { conflicts, nodeNamesFinding, quorumDeviceFinding } from '../site/rules/
 import { unsharedFinding } from '../site/rules/data';
 import { unsafeRepairProblem } from '../site/rules/device';
 import { keaDdnsFinding } from '../site/rules/dhcp';
-import { mountProblems } from '../site/rules/mounts';
+import { absentDeviceProblems, mountProblems } from '../site/rules/mounts';
 import { bootAddressFinding } from '../site/rules/network';
 import { resolverFinding } from '../site/rules/network-managers';
 import { engineProblem, leftBehindProblem } from '../site/rules/own-xcat';
@@ -71,7 +72,8 @@ import type { SetupOptions } from './options';
 import { misplaced } from './options';
 import { drbdFirst, fencingFirst, type Preliminary } from './preliminary';
 import { Refusal, XcatMissing } from './refusal';
-import type { SetupContext } from './step';
+import { relayedView } from './relay/active-node';
+import { isNewHost, type SetupContext } from './step';
 
 const lookMs = 60_000;
 
@@ -95,6 +97,7 @@ export async function lookAround(
   log: Log,
 ): Promise<SetupContext | Preliminary> {
   const { directory, database, ip, restore } = options;
+  const relayed = await relayedView(options);
   const deadline = Deadline.in(lookMs);
   const site = setupQuestions(deadline, options);
   const problems: (Finding | string)[] = [];
@@ -112,11 +115,14 @@ export async function lookAround(
   const placed = await tried(() => placeVip(site, options));
   await tried(() => checkTemplates(options.templates, options.drbd !== undefined));
   const unfinished = earlier?.unfinished ? earlier : undefined;
-  const drbd = examined && (await tried(() => settleDrbd(options, examined.cluster, unfinished, deadline)));
+  const drbd =
+    examined && (await tried(() => settleDrbd(options, examined.cluster, unfinished, deadline, relayed?.drbdFile)));
   const needsFencing = examined !== undefined && (await isStorageHeldBack(site, options, examined.cluster));
   const needsDrbd =
     options.drbd !== undefined && !(drbd && (drbd.needsFormat || isMounted(drbd.filesystem, directory)));
-  const storage = needsFencing || needsDrbd ? undefined : await tried(() => usableStorage(site, directory, drbd));
+  const storage =
+    relayed?.storage ??
+    (needsFencing || needsDrbd ? undefined : await tried(() => usableStorage(site, directory, drbd)));
   const missing = await site.missingOfXcat();
   const installable = notInstalled() !== undefined;
   if (problems.length === 0 && installable) throw new XcatMissing(missing);
@@ -143,9 +149,19 @@ export async function lookAround(
   const password = moves
     ? await tried(() => databasePassword(database, options.databasePasswordFile, process.env))
     : undefined;
-  const living = records.map((record) => withoutLost(record, clusterNodes));
+  const localSet = required(await site.ownSet());
+  // The journal of a removal that was killed at its very end no longer describes this node.
+  const former = localSet === undefined ? undefined : earlier;
+  const isReplacing = registered && (former === undefined || isNewHost({ journal: former }));
+  const departed = isReplacing
+    ? storage.records.flatMap(({ node: name }) => (clusterNodes.includes(name) ? [] : name))
+    : [];
+  const living = records.map((record) => withoutLost(record, clusterNodes, departed.length > 0 ? node : undefined));
   const settled = await tried(() => settle(drbd ? withDrbd(options, drbd, clusterNodes) : options, living, hosts));
-  const versions = problems.length > 0 ? undefined : await tried(async () => known(await site.versions()));
+  // An xcatd that is starting does not answer yet: then the node's record does.
+  const ownRecord = records.find((record) => record.node === node);
+  const versions =
+    problems.length > 0 ? undefined : await tried(() => versionsHere(database, deadline, ownRecord, records));
   if (!settled || !versions) throw new Refusal(problems);
 
   // The step "drbd" comes before a node is admitted to the data set.
@@ -161,7 +177,6 @@ export async function lookAround(
   );
   // Once there is a data set, the step "shares" looks after the site's own paths.
   const attachments = configuredAttachments(directory, standardPaths(database), manifest ? [] : extras.shares);
-  const localSet = required(await site.ownSet());
   const registeredNic = parameters?.['xcat-vip']?.nic;
   const registeredAttach = parameters?.['xcat-shareddata']?.attach as AttachMode | undefined;
   add(
@@ -180,6 +195,7 @@ export async function lookAround(
     add(`${directory} holds no data set: run xcatha-setup remove on ${drbd.record.first}, then begin again`);
   if (settled.filesystem && !registered && !drbd)
     add(...mountProblems(settled.filesystem, directory, await site.mounts()));
+  if (settled.filesystem && relayed && !drbd) add(...absentDeviceProblems(settled.filesystem));
   if (manifest) add(databaseProblem(options, manifest));
   if (manifest && localSet === undefined && !isBegun) {
     const attached = known(await site.paths()).flatMap(({ path, state }) => (state === 'attached' ? [path] : []));
@@ -210,8 +226,6 @@ export async function lookAround(
   }
 
   const mode = manifest ? 'join' : 'create';
-  // The journal of a removal that was killed at its very end no longer describes this node.
-  const former = localSet === undefined ? undefined : earlier;
   const set = manifest?.set ?? drbd?.record.set ?? restore?.set ?? randomUUID();
   const journal = unfinished ?? Journal.begin({ options, mode, node, set }, former);
   const { address } = placed;
@@ -250,6 +264,7 @@ export async function lookAround(
     clusterAddresses: clusterAddresses(cluster.cib),
     registered,
     registeredAttach,
+    findsOwnNic: registered && registeredNic === undefined,
     activeOn,
     hasWatchdog: hasWatchdog(cluster.cib),
     addsLaterResources: examined.addsLaterResources || extraVips.some((one) => one.registeredAs === undefined),
@@ -269,6 +284,8 @@ export async function lookAround(
     journal,
     mode: journal.mode,
     isNew,
+    departed,
+    relayed,
     set: manifest?.set ?? journal.set,
     engine: engine === 'other' ? database : engine,
     databasePassword: password,

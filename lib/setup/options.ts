@@ -267,6 +267,11 @@ export const optionTable = {
     failover:
       'move even if the target node lacks the package of a service, the shared disk is full, or --wait-for-requests has timed out',
   },
+  withoutStorage: {
+    flags: '--without-storage',
+    remove:
+      'for shared storage that is lost: give up its data, and leave this node with its xCAT from before the set-up',
+  },
   dryRun: {
     flags: '--dry-run',
     setup: 'print what would be done and change nothing',

@@ -8,7 +8,9 @@ import { extraVips } from './steps/extra-vips';
 import { join, leave } from './steps/join';
 import { pendingOptions } from './steps/pending-options';
 import { policy } from './steps/policy';
+import { probes } from './steps/probes';
 import { register, removeGroup } from './steps/register';
+import { admission, formerNodes } from './steps/replacement';
 import { ownFiles, ownServices, ownUnits, services } from './steps/services';
 import { shares } from './steps/shares';
 import { removeSsh, ssh } from './steps/ssh';
@@ -33,10 +35,13 @@ export const plan: readonly Step[] = [
   deactivate,
   services,
   ssh,
+  admission,
   join,
   pendingOptions,
   releaseDrbd,
   register,
+  formerNodes,
+  probes,
 ];
 
 /**

@@ -1,7 +1,6 @@
 import { registerFencing } from '../cluster/change/early-fencing';
 import { examineFencing } from '../cluster/change/fencing-requirements';
 import { fencesOf } from '../cluster/configuration/fencing';
-import { filesystemId, groupId } from '../cluster/configuration/model';
 import { clusterAtRest } from '../host/cluster/access';
 import { fenceId, hasWatchdog } from '../host/fencing/devices';
 import type { Log } from '../ocf/log';
@@ -100,6 +99,6 @@ function conclusionOf({ node, directory }: DiskContext, { record, isRegistered }
     return `xCAT, DNS and DHCP are off until ${other} has been set up too: run xcatha-setup there`;
   }
   if (localSet() !== undefined)
-    return `only the disk was examined, because ${directory} is not mounted here: for all other options, run xcatha-setup where it is`;
-  return `${node} has not joined the data set yet, because ${directory} is not mounted here: once the disk is synchronised, stop ${groupId}, move ${filesystemId} to ${node}, run this again, then clear the move and start ${groupId}`;
+    return `only the disk was examined, because ${directory} is not mounted here: run xcatha-setup again when the management node runs`;
+  return `${node} has not joined the data set yet, because ${directory} is not mounted here and the management node does not run: run xcatha-setup again when it does`;
 }

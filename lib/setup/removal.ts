@@ -11,8 +11,9 @@ import { required } from '../site/fact';
 import { requiredCluster } from '../site/facts/cluster';
 import { Journal } from '../site/journal';
 import { knownProgress } from '../site/removal-progress';
-import { isReplaced, type Place, removalProblem } from '../site/rules/removal';
+import { abandonProblem, isReplaced, lostStorageAdvice, type Place, removalProblem } from '../site/rules/removal';
 import { siteQuestions } from '../site/site';
+import { standingAttachments } from '../xcat/data/attached';
 import { attachmentsOf, standardPaths } from '../xcat/data/layout';
 import type { Manifest } from '../xcat/data/manifest';
 import { knownDirectories } from '../xcat/services/servicedata';
@@ -25,13 +26,33 @@ import type { RemovalContext } from './step';
 const lookMs = 60_000;
 
 /** Looks whether the set-up of this node can be removed, changing nothing; undefined when it is not set up. @throws Refusal. */
-export function prepareRemoval(log: Log): Promise<RemovalContext | undefined> {
-  return contextOf(log).catch((error: unknown) => {
-    throw error instanceof Failure ? new Refusal([error.message]) : error;
+export function prepareRemoval(log: Log, withoutStorage = false): Promise<RemovalContext | undefined> {
+  return contextOf(log, withoutStorage).catch((error: unknown) => {
+    if (!(error instanceof Failure)) throw error;
+    const isOfStorage = /^(storage-|bad-manifest$)/.test(error.id);
+    throw new Refusal([isOfStorage ? `${error.message}; ${lostStorageAdvice}` : error.message]);
   });
 }
 
-async function contextOf(log: Log): Promise<RemovalContext | undefined> {
+/** What is given up without the storage, and what this node is left with; one line each. */
+export function lossesOf({ node, directory, set, journal }: RemovalContext): string[] {
+  const copied = knownProgress(set)?.paths ?? [];
+  const wasFirst = journal.pastMemo('data') !== undefined;
+  const ownData = wasFirst
+    ? 'the data that it had when the pair was set up'
+    : 'its own data, without the nodes of the pair';
+  return [
+    `nothing is copied from ${directory}, and nothing there is changed`,
+    'lost, unless you have a backup: all changes since the set-up to tables, certificates, /install, /tftpboot, DNS, DHCP and other shared paths',
+    `xCAT on ${node} is left with ${ownData}`,
+    ...(copied.length > 0
+      ? [`an earlier removal has copied back, with the virtual address in them: ${copied.join(', ')}`]
+      : []),
+    'no host answers at the virtual address until you set the pair up again, or run xcatha-setup restore',
+  ];
+}
+
+async function contextOf(log: Log, withoutStorage: boolean): Promise<RemovalContext | undefined> {
   const deadline = Deadline.in(lookMs);
   const journal = Journal.read();
   const site = siteQuestions(deadline, journal?.options);
@@ -46,6 +67,21 @@ async function contextOf(log: Log): Promise<RemovalContext | undefined> {
   const { directory, ip, database } = journal.options;
   const { cib, node, clusterNodes, situation } = requiredCluster(await site.cluster());
   const registered = registeredParameters(cib) !== undefined;
+  const common = { node, directory, set, database, ip, journal, hold: new Hold(directory, node, log) };
+  if (withoutStorage) {
+    const problem = abandonProblem(situation.activeNode);
+    if (problem) throw new Refusal([problem]);
+    const configured = (await site.settings())?.attachments ?? [];
+    const attachments = [...configured, ...standingAttachments()].map(({ path }) => path);
+    return {
+      ...common,
+      ...{ manifest: undefined, isElsewhere: false, replacedBy: undefined, claim: undefined, linked: [] },
+      extraVips: registeredExtraVips(cib),
+      attachments: attachmentsOf(directory, outermost(attachments)),
+      takesData: false,
+      withoutStorage,
+    };
+  }
   const { manifest, owner, records } = required(await site.storage());
   // A node of a former cluster cannot take the data.
   const lastOwner = clusterNodes.find((name) => name === owner?.node);
@@ -75,11 +111,7 @@ async function contextOf(log: Log): Promise<RemovalContext | undefined> {
   const holder = active ?? lastOwner ?? node;
   const services = own ? await knownDirectories(directory, deadline) : [];
   return {
-    node,
-    directory,
-    set,
-    database,
-    ip,
+    ...common,
     extraVips: registered ? registeredExtraVips(cib) : recordedExtraVips(records),
     manifest: own,
     isElsewhere,
@@ -89,8 +121,6 @@ async function contextOf(log: Log): Promise<RemovalContext | undefined> {
     takesData: own === undefined ? manifest === undefined && progress?.claim !== undefined : holder === node,
     attachments: attachmentsOf(directory, outermost([...(own ? paths : standardPaths(database)), ...services])),
     linked: own ? paths.filter((path) => !own.paths.includes(path)) : [],
-    journal,
-    hold: new Hold(directory, node, log),
   };
 }
 

@@ -23,12 +23,14 @@ export async function shareProblems(context: SetupContext): Promise<string[]> {
 }
 
 /** Where the paths that are shared already cannot be attached here. */
-async function obstacles({ directory, shares, newShares, manifest }: SetupContext): Promise<string[]> {
+async function obstacles({ directory, shares, newShares, manifest, relayed }: SetupContext): Promise<string[]> {
   const shared = shareAttachments(directory, manifest ? shares.filter((path) => !newShares.includes(path)) : []);
   const detached = shared.filter((attachment) => attachmentState(attachment) !== 'attached');
   if (detached.length === 0) return [];
   const request = { op: 'kinds', paths: detached.map(({ source }) => source) } as const;
-  const { kinds } = await onStorage(directory, request, Deadline.in(lookMs), storageLimitMs);
+  const kinds = relayed
+    ? request.paths.map((path) => relayed.kinds[path])
+    : (await onStorage(directory, request, Deadline.in(lookMs), storageLimitMs)).kinds;
   return detached.flatMap((attachment, at) => {
     const { path, source } = attachment;
     try {

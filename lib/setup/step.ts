@@ -14,6 +14,7 @@ import type { OwnerRecord } from '../xcat/data/owner';
 import type { DrbdSetup } from './drbd';
 import type { Hold } from './hold';
 import type { SetupOptions } from './options';
+import type { RelayedView } from './relay/protocol';
 
 /** What a step found when it looked. */
 export type Finding =
@@ -85,6 +86,8 @@ export interface SetupContext extends NodeContext, Settled, Extras {
   readonly registered: boolean;
   /** How it attaches the data, where it says: that may have been changed since the nodes were set up. */
   readonly registeredAttach?: AttachMode | undefined;
+  /** It names no interface: each node's agent finds its own. */
+  readonly findsOwnNic?: boolean;
   /** The node on which the group's virtual address is active. */
   readonly activeOn: string | undefined;
   /** The cluster has diskless SBD turned on. */
@@ -105,6 +108,10 @@ export interface SetupContext extends NodeContext, Settled, Extras {
   readonly records: readonly NodeRecord[];
   /** This host did not belong to the set before: a record of its name may be that of former hardware. */
   readonly isNew: boolean;
+  /** Nodes with a record that have left the cluster, and whose place this new host takes. */
+  readonly departed: readonly string[];
+  /** Set where only the active node has the shared directory mounted: it reads and writes there for this node. */
+  readonly relayed?: RelayedView | undefined;
   /** The type of the shared directory's file system, as mountinfo names it. */
   readonly fileSystem: string;
   /** That file system in words, where it is local to this node: the shared storage is probably not mounted. */
@@ -144,6 +151,8 @@ export interface RemovalContext extends NodeContext {
   readonly claim: string | undefined;
   /** Whether the data is copied back to this node: it was the last management node. */
   readonly takesData: boolean;
+  /** The storage is lost: nothing is read from the shared directory, or written there. */
+  readonly withoutStorage?: boolean;
 }
 
 /** What any step has while it does something. */
@@ -198,4 +207,9 @@ export interface RemovalStep {
 /** Whether this node is the management node now: its services belong to the cluster. */
 export function isActiveHere({ activeOn, node }: SetupContext): boolean {
   return activeOn === node;
+}
+
+/** Whether no set-up has been completed on this host yet. Unlike `isNew`, that holds throughout an interrupted run. */
+export function isNewHost({ journal }: Pick<SetupContext, 'journal'>): boolean {
+  return journal.pastMemo('join') === undefined;
 }

@@ -29,10 +29,13 @@ export type StepId =
   | 'deactivate'
   | 'services'
   | 'ssh'
+  | 'admission'
   | 'join'
   | 'options'
   | 'drbd-release'
-  | 'register';
+  | 'register'
+  | 'former-nodes'
+  | 'probes';
 
 /** The journal's entry for a step that was begun. */
 interface JournalEntry {

@@ -318,17 +318,6 @@ export function setupQuestions(deadline: Deadline, request: Request) {
       };
       return outsidePlaces(places, { ...shared, cib: seen(await site.cluster())?.cib }, deadline);
     }),
-    /** An xcatd that is starting does not answer yet: then the node's record does. */
-    versions: fact(async () => {
-      const node = seen(await site.cluster())?.node;
-      const records = seen(await site.storage())?.records;
-      return versionsHere(
-        request.database,
-        deadline,
-        records?.find((one) => one.node === node),
-        records,
-      );
-    }),
     mounts: once(readMounts),
     /** An interface by the kernel's name, with its alias, and the state of its link. */
     link: async (name: string) => {

@@ -27,6 +27,7 @@ const layers: Readonly<Record<string, Layer>> = {
       'lib/xcat/vip/ssh.ts',
       'lib/check/standby/timer.ts',
       'lib/failover/is-active.ts',
+      'lib/setup/relay/answer.ts',
       'lib/failover/dhcp-condition.ts',
       'agents',
       'lib/cli',

@@ -18,7 +18,7 @@ import { answersTo, fact, once, seen } from '../../site/fact';
 import type { Cluster } from '../../site/facts/cluster';
 import { type Finding, together } from '../../site/finding';
 import { type OwnRuns, unfinishedRun } from '../../site/rules/host';
-import { cleanupWithStorage, groupObstacles, nodeFinding, successors } from '../../site/rules/readiness';
+import { cleanupWithStorage, groupObstacles, nodeFinding, probeFinding, successors } from '../../site/rules/readiness';
 import { copyFinding, holders, isAvailable, outdatedSurvivor, replicationReport } from '../../site/rules/replication';
 import { groupFailures } from '../../site/rules/running';
 import { unitFindings } from '../../site/rules/site-units';
@@ -264,6 +264,7 @@ function notesOf(cluster: Cluster, found: StatusFacts): Note[] {
     ...fencingGaps(cluster, found),
     ...unitFindings(cluster),
     ...(hasGivenUp ? [givenUp] : []),
+    ...(next ? [] : cluster.clusterNodes.flatMap((node) => probeFinding(cluster.cib, node) ?? [])),
     ...moveConstraints(cluster.cib).map((constraint) => moveNote(constraint, cluster)),
     ...(isStuck ? [{ ...next.why, evidence: `the management node cannot fail over: ${next.why.evidence}` }] : []),
     ...copyNotes(cluster, isStuck ? next.why : undefined),

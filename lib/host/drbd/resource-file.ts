@@ -5,10 +5,16 @@ import { isIPv4 } from '../network/ipaddress';
 export const drbdResource = 'xcat';
 export const resourceFile = `/etc/drbd.d/${drbdResource}.res`;
 
+/** A node and its replication address. */
+export interface DrbdHost {
+  readonly node: string;
+  readonly ip: string;
+}
+
 /** What has to be the same on both nodes. */
 export interface DrbdLayout {
   /** The two nodes and their replication addresses, in the order of their node ids. */
-  readonly hosts: readonly { readonly node: string; readonly ip: string }[];
+  readonly hosts: readonly DrbdHost[];
   readonly port: number;
   readonly minor: number;
 }
@@ -26,6 +32,10 @@ function heading(set: string): string {
 /** Whether the set-up has written this file for the data set. */
 export function isFileOfSet(text: string | undefined, set: string): boolean {
   return text?.startsWith(heading(set)) ?? false;
+}
+
+function addressLine(ip: string, port: number): string {
+  return `address ${isIPv4(ip) ? ip : `ipv6 [${ip}]`}:${port};`;
 }
 
 export function resourceText(set: string, { hosts, port, minor }: DrbdLayout, disk: string, major: number): string {
@@ -51,11 +61,7 @@ export function resourceText(set: string, { hosts, port, minor }: DrbdLayout, di
           ...section('handlers', ...handlers, `after-resync-target "${unfence}";`),
         ];
   const ofHosts = hosts.flatMap(({ node, ip }, index) =>
-    section(
-      `on "${node}"`,
-      ...(major >= 9 ? [`node-id ${index};`] : []),
-      `address ${isIPv4(ip) ? ip : `ipv6 [${ip}]`}:${port};`,
-    ),
+    section(`on "${node}"`, ...(major >= 9 ? [`node-id ${index};`] : []), addressLine(ip, port)),
   );
   const volume = [`device /dev/drbd${minor} minor ${minor};`, `disk "${disk}";`, 'meta-disk internal;'];
   const lines = [
@@ -74,4 +80,17 @@ export function diskIn(text: string | undefined): string | undefined {
 /** The text with another disk, and all else as the administrator has left it. */
 export function withDisk(text: string, disk: string): string {
   return text.replace(/^(\s*disk\s+)"?\/[^;]*;/m, (_line, start: string) => `${start}"${disk}";`);
+}
+
+/** The text with another node in place of the one that is not the `survivor`. @throws Error where it has no such single node. */
+export function withPeer(text: string, survivor: string, { node, ip }: DrbdHost): string {
+  const section = /^([ \t]*on\s+)"?([^\s"{]+)"?(\s*\{[^}]*?)\baddress\s[^;]*:(\d+)\s*;/gm;
+  const names = [...text.matchAll(section)].map(([, , name]) => name);
+  if (names.length !== 2 || !names.includes(survivor))
+    throw new Error(
+      `${resourceFile} does not have one section "on" with an address for ${survivor}, and one for its peer`,
+    );
+  return text.replace(section, (whole, start: string, name: string, middle: string, port: string) =>
+    name === survivor ? whole : `${start}"${node}"${middle}${addressLine(ip, Number(port))}`,
+  );
 }

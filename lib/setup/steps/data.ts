@@ -373,6 +373,7 @@ export const copyBack: RemovalStep = {
 
   async check(context) {
     const { takesData, manifest, directory, attachments, set } = context;
+    if (context.withoutStorage) return Finding.unneeded('it is given up (--without-storage)');
     if (context.isElsewhere) return Finding.unneeded('it was copied back to the last active node');
     if (!manifest && knownProgress(set)) return Finding.done('all data has been copied');
     if (!manifest && context.journal.pastMemo('drbd')) return Finding.unneeded('the DRBD disk is not mounted here');

@@ -8,6 +8,7 @@ import { Deadline } from '../../ocf/deadline';
 import { databaseClients } from '../../site/facts/database';
 import { startXcatd, stopXcatd } from '../../site/local-services';
 import { cfglocFile, type DatabaseLocation, parseCfgloc, parseConnection, withHost } from '../../xcat/data/cfgloc';
+import type { DatabaseEngine } from '../../xcat/data/layout';
 import { makeTables, tableNames } from '../../xcat/tables';
 import { databaseProblem, outsideFilesProblem } from '../database-preflight';
 import { Finding, isActiveHere, type RemovalContext, type SetupContext, type Step, type Work } from '../step';
@@ -66,7 +67,7 @@ export const database: Step<DatabaseMemo> = {
 
   async run(work) {
     const { context, memo, note, progress } = work;
-    if (context.mode === 'join') return giveAccess(work);
+    if (context.mode === 'join') return admitClients(context.database, context.address.ip);
     const provision = provisionOf(context);
     const deadline = Deadline.in(limitMs);
     const known = memo ?? { server: await provision.before(deadline) };
@@ -150,7 +151,10 @@ export async function useLocalhost(
 }
 
 /** Those of these addresses that have no access to this node's server; all of them where that cannot be found out. */
-function withoutAccess(context: SetupContext, clients: readonly string[]): Promise<readonly string[]> {
+function withoutAccess(
+  context: Pick<SetupContext, 'database'>,
+  clients: readonly string[],
+): Promise<readonly string[]> {
   return provisionOf(context)
     .withoutAccess(clients, Deadline.in(lookMs))
     .catch(() => clients);
@@ -170,11 +174,12 @@ async function checkAccess(context: SetupContext): Promise<Finding> {
 }
 
 /** Access stays even if the rest of this run fails: it is not rolled back. */
-async function giveAccess({ context }: Work<DatabaseMemo>): Promise<void> {
+export async function admitClients(engine: DatabaseEngine, address: string): Promise<void> {
+  if (engine === 'sqlite') return;
   const { password } = parseConnection(readLocalFile(cfglocFile) ?? '');
-  const missing = await withoutAccess(context, await clientAddresses());
-  const wanted = { ...wantedOf(context, missing), password };
-  await provisionOf(context).admit(wanted, Deadline.in(lookMs));
+  const clients = await withoutAccess({ database: engine }, await clientAddresses());
+  if (clients.length > 0)
+    await provisionOf({ database: engine }).admit({ address, clients, password }, Deadline.in(lookMs));
 }
 
 function locationNow(): DatabaseLocation {
@@ -191,7 +196,7 @@ export async function putCfgloc(text: string | null): Promise<void> {
   await replaceFile(cfglocFile, text, 0o600);
 }
 
-function provisionOf(context: SetupContext): Provision {
+function provisionOf(context: Pick<SetupContext, 'database'>): Provision {
   const provision = provisionFor(context.database);
   if (provision === undefined) throw new Error(`xCAT's tables cannot be moved into ${context.database}`);
   return provision;

@@ -8,7 +8,16 @@ import { queryCib, runToolOk } from '../../host/cluster/access';
 import { findResource } from '../../host/cluster/cib';
 import { attachAlone, demote, drbdadm, ownState, takeDown } from '../../host/drbd/control';
 import { createMetadata, deviceUuidOf, eraseMetadata, readDeviceUuid } from '../../host/drbd/metadata';
-import { drbdResource, isFileOfSet, resourceFile, resourceText, withDisk } from '../../host/drbd/resource-file';
+import {
+  type DrbdHost,
+  drbdResource,
+  fenceHandlers,
+  isFileOfSet,
+  resourceFile,
+  resourceText,
+  withDisk,
+  withPeer,
+} from '../../host/drbd/resource-file';
 import { type DrbdState, drbdVersion } from '../../host/drbd/state';
 import { removeFile, replaceFile } from '../../host/files/atomicfile';
 import { readLocalFile } from '../../host/files/localfile';
@@ -21,6 +30,7 @@ import { attempt, messageOf } from '../../ocf/failure';
 import { findingText } from '../../site/finding';
 import { Journal } from '../../site/journal';
 import { type DrbdMemo, type DrbdSetup, examineDisk, isMounted } from '../drbd';
+import { askActiveNode } from '../relay/active-node';
 import { type DiskContext, Finding, type RemovalStep, type Step, type Work } from '../step';
 import { leaveSharedDirectory } from './join';
 
@@ -53,12 +63,12 @@ export const drbd: Step<DrbdMemo, DiskContext> = {
   async check(context) {
     const { directory, journal, node } = context;
     const setup = setupOf(context);
-    const { part, record, disk, filesystem, isBlank, isConfigured, isRegistered, needsFormat } = setup;
+    const { part, record, disk, filesystem, isBlank, isConfigured, isRegistered, changesPeer, needsFormat } = setup;
     const state = await ownState();
     // Whether a registered resource is up is for Pacemaker to decide.
     const isUp = state ? hasData(state) : isRegistered;
     const isUsable = part === 'member' ? isUp : isMounted(filesystem, directory);
-    if (isUsable && isConfigured && !isBlank && journal.entry('drbd')?.state !== 'begun')
+    if (isUsable && isConfigured && !isBlank && !changesPeer && journal.entry('drbd')?.state !== 'begun')
       return Finding.done(`${filesystem.device} on ${disk.path} is ${state?.disk ?? 'stopped'}`);
     const ends = record.hosts.map(({ ip }) => ip).join(' and ');
     return Finding.todo(
@@ -66,6 +76,7 @@ export const drbd: Step<DrbdMemo, DiskContext> = {
       ...(isConfigured
         ? []
         : [`write ${resourceFile}: ${disk.path}, replicated between ${ends}, TCP port ${record.port}`]),
+      ...(changesPeer ? [`have the active node enter ${node} in its ${resourceFile}, and adjust DRBD`] : []),
       ...(isBlank ? [`drbdadm create-md ${drbdResource}, on the blank ${disk.real} (${bytesText(disk.bytes)})`] : []),
       part === 'first' ? `drbdadm primary --force ${drbdResource}, unconnected` : `drbdadm adjust ${drbdResource}`,
       ...(isBlank && part !== 'first' ? ['start the full synchronisation from the other node'] : []),
@@ -84,6 +95,7 @@ export const drbd: Step<DrbdMemo, DiskContext> = {
       if (needsFormat || (await ownState())?.disk !== 'UpToDate') await attachAlone(major);
       await drbdadm('primary', '--force');
     } else {
+      await announceHost(work);
       await drbdadm('adjust');
       if (part === 'second' || isBlank || !hasData(await ownState())) await awaitPeer(work);
     }
@@ -112,7 +124,7 @@ export const drbd: Step<DrbdMemo, DiskContext> = {
 
 /** Writes the record, the resource file and the meta-data, as far as they are missing. Returns the memo. */
 async function prepareDisk({ context, memo: earlier, note, progress }: DrbdWork): Promise<DrbdMemo> {
-  const { part, record, disk, major, isBlank, isConfigured } = setupOf(context);
+  const { part, record, disk, major, isBlank, isConfigured, changesPeer } = setupOf(context);
   const { set, minor } = record;
   let memo = earlier ?? { set, part, directory: context.directory, minor, major };
   await note(memo);
@@ -121,10 +133,7 @@ async function prepareDisk({ context, memo: earlier, note, progress }: DrbdWork)
     if (stored !== set) throw new Error(`${first} has begun a set-up at the same time: let it finish there first`);
   }
   if (drbdVersion() === undefined) await runOk('modprobe', ['drbd']);
-  if (!isConfigured) {
-    const text = readLocalFile(resourceFile);
-    await replaceFile(resourceFile, text ? withDisk(text, disk.path) : resourceText(set, record, disk.path, major));
-  }
+  if (!isConfigured || changesPeer) await replaceFile(resourceFile, ownResourceText(context));
   if (!isBlank) return memo;
   // The plan may have waited for its confirmation for a long time.
   const { problem } = await examineDisk(disk.path, disk, set, memo.blankDisk);
@@ -134,6 +143,32 @@ async function prepareDisk({ context, memo: earlier, note, progress }: DrbdWork)
   progress('writing the meta-data');
   await createMetadata(disk.path, minor, major, set);
   return memo;
+}
+
+/** A new host takes over the site's changes to the active node's file, such as a shared secret, if that is for the same DRBD. */
+function ownResourceText(context: DiskContext): string {
+  const { record, disk, major, changesPeer, activeFile } = setupOf(context);
+  const fits = isFileOfSet(activeFile, record.set) && activeFile?.includes(fenceHandlers(major)[0]);
+  const text = readLocalFile(resourceFile) ?? (fits ? activeFile : undefined);
+  if (!text) return resourceText(record.set, record, disk.path, major);
+  const { survivor, peer } = placesOf(context);
+  return withDisk(changesPeer ? withPeer(text, survivor, peer) : text, disk.path);
+}
+
+/** The other node, and this one. */
+function placesOf(context: DiskContext): { readonly survivor: string; readonly peer: DrbdHost } {
+  const { hosts } = setupOf(context).record;
+  const [peer, other] = (hosts[0]?.node === context.node ? hosts : hosts.toReversed()) as [DrbdHost, DrbdHost];
+  return { survivor: other.node, peer };
+}
+
+/** The record changes last, so that a killed run asks again. */
+async function announceHost({ context, progress }: DrbdWork): Promise<void> {
+  const { record, changesPeer } = setupOf(context);
+  if (!changesPeer) return;
+  progress('waiting for the active node');
+  await askActiveNode(context.node, 'replicate', placesOf(context));
+  await updateDrbdRecord(record);
 }
 
 /** Whether the disk is attached, and has a whole copy or is receiving one. */
@@ -236,12 +271,15 @@ export const releaseDrbd: Step<{
 export const removeDrbd: RemovalStep = {
   id: 'remove-drbd',
   title: ({ node }) => `DRBD is stopped and unconfigured on ${node}; its disk keeps the data`,
-  applies: () => attempt(() => Journal.read())?.pastMemo('drbd') !== undefined,
+  applies() {
+    const journal = attempt(() => Journal.read());
+    return (journal?.options.drbd ?? journal?.pastMemo('drbd')) !== undefined;
+  },
 
-  async check({ set, directory, takesData }) {
+  async check({ set, directory, takesData, withoutStorage }) {
     const cib = await queryCib();
     const objects = readDrbdRecord(cib)?.set === set ? drbdObjects(cib) : [];
-    const isReachable = takesData || mountAt(readMounts(), directory) !== undefined;
+    const isReachable = takesData || withoutStorage || mountAt(readMounts(), directory) !== undefined;
     if (objects.length > 0 && !isReachable) {
       return Finding.impossible(
         `the cluster still has ${filesystemId}: finish xcatha-setup remove on the node that has ${directory} mounted first; start ${filesystemId} if it is stopped`,

@@ -5,6 +5,7 @@ import { clusterVouches } from '../../host/fencing/node-state';
 import { forgetKeptFiles } from '../../host/files/keptfiles';
 import { isTriggerActive, startTrigger, stopTrigger } from '../../host/programs/units';
 import { Deadline } from '../../ocf/deadline';
+import { messageOf } from '../../ocf/failure';
 import { forgetSet } from '../../site/removal-progress';
 import { compareTimer, stopComparing } from '../../xcat/comparison/refresh';
 import {
@@ -13,11 +14,12 @@ import {
   manifestPath,
   type NodeRecord,
   nodeRecordPath,
-  readNodeRecord,
   writeLocalSet,
   writeNodeRecord,
 } from '../../xcat/data/manifest';
 import { moveTree, removeRecord, treeThere } from '../copy';
+import { putNodeRecord } from '../node-records';
+import { askActiveNode } from '../relay/active-node';
 import { Finding, type RemovalContext, type RemovalStep, type SetupContext, type Step } from '../step';
 
 const limitMs = 30_000;
@@ -32,6 +34,8 @@ interface JoinMemo {
   readonly before?: NodeRecord | undefined;
   /** The set that this node belonged to before. */
   readonly set: string | undefined;
+  /** This node, where the active node writes the record for it. */
+  readonly relayedFor?: string | undefined;
 }
 
 /** Records this node as one of the set's nodes, on the shared directory and on its own disk. */
@@ -64,20 +68,22 @@ export const join: Step<JoinMemo> = {
   },
 
   async run({ context, note, memo }) {
-    const path = nodeRecordPath(context.directory, context.node);
-    const before = context.records.find((record) => record.node === context.node);
-    await note(memo ?? { record: path, before, set: localSet() });
+    const { directory, node, relayed } = context;
+    const before = context.records.find((record) => record.node === node);
+    await note(
+      memo ?? { record: nodeRecordPath(directory, node), before, set: localSet(), relayedFor: relayed && node },
+    );
     await writeLocalSet(context.set);
     const record = { ...recordOf(context), joined: Math.floor(Date.now() / 1000) };
-    await writeNodeRecord(context.directory, record, Deadline.in(limitMs));
-    if (!(await readNodeRecord(context.directory, context.node, Deadline.in(limitMs))))
-      throw new Error(`${path} cannot be read after it was written`);
+    await (relayed ? askActiveNode(node, 'record', { record }) : putNodeRecord(directory, node, record));
     // At boot they start together with Pacemaker.
     for (const timer of timers) await startTrigger(timer, Deadline.in(limitMs));
   },
 
-  async undo({ memo: { record, before, set } }) {
-    if (before) await writeNodeRecord(before.directory, before, Deadline.in(limitMs));
+  async undo({ memo: { record, before, set, relayedFor }, warn }) {
+    const keep = (error: unknown) => warn(`${record} may stay as this run wrote it: ${messageOf(error)}`);
+    if (relayedFor !== undefined) await askActiveNode(relayedFor, 'record', { record: before }).catch(keep);
+    else if (before) await writeNodeRecord(before.directory, before, Deadline.in(limitMs));
     else await removeRecord(record);
     await writeLocalSet(set);
     if (set === undefined) await stopTimers();
@@ -113,6 +119,7 @@ function recordOf(context: SetupContext): NodeRecord {
 /** The part of leaving that needs the shared directory. Returns whether it has ended the data set. */
 export async function leaveSharedDirectory(context: RemovalContext): Promise<boolean> {
   const { directory, node, manifest, takesData, hold } = context;
+  if (context.withoutStorage) return false;
   await removeRecord(nodeRecordPath(directory, node));
   const ends = takesData && manifest !== undefined && (await treeThere(directory, manifestPath(directory)));
   if (ends) await moveTree(manifestPath(directory), copiedBackPath(directory));
@@ -125,9 +132,11 @@ export const leave: RemovalStep = {
   id: 'leave',
   title: ({ node, set }) => `${node} has left data set ${set}`,
 
-  async check({ directory, node }) {
+  async check({ directory, node, withoutStorage }) {
     if (localSet() === undefined) return Finding.done('this node belongs to no data set');
-    return Finding.todo(`remove ${nodeRecordPath(directory, node)} and /var/lib/xcatha/set.json`);
+    return Finding.todo(
+      `remove ${withoutStorage ? '' : `${nodeRecordPath(directory, node)} and `}/var/lib/xcatha/set.json`,
+    );
   },
 
   async run({ context, say }) {

@@ -32,10 +32,10 @@ export const policy: Step<{ readonly directory: string }> = {
 
   async run({ context, note, progress }) {
     // On the running management node nothing is started, and a rule for a cluster node may stay: nothing to note.
-    if (isActiveHere(context)) return trust(context, progress);
+    if (isActiveHere(context)) return trustNames(namesOf(context), progress);
     const { directory } = context;
     await note({ directory });
-    await trust(context, progress);
+    await trustNames(namesOf(context), progress);
     const deadline = Deadline.in(limitMs);
     const origin = await readOrigin(directory, deadline);
     const interfaces = namedInterfaces(await readTable('site', deadline), await readTable('networks', deadline));
@@ -73,11 +73,11 @@ async function trustHere(context: SetupContext): Promise<Finding> {
   );
 }
 
-async function trust(context: SetupContext, progress: (text: string) => void): Promise<void> {
-  const names = namesOf(context);
+/** Adds the missing rules to the policy table. @throws Failure `xcat-table`; Error. */
+export async function trustNames(names: readonly string[], progress?: (text: string) => void): Promise<void> {
   const deadline = Deadline.in(limitMs);
   for (const rule of missingTrust(await readTable('policy', deadline), names)) {
-    progress(`${rule.priority}: ${rule.name} is trusted`);
+    progress?.(`${rule.priority}: ${rule.name} is trusted`);
     await addTrust(rule, deadline);
   }
   const left = untrusted(await readTable('policy', deadline), names);

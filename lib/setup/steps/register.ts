@@ -93,11 +93,18 @@ export function outdatedText(context: SetupContext): string | undefined {
   return names ? `registration waits for: ${names}, last set up with an older xcatha; ${advice}` : undefined;
 }
 
+/** Registers again, after a later step has changed what the model depends on. @throws as the step. */
+export async function updateRegistration(context: SetupContext): Promise<void> {
+  if ((await register.check(context)).state === 'todo')
+    await registerGroup(requestOf(context), { deadline: Deadline.in(limitMs) });
+}
+
 function requestOf(context: SetupContext): RegistrationRequest {
   const { address, options, records, node, registered, after, filesystem, hostname, directory } = context;
   // Where the nodes' interfaces have different names, the agent finds each node's own by the address's network.
   const sameNic = records.every((record) => record.node === node || record.nic === address.nic);
-  const nic = sameNic ? address.nic : undefined;
+  // Setting it later, as when such a host has been replaced, would restart the group.
+  const nic = sameNic && !context.findsOwnNic ? address.nic : undefined;
   // Of a group that is there, an administrator may have changed it.
   const attach = registered ? options.attach : context.attach;
   const { database } = options;

@@ -75,7 +75,8 @@ export const ssh: Step<SshMemo> = {
 };
 
 /** A new data set does not inherit the keys of a former one in the same directory. */
-async function keysOfSet({ mode, directory }: SetupContext): Promise<HostKeys | undefined> {
+async function keysOfSet({ mode, directory, relayed }: SetupContext): Promise<HostKeys | undefined> {
+  if (relayed) return relayed.hostKeys;
   return mode === 'create' ? undefined : savedHostKeys(roleStateIn(directory, Deadline.in(limitMs)));
 }
 

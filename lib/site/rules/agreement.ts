@@ -42,10 +42,11 @@ function widestNodes(records: readonly NodeRecord[]): readonly string[] | undefi
   return records.flatMap(({ nodes }) => (nodes ? [nodes] : [])).sort((one, other) => other.length - one.length)[0];
 }
 
-/** A record as it counts now: nodes that the cluster has lost are no longer waited for, and need not be named. */
-export function withoutLost(record: NodeRecord, clusterNodes: readonly string[]): NodeRecord {
+/** A record as it counts now: nodes that the cluster has lost are no longer waited for, and need not be named. A `successor` takes their place. */
+export function withoutLost(record: NodeRecord, clusterNodes: readonly string[], successor?: string): NodeRecord {
   if (!record.nodes) return record;
-  return { ...record, nodes: record.nodes.filter((name) => clusterNodes.includes(name)) };
+  const nodes = record.nodes.flatMap((name) => (clusterNodes.includes(name) ? name : (successor ?? [])));
+  return { ...record, nodes: [...new Set(nodes)] };
 }
 
 /** Why this node is not in the list of nodes, or why that list cannot be changed to this one: it can only grow. */

@@ -7,7 +7,7 @@ import { missingNodeNames } from '../../host/corosync';
 import { known, NotApplicable, seen } from '../fact';
 import { type Finding, listText, ok, problem, together, warning } from '../finding';
 import { type Check, check, theCluster } from '../site';
-import { failCountFinding, groupObstacles, nodeFinding, quorumFinding } from './readiness';
+import { failCountFinding, groupObstacles, nodeFinding, probeFinding, quorumFinding } from './readiness';
 import { releaseFinding } from './release';
 
 /** Corosync and Pacemaker. */
@@ -50,7 +50,11 @@ export const clusterChecks: readonly Check[] = [
         name,
         situation.nodes.find((one) => one.name === name),
       );
-    return together(...clusterNodes.map((name) => stateOf(name) ?? failCountFinding(cib, name) ?? ok(name)));
+    return together(
+      ...clusterNodes.map(
+        (name) => stateOf(name) ?? probeFinding(cib, name) ?? failCountFinding(cib, name) ?? ok(name),
+      ),
+    );
   }),
   check(
     'cluster-survivor',

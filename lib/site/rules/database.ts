@@ -48,7 +48,7 @@ export const databaseChecks: readonly Check[] = [
     requireActive(look);
     const out = known(look.withoutAccess);
     if (out.length === 0) return ok('all of them have');
-    const advice = 'run xcatha-setup here again, with the options of the first time: it gives them access';
+    const advice = 'run xcatha-setup here again: it gives them access';
     const found = out.map(({ name, addresses }) => `${name} (${addresses.join(', ')})`).join(', ');
     const canMove = out.every(({ kind }) => kind === 'service');
     return (canMove ? warning : problem)(`no access: ${found}`, advice);

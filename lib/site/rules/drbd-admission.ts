@@ -2,7 +2,7 @@ import { type DrbdRecord, drbdRecordId } from '../../cluster/state/drbd-record';
 import type { ConfiguredResource } from '../../host/drbd/installation';
 import { superblockOffset } from '../../host/drbd/metadata';
 import type { DrbdLayout } from '../../host/drbd/resource-file';
-import { sameIp } from '../../host/network/ipaddress';
+import { sameIp, sameNetwork } from '../../host/network/ipaddress';
 import { type BlockDevice, leadsTo } from '../../host/storage/block-device';
 import { bytesText } from '../../host/storage/directory';
 import { type Finding, problem } from '../finding';
@@ -79,6 +79,40 @@ export function hostsProblem(
   if (!wrong) return undefined;
   const what = wrong.node === node ? 'is not a permanent address of this node' : 'is an address of this node';
   return problem(`the replication address of ${wrong.node}, ${wrong.ip}, ${what}`, `configure it, or ${advice}`);
+}
+
+/** Where a new host may replicate: `given` by --drbd-address, `held` by this node, and as corosync knows it. */
+export interface NewHost {
+  readonly node: string;
+  readonly given: string | undefined;
+  readonly held: readonly { readonly ip: string; readonly prefix: number }[];
+  readonly ofCorosync: string;
+}
+
+/**
+ * The two nodes once a new host has taken the place of the one of its name, or of the one that has left the cluster. It keeps that one's
+ * address if it has it, and else takes its own in the network of the other node. Unchanged where no place is free.
+ */
+export function hostsWith(
+  hosts: DrbdLayout['hosts'],
+  { node, given, held, ofCorosync }: NewHost,
+  clusterNodes: readonly string[],
+): DrbdLayout['hosts'] {
+  const former = hosts.find((host) => host.node === node) ?? hosts.find((host) => !clusterNodes.includes(host.node));
+  const survivor = hosts.find((host) => host !== former);
+  if (!former || !survivor) return hosts;
+  const kept = held.some(({ ip }) => sameIp(ip, former.ip)) ? former.ip : undefined;
+  const beside = held.find(({ ip, prefix }) => sameNetwork(ip, survivor.ip, prefix))?.ip;
+  return hosts.map((host) => (host === former ? { node, ip: given ?? kept ?? beside ?? ofCorosync } : host));
+}
+
+/** A third node cannot join. */
+export function noPlaceProblem(hosts: DrbdLayout['hosts'], node: string): Finding | undefined {
+  if (hosts.some((host) => host.node === node)) return undefined;
+  return problem(
+    `DRBD replicates between ${hosts.map((host) => host.node).join(' and ')}, and both are in the cluster`,
+    `to replace one of them by ${node}, first remove it from the cluster`,
+  );
 }
 
 /** What is on a disk that is not this data set's. `hasMetadata`: DRBD's, which wipefs may overlook. */

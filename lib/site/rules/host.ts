@@ -21,7 +21,7 @@ export function unfinishedRun({ atWork, unfinished, removing }: OwnRuns): Findin
     return problem('a removal on this node was interrupted', 'run xcatha-setup remove again');
   }
   if (!known(unfinished)) return undefined;
-  const advice = 'run it again with the same options to continue, or undo it: xcatha-setup rollback';
+  const advice = 'run it again to continue, or undo it: xcatha-setup rollback';
   return problem('a run of xcatha-setup on this node was interrupted', advice);
 }
 

@@ -33,12 +33,21 @@ export function mountProblems(filesystem: FileSystemRequest, directory: string, 
     const wrong = deviceProblem(filesystem.device, mount);
     if (wrong) problems.push(wrong);
   }
-  if (!existsSync(agentFile)) {
-    problems.push(
-      problem('the cluster has no agent ocf:heartbeat:Filesystem on this node', 'install the package resource-agents'),
-    );
-  }
-  return problems;
+  return [...problems, ...agentProblems()];
+}
+
+/** Why the cluster could not mount the file system on this node, while another node has it mounted. */
+export function absentDeviceProblems({ device }: FileSystemRequest): Finding[] {
+  const isMissing = device.startsWith('/') && !existsSync(device);
+  const advice = 'connect the shared disk to it, but do not mount it';
+  return [...(isMissing ? [problem(`this node has no ${device}`, advice)] : []), ...agentProblems()];
+}
+
+function agentProblems(): Finding[] {
+  if (existsSync(agentFile)) return [];
+  return [
+    problem('the cluster has no agent ocf:heartbeat:Filesystem on this node', 'install the package resource-agents'),
+  ];
 }
 
 /** Why the cluster could not mount the device, or would mount other data than the set-up works on. */

@@ -5,11 +5,12 @@ import { joined, type Remedy, remedy } from '../../cluster/remedy';
 import { storageAndParents, storageIds } from '../../cluster/state/dependencies';
 import { bans, stoppedOnPurpose } from '../../cluster/state/group';
 import { failCounts } from '../../cluster/state/history';
+import { bannedByProbe, essentialIds } from '../../cluster/state/probes';
 import type { NodeStatus, ResourceStatus, Situation } from '../../cluster/state/situation';
 import { type Cib, clusterProperty, findResource, isFalse, valuesOf } from '../../host/cluster/cib';
 import { corosyncConf, keepsQuorumAlone } from '../../host/corosync';
 import type { Cluster } from '../facts/cluster';
-import { type Finding, problem, together, warning } from '../finding';
+import { type Finding, listText, problem, together, warning } from '../finding';
 import { copyFinding } from './replication';
 
 // What the cluster can do with the group. xcatha-failover refuses by these rules, `check` and `status` show them.
@@ -96,7 +97,7 @@ export function nodeFinding(name: string, node: NodeStatus | undefined): Finding
   return warning(`${name} is in maintenance`, remedy`when the work is done, ${{ endNodeMaintenance: name }}`);
 }
 
-/** Why a node cannot become the active node: its state, a constraint, a fail count, or its DRBD copy. */
+/** Why a node cannot become the active node: its state, a constraint, a probe, a fail count, or its DRBD copy. */
 export function unfitness(cluster: Cluster, name: string): Finding | undefined {
   const { cib, situation } = cluster;
   const state = nodeFinding(
@@ -104,10 +105,21 @@ export function unfitness(cluster: Cluster, name: string): Finding | undefined {
     situation.nodes.find((node) => node.name === name),
   );
   const ban = bans(cib, [groupId, ...storageAndParents(cib)]).find(({ node }) => node === name);
-  if (state || !ban) return state ?? failCountFinding(cib, name) ?? copyFinding(cluster, name);
+  if (state || !ban)
+    return state ?? probeFinding(cib, name) ?? failCountFinding(cib, name) ?? copyFinding(cluster, name);
   return problem(
     `${name} is banned by the constraint ${ban.id}`,
     remedy`unless that is intended, ${{ deleteConstraint: ban.id }}`,
+  );
+}
+
+/** Whether Pacemaker still goes by a probe that found something missing on a node. */
+export function probeFinding(cib: Cib, name: string): Finding | undefined {
+  const ids = bannedByProbe(cib, name, essentialIds(cib));
+  if (ids.length === 0) return undefined;
+  return problem(
+    `${name} cannot take over, because the last probe there found ${listText(ids)} "not installed"`,
+    `install what is missing, then run xcatha-setup on ${name}, which has the cluster probe again`,
   );
 }
 

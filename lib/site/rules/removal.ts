@@ -31,6 +31,18 @@ export function isReplaced(place: Omit<Place, 'directory'>): boolean {
   return place.copiedBack === set || !registered || runsOnIt;
 }
 
+export const lostStorageAdvice =
+  'if the storage is lost, run xcatha-setup restore with a backup, or give up its data with xcatha-setup remove --without-storage';
+
+/** Why the data must not be given up. `active`: the node on which all resources run. */
+export function abandonProblem(active: string | undefined): Finding | undefined {
+  if (active === undefined) return undefined;
+  return problem(
+    `the management node runs on ${active}, so its storage is not lost`,
+    `run xcatha-setup remove there, without --without-storage, to keep the data`,
+  );
+}
+
 /** Why a removal cannot begin here; undefined when it can. */
 export function removalProblem(place: Place): Finding | undefined {
   const { node, directory, set, found, registered, copyingBack, active, lastOwner } = place;
@@ -41,7 +53,7 @@ export function removalProblem(place: Place): Finding | undefined {
   }
   const isElsewhere = registered && active !== undefined && active !== node;
   if (found === undefined && (registered || copyingBack) && !isElsewhere) {
-    const advice = remedy`it is probably not mounted on ${node}; where the cluster mounts it, start the management node here (${{ start: groupId }}), else mount it (findmnt --target ${directory} shows what is there now), and run it again`;
+    const advice = remedy`it is probably not mounted on ${node}; where the cluster mounts it, start the management node here (${{ start: groupId }}), else mount it (findmnt --target ${directory} shows what is there now), and run it again; ${lostStorageAdvice}`;
     return problem(`${directory} holds no data set, and that of this node, ${set}, should be there`, advice);
   }
   if (!registered) return undefined;

@@ -12,8 +12,7 @@ import { type Check, check, type Look, requireActive, theSettings } from '../sit
 /** Of a table with thousands of nodes only the first ones are named. */
 const shownRows = 5;
 
-const setUpAgain =
-  'run xcatha-setup on this node again, with the same options: it corrects tables and boot files without nodeset';
+const setUpAgain = 'run xcatha-setup on this node again: it corrects tables and boot files without nodeset';
 
 /** xCAT itself, and what of its tables has to name the virtual address. */
 export const xcatChecks: readonly Check[] = [

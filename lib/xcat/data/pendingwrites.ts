@@ -50,7 +50,7 @@ function nameFor(what: 'stopped' | 'flushed', directory: string): string {
   return `xcatha-${what}${directory.replace(/[^\w.]/g, '-')}`;
 }
 
-function reportPath(directory: string, node: string): string {
+export function reportPath(directory: string, node: string): string {
   return join(recordsDirectory(directory), `owner.flushed.${node}`);
 }
 

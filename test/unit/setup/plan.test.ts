@@ -24,7 +24,7 @@ test("the data is copied first, the copy is changed, and then this node's own se
         'policy',
         'deactivate',
       ],
-      ...['services', 'ssh', 'join', 'options', 'drbd-release', 'register'],
+      ...['services', 'ssh', 'admission', 'join', 'options', 'drbd-release', 'register', 'former-nodes', 'probes'],
     ],
   );
 });
@@ -47,9 +47,9 @@ test('a removal goes backwards; the data set is left last', async (t) => {
   );
 });
 
-test('every step that changes something can take it back, or works on the copy alone', async (t) => {
+test('every step that changes something can take it back, works on the copy alone, or corrects the running pair', async (t) => {
   const without = plan.filter((step) => step.run && !step.undo).map((step) => step.id);
-  t.same(without, ['database', 'deactivate']);
+  t.same(without, ['database', 'deactivate', 'admission', 'former-nodes', 'probes']);
 });
 
 test('only the first node plays the management node, and only until it is deactivated', async (t) => {

@@ -65,6 +65,7 @@ export function sampleContext(journalPath: string, changes: Partial<SetupContext
     owner: undefined,
     records: [],
     isNew: true,
+    departed: [],
     fileSystem: 'ext4',
     ownFileSystem: undefined,
     registered: false,

@@ -1,0 +1,38 @@
+import { type Cib, findResource, primitives } from '../../host/cluster/cib';
+import { ReturnCode } from '../../ocf/returncodes';
+import { pingId } from '../configuration/model';
+import { resourceDefinitions } from '../configuration/resources';
+import { storageIds } from './dependencies';
+import { registeredExtraVips } from './extra-vips';
+import { operations } from './history';
+import { registeredUnits } from './site-units';
+
+// Pacemaker probes each resource once when a node joins. "Not installed" then bans the resource from that node until it is probed again.
+// It is no failure: crm_mon shows it only once the resource can run nowhere, and neither a cleanup nor failure-timeout clears it.
+
+/** The primitives without which a node cannot take over. */
+export function essentialIds(cib: Cib): string[] {
+  return [
+    ...resourceDefinitions.map(({ name }) => name),
+    ...[...registeredExtraVips(cib), ...registeredUnits(cib).filter(({ critical }) => critical)].map(({ id }) => id),
+    ...storageIds(cib),
+  ].filter((id) => findResource(cib, id));
+}
+
+/** Those, and all others that serve the management node. */
+export function relatedIds(cib: Cib): string[] {
+  const helpers = primitives(cib).filter(
+    ({ attributes }) => attributes.class === 'stonith' || attributes.id === pingId,
+  );
+  const units = registeredUnits(cib).map(({ id }) => id);
+  return [...new Set([...essentialIds(cib), ...units, ...helpers.map(({ attributes: { id = '' } }) => id)])];
+}
+
+/** Those of `ids` that their last probe has banned from a node. An invalid parameter has the same effect. */
+export function bannedByProbe(cib: Cib, node: string, ids: readonly string[]): string[] {
+  const bans: readonly number[] = [ReturnCode.installed, ReturnCode.arguments];
+  const probes = operations(cib).filter(
+    (one) => one.node === node && one.task === 'monitor' && one.interval === 0 && bans.includes(one.code),
+  );
+  return ids.filter((id) => probes.some(({ resource }) => resource.replace(/:\d+$/, '') === id));
+}

@@ -1,0 +1,25 @@
+import { Deadline } from '../ocf/deadline';
+import { type NodeRecord, nodeRecordPath, readNodeRecord, writeNodeRecord } from '../xcat/data/manifest';
+import { signPath } from '../xcat/data/owner-record';
+import { reportPath } from '../xcat/data/pendingwrites';
+import { removeRecord } from './copy';
+
+// What the shared directory has about each node. The node that has it mounted writes these, also for another one.
+
+const limitMs = 30_000;
+
+/** Writes a node's record; undefined removes it. @throws Failure `storage-*`; Error. */
+export async function putNodeRecord(directory: string, node: string, record: NodeRecord | undefined): Promise<void> {
+  const path = nodeRecordPath(directory, node);
+  if (!record) return removeRecord(path);
+  await writeNodeRecord(directory, record, Deadline.in(limitMs));
+  if (!(await readNodeRecord(directory, node, Deadline.in(limitMs))))
+    throw new Error(`${path} cannot be read after it was written`);
+}
+
+/** Removes all that is kept about nodes that have left the cluster. @throws Failure as runOk. */
+export async function forgetNodes(directory: string, nodes: readonly string[]): Promise<void> {
+  for (const node of nodes) {
+    for (const pathOf of [signPath, reportPath, nodeRecordPath]) await removeRecord(pathOf(directory, node));
+  }
+}

@@ -1,0 +1,44 @@
+import { shareddata } from '../../cluster/configuration/resources';
+import { isStarted } from '../../cluster/state/situation';
+import { Deadline } from '../../ocf/deadline';
+import { messageOf } from '../../ocf/failure';
+import { answersTo, seen } from '../../site/fact';
+import type { Request } from '../../site/request';
+import { isMountedElsewhere, siteQuestions } from '../../site/site';
+import { isSetUp } from '../../xcat/data/manifest';
+import { Refusal } from '../refusal';
+import { ask, NoAnswer } from './channel';
+import type { RelayedView, Requests } from './protocol';
+
+const lookMs = 60_000;
+
+/** Has the active node do something for this `node`, and returns its answer. @throws NoAnswer; Error. */
+export async function askActiveNode<Name extends keyof Requests>(
+  node: string,
+  name: Name,
+  details: Requests[Name],
+): Promise<unknown> {
+  try {
+    return await ask(node, { name, details });
+  } catch (error) {
+    if (!(error instanceof NoAnswer)) throw error;
+    throw new NoAnswer(`${error.message}: install this release of xcatha there, and run xcatha-setup there`);
+  }
+}
+
+/** Undefined unless the cluster has mounted the shared directory on another node only. @throws Refusal where that does not answer. */
+export async function relayedView(request: Request): Promise<RelayedView | undefined> {
+  const { cluster, settings, storage, role } = siteQuestions(Deadline.in(lookMs), request);
+  const here = seen(await cluster());
+  const data = here?.situation.resources.find(({ id }) => id === shareddata.name);
+  if (!here || !data || !isStarted(data)) return undefined;
+  const look = await answersTo({ cluster, settings, storage, role });
+  if (!seen(look.storage) || !isMountedElsewhere(look)) return undefined;
+  try {
+    return (await askActiveNode(here.node, 'look', {})) as RelayedView;
+  } catch (error) {
+    // A disk can be replaced without it.
+    if (request.drbd !== undefined && isSetUp()) return undefined;
+    throw new Refusal([`the shared directory is mounted on ${data.nodes[0]} only; ${messageOf(error)}`]);
+  }
+}

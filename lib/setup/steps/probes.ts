@@ -1,0 +1,53 @@
+import { failCounts } from '../../cluster/state/history';
+import { bannedByProbe, relatedIds } from '../../cluster/state/probes';
+import { registeredUnits } from '../../cluster/state/site-units';
+import { clusterAtRest, queryCib, runToolOk } from '../../host/cluster/access';
+import type { Cib } from '../../host/cluster/cib';
+import { Deadline } from '../../ocf/deadline';
+import { messageOf } from '../../ocf/failure';
+import { siteUnitFacts } from '../../site/facts/site-units';
+import { Finding, isNewHost, type SetupContext, type Step, type Work } from '../step';
+
+const lookMs = 60_000;
+const probeMs = 120_000;
+
+/** What the cluster found on this node before it was set up no longer holds. There is nothing to undo. */
+export const probes: Step = {
+  id: 'probes',
+  name: 'the probes',
+  title: ({ node }) => `the cluster's probes of ${node} are current`,
+  applies: ({ registered }) => registered,
+
+  async check(context) {
+    const ids = await outdated(context, await queryCib());
+    if (ids.length === 0) return Finding.done('none has found a resource "not installed"');
+    return Finding.todo(`crm_resource --refresh --node ${context.node}, for ${ids.join(', ')}`);
+  },
+
+  /** The node is set up by now, so a failure is only a warning. */
+  async run(work) {
+    await refresh(work).catch((error: unknown) => work.warn(`${messageOf(error)}; then run xcatha-setup here again`));
+  },
+};
+
+async function refresh({ context, progress, stop }: Work): Promise<void> {
+  const { node } = context;
+  const ids = await outdated(context, await queryCib());
+  // Without --force, each member would refresh its whole group.
+  for (const id of ids) await runToolOk('crm_resource', ['--refresh', '--force', '--resource', id, '--node', node], {});
+  progress('waiting for the probes');
+  await clusterAtRest(probeMs, stop);
+  const left = bannedByProbe(await queryCib(), node, ids);
+  if (left.length > 0)
+    throw new Error(`${left.join(', ')} still cannot run on ${node}: install what xcatha-setup check reports`);
+}
+
+/** On a new host also a start may have failed, such as that of a fencing device whose agent came later. */
+async function outdated(context: SetupContext, cib: Cib): Promise<string[]> {
+  const absent = (await siteUnitFacts(cib, Deadline.in(lookMs))).filter(({ installed }) => !installed);
+  const hopeless = registeredUnits(cib).filter(({ name }) => absent.some((unit) => unit.name === name));
+  const ids = relatedIds(cib).filter((id) => !hopeless.some((unit) => unit.id === id));
+  const failed = isNewHost(context) ? failCounts(cib).filter(({ node }) => node === context.node) : [];
+  const banned = bannedByProbe(cib, context.node, ids);
+  return ids.filter((id) => banned.includes(id) || failed.some(({ resource }) => resource === id));
+}

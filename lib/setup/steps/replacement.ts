@@ -1,0 +1,63 @@
+import { isDeepStrictEqual } from 'node:util';
+import { deleteObjectsOfFormerNodes, objectsOfFormerNodes } from '../../cluster/change/former-nodes';
+import { queryCib } from '../../host/cluster/access';
+import { messageOf } from '../../ocf/failure';
+import { nodeRecordPath } from '../../xcat/data/manifest';
+import { forgetNodes } from '../node-records';
+import { askActiveNode } from '../relay/active-node';
+import { Finding, isActiveHere, isNewHost, type Step } from '../step';
+import { updateRegistration } from './register';
+
+// The steps for a host that joins a running pair under a new name or address. None is rolled back, and none fails the run.
+
+/** xCAT's tables and the database's access rules can only be changed where they run. */
+export const admission: Step = {
+  id: 'admission',
+  name: 'the admission by the active node',
+  title: ({ node }) => `xCAT and its database accept ${node}`,
+  applies: (context) => context.registered && isNewHost(context) && !isActiveHere(context),
+
+  async check({ node, records, ownAddresses, activeOn, database }) {
+    const former = records.find((record) => record.node === node);
+    if (isDeepStrictEqual(former?.addresses, ownAddresses)) return Finding.done('they know its name and addresses');
+    if (activeOn === undefined) return Finding.unneeded('once the management node runs, run xcatha-setup there');
+    const access = database === 'sqlite' ? '' : `, and grant it access to ${database}`;
+    return Finding.todo(`have ${activeOn} add ${node} to the policy table${access}`);
+  },
+
+  async run({ context: { node, activeOn, database, address }, progress, warn }) {
+    progress(`waiting for ${activeOn}`);
+    await askActiveNode(node, 'admit', { database, ip: address.ip }).catch((error: unknown) =>
+      warn(`${node} may have no access to the database until xcatha-setup has run on ${activeOn}: ${messageOf(error)}`),
+    );
+  },
+};
+
+/** Only a new host does this: a node may also leave the cluster for a while. */
+export const formerNodes: Step = {
+  id: 'former-nodes',
+  name: 'the former nodes',
+  title: ({ departed }) => `nothing is left of the former node ${departed.join(', ')}`,
+  applies: ({ departed }) => departed.length > 0,
+
+  async check({ departed, directory }) {
+    const ids = objectsOfFormerNodes(await queryCib(), departed).map(({ attributes }) => attributes.id);
+    return Finding.todo(
+      ...(ids.length > 0 ? [`delete from the cluster: ${ids.join(', ')}`] : []),
+      ...departed.map((node) => `remove ${nodeRecordPath(directory, node)}`),
+    );
+  },
+
+  async run({ context, say, warn }) {
+    const { node, departed, directory, relayed } = context;
+    try {
+      const backup = await deleteObjectsOfFormerNodes(departed);
+      if (backup !== undefined) say(`backup of the previous CIB: ${backup}`);
+      // The arbiter lists the nodes that have a fencing level.
+      await updateRegistration(context);
+      await (relayed ? askActiveNode(node, 'forget', { nodes: departed }) : forgetNodes(directory, departed));
+    } catch (error) {
+      warn(`delete the rest by hand; it does not affect a failover: ${messageOf(error)}`);
+    }
+  },
+};

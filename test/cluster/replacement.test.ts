@@ -1,0 +1,95 @@
+import { setTimeout as setFileTimeout, test } from 'tap';
+import type { LabNode } from '../lab';
+import { waitUntil } from '../lab/processes';
+import { problemsOf } from './findings';
+import { invocations, joinCluster, lose, saveInstallation, setupCommand, takeOver, verify } from './replacement';
+import { Site } from './site';
+
+// A host is replaced under its old name, where only the active node has the shared disk mounted. Then the disk is lost.
+setFileTimeout(900_000);
+
+const limit = { timeoutMs: 300_000 };
+const disk = '/shared/disk';
+const agents = ['/usr/lib/ocf/resource.d/xcat', '/usr/sbin/fence_xcatha'];
+
+function addLoopDevices(node: LabNode): Promise<string> {
+  const script = 'mknod /dev/loop-control c 10 237; for n in $(seq 0 31); do mknod /dev/loop$n b 7 $n; done';
+  return node.run(['sh', '-ec', script]);
+}
+
+test('a pair with --device outlives its hosts, and its disk', async (t) => {
+  const words = ['--device', disk, '--fstype', 'ext4', '--mount-options', 'loop', '--prefer', 'mn1'];
+  const site = await Site.fresh('replacement', (line) => t.comment(line), {
+    ...{ directory: '/srv/xcat', words, fencedBy: 'setup' },
+    keep: Boolean(process.env.LAB_KEEP),
+  });
+  if (!process.env.LAB_KEEP) t.teardown(() => site.lab.down());
+  const [mn1, mn2] = site.lab.nodes as [LabNode, LabNode];
+  const reinstall = await saveInstallation(site, mn2);
+  const configuration = (node: LabNode) => node.run(['cibadmin', '--query', '--scope', 'configuration']);
+
+  await t.test('the second node needs no options', async (t) => {
+    for (const node of site.lab.nodes) await addLoopDevices(node);
+    const mount = ['mount', '--mkdir', '-o', 'loop', disk, site.directory];
+    await mn1.run(['mkfs.ext4', '-q', disk, '1G']);
+    await mn1.run(mount);
+    await site.setUp('mn1');
+    await mn1.run(['umount', site.directory]);
+    await mn2.run(mount);
+    const second = await mn2.exec(['xcatha-setup'], limit);
+    t.match(second, {
+      code: 0,
+      stderr: /taken from the first node's set-up: --shared-directory \/srv\/xcat .*--fence mn2=fence_lab$/m,
+    });
+    t.match(await configuration(mn2), /id="fence-xcatha"/);
+    t.notMatch(await configuration(mn2), /id="xcatha-setup"/);
+    if ((await site.waitActive()).name !== 'mn1') await site.move('mn1');
+  });
+
+  await t.test('a host that joins before xcatha is installed is reported', async (t) => {
+    await lose(site, mn2);
+    await reinstall();
+    await mn2.boot();
+    await addLoopDevices(mn2);
+    await mn2.run(['mv', ...agents, '/root']);
+    await joinCluster(site, mn1, mn2);
+    for (const path of agents) await mn2.run(['mv', path.replace(/.*\//, '/root/'), path]);
+    const reason = /mn2 cannot take over, because the last probe there found xcat-vip.* "not installed"/;
+    for (const node of site.lab.nodes)
+      t.match(await node.exec(['xcatha-setup', 'status']), { code: 1, stdout: reason });
+    t.match((await problemsOf(mn1)).join('\n'), reason);
+  });
+
+  await t.test('the set-up needs neither options nor the disk, and restarts nothing', async (t) => {
+    const [started, configured] = [await invocations(site, mn1), await configuration(mn1)];
+    const result = await mn2.exec(setupCommand(mn2), limit);
+    t.comment(result.stdout);
+    t.match(result, { code: 0, stderr: /taken from the cluster's configuration: --shared-directory \/srv\/xcat / });
+    t.match(await mn2.run(['xcatha-setup'], limit), /^nothing to do/);
+    const key = '/etc/ssh/xcatha/ssh_host_1_key';
+    t.equal(await mn2.readFile(key), await mn1.readFile(key), 'it has the ssh host key of the virtual address');
+    t.notMatch(await mn2.run(['crm_mon', '-1A']), 'xcatha-relay');
+    await verify(t, mn1, mn2);
+    t.equal(await invocations(site, mn1), started);
+    t.equal(await configuration(mn1), configured);
+  });
+
+  await t.test('it takes over after a power cut', (t) => takeOver(t, site, mn1, mn2));
+
+  await t.test('without the storage, the set-up is removed only on request', async (t) => {
+    const remove = (...words: string[]) => mn2.exec(['xcatha-setup', 'remove', ...words], limit);
+    t.match(await remove('--without-storage'), { code: 2, stderr: /runs on mn2, so its storage is not lost/ });
+    await mn2.run(['mv', disk, `${disk}.lost`]);
+    await mn2.run(['crm_resource', '--resource', 'fs-xcat', '--fail', '--node', 'mn2']);
+    const isUnmounted = async () => (await mn2.exec(['mountpoint', '--quiet', site.directory])).code !== 0;
+    await waitUntil(isUnmounted, 240_000, 'the disk is gone');
+    t.match(await remove(), { code: 2, stderr: /remove --without-storage/ });
+    const removed = await remove('--without-storage');
+    t.comment(removed.stdout);
+    t.match(removed, { code: 0, stderr: /lost, unless you have a backup[\s\S]*xCAT on mn2 is left with its own data/ });
+    t.notMatch(await configuration(mn2), /g-xcat|fence-xcatha/);
+    t.same(site.holders(), []);
+    t.match(await site.xcat(mn2, 'tabdump', 'site'), `"master","${mn2.address}"`);
+    t.match(await remove(), { code: 0, stdout: /^nothing to do/ });
+  });
+});

@@ -1,0 +1,97 @@
+import { test } from 'tap';
+import { objectsOfFormerNodes } from '../../../lib/cluster/change/former-nodes';
+import { parseCib } from '../../../lib/host/cluster/cib';
+import { diskIn, resourceText, withPeer } from '../../../lib/host/drbd/resource-file';
+import { withoutLost } from '../../../lib/site/rules/agreement';
+import { hostsWith, noPlaceProblem } from '../../../lib/site/rules/drbd-admission';
+import { probeFinding } from '../../../lib/site/rules/readiness';
+import { printed } from '../support';
+import { record } from './samples';
+
+const hosts = [
+  { node: 'mn1', ip: '10.9.0.1' },
+  { node: 'mn2', ip: '10.9.0.2' },
+];
+const layout = { hosts, port: 7789, minor: 1 };
+
+function cibWith({ resources = '', constraints = '', levels = '', status = '' }) {
+  const group = '<group id="g-xcat"><primitive id="xcat-vip"/><primitive id="xcat-db"/></group>';
+  return parseCib(`<cib><configuration><nodes><node uname="mn1"/><node uname="mn3"/></nodes>
+    <resources>${group}${resources}</resources><constraints>${constraints}</constraints>
+    <fencing-topology>${levels}</fencing-topology></configuration><status>${status}</status></cib>`);
+}
+
+function device(id: string, hostList: string): string {
+  return `<primitive id="${id}" class="stonith" type="fence_ipmilan"><instance_attributes id="${id}-i">
+    <nvpair name="pcmk_host_list" value="${hostList}"/></instance_attributes></primitive>`;
+}
+
+test('a probe that found a resource not installed keeps the node from taking over', async (t) => {
+  const probe = (id: string, code: number, interval = 0) =>
+    `<lrm_resource id="${id}"><lrm_rsc_op operation="monitor" interval="${interval}" rc-code="${code}"/></lrm_resource>`;
+  const finding = async (history: string, node = 'mn3') => {
+    const resources = '<primitive id="fs" type="Filesystem"/><primitive id="other"/>';
+    const constraints = '<rsc_order first="fs" then="g-xcat"/>';
+    const status = `<node_state uname="mn3">${history}</node_state>`;
+    return printed(probeFinding)(await cibWith({ resources, constraints, status }), node);
+  };
+  t.match(
+    await finding(probe('xcat-vip', 5) + probe('fs', 5)),
+    /^mn3 cannot .* xcat-vip and fs "not installed": .* on mn3/,
+  );
+  t.equal(await finding(probe('xcat-vip', 5), 'mn1'), undefined);
+  t.equal(await finding(probe('xcat-vip', 7) + probe('xcat-db', 5, 10_000) + probe('other', 5)), undefined);
+});
+
+test("a former node's device, levels and constraints go, and nothing that another node or resource needs", async (t) => {
+  const constraints = [
+    '<rsc_location id="kept-off" rsc="fence-mn2" node="mn2"/>',
+    '<rsc_location id="prefers" rsc="g-xcat" node="mn2"/>',
+    '<rsc_location id="of-mn1" rsc="g-xcat" node="mn1"/>',
+    '<rsc_location id="of-the-site" rsc="web" node="mn2"/>',
+  ].join('');
+  const level = (id: string, target: string) =>
+    `<fencing-level id="${id}" index="1" target="${target}" devices="fence-mn2"/>`;
+  const ids = async (resources: string, levels = level('two', 'mn2')) =>
+    objectsOfFormerNodes(await cibWith({ resources, constraints, levels }), ['mn2']).map(
+      ({ attributes }) => attributes.id,
+    );
+  t.same(await ids(device('fence-mn2', 'mn2') + device('pdu', 'mn2')), ['kept-off', 'prefers', 'two', 'fence-mn2']);
+  for (const hostList of ['mn3', 'mn2,mn3', ''])
+    t.notOk((await ids(device('fence-mn2', hostList))).includes('fence-mn2'), hostList);
+  t.notOk((await ids(device('fence-mn2', 'mn2'), level('three', 'mn3'))).includes('fence-mn2'));
+});
+
+test('a new host takes the place of a former node in --nodes', async (t) => {
+  const listed = { ...record, nodes: ['mn1', 'mn2'] };
+  t.same(withoutLost(listed, ['mn1', 'mn3'], 'mn3').nodes, ['mn1', 'mn3']);
+  t.same(withoutLost(listed, ['mn1', 'mn2', 'mn3'], 'mn3').nodes, ['mn1', 'mn2']);
+});
+
+test("a new host takes a former node's place in DRBD, with an address that it has", async (t) => {
+  const held = (...ips: string[]) => ips.map((ip) => ({ ip, prefix: 24 }));
+  const host = { node: 'mn3', given: undefined, held: held('10.0.0.3', '10.9.0.3'), ofCorosync: '10.0.0.3' };
+  const second = (change: object) => hostsWith(hosts, { ...host, ...change }, ['mn1', 'mn3'])[1];
+  t.same(second({}), { node: 'mn3', ip: '10.9.0.3' });
+  t.equal(second({ held: held('10.9.0.3', '10.9.0.2') }).ip, '10.9.0.2');
+  t.equal(second({ held: held('10.0.0.3') }).ip, '10.0.0.3');
+  t.equal(second({ given: '10.8.0.3' }).ip, '10.8.0.3');
+  t.same(hostsWith(hosts, host, ['mn2', 'mn3']), [{ node: 'mn3', ip: '10.9.0.3' }, hosts[1]], 'node ids stay');
+  t.same(hostsWith(hosts, { ...host, node: 'mn2', held: held('10.9.0.2') }, ['mn1', 'mn2']), hosts);
+  const full = hostsWith(hosts, host, ['mn1', 'mn2', 'mn3']);
+  t.match(printed(noPlaceProblem)(full, 'mn3'), /between mn1 and mn2, .* first remove it from the cluster/);
+});
+
+test("the resource file gets another peer, and keeps the site's changes", async (t) => {
+  const peer = { node: 'mn3', ip: 'fd00::3' };
+  const edited = (text: string) => text.replace('protocol C;', 'protocol C; shared-secret "on x {";');
+  for (const major of [8, 9]) {
+    const text = edited(resourceText('set-1', layout, '/dev/sdb', major));
+    const changed = withPeer(text, 'mn1', peer);
+    t.equal(changed, edited(resourceText('set-1', { ...layout, hosts: [hosts[0], peer] }, '/dev/sdb', major)));
+    t.equal(withPeer(changed, 'mn1', peer), changed);
+    t.equal(withPeer(changed, 'mn1', hosts[1]), text);
+    t.equal(diskIn(text), '/dev/sdb');
+    t.throws(() => withPeer(text, 'mn9', peer), /does not have one section "on" with an address for mn9/);
+  }
+});
