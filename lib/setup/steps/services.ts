@@ -6,7 +6,9 @@ import {
   keepFiles,
   restoreKeptFiles,
 } from '../../host/files/keptfiles';
+import { listeningPorts } from '../../host/network/ports';
 import { cancelNotifications } from '../../host/nfs/lock-holders';
+import { nfsPort } from '../../host/nfs/ports';
 import {
   configureUnit,
   hasOutdatedDropIns,
@@ -40,6 +42,7 @@ import {
   saveFirstExports,
   withdrawExports,
 } from '../../xcat/nfs/exports';
+import { stopServer } from '../../xcat/nfs/server';
 import { keepNames } from '../../xcat/rolestate/rolenames';
 import { roleStateIn } from '../../xcat/rolestate/rolestate';
 import { keepRootKeys } from '../../xcat/rolestate/rootkeys';
@@ -47,7 +50,7 @@ import { readSavedSite } from '../../xcat/rolestate/saved-site';
 import { keepTimeConfig } from '../../xcat/rolestate/time-config';
 import { catalogue, isIndependent, madeFiles, serviceNames, unitsOf } from '../../xcat/services/catalogue';
 import { type Chosen, chooseServices, roleOwnedUnits, withChosenDhcp } from '../../xcat/services/chosen';
-import { hasExportsMark, nfs, nfsRuns, reexport } from '../../xcat/services/nfs';
+import { exportsBelongToRole, hasExportsMark, nfs, nfsRuns, reexport } from '../../xcat/services/nfs';
 import { isPlain, type PlainService, startService } from '../../xcat/services/start';
 import { xcatdUnit } from '../../xcat/services/xcatd';
 import { startedForOldSetup } from '../oldtables';
@@ -106,6 +109,7 @@ export const services: Step<ServicesMemo> = {
       ...enabled.map((unit) => `systemctl disable ${unit}`),
       ...(keeps ? ["back up this node's DNS, DHCP and console configuration"] : []),
       ...exported.map((line) => `leave this NFS export to the active node: ${line}`),
+      ...(exported.length > 0 ? ['stop the NFS server, unless this node has exports of its own'] : []),
       ...(isOutdated ? ['update the systemd drop-ins of an earlier release'] : []),
       ...(dhcp ? [`systemctl restart ${dhcp}, so that DHCP hands out the virtual addresses`] : []),
     );
@@ -120,14 +124,21 @@ export const services: Step<ServicesMemo> = {
     const idle = memo?.idle ?? idleUnits();
     const owned = memo?.owned ?? ownedUnitsNow();
     const keeps = memo?.keeps ?? isToKeep(context);
-    await note({ enabled, running, idle, owned, keeps, withdraws });
-    if (isExporting) {
+    const noted = { enabled, running, idle, owned, keeps, withdraws };
+    await note(noted);
+    if (isExporting || (withdraws && !isActiveHere(context))) {
       if (context.mode === 'create') await saveFirstExports(placesOf(context), roleState);
       await withdrawExports(placesOf(context));
       await applyExports();
       // Without the exports of --share paths, the NFS server may turn out to serve nothing else.
       const more = await enabledAmong(bootUnits(context.database));
-      await note({ enabled: [...new Set([...enabled, ...more])], running, idle, owned, keeps, withdraws });
+      const unused = exportsBelongToRole() && (await nfsRuns(Deadline.in(limitMs))) ? nfs.units() : [];
+      await note({
+        ...noted,
+        enabled: [...new Set([...enabled, ...more])],
+        running: [...new Set([...running, ...unused])],
+      });
+      if (unused.length > 0) await stopServer(unused, Deadline.in(limitMs));
     }
     if (keeps) await keepFiles(madeFiles(await readSavedSite(roleState)));
     if (!isActiveHere(context)) await stopServices(context.database, progress);
@@ -310,7 +321,8 @@ export const ownUnits: RemovalStep = {
 };
 
 function runs(unit: string): boolean {
-  return unitProcesses(unit).length > 0;
+  // The NFS server's threads belong to no unit.
+  return unit === nfs.units()[0] ? listeningPorts().has('tcp', nfsPort) : unitProcesses(unit).length > 0;
 }
 
 /** Whether this host was the site's management node before the set-up, and another one keeps xCAT now. */
