@@ -107,6 +107,8 @@ test('a pair on DRBD through power cuts, a broken link, a split brain and a new 
     await waitDrbd(active, 'cs:StandAlone');
     t.match(await status(active), { code: 1, activeNode: active.name, notes: /cannot fail over: .*split brain/ });
     await victim.run(['crm_resource', '--wait'], limit);
+    // Guests do not load modules on demand.
+    await victim.run(['modprobe', 'loop']);
     const [mount, discard, connect] = guideCommands('Split brain');
     t.match(await victim.run(['sh', '-ec', `${mount} ls /mnt; umount /mnt`], limit), /^install$/m);
     await victim.run(['sh', '-c', `${discard}`], limit);

@@ -25,7 +25,7 @@ export async function prepareWrites(site: Site, active: LabNode): Promise<void> 
 /** Writes files and runs xCAT's commands, and cuts the power as soon as the last one has returned. */
 export async function writeAndCut(site: Site, active: LabNode): Promise<void> {
   // A guest is so slow that the kernel would have written everything by itself.
-  await active.writeFile('/proc/sys/vm/dirty_writeback_centisecs', '0');
+  await active.run(['sysctl', '--write', 'vm.dirty_writeback_centisecs=0']);
   const writes = [
     `echo new >${files.created}`,
     `echo new >${files.overwritten}`,
