@@ -142,7 +142,8 @@ function stillNeeded({ nic, templates, fences = [], sbd }: Options, cib: Cib): O
   const fencing = { ...(named.length > 0 && { fences: named }), ...(sbd && hasDevice(everyNode) && { sbd }) };
   const pinging = Object.keys(fencing).length > 0 ? findResource(cib, pingId) : undefined;
   const ping = pinging && valuesOf(pinging, 'instance_attributes').host_list;
-  return only({ nic, templates, ping, ...fencing }, 'ping', ...pairOptions);
+  const kept = templates !== undefined && existsSync(templates) ? templates : undefined;
+  return only({ nic, templates: kept, ping, ...fencing }, 'ping', ...pairOptions);
 }
 
 function ofRecord({ node, directory, nic, ip, hostname, prefix, database, nodes }: NodeRecord): KnownOptions {

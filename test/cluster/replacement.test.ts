@@ -25,6 +25,7 @@ test('a pair with --device outlives its hosts, and its disk', async (t) => {
   });
   if (!process.env.LAB_KEEP) t.teardown(() => site.lab.down());
   const [mn1, mn2] = site.lab.nodes as [LabNode, LabNode];
+  for (const node of site.lab.nodes) await node.run(['systemctl', '--quiet', 'enable', '--now', 'ssh']);
   const reinstall = await saveInstallation(site, mn2);
   const configuration = (node: LabNode) => node.run(['cibadmin', '--query', '--scope', 'configuration']);
 

@@ -5,7 +5,7 @@ import { foreignResourcesProblem, ownedObjects, unregister } from '../../cluster
 import { fencesOf } from '../../cluster/configuration/fencing';
 import { network, services as xcatServices } from '../../cluster/configuration/resources';
 import { registeredParameters } from '../../cluster/state/group';
-import { pendingSetupId } from '../../cluster/state/property-set';
+import { pendingSetupId, readPropertySet } from '../../cluster/state/property-set';
 import { registeredUnits } from '../../cluster/state/site-units';
 import { queryCib } from '../../host/cluster/access';
 import { Deadline } from '../../ocf/deadline';
@@ -48,7 +48,10 @@ export const register: Step<RegisterMemo> = {
     const outdated = outdatedText(context);
     if (outdated !== undefined) return Finding.unneeded(outdated);
     try {
-      const { changes } = await planRegistration(requestOf(context), { deadline: Deadline.in(limitMs) });
+      const access = { deadline: Deadline.in(limitMs) };
+      const changes = [...(await planRegistration(requestOf(context), access)).changes];
+      if (readPropertySet(await queryCib(access), pendingSetupId))
+        changes.push(`delete the property set ${pendingSetupId}`);
       return changes.length === 0 ? Finding.done('the configuration needs no change') : Finding.todo(...changes);
     } catch (error) {
       return Finding.impossible(messageOf(error));

@@ -59,7 +59,7 @@ export function upgradeFrom(release: Release, choices: SiteChoices): void {
   test('the management node is upgraded and set up while it serves, and only DHCP restarts', async (t) => {
     const before = await invocations(mn1);
     await install(mn1, 'new');
-    for (const node of [mn1, mn2]) await site.setUp(node.name);
+    for (const node of [mn1, mn2]) await node.run(['xcatha-setup'], { timeoutMs: limitMs });
     await serves(t, mn1);
     t.equal(await site.lab.cluster.activeNode('xcat-network'), 'mn1');
     t.equal(await invocations(mn1), before);
