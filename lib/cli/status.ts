@@ -8,6 +8,7 @@ import { type Finding, findingText } from '../site/finding';
 import { replicationText } from '../site/rules/replication';
 import { readinessText } from '../site/standby/verdict';
 import { addLookingCommand } from './command';
+import { publishFile, statusAsMetrics } from './metrics';
 import { painted, print, standardTerminal, type Terminal } from './terminal';
 
 const exitCodes = `
@@ -18,12 +19,21 @@ root, or wrong options).`;
 /** Adds `status`: where the management node runs, since when, and how it is. */
 export function addStatusCommand(program: Command): void {
   const description = 'show the active node, since when and why, what is degraded, and whether it can fail over';
-  addLookingCommand(program, 'status', description, exitCodes, async ({ json }) => {
+  addLookingCommand(program, 'status', description, exitCodes, async ({ json, statusFormat, output }) => {
+    if (json && statusFormat === 'prometheus') throw new Error('--json and --format prometheus contradict each other');
+    const format = json ? 'json' : statusFormat;
     const report = reportOf(await statusFacts());
     const terminal = standardTerminal(process.stdout, process.env);
-    print(json ? statusAsJson(report) : describeStatus(report, terminal, new Date()));
+    const text = statusAs(format, report, output === undefined ? terminal : { ...terminal, colour: false });
+    if (output === undefined) print(text);
+    else publishFile(output, text);
     return statusCode(report);
   });
+}
+
+function statusAs(format: string | undefined, report: StatusReport, terminal: Terminal): string {
+  if (format === 'prometheus') return statusAsMetrics(report, new Date());
+  return format === 'json' ? statusAsJson(report) : describeStatus(report, terminal, new Date());
 }
 
 const retryTexts = {

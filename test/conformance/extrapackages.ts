@@ -10,14 +10,15 @@ import { cacheDirectory } from '../lab/paths';
  */
 export async function addPackages(node: LabNode, suite: string, names: readonly string[]): Promise<void> {
   for (const name of names) {
-    const archive = await fetched(suite, name);
+    const archive = await fetchedPackage(suite, name);
     // /bin, /lib and /sbin of the node are links, which the directories of an older package must not replace.
     const script = 'dpkg-deb --fsys-tarfile "$1" | tar --extract --keep-directory-symlink --directory "$2"';
     await run('bash', ['-o', 'pipefail', '-c', script, 'bash', archive, node.root]);
   }
 }
 
-async function fetched(suite: string, name: string): Promise<string> {
+/** The archive of a Debian package, downloaded once. */
+export async function fetchedPackage(suite: string, name: string): Promise<string> {
   const directory = join(cacheDirectory(), 'packages', suite, name);
   const archives = () => readdirSync(directory).filter((file) => file.endsWith('.deb'));
   mkdirSync(join(cacheDirectory(), 'packages', suite), { recursive: true });

@@ -2,6 +2,7 @@ import { isExtraVipId } from '../../cluster/configuration/extra-vips';
 import { network } from '../../cluster/configuration/resources';
 import { fencingGap, type Gap } from '../../cluster/fencing/gaps';
 import { remedy } from '../../cluster/remedy';
+import { storageIds } from '../../cluster/state/dependencies';
 import { type MoveConstraint, moveConstraints, retriedResources } from '../../cluster/state/group';
 import { failCounts, groupStarts, latest, type Operated, operations } from '../../cluster/state/history';
 import { clusterLog, emptyLog, wholeHistory } from '../../cluster/state/log';
@@ -24,12 +25,14 @@ import { groupFailures } from '../../site/rules/running';
 import { unitFindings } from '../../site/rules/site-units';
 import { isGroupInTransition, isMountedElsewhere, siteQuestions } from '../../site/site';
 import { readReadiness } from '../../site/standby/exchange';
+import { readLastBackup } from '../../xcat/data/last-backup';
 import { packagesText } from '../../xcat/services/expected';
 import { retryUnderWay } from '../../xcat/services/runservice';
 import { type LastMove, lastMove } from './lastmove';
 
 /** No status takes longer than this, ms. */
 const statusMs = 45_000;
+const backupRecordMs = 5000;
 
 /** `running`: all resources are started on one node. `partly`: some are. `unknown`: no cluster answers, or their node awaits fencing. */
 export type GroupState = 'running' | 'partly' | 'stopped' | 'unregistered' | 'unknown';
@@ -79,6 +82,10 @@ export async function statusFacts() {
     readiness: once(async () => {
       const here = seen(await cluster());
       return here ? readReadiness(here, Deadline.in(statusMs)) : [];
+    }),
+    lastBackup: once(async () => {
+      const directory = seen(await storage())?.manifest && (await registered())?.directory;
+      return directory ? readLastBackup(directory, Deadline.in(backupRecordMs)).catch(() => undefined) : undefined;
     }),
     /** What this node has logged of the cluster. */
     log: once(async () => {
@@ -139,6 +146,7 @@ export function reportOf(found: StatusFacts) {
     nodes: (situation?.nodes ?? []).map((node) => ({ name: node.name, state: nodeState(node) })),
     /** Whether each passive node can take over. */
     readiness: found.readiness,
+    canFailOver: facts !== undefined && state === 'running' && canFailOver(facts, found),
     members,
     /** The site's own units. */
     units: (facts ? unitStates(facts.cib, facts.situation) : []).map(({ id, name, critical, role, node }) => ({
@@ -158,6 +166,8 @@ export function reportOf(found: StatusFacts) {
     /** Why the shared directory cannot be looked at, where it cannot. */
     storageProblem: settings && !('known' in storage) ? storage.why : undefined,
     lastMove: move && running && !running.some(({ name }) => name === 'named') ? withoutDns(move) : move,
+    /** Where this node can read the shared directory. */
+    lastBackup: found.lastBackup,
     retry: facts && members.length > 0 ? retryState(facts, found) : undefined,
     /** What the cluster remembers of fencing, the newest first. */
     fencing,
@@ -177,6 +187,13 @@ export function reportOf(found: StatusFacts) {
       ...(facts ? notesOf(facts, found) : []),
     ],
   };
+}
+
+/** Whether a passive node is ready, and the cluster could move the group there, also if it had to fence first. */
+function canFailOver(cluster: Cluster, found: StatusFacts): boolean {
+  const banned = moveConstraints(cluster.cib).flatMap(({ way, node }) => (way === 'from' ? [node] : []));
+  const hasStandby = found.readiness.some(({ node, state }) => state === 'ready' && !banned.includes(node));
+  return hasStandby && [...groupObstacles(cluster), ...fencingGaps(cluster, found)].length === 0;
 }
 
 /** Whether xcatha-retry.timer clears transient failures. `inactive`: it is not turned off, but does not run on this node. */
@@ -267,13 +284,22 @@ function notesOf(cluster: Cluster, found: StatusFacts): Note[] {
     ...(next ? [] : cluster.clusterNodes.flatMap((node) => probeFinding(cluster.cib, node) ?? [])),
     ...moveConstraints(cluster.cib).map((constraint) => moveNote(constraint, cluster)),
     ...(isStuck ? [{ ...next.why, evidence: `the management node cannot fail over: ${next.why.evidence}` }] : []),
-    ...copyNotes(cluster, isStuck ? next.why : undefined),
+    ...storageNotes(cluster, isStuck ? next.why : undefined),
     ...cluster.situation.nodes.flatMap((node) => (node.unclean ? (nodeFinding(node.name, node) ?? []) : [])),
   ];
 }
 
-/** What is wrong with the DRBD copies of the nodes that are online, unless `said` has it already. */
-function copyNotes(cluster: Cluster, said: Finding | undefined): Note[] {
+/** That the group waits for its storage, or what is wrong with the DRBD copies of the online nodes, unless `said` has it already. */
+function storageNotes(cluster: Cluster, said: Finding | undefined): Note[] {
+  const { allResources, activeNode } = cluster.situation;
+  const starting = allResources.filter(
+    ({ id, role }) => /^(Starting|Promoting)$/.test(role) && storageIds(cluster.cib).includes(id.replace(/:\d+$/, '')),
+  );
+  // Until then DRBD's state says nothing about what the group waits for.
+  if (activeNode === undefined && starting.length > 0) {
+    const texts = starting.map(({ id, role, nodes }) => `${id} is ${role.toLowerCase()} on ${nodes.join(' and ')}`);
+    return [{ evidence: `it starts when its storage is up: ${texts.join(', ')}` }];
+  }
   const findings = holders(cluster)
     .flatMap((node) => (isAvailable(cluster, node) && copyFinding(cluster, node)) || [])
     .filter(({ evidence }) => !said?.evidence.includes(evidence));

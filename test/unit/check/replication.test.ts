@@ -55,6 +55,13 @@ test('the passive node says that it cannot see the data', async (t) => {
   t.equal((await answers({})).json.mountedElsewhere, false);
 });
 
+test('while the storage starts, status says that, and not that a synchronisation has to finish', async (t) => {
+  const drbd = 'Secondary UpToDate Connected SyncSource Inconsistent';
+  const mon = (text: string) => text.replace(/role="Started"([^>]*>)\s*<node name="mn2"[^>]*>/g, 'role="Stopped"$1');
+  const { code, json } = await answers({ drbd, mon, roles: { mn1: 'Unpromoted', mn2: 'Promoting' } });
+  t.same([code, json.notes], [2, ['it starts when its storage is up: p is promoting on mn2']]);
+});
+
 const disconnected = 'UpToDate Connecting Off DUnknown';
 
 test('status and check say "cannot fail over", and a move is refused', async (t) => {
