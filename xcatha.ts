@@ -158,6 +158,10 @@ async function runInternal([role, ...args]: readonly string[]): Promise<number> 
     return dhcpConditionCode((line) => write(1, `${line}\n`));
   }
   if (role === 'tidy') return (await import('./lib/cli/tidy.js')).runTidy();
+  if (role === 'drill-guard') {
+    await (await import('./lib/failover/drill/guard.js')).guardDrill((line) => write(1, `${line}\n`));
+    return 0;
+  }
   if (role === 'retry') {
     const { retryFailedResources } = await import('./lib/failover/retry.js');
     await retryFailedResources((line) => write(1, `${line}\n`));

@@ -1,13 +1,15 @@
 import type { Command } from 'commander';
 import { reportOf, statusFacts } from '../check/status/report';
+import { planDrill } from '../failover/drill/plan';
 import { alone, changedNothing, disagreements, planFailover, textProblems } from '../failover/failover';
-import type { Direction, FailoverPlan } from '../failover/plan';
+import type { FailoverPlan } from '../failover/plan';
 import { requestsWarning, waitForRequests } from '../failover/requests';
 import { pacemakerRuns } from '../host/pacemaker';
 import { Failure, messageOf } from '../ocf/failure';
 import { flagsOf, type Options, type OptionTexts, optionTable, valuesOf } from '../setup/options';
 import { warn } from './arguments';
 import { addOptions, exit, newProgram, runProgram } from './command';
+import { performDrill } from './drill';
 import { interruption, newReporter } from './session';
 import { moveLines } from './status';
 import { print } from './terminal';
@@ -22,6 +24,8 @@ Examples:
     xcatha-failover --deactivate
   The same, after waiting up to 10 minutes for running xCAT commands:
     xcatha-failover --deactivate --wait-for-requests 10min
+  Move to the passive node and back, and prove every service on both:
+    xcatha-failover --drill
   Take over without Pacemaker, after the active node mn1 has been powered off:
     xcatha-failover --activate --owner-is-off mn1
   Show the plan without changing anything:
@@ -32,7 +36,7 @@ Examples:
 If Pacemaker is running, it moves the group, and the move constraint is cleared once the services are up on the target node. Without
 Pacemaker, the resources are started in order or stopped in reverse order, with the parameters of the set-up.
 
-Exit codes: 0 done, or nothing to do; 1 the move failed (the message names the active node); 2 refused,
+Exit codes: 0 done, or nothing to do; 1 the move or the drill failed (the message names the active node); 2 refused,
 nothing was changed.`;
 
 /** The program xcatha-failover. Returns its exit code. */
@@ -43,7 +47,7 @@ export function runFailover(args: readonly string[]): Promise<number> {
 /** Its command line. */
 export function failoverCommand(): Command {
   const description = 'Moves the xCAT management node to this node, or away from it.';
-  const command = newProgram(program, '-a|-d [options]', description, examples);
+  const command = newProgram(program, '-a|-d|--drill [options]', description, examples);
   return addOptions(command, 'failover').action(async (texts: OptionTexts) => {
     process.exitCode = await failOver(texts);
   });
@@ -53,42 +57,64 @@ async function failOver(texts: OptionTexts): Promise<number> {
   const options = valuesOf(texts);
   let begun = false;
   try {
-    // On its own, it is answered before this module is loaded.
-    if (options.isActive) throw refusal('--is-active takes no other options');
-    const direction = directionOf(options);
-    for (const { option, problem } of textProblems(options)) throw refusal(`${flagsOf(option)}: ${problem}`);
-    if (options.ownerIsOff !== undefined && direction === 'deactivate') {
-      throw refusal('--owner-is-off can only be used with --activate');
-    }
-    const badTime = texts.waitForRequests !== undefined && optionTable.waitForRequests.problem(texts.waitForRequests);
-    if (badTime) throw refusal(`--wait-for-requests: ${badTime}`);
-    await alone(async () => {
-      let way = await planFailover(direction, options);
-      for (const problem of disagreements(options, way.parameters))
-        throw refusal(`${problem}: omit the option, or correct it`);
-      if (options.ownerIsOff !== undefined && pacemakerRuns()) {
-        warn(program, '--owner-is-off has no effect while Pacemaker runs: the cluster relies on fencing');
+    requireValid(texts, options);
+    return await alone(async () => {
+      if (options.drill) {
+        const drill = await prepared((isRepeated) => planDrill(options, isRepeated), options);
+        return performDrill(drill, options);
       }
-      if (options.waitForRequests !== undefined && !options.dryRun && way.stops) {
-        await waitForRequests(way, options.waitForRequests, options.force ?? false, (line) => print(`${line}\n`));
-        // The cluster may have changed meanwhile.
-        way = await planFailover(direction, options);
-      }
-      const cutOff = await requestsWarning(way);
-      if (cutOff) warn(program, cutOff);
+      const way = await prepared(() => planFailover(options.activate ? 'activate' : 'deactivate', options), options);
       if (options.dryRun || way.plan.length === 0) {
         print(`${[...way.plan, ...(way.plan.length > 0 ? [] : [`nothing to do: ${way.standing}`])].join('\n')}\n`);
-        return;
+      } else {
+        begun = true;
+        await perform(way);
       }
-      begun = true;
-      await perform(way);
+      return exit.done;
     });
-    return exit.done;
   } catch (error) {
     const id = error instanceof Failure ? error.id : '';
     process.stderr.write(`${program}: ${messageOf(error)}${id && ` [${id}]`}\n`);
     return begun && !changedNothing.includes(id) ? exit.failed : exit.refused;
   }
+}
+
+function requireValid(texts: OptionTexts, options: Options): void {
+  const { isActive, activate, deactivate, drill, json, ownerIsOff } = options;
+  // On its own, it is answered before this module is loaded.
+  if (isActive) throw refusal('--is-active takes no other options');
+  if (drill && (activate || deactivate)) throw refusal('--drill moves both ways: omit --activate and --deactivate');
+  if (!drill && activate === deactivate) {
+    throw refusal('give either --activate or --deactivate: see xcatha-failover --help');
+  }
+  for (const { option, problem } of textProblems(options)) throw refusal(`${flagsOf(option)}: ${problem}`);
+  if (ownerIsOff !== undefined && !activate) throw refusal('--owner-is-off can only be used with --activate');
+  if (json && !drill) throw refusal('--json can only be used with --drill');
+  const badTime = texts.waitForRequests !== undefined && optionTable.waitForRequests.problem(texts.waitForRequests);
+  if (badTime) throw refusal(`--wait-for-requests: ${badTime}`);
+}
+
+/** Makes a plan, compares it with the options, and waits for running requests or warns of them. */
+async function prepared<Plan extends Pick<FailoverPlan, 'parameters' | 'stops' | 'warnings'>>(
+  makePlan: (isRepeated: boolean) => Promise<Plan>,
+  options: Options,
+): Promise<Plan> {
+  let plan = await makePlan(false);
+  for (const problem of disagreements(options, plan.parameters))
+    throw refusal(`${problem}: omit the option, or correct it`);
+  if (options.ownerIsOff !== undefined && pacemakerRuns()) {
+    warn(program, '--owner-is-off has no effect while Pacemaker runs: the cluster relies on fencing');
+  }
+  if (options.waitForRequests !== undefined && !options.dryRun && plan.stops) {
+    const say = (line: string) => (options.json ? warn(program, line) : print(`${line}\n`));
+    await waitForRequests(plan, options.waitForRequests, options.force ?? false, say);
+    // The cluster may have changed meanwhile.
+    plan = await makePlan(true);
+  }
+  const cutOff = await requestsWarning(plan);
+  if (cutOff) warn(program, cutOff);
+  for (const line of plan.warnings ?? []) warn(program, line);
+  return plan;
 }
 
 async function perform(way: FailoverPlan): Promise<void> {
@@ -100,11 +126,6 @@ async function perform(way: FailoverPlan): Promise<void> {
     .catch(() => undefined);
   if (report?.lastMove) process.stdout.write(`last move: ${moveLines(report.lastMove).join('\n')}\n`);
   for (const line of report?.degraded ?? []) process.stdout.write(`degraded: ${line}\n`);
-}
-
-function directionOf({ activate, deactivate }: Options): Direction {
-  if (activate === deactivate) throw refusal('give either --activate or --deactivate: see xcatha-failover --help');
-  return activate ? 'activate' : 'deactivate';
 }
 
 function refusal(text: string): Failure {

@@ -47,14 +47,17 @@ export function newReporter(program = 'xcatha-setup', stream: NodeJS.WriteStream
 }
 
 /** Ctrl-C, kill and a lost connection: the step under way is finished or taken back, then the run ends. */
-export function interruption(program = 'xcatha-setup'): AbortSignal {
+export function interruption(
+  program = 'xcatha-setup',
+  signals: readonly NodeJS.Signals[] = ['SIGINT', 'SIGTERM', 'SIGHUP'],
+): AbortSignal {
   const controller = new AbortController();
   const stop = (signal: string) => {
     if (!controller.signal.aborted)
       process.stderr.write(`\n${program}: ${signal}: stopping after the current step has finished or been undone\n`);
     controller.abort();
   };
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => stop(signal));
+  for (const signal of signals) process.on(signal, () => stop(signal));
   return controller.signal;
 }
 

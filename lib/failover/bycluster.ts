@@ -104,7 +104,7 @@ async function move(found: Found, own: OwnConstraint, targets: readonly string[]
       return await stage(2, `${targets.join(' or ')} takes over`, async () => {
         const now = await settled(stop);
         if (now.activeNode !== undefined && targets.includes(now.activeNode)) return now;
-        throw await failed(found, now, own, targets);
+        throw await moveFailure(found, now, own, targets);
       });
     } finally {
       // Not to be interrupted: it is what an interruption waits for.
@@ -118,7 +118,7 @@ async function move(found: Found, own: OwnConstraint, targets: readonly string[]
 }
 
 /** Waits until the cluster has done all that it can. @throws Failure `failover-interrupted`, `cluster-down`. */
-async function settled(stop: AbortSignal): Promise<Situation> {
+export async function settled(stop: AbortSignal): Promise<Situation> {
   const deadline = Deadline.in(limitMs);
   let silence: Deadline | undefined;
   for (;;) {
@@ -140,7 +140,12 @@ async function settled(stop: AbortSignal): Promise<Situation> {
 }
 
 /** Why the group is not where it was wanted: what has failed since it was looked at first, in the agents' words. */
-async function failed(before: Found, now: Situation, own: OwnConstraint, targets: readonly string[]): Promise<Failure> {
+export async function moveFailure(
+  before: Found,
+  now: Situation,
+  own: OwnConstraint,
+  targets: readonly string[],
+): Promise<Failure> {
   const isOld = ({ call, node }: Situation['failures'][number]) =>
     before.situation.failures.some((old) => old.call === call && old.node === node);
   const why = now.failures

@@ -41,6 +41,11 @@ export function noteConstraint({ resource, way, node }: OwnConstraint, now: numb
   remember(note, { resource, way, node, asked: now } satisfies Noted);
 }
 
+/** Whether a run on this node may have set a constraint that it has not cleared. */
+export function hasNotedConstraint(): boolean {
+  return recall(note) !== undefined;
+}
+
 /** Whether a run on this node that was killed has left it: the constraint that it noted, not a later one like it. */
 function isLeftHere(constraint: MoveConstraint): boolean {
   const noted = recall(note) as Noted | undefined;

@@ -20,7 +20,7 @@ import type { Direction, FailoverOptions, FailoverPlan } from './plan';
 /** Failures that end a failover before it has changed anything: somebody else was faster. */
 export const changedNothing: readonly string[] = ['move-under-way', 'already-there'];
 
-const lockFile = '/run/xcatha-failover.lock';
+export const lockFile = '/run/xcatha-failover.lock';
 const lookMs = 60_000;
 
 /**

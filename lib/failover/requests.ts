@@ -14,7 +14,7 @@ async function requestsOn({ node, isHere }: Stopping): Promise<Requests | undefi
 }
 
 /** The warning for a move that would cut off requests, if it would. */
-export async function requestsWarning({ stops }: FailoverPlan): Promise<string | undefined> {
+export async function requestsWarning({ stops }: Pick<FailoverPlan, 'stops'>): Promise<string | undefined> {
   const requests = stops && (await requestsOn(stops));
   if (!stops || !requests?.count) return undefined;
   const effect =
@@ -27,7 +27,7 @@ export async function requestsWarning({ stops }: FailoverPlan): Promise<string |
  * @throws Failure `requests-running`, `requests-unknown`.
  */
 export async function waitForRequests(
-  { stops }: FailoverPlan,
+  { stops }: Pick<FailoverPlan, 'stops'>,
   limitMs: number,
   force: boolean,
   say: (line: string) => void,

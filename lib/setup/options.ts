@@ -62,6 +62,11 @@ export const optionTable = {
   format: { flags: '--format <format>', generate: 'the output format', choices: formats },
   activate: { flags: '-a, --activate', failover: 'make this node the active node' },
   deactivate: { flags: '-d, --deactivate', failover: 'move the management node to another node' },
+  drill: {
+    flags: '--drill',
+    failover:
+      'test the passive node: check its readiness, move there and back, send each service a request, and report',
+  },
   isActive: {
     flags: '--is-active',
     failover: 'print nothing, and exit with 0 on the active node and 1 on a passive node; for cron jobs',
@@ -265,7 +270,7 @@ export const optionTable = {
   force: {
     flags: '--force',
     failover:
-      'move even if the target node lacks the package of a service, the shared disk is full, or --wait-for-requests has timed out',
+      'move even if the target node lacks the package of a service, the shared disk is full, or --wait-for-requests has timed out; drill even if the passive node is not ready',
   },
   withoutStorage: {
     flags: '--without-storage',
@@ -292,7 +297,14 @@ export const optionTable = {
     remove: 'print the plan (with --dry-run) or the result as one JSON document',
     check: 'print an array of {id, group, state, evidence, advice}',
     status: 'print the status as one JSON document',
+    failover: 'with --drill: print the plan or the report as one JSON document',
   },
+  statusFormat: {
+    flags: '--format <format>',
+    status: "the output format; prometheus is for node_exporter's textfile collector",
+    choices: ['text', 'json', 'prometheus'],
+  },
+  output: { flags: '--output <file>', status: 'replace this file in one step, instead of printing' },
   all: { flags: '--all', check: 'show every check, not only those that found a problem' },
   verbose: {
     flags: '--verbose',

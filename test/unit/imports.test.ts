@@ -32,6 +32,7 @@ const layers: Readonly<Record<string, Layer>> = {
       'agents',
       'lib/cli',
       'lib/failover/retry.ts',
+      'lib/failover/drill/guard.ts',
       'lib/host',
       'lib/ocf',
       'lib/release.ts',

@@ -13,7 +13,7 @@ export async function takesConnections(address: string, port: number, limitMs: n
  */
 export async function talk(
   where: NetConnectOpts,
-  text: string | undefined,
+  text: string | Uint8Array | undefined,
   limitMs: number,
 ): Promise<'refused' | 'silent' | 'answers'> {
   const { connect } = await import('node:net');

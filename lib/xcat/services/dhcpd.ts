@@ -84,11 +84,14 @@ const omapi = { host: '127.0.0.1', port: 7911 };
 /** While makedhcp adds thousands of hosts, ISC dhcpd waits for the disk at each of them. */
 const answerMs = 30_000;
 
-/** Whether the server hangs, asked where xCAT's own commands reach it; nothing is known of one that offers no such place. */
+/** Asks both servers of this node where xCAT's own commands reach them. */
+export function askControlPorts(limitMs: number): Promise<(Awaited<ReturnType<typeof talk>> | undefined)[]> {
+  return Promise.all([talk(omapi, '', limitMs), kea.ask(limitMs)]);
+}
+
+/** Whether the server hangs; nothing is known of one that has no control port. */
 async function silence(_site: Site, deadline: Deadline, limitMs = answerMs): Promise<Failure | undefined> {
-  const limit = deadline.limit(limitMs);
-  const answers = await Promise.all([talk(omapi, '', limit), kea.ask(limit)]);
-  if (!answers.includes('silent')) return undefined;
+  if (!(await askControlPorts(deadline.limit(limitMs))).includes('silent')) return undefined;
   return new Failure('dhcp-silent', 'dhcpd accepts connections of makedhcp and does not answer: it hangs');
 }
 

@@ -15,6 +15,8 @@ test('wrong words get exit code 2 and one clear line each', async (t) => {
     [[], either],
     [['-a', '-d'], either],
     [['--is-active', '-d'], 'xcatha-failover: --is-active takes no other options [bad-option]\n'],
+    [['--drill', '-a'], 'xcatha-failover: --drill moves both ways: omit --activate and --deactivate [bad-option]\n'],
+    [['-d', '--json'], 'xcatha-failover: --json can only be used with --drill [bad-option]\n'],
     [['-x'], "xcatha-failover: unknown option '-x': see xcatha-failover --help\n"],
     [
       ['-a', '-v', '1.2.3'],

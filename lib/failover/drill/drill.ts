@@ -1,0 +1,175 @@
+import { groupId } from '../../cluster/configuration/model';
+import { unitPrefix } from '../../cluster/configuration/site-units';
+import { clusterSituation, isStarted, type Situation } from '../../cluster/state/situation';
+import { Deadline, waitUntil } from '../../ocf/deadline';
+import { Failure, messageOf } from '../../ocf/failure';
+import { queryCluster } from '../../site/facts/cluster';
+import { type Finding, findingText, listText } from '../../site/finding';
+import { unfitness } from '../../site/rules/readiness';
+import { type Site, unknownSite } from '../../xcat/client';
+import { roleStateIn } from '../../xcat/rolestate/rolestate';
+import { readSavedSite } from '../../xcat/rolestate/saved-site';
+import { moveFailure, settled } from '../bycluster';
+import { ask, clear, clearConstraint, type OwnConstraint, requireOnlyMove } from '../constraint';
+import type { FailoverWork } from '../plan';
+import { waitForRequests } from '../requests';
+import { startGuard } from './guard';
+import type { DrillPlan } from './plan';
+import { type Proof, prove } from './proofs';
+
+const stepIds = ['move', 'prove', 'clear', 'move-back', 'prove-back'] as const;
+type StepId = (typeof stepIds)[number];
+
+interface Step {
+  readonly id: StepId;
+  readonly title: string;
+  readonly result: 'passed' | 'failed' | 'stopped';
+  readonly detail: string;
+  readonly seconds: number;
+}
+
+/** What came of a drill. Steps that were not begun are missing. */
+export interface DrillReport {
+  readonly result: 'passed' | 'failed' | 'interrupted';
+  readonly from: string;
+  readonly to: string;
+  /** Where the management node runs afterwards; null if nowhere, or if the cluster does not answer. */
+  readonly activeNode: string | null;
+  readonly readiness: string;
+  readonly steps: readonly Step[];
+  readonly services: readonly (Proof & { readonly node: string })[];
+}
+
+/** How long the former active node may take to become fit again, as until its DRBD copy has a promotion score, ms. */
+const recoveryMs = 60_000;
+const lookMs = 30_000;
+
+export function stepTitles({ home, standby, ip }: DrillPlan): Record<StepId, string> {
+  return {
+    move: `move ${groupId} from ${home} to ${standby}`,
+    prove: `ask the services at ${ip} on ${standby}`,
+    clear: 'clear the move constraint',
+    'move-back': `move ${groupId} back to ${home}`,
+    'prove-back': `ask the services at ${ip} on ${home}`,
+  };
+}
+
+/**
+ * Moves the management node to the standby and back, and proves its services on both. It goes back also if the standby has failed, but not
+ * after an interruption. Both moves prefer a node and ban none, so the group can fail over at any moment.
+ */
+export class Drill {
+  private readonly steps: Step[] = [];
+  private readonly proofs: DrillReport['services'][number][] = [];
+  private site: Site = unknownSite;
+
+  /** `waitMs`: how long the move back waits for running xCAT requests. */
+  constructor(
+    private readonly plan: DrillPlan,
+    private readonly work: FailoverWork,
+    private readonly waitMs?: number,
+  ) {}
+
+  /** @throws Failure as startGuard and ask, before anything has moved. */
+  async run(): Promise<DrillReport> {
+    const { found, home, standby, readiness } = this.plan;
+    const { stop } = this.work;
+    await startGuard();
+    await this.readSite();
+    for (const constraint of found.leftovers) await clearConstraint(constraint);
+    if (stop.aborted) throw new Failure('failover-interrupted', 'interrupted; nothing was moved');
+    const away = moveTo(standby);
+    await ask(away);
+    // The constraint stays meanwhile: without it, a preference for the other node could end the stay.
+    if ((await this.step('move', () => this.arrive(away))) && !stop.aborted) {
+      await this.step('prove', () => this.proveOn(standby));
+    }
+    const isCleared = await this.step('clear', () => clear(away));
+    if (isCleared && !stop.aborted && (await activeNodeAtRest()) !== home) {
+      await this.step('move-back', () => this.moveBack());
+    }
+    const activeNode = await activeNodeAtRest();
+    if (activeNode === home && !stop.aborted) await this.step('prove-back', () => this.proveOn(home));
+    const hasPassed = activeNode === home && this.steps.every(({ result }) => result === 'passed');
+    const result = stop.aborted ? 'interrupted' : hasPassed ? 'passed' : 'failed';
+    return { result, from: home, to: standby, activeNode, readiness, steps: this.steps, services: this.proofs };
+  }
+
+  /** Returns whether it has passed. Never throws. */
+  private async step(id: StepId, act: () => Promise<void>): Promise<boolean> {
+    const { show, stop } = this.work;
+    const title = stepTitles(this.plan)[id];
+    const began = performance.now();
+    show.begin(stepIds.indexOf(id) + 1, stepIds.length, title);
+    const { result, detail } = await act().then(
+      () => ({ result: 'passed', detail: '' }) as const,
+      (error: unknown) => ({ result: stop.aborted ? 'stopped' : 'failed', detail: messageOf(error) }) as const,
+    );
+    show.end(result, '');
+    this.steps.push({ id, title, result, detail, seconds: Math.round((performance.now() - began) / 100) / 10 });
+    return result === 'passed';
+  }
+
+  private async arrive(own: OwnConstraint): Promise<void> {
+    await requireOnlyMove(own);
+    const now = await settled(this.work.stop);
+    if (now.activeNode !== own.node) throw await moveFailure(this.plan.found, now, own, [own.node]);
+  }
+
+  private async moveBack(): Promise<void> {
+    const { found, home, standby } = this.plan;
+    const { show, stop } = this.work;
+    if (this.waitMs !== undefined) {
+      const stops = { node: standby, isHere: standby === found.node };
+      await waitForRequests({ stops }, this.waitMs, false, (line) => show.say(line));
+    }
+    let obstacle: Finding | undefined;
+    const isFit = async (): Promise<boolean> => {
+      obstacle = unfitness(await queryCluster({ deadline: Deadline.in(lookMs) }), home);
+      return obstacle === undefined || stop.aborted;
+    };
+    await waitUntil(isFit, Deadline.in(recoveryMs), 2000);
+    if (stop.aborted) throw new Error('interrupted');
+    if (obstacle) throw new Error(findingText(obstacle));
+    const back = moveTo(home);
+    await ask(back);
+    await this.arrive(back).finally(() => clear(back));
+  }
+
+  private async proveOn(node: string): Promise<void> {
+    const { found, ip, extraIps, services, units } = this.plan;
+    await this.readSite();
+    const target = { ip, extraIps, site: this.site, isHere: node === found.node };
+    const answers = await Promise.all(services.map((service) => prove(service, target, this.work.stop)));
+    const now = await clusterSituation();
+    // Otherwise the answers may be another node's.
+    if (now.activeNode !== node) throw new Error(`the management node did not stay on ${node}`);
+    const proofs = [...answers, ...units.map((id) => unitProof(id, now))];
+    this.proofs.push(...proofs.map((proof) => ({ node, ...proof })));
+    const failing = proofs.filter(({ result }) => result === 'failed').map(({ service }) => service);
+    if (failing.length > 0) throw new Error(`${listText(failing)} failed`);
+  }
+
+  /** With DRBD, this node can read the settings only while it is active, which it is before the first requests or during them. */
+  private async readSite(): Promise<void> {
+    if (this.site.master !== '') return;
+    this.site = await readSavedSite(roleStateIn(this.plan.directory, Deadline.in(lookMs))).catch(() => unknownSite);
+  }
+}
+
+function moveTo(node: string): OwnConstraint {
+  return { resource: groupId, way: 'to', node };
+}
+
+/** Not to be interrupted: the report has to say where the management node runs. */
+async function activeNodeAtRest(): Promise<string | null> {
+  const now = await settled(new AbortController().signal).catch(() => undefined);
+  return now?.activeNode ?? null;
+}
+
+/** What a site's own unit would answer is not known, so Pacemaker's word counts. */
+function unitProof(id: string, { units }: Situation): Proof {
+  const runs = units.some((unit) => unit.id === id && isStarted(unit));
+  const detail = `resource ${id}: ${runs ? 'started' : 'not started'}`;
+  return { service: id.slice(unitPrefix.length), result: runs ? 'passed' : 'failed', detail };
+}

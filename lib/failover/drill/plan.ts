@@ -1,0 +1,93 @@
+import { groupId } from '../../cluster/configuration/model';
+import { isStarted } from '../../cluster/state/situation';
+import { isIPv4 } from '../../host/network/ipaddress';
+import { pacemakerRuns } from '../../host/pacemaker';
+import { isInstalled } from '../../host/programs/run';
+import { Deadline } from '../../ocf/deadline';
+import { Failure } from '../../ocf/failure';
+import { type Settings, settingsKnown } from '../../site/facts/settings';
+import { findingText, together } from '../../site/finding';
+import { freshReadiness, readReadiness } from '../../site/standby/exchange';
+import { readinessText } from '../../site/standby/verdict';
+import { type ServiceName, serviceNames } from '../../xcat/services/catalogue';
+import { roleServices } from '../../xcat/services/takeover';
+import type { FailoverOptions, FailoverPlan } from '../plan';
+import { requireRoomForTakeover } from '../room';
+import { destinations, type Found, lookAround } from '../situation';
+import { servesTime } from './proofs';
+
+/** A drill that can be done: nothing has been changed yet. */
+export interface DrillPlan extends Pick<FailoverPlan, 'parameters' | 'stops'> {
+  readonly found: Found;
+  /** The active node, and the one that is to take over. */
+  readonly home: string;
+  readonly standby: string;
+  /** The standby's verdict, in a sentence. */
+  readonly readiness: string;
+  readonly ip: string;
+  readonly extraIps: readonly string[];
+  readonly directory: string;
+  readonly services: readonly ServiceName[];
+  /** The resources of the site's own units that run. */
+  readonly units: readonly string[];
+}
+
+const lookMs = 300_000;
+
+/**
+ * Has the standby test itself, and finds the services in use. A dry run, a forced one and one that `isTested` go by its last test.
+ * @throws Failure `cluster-down`, `not-running`, `standby-not-ready`; as lookAround, destinations and requireRoomForTakeover.
+ */
+export async function planDrill({ force, dryRun }: FailoverOptions, isTested: boolean): Promise<DrillPlan> {
+  if (!pacemakerRuns()) throw new Failure('cluster-down', 'a drill needs Pacemaker, which does not run on this node');
+  const deadline = Deadline.in(lookMs);
+  const before = await lookAround(deadline);
+  // What rules a move out is told at once, without waiting for a test.
+  nodesOf(before);
+  const verdicts = await (dryRun || force || isTested ? readReadiness : freshReadiness)(before, deadline);
+  const found = await lookAround(deadline);
+  const { home, candidates } = nodesOf(found);
+  const ofCandidates = verdicts.filter(({ node }) => candidates.includes(node));
+  const verdict = ofCandidates.find(({ state }) => state === 'ready') ?? ofCandidates[0];
+  const standby = verdict?.node ?? candidates[0] ?? '';
+  const readiness = verdict ? readinessText(verdict) : `${standby} has not tested its readiness`;
+  const isReady = verdict !== undefined && (dryRun ? verdict.reasons.length === 0 : verdict.state === 'ready');
+  if (!isReady && !force) {
+    const why = verdict?.reasons.length ? `: ${findingText(together(...verdict.reasons))}` : '';
+    throw new Failure('standby-not-ready', `${readiness}${why}; nothing was moved`);
+  }
+  const { node, cib, parameters, situation } = found;
+  if (!force) await requireRoomForTakeover(found, parameters, deadline);
+  const { ip, extraVips, directory } = settingsKnown(cib) as Settings;
+  return {
+    ...{ found, parameters, home, standby, readiness, ip, directory },
+    stops: { node: home, isHere: home === node },
+    extraIps: extraVips.map((extra) => extra.ip).filter(isIPv4),
+    services: await servicesInUse(found, ip, directory, deadline),
+    units: situation.units.filter(isStarted).map(({ id }) => id),
+  };
+}
+
+/** On a passive node, the drill is that node's. */
+function nodesOf(found: Found): { readonly home: string; readonly candidates: readonly string[] } {
+  const home = found.situation.activeNode;
+  if (home === undefined) {
+    throw new Failure('not-running', `${groupId} is not completely started on one node: see xcatha-setup status`);
+  }
+  return { home, candidates: destinations(found, home === found.node ? 'deactivate' : 'activate') };
+}
+
+/** @throws Failure `services-unknown`. */
+async function servicesInUse(found: Found, ip: string, directory: string, deadline: Deadline): Promise<ServiceName[]> {
+  const { activeNode } = found.situation;
+  const services = await roleServices(found.parameters, activeNode, directory, deadline);
+  if (!services) {
+    throw new Failure('services-unknown', `${activeNode} does not report its services: run the drill on that node`);
+  }
+  const names = new Set(services.running.map(({ name }) => name));
+  // It is never reported, because xcatd runs one if xcatha does not.
+  if (services.asked.includes('tftp') && isInstalled('in.tftpd')) names.add('tftp');
+  // Most hosts run a time service only as a client.
+  if (names.has('ntp') && !(await servesTime(ip))) names.delete('ntp');
+  return serviceNames.filter((name) => names.has(name));
+}

@@ -1,0 +1,130 @@
+import { askDhcpServer, askTftpServer, askTimeServer } from '../../host/network/datagrams';
+import { askNameServer, askWebServer, talk } from '../../host/network/talk';
+import { run } from '../../host/programs/run';
+import { Deadline, waitUntil } from '../../ocf/deadline';
+import { messageOf } from '../../ocf/failure';
+import { printable } from '../../ocf/parameters';
+import type { Site } from '../../xcat/client';
+import type { ServiceName } from '../../xcat/services/catalogue';
+import { askControlPorts } from '../../xcat/services/dhcpd';
+
+// The request with which a drill proves each service. None needs credentials, so a passive node can send them all.
+
+/** Where the services are asked. */
+export interface Target {
+  readonly ip: string;
+  /** The further virtual IPv4 addresses. */
+  readonly extraIps: readonly string[];
+  readonly site: Site;
+  /** This node has the addresses. */
+  readonly isHere: boolean;
+}
+
+/** What came of a request. `skipped`: there is no way to ask. */
+export interface Proof {
+  readonly service: string;
+  readonly result: 'passed' | 'failed' | 'skipped';
+  readonly detail: string;
+}
+
+type Answer = Omit<Proof, 'service'>;
+
+/** A service may still be loading its data when its resource has started, ms. */
+const patienceMs = 30_000;
+const replyMs = 2000;
+
+const requests: Readonly<Record<ServiceName, (target: Target, deadline: Deadline) => Promise<Answer>>> = {
+  xcatd: askXcatd,
+  named: async ({ ip, site: { domain = 'localhost' } }, deadline) =>
+    answer(`DNS query for ${domain}`, (await askNameServer(ip, domain, deadline)) !== undefined),
+  dhcpd: askDhcp,
+  conserver: async ({ ip }) => answer('connection to port 782', await answersAt(ip, 782, '')),
+  // Without a client certificate, all that its API answers is a refusal.
+  goconserver: async ({ ip }) => answer('request to port 12429', await answersAt(ip, 12_429, 'GET / HTTP/1.0\r\n\r\n')),
+  http: askHttp,
+  nfs: async ({ ip }) => answer('NFS NULL call', await answersAt(ip, 2049, nfsNullCall())),
+  ntp: async ({ ip }) => answer('NTP request', await servesTime(ip)),
+  tftp: async ({ ip }) =>
+    answer('TFTP read request', await askTftpServer({ address: ip, port: 69 }, 'xcatha-drill', replyMs)),
+};
+
+/** Asks a service until it answers, the time is up, or `stop` is raised. Never throws. */
+export async function prove(
+  service: ServiceName,
+  target: Target,
+  stop: AbortSignal,
+  deadline: Deadline = Deadline.in(patienceMs),
+): Promise<Proof> {
+  let last: Answer = { result: 'failed', detail: '' };
+  const isDecided = async (): Promise<boolean> => {
+    // With its own time, so that the last attempt tells the same as the others.
+    last = await requests[service](target, Deadline.in(patienceMs)).catch(
+      (error: unknown): Answer => ({ result: 'failed', detail: messageOf(error) }),
+    );
+    return last.result !== 'failed' || stop.aborted;
+  };
+  await waitUntil(isDecided, deadline, 1000);
+  return { service, ...last };
+}
+
+export function servesTime(ip: string): Promise<boolean> {
+  return askTimeServer({ address: ip, port: 123 }, replyMs);
+}
+
+function answer(request: string, isGood: boolean, reply: string = isGood ? 'answered' : 'no answer'): Answer {
+  return { result: isGood ? 'passed' : 'failed', detail: `${request}: ${reply}` };
+}
+
+async function answersAt(host: string, port: number, request: string | Uint8Array): Promise<boolean> {
+  return (await talk({ host, port }, request, replyMs)) === 'answers';
+}
+
+/** xCAT's default policy allows everybody this command, and xcatd reads that policy from its database. */
+async function askXcatd({ ip, site }: Target, deadline: Deadline): Promise<Answer> {
+  const input = '<xcatrequest><command>lsxcatd</command><arg>-d</arg></xcatrequest>\n';
+  const done = new AbortController();
+  let reply = '';
+  // xcatd keeps the connection open for further requests.
+  const onOutput = (piece: string): void => {
+    reply += piece;
+    if (reply.includes('<serverdone')) done.abort();
+  };
+  // openssl follows the host's crypto policy, as xcatd does.
+  const args = ['s_client', '-quiet', '-connect', `${ip}:${site.xcatdPort}`];
+  const { missing } = await run('openssl', args, { input, onOutput, stop: done.signal, deadline });
+  const engine = /dbengine=(\w+)/.exec(reply)?.[1];
+  const error = missing ? 'openssl is not installed' : /<error>([^<]+)/.exec(reply)?.[1];
+  return answer('lsxcatd -d', engine !== undefined, engine ? `database ${engine}` : error && printable(error));
+}
+
+async function askHttp({ ip, site: { httpPort = 80 } }: Target, deadline: Deadline): Promise<Answer> {
+  const status = await askWebServer(ip, httpPort, '/install/', deadline);
+  // 403: the site has turned directory listings off.
+  const isGood = status !== undefined && (status < 400 || status === 403);
+  return answer('HEAD /install/', isGood, status === undefined ? undefined : `status ${status}`);
+}
+
+/** DHCP servers read raw packets from their interfaces, and so never see a request from their own host. */
+async function askDhcp({ ip, extraIps, isHere }: Target): Promise<Answer> {
+  if (isHere) {
+    const answers = await askControlPorts(replyMs);
+    const isClosed = answers.every((one) => one === undefined || one === 'refused');
+    if (isClosed) return { result: 'skipped', detail: 'no control port, and DHCP cannot be asked from its own host' };
+    return answer('request to its control port', answers.includes('answers'));
+  }
+  // site.dhcpinterfaces may leave out the network of the main address.
+  for (const address of [ip, ...extraIps]) {
+    if (await askDhcpServer({ address, port: 67 }, replyMs)) return answer(`DHCPINFORM to ${address}`, true);
+  }
+  return answer('DHCPINFORM', false);
+}
+
+/** Procedure 0 of NFS version 3, without credentials (RFC 5531). A server of another version answers too. */
+function nfsNullCall(): Uint8Array {
+  const [xid, call, rpcVersion, program, version] = [1, 0, 2, 100_003, 3];
+  const lastFragment = 0x8000_0000;
+  const message = Buffer.alloc(44);
+  for (const [at, word] of [lastFragment + 40, xid, call, rpcVersion, program, version].entries())
+    message.writeUInt32BE(word, 4 * at);
+  return message;
+}

@@ -1,0 +1,73 @@
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
+import { networkInterfaces } from 'node:os';
+import { inTime } from '../../ocf/deadline';
+import { sameNetwork } from './ipaddress';
+
+// One request each to servers that speak UDP, over IPv4. None of them changes anything on the server.
+
+const dhcpClientPort = 68;
+
+interface Endpoint {
+  readonly address: string;
+  readonly port: number;
+}
+
+/** Whether a TFTP server answers a read request (RFC 1350). "File not found" is an answer too. */
+export function askTftpServer(server: Endpoint, file: string, limitMs: number): Promise<boolean> {
+  const [read, data, error] = [1, 3, 5];
+  const request = Buffer.concat([Buffer.from([0, read]), Buffer.from(`${file}\0octet\0`)]);
+  return exchange(server, request, (reply) => reply[1] === data || reply[1] === error, limitMs);
+}
+
+/** Whether an NTP server answers a client's request (RFC 5905). */
+export function askTimeServer(server: Endpoint, limitMs: number): Promise<boolean> {
+  const [version4, clientMode, serverMode] = [4 << 3, 3, 4];
+  const request = Buffer.alloc(48);
+  request[0] = version4 | clientMode;
+  // The transmit timestamp must not be zero.
+  request.writeUInt32BE(process.pid, 44);
+  return exchange(server, request, ([first = 0]) => (first & 7) === serverMode, limitMs);
+}
+
+/** Whether a DHCP server on another host answers a DHCPINFORM (RFC 2131), which asks for no lease. Throws if the client port is taken. */
+export function askDhcpServer(server: Endpoint, limitMs: number): Promise<boolean> {
+  const own = Object.values(networkInterfaces())
+    .flatMap((nic) => nic ?? [])
+    .find(({ family, address, cidr }) => {
+      return family === 'IPv4' && sameNetwork(address, server.address, Number(cidr?.split('/')[1]));
+    });
+  const { address = '0.0.0.0', mac = '' } = own ?? {};
+  const [bootRequest, bootReply, ethernet, messageType, inform, end] = [1, 2, 1, 53, 8, 255];
+  const request = Buffer.alloc(300);
+  request.set([bootRequest, ethernet, 6]);
+  request.writeUInt32BE(process.pid, 4);
+  request.set(address.split('.').map(Number), 12);
+  request.write(mac.replaceAll(':', ''), 28, 6, 'hex');
+  request.set([99, 130, 83, 99, messageType, 1, inform, end], 236);
+  const isReply = (reply: Buffer): boolean =>
+    reply[0] === bootReply && reply.subarray(4, 8).equals(request.subarray(4, 8));
+  return exchange(server, request, isReply, limitMs, { address, port: dhcpClientPort });
+}
+
+/** The reply may come from any address and port: TFTP answers from a new port, and DHCP from the host's own address. */
+async function exchange(
+  server: Endpoint,
+  request: Buffer,
+  isReply: (reply: Buffer) => boolean,
+  limitMs: number,
+  from: Endpoint = { address: '0.0.0.0', port: 0 },
+): Promise<boolean> {
+  const socket = createSocket({ type: 'udp4', reuseAddr: from.port !== 0 });
+  try {
+    await once(socket.bind(from.port, from.address), 'listening');
+    const answered = new Promise<boolean>((resolve) => {
+      socket.on('message', (reply) => isReply(reply) && resolve(true));
+      socket.on('error', () => resolve(false));
+      socket.send(request, server.port, server.address);
+    });
+    return await inTime(answered, limitMs, false);
+  } finally {
+    socket.close();
+  }
+}
