@@ -23,13 +23,20 @@ function attributeFlags(place: string): string[] {
   return ['--acls', '--xattrs', '--xattrs-include=*', '--xattrs-exclude=security.selinux'];
 }
 
+function excluding(patterns: readonly string[]): string[] {
+  return ['--anchored', '--no-wildcards-match-slash', ...patterns.map((pattern) => `--exclude=.${pattern}`)];
+}
+
 /** tar's exit code when files have changed or vanished while it read them. */
 const filesChanged = 1;
 
 /** Writes an archive, without the content of pseudo file systems. Returns tar's message if files changed meanwhile. @throws Error. */
 export async function pack(file: string, trees: Trees, stop: AbortSignal): Promise<string | undefined> {
   const { top, paths, excluded = [] } = trees;
-  const pseudo = paths.flatMap((path) => pseudoPathsIn(top + path).map((below) => `${literalPattern(path + below)}/*`));
+  const mounts = readMounts();
+  const pseudo = paths.flatMap((path) =>
+    pseudoPathsIn(top + path, mounts).map((below) => `${literalPattern(path + below)}/*`),
+  );
   const args = [
     ...[
       '--create',
@@ -39,7 +46,7 @@ export async function pack(file: string, trees: Trees, stop: AbortSignal): Promi
       '--warning=no-file-ignored',
       ...attributeFlags(top),
     ],
-    ...['--anchored', '--no-wildcards-match-slash', ...[...excluded, ...pseudo].map((one) => `--exclude=.${one}`)],
+    ...excluding([...excluded, ...pseudo]),
     ...[`--directory=${top}`, ...paths.map((path) => `.${path}`)],
   ];
   const result = await run('tar', args, { timeoutMs: archiveMs, stop });
@@ -49,9 +56,22 @@ export async function pack(file: string, trees: Trees, stop: AbortSignal): Promi
 }
 
 /** Extracts an archive. The files of node images keep their numeric `owners`; a daemon's go to its account on this host. @throws Error. */
-export async function unpack(file: string, top: string, owners: 'numbers' | 'names', stop: AbortSignal): Promise<void> {
+export async function unpack(
+  file: string,
+  top: string,
+  owners: 'numbers' | 'names',
+  stop: AbortSignal,
+  excluded: readonly string[] = [],
+): Promise<void> {
   const flags = [...attributeFlags(top), ...(owners === 'numbers' ? ['--numeric-owner'] : [])];
-  const args = ['--extract', `--file=${file}`, '--same-permissions', ...flags, `--directory=${top}`];
+  const args = [
+    '--extract',
+    `--file=${file}`,
+    '--same-permissions',
+    ...flags,
+    ...excluding(excluded),
+    `--directory=${top}`,
+  ];
   const result = await run('tar', args, { timeoutMs: archiveMs, stop });
   if (result.code !== 0) throw new Error(`cannot extract ${file}: ${failureCause(result)}`);
 }

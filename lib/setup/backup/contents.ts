@@ -9,6 +9,7 @@ import { Deadline } from '../../ocf/deadline';
 import type { Site } from '../../xcat/client';
 import { configurationDirectory, standardPaths } from '../../xcat/data/layout';
 import { type Manifest, manifestPath } from '../../xcat/data/manifest';
+import { bootPlaces } from '../../xcat/references/boot-files';
 import { roleStateDirectory, roleStateIn } from '../../xcat/rolestate/rolestate';
 import { readSavedSite } from '../../xcat/rolestate/saved-site';
 import { named } from '../../xcat/services/named';
@@ -44,6 +45,15 @@ export function sortPaths(
   };
 }
 
+/** Where nodeset and mknb write what each node does at its next boot, as far as that is below these paths. Throws system errors. */
+export function bootPlacesOf({ tftpDirectory = '', installDirectory = '' }: Site, paths: readonly string[]): string[] {
+  const site = [
+    { key: 'tftpdir', value: tftpDirectory },
+    { key: 'installdir', value: installDirectory },
+  ];
+  return bootPlaces({ site }, paths);
+}
+
 /** One backup being written: from the shared `directory` into `target`. */
 export interface Saving extends Running {
   readonly directory: string;
@@ -70,10 +80,10 @@ export async function saveContents(saving: Saving): Promise<BackupIndex['trees']
   if (withInstall) {
     changes.push(await save('install.tar', install, saving));
   } else {
-    // They say which ssh key the compute nodes accept, and have the certificates and host keys that new nodes get.
+    // The postscripts say which ssh key the compute nodes accept, and have the certificates and host keys that new nodes get.
     const postscripts = ['/install', site.installDirectory ?? '/install'].map((path) => `${path}/postscripts`);
     const leftOut = [...new Set(postscripts)].filter((path) => isBelow(path, install));
-    await save('postscripts.tar', await existing(directory, leftOut), saving);
+    await save('boot.tar', [...(await existing(directory, leftOut)), ...bootPlacesOf(site, install)], saving);
   }
   for (const change of changes) if (change !== undefined) say(`saved while it was being written: ${change}`);
   return {
@@ -129,7 +139,7 @@ async function saveDatabase(saving: Saving): Promise<void> {
  * named does not load a zone whose journal belongs to another version of its file, so they are saved again until no journal has changed
  * meanwhile. `rndc freeze` would make xCAT's updates fail, and for good if this process were killed.
  */
-export async function saveZones(paths: readonly string[], saving: Saving): Promise<void> {
+async function saveZones(paths: readonly string[], saving: Saving): Promise<void> {
   if (paths.length === 0) return;
   const { directory, warn, stop } = saving;
   const search = [...paths.map((path) => directory + path), '-name', '*.jnl', '-printf', '%p %i %s %T@\n'];

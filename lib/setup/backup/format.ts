@@ -16,7 +16,7 @@ const sumsName = 'SHA256SUMS';
 /** The archives that hold whole trees. */
 export type TreeArchive = 'xcat.tar' | 'sqlite.tar' | 'dns.tar' | 'shares.tar' | 'install.tar';
 /** Those with a few files of trees that a restore takes from the host. */
-export type FileArchive = 'postscripts.tar' | 'server.tar';
+export type FileArchive = 'boot.tar' | 'server.tar';
 
 /** Options of the set-up as they are typed, under the names of its table of options. */
 export type SavedOptions = Readonly<

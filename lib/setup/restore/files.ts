@@ -21,6 +21,7 @@ import {
 } from '../copy';
 import { Finding, type SetupContext, type Step, type Work } from '../step';
 import { type DataMemo, data, localSize, manifestOf, roomProblem } from '../steps/data';
+import { renewBootFiles } from './boot-files';
 import { type Restore, restoredPaths } from './source';
 
 // The files of a restored data set: those of the backup, and this node's own in place of what the backup lacks.
@@ -94,7 +95,7 @@ export const files: Step<FilesMemo> = {
     const records = restore.records.filter((record) => record.node !== node);
     return Finding.todo(
       ...plan,
-      ...(restore.backup?.files.includes('postscripts.tar') ? ['extract postscripts.tar'] : []),
+      ...(restore.backup?.files.includes('boot.tar') ? ['extract boot.tar: the postscripts and boot files'] : []),
       ...records.map((record) => `write ${nodeRecordPath(directory, record.node)}`),
       `write ${directory}/.xcatha/manifest.json`,
     );
@@ -120,7 +121,8 @@ export const files: Step<FilesMemo> = {
       await makeParents(path, directory);
       await moveTree(staging + path, directory + path);
     }
-    await placePostscripts(staging, context);
+    const copied = ownPart(context).attachments.map(({ path }) => path);
+    await renewBootFiles(restore, directory, copied, work.stop);
     await removeStaging(staging);
     for (const record of restore.records) await writeNodeRecord(directory, record, Deadline.in(smallMs));
     progress('flushing to the storage');
@@ -164,22 +166,9 @@ async function extract(paths: readonly string[], staging: string, work: Work<Fil
   const needed = Object.entries(backup?.trees ?? {}).filter(([, trees]) => trees.some((one) => paths.includes(one)));
   await removeStaging(staging);
   await runOk('mkdir', ['-p', staging]);
-  for (const name of [
-    ...needed.map(([one]) => one),
-    ...(backup?.files.filter((one) => one === 'postscripts.tar') ?? []),
-  ]) {
+  for (const [name] of needed) {
     work.progress(`extracting ${name} (${bytesText(statSync(join(path, name)).size)})`);
     await unpack(join(path, name), staging, 'numbers', work.stop);
-  }
-}
-
-/** The backup's postscripts replace those that were just copied from this node. */
-async function placePostscripts(staging: string, context: SetupContext): Promise<void> {
-  for (const { path, source } of ownPart(context).attachments) {
-    const [saved, place] = [join(staging, path, 'postscripts'), join(source, 'postscripts')];
-    if (!(await treeThere(context.directory, saved))) continue;
-    await removeTree(place);
-    await moveTree(saved, place);
   }
 }
 

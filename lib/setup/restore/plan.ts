@@ -21,6 +21,8 @@ const variants: Partial<Record<StepId, (step: Step) => readonly Step[]>> = {
   'vip-free': (step) => [onlyIf(isNewPair, step), stopGroup],
   data: () => [ownData, files],
   shares: () => [],
+  // No other node is active.
+  admission: () => [],
   links: (step) => [serverDump, step, csvDump],
   // A backup's tables name the virtual addresses already, and come back unchanged.
   attributes: (step) => [onlyIf(isFromDump, step)],
