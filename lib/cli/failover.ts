@@ -31,7 +31,7 @@ Examples:
   Show the plan without changing anything:
     xcatha-failover --deactivate --dry-run
   Run a cron job on the active node only:
-    /usr/sbin/xcatha-failover --is-active && . /etc/profile.d/xcat.sh && dumpxCATdb -p /var/backups/xcat
+    /usr/sbin/xcatha-failover --is-active && . /etc/profile.d/xcat.sh && tabprune auditlog -d 90
 
 If Pacemaker is running, it moves the group, and the move constraint is cleared once the services are up on the target node. Without
 Pacemaker, the resources are started in order or stopped in reverse order, with the parameters of the set-up.

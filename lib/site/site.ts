@@ -23,6 +23,7 @@ import { databaseInUse, type Row, readTable } from '../xcat/client';
 import { readScope } from '../xcat/comparison/scope';
 import { attachedSet } from '../xcat/data/attached';
 import { cfglocFile, parseCfgloc } from '../xcat/data/cfgloc';
+import { readLastBackup } from '../xcat/data/last-backup';
 import { type DatabaseEngine, standardPaths } from '../xcat/data/layout';
 import { readCopiedBack, localSet as readLocalSet } from '../xcat/data/manifest';
 import { placesOf } from '../xcat/data/servers';
@@ -290,6 +291,7 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
     }),
     ssh: ofSetup(() => sshState(deadline)),
     dumps: fact(host.dumpFiles),
+    lastBackup: ofData((_, directory) => (directory === undefined ? undefined : readLastBackup(directory, deadline))),
     nfs: fact(async () => nfsFacts((await settings())?.attachments ?? [])),
     exportsWithoutFsid: fact(async () => host.exportsWithoutFsid((await settings())?.attachments ?? [])),
     pacemakerRelease: fact(() => installedRelease(deadline)),

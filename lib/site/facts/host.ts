@@ -115,11 +115,12 @@ const schedulePlaces = [
 const setsXcatPath =
   /^(?!\s*#).*(\/etc\/profile|PATH\s*=.*(xcat|XCATROOT)|sh +(-\w*l|--login)|\b(su|runuser) +-l? )|^#!.* -l/m;
 
-/** Local files that dump xCAT's database on a schedule. Without xCAT's PATH, dumpxCATdb dumps nothing. Throws system errors. */
+/** Local files that back xCAT up on a schedule. Without xCAT's PATH, dumpxCATdb dumps nothing. Throws system errors. */
 export function dumpFiles(): string[] {
   const environment = readLocalFile('/etc/environment') ?? '';
   return filesIn(schedulePlaces).filter((file) => {
     const text = readLocalFile(file) ?? '';
+    if (/^[^#\n]*\bxcatha-setup\b[^#\n]*\sbackup\b/m.test(text)) return true;
     return /^[^#]*\bdumpxCATdb\b/m.test(text) && setsXcatPath.test(`${text}\n${environment}`);
   });
 }

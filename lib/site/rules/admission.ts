@@ -9,6 +9,7 @@ import type { Manifest } from '../../xcat/data/manifest';
 import type { Cluster } from '../facts/cluster';
 import { type Finding, problem, warning } from '../finding';
 import type { Request } from '../request';
+import { lostStorageAdvice } from './removal';
 
 // Whether this node may be set up with the requested options.
 
@@ -67,7 +68,7 @@ export function setProblem(
     // A disk that two nodes have mounted is destroyed.
     return problem(
       `${directory} holds no data set here, and the management node runs on ${activeOn}`,
-      remedy`if the cluster mounts it, run this there, or move the management node here first (${{ move: groupId }}), and never mount it by hand; else mount it`,
+      remedy`if the cluster mounts it, run this there, or move the management node here first (${{ move: groupId }}), and never mount it by hand; else mount it; ${lostStorageAdvice}`,
     );
   }
   if (isRemoving) {
@@ -81,11 +82,14 @@ export function setProblem(
     const there = manifest ? `holds data set ${manifest.set}` : 'holds none';
     const replaced = manifest
       ? 'if that one has replaced it, xcatha-setup remove first'
-      : `if the data was moved or restored here, .xcatha belongs to it (cp -a OLD/. ${directory}/); to use another directory, first run xcatha-setup remove`;
+      : `if the data was moved or restored here, .xcatha belongs to it (cp -a OLD/. ${directory}/); ${lostStorageAdvice}; to use another directory, first run xcatha-setup remove`;
     return problem(`this node was set up for data set ${own}, ${directory} ${there}`, `${advice}; ${replaced}`);
   }
   if (manifest || !registeredParameters(cluster.cib)) return undefined;
-  return problem(`the cluster has the group ${groupId} already, but ${directory} holds no data set`, advice);
+  return problem(
+    `the cluster has the group ${groupId} already, but ${directory} holds no data set`,
+    `${advice}; ${lostStorageAdvice}`,
+  );
 }
 
 /** The resource of --after has not mounted the directory on the first node. */

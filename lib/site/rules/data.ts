@@ -14,6 +14,7 @@ import {
   theSettings,
   theStorage,
 } from '../site';
+import { lostStorageAdvice } from './removal';
 import { type SharedPlaces, sharePathProblem } from './shares';
 
 /** xCAT's data: the right set, attached where it has to be and nowhere else. */
@@ -29,7 +30,10 @@ export const dataChecks: readonly Check[] = [
     }
     if (manifest) return together(setFinding(look, manifest), contentFinding(look, manifest));
     requireFinished(look);
-    return problem(`${directory} holds no data set (.xcatha/manifest.json)`, 'is the shared storage mounted there?');
+    return problem(
+      `${directory} holds no data set (.xcatha/manifest.json)`,
+      `mount the shared storage there; ${lostStorageAdvice}`,
+    );
   }),
   check(
     'data-attached',

@@ -4,6 +4,10 @@ import { known, NotApplicable, seen } from '../fact';
 import { ok, problem, together, warning } from '../finding';
 import { type Check, check, registeredCluster, requireActive, requireFinished, theSettings } from '../site';
 
+const dayMs = 24 * 3600_000;
+/** A weekly backup is not overdue yet. */
+const overdueDays = 8;
+
 /** xCAT's database. */
 export const databaseChecks: readonly Check[] = [
   check('database-cfgloc', 'cfgloc names the database that the group runs, at the virtual address', (look) => {
@@ -77,13 +81,20 @@ export const databaseChecks: readonly Check[] = [
       ? ok(version === undefined ? 'its version fits' : `version ${version}`)
       : problem(why, 'install the same version on both nodes');
   }),
-  check('database-dump', "xCAT's database is dumped on a schedule", (look) => {
+  check('database-dump', 'the management node is backed up on a schedule', (look) => {
     if (look.role === 'plain') throw new NotApplicable('this node is not set up');
     const files = known(look.dumps);
-    if (files.length > 0) return ok(files.join(', '));
-    return warning(
-      "no cron file or timer of this node calls dumpxCATdb with xCAT's commands in PATH",
-      'shared storage does not replace a backup: add a nightly job on both nodes that dumps it to a place off the shared directory: /usr/sbin/xcatha-failover --is-active && . /etc/profile.d/xcat.sh && dumpxCATdb -p DIR',
-    );
+    if (files.length === 0) {
+      return warning(
+        "no cron file or timer of this node calls xcatha-setup backup, or dumpxCATdb with xCAT's commands in PATH",
+        'shared storage does not replace a backup: add this line to a file in /etc/cron.d on both nodes: 0 3 * * * root /usr/sbin/xcatha-setup backup DIR --keep 14 >/dev/null',
+      );
+    }
+    const last = seen(look.lastBackup);
+    if (!last) return ok(files.join(', '));
+    const evidence = `${files.join(', ')}; the last backup is ${last.path} on ${last.node}`;
+    const days = Math.floor((look.now.getTime() - Date.parse(last.created)) / dayMs);
+    if (days < overdueDays) return ok(evidence);
+    return warning(`${evidence}, ${days} days old`, 'run xcatha-setup backup on the active node to see why it fails');
   }),
 ];

@@ -24,8 +24,8 @@ export async function requireSet(
 ): Promise<Manifest> {
   const manifest = await readManifest(directory, deadline, node);
   if (!manifest) {
-    const advice = 'is it mounted? Did xcatha-setup finish?';
-    throw new Failure('no-manifest', `${directory} holds no xCAT data set (no .xcatha/manifest.json); ${advice}`);
+    const advice = 'is it mounted? If the data is lost, run xcatha-setup restore';
+    throw new Failure('no-manifest', `${directory} holds no xCAT data set; ${advice}`);
   }
   const expected = localSet();
   if (expected !== undefined && expected !== manifest.set) {

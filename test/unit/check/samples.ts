@@ -244,6 +244,7 @@ export async function goodLook(changes: Partial<Look> = {}, edits: Edits = {}): 
     mariadbUpgrade: { known: undefined },
     unattended: { known: [] },
     dumps: { known: ['/etc/cron.d/xcat'] },
+    lastBackup: { known: undefined },
     nfs: { known: undefined },
     exportsWithoutFsid: { known: [] },
     flushing: { known: { commands: true, otherWrites: true } },

@@ -78,7 +78,13 @@ export const databaseDefects: readonly Defect[] = [
     evidence: /\/srv\/undo \(innodb_undo_directory\)$/,
     look: () => ({ databaseFilesOutside: { known: [{ what: 'innodb_undo_directory', path: '/srv/undo' }] } }),
   },
-  { id: 'database-dump', state: 'warning', evidence: /dumpxCATdb/, look: () => ({ dumps: { known: [] } }) },
+  { id: 'database-dump', state: 'warning', evidence: /xcatha-setup backup/, look: () => ({ dumps: { known: [] } }) },
+  {
+    id: 'database-dump',
+    state: 'warning',
+    evidence: /the last backup is \/backups\/old on mn1, \d+ days old/,
+    look: () => ({ lastBackup: { known: { created: '2020-01-01T03:00:00.000Z', node: 'mn1', path: '/backups/old' } } }),
+  },
   {
     id: 'xcat-installed',
     state: 'problem',
