@@ -196,9 +196,10 @@ async function performForPeople(prepared: Prepared, stop: AbortSignal): Promise<
   process.stdout.write(nextSteps(prepared));
 }
 
-function partOf({ node, mode, records, options }: Prepared['context']): string {
+function partOf({ node, mode, records, options, isNew }: Prepared['context']): string {
   if (options.restore) return `${node} restores the data`;
-  if (records.some((record) => record.node === node)) return `${node} is a node`;
+  if (records.some((record) => record.node === node))
+    return `${node} ${isNew ? 'replaces the former host as' : 'is'} a node`;
   return `${node} becomes ${mode === 'create' ? 'the first node' : 'an additional node'}`;
 }
 

@@ -59,6 +59,7 @@ test('a pair with --device outlives its hosts, and its disk', async (t) => {
     for (const node of site.lab.nodes)
       t.match(await node.exec(['xcatha-setup', 'status']), { code: 1, stdout: reason });
     t.match((await problemsOf(mn1)).join('\n'), reason);
+    t.match((await problemsOf(mn2)).join('\n'), /^data-set: this node belongs to no data set/m);
   });
 
   await t.test('the set-up needs neither options nor the disk, and restarts nothing', async (t) => {

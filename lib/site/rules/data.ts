@@ -8,6 +8,7 @@ import {
   check,
   isActive,
   isCopiedBack,
+  isMountedElsewhere,
   type Look,
   requireActive,
   requireFinished,
@@ -20,6 +21,10 @@ import { type SharedPlaces, sharePathProblem } from './shares';
 /** xCAT's data: the right set, attached where it has to be and nowhere else. */
 export const dataChecks: readonly Check[] = [
   check('data-set', 'the shared directory holds the data set of this node, with all paths', (look) => {
+    if (look.localSet === undefined && isMountedElsewhere(look) && seen(look.cluster)?.situation.resources.length) {
+      requireFinished(look);
+      return problem('this node belongs to no data set, and the group may run on it', 'run xcatha-setup here');
+    }
     const { manifest } = theStorage(look);
     const { directory } = theSettings(look);
     if (isCopiedBack(look)) {
