@@ -7,10 +7,9 @@ import { provisionFor } from '../../database/provisions';
 import { takeLock } from '../../host/lock';
 import { shieldCommands } from '../../host/programs/run';
 import { Deadline } from '../../ocf/deadline';
-import { attempt, messageOf } from '../../ocf/failure';
+import { messageOf } from '../../ocf/failure';
 import { type Fact, required, seen } from '../../site/fact';
 import type { Cluster } from '../../site/facts/cluster';
-import { Journal } from '../../site/journal';
 import { siteQuestions } from '../../site/site';
 import { attachedSet } from '../../xcat/data/attached';
 import { writeLastBackup } from '../../xcat/data/last-backup';
@@ -124,7 +123,7 @@ async function describe(directory: string, site: Site) {
     shares: paths.filter((path) => !standardPaths(database).includes(path)),
     versions: required(await site.versions()),
     serverUnit: (await provisionFor(database)?.before(Deadline.in(lookMs)))?.unit,
-    options: optionsOfPair(settings, record, cib, attempt(() => Journal.read())?.options.drbd),
+    options: optionsOfPair(settings, record, cib),
   };
   return { manifest, about, cib };
 }

@@ -21,6 +21,7 @@ import type { BackupIndex, FileArchive, TreeArchive } from './format';
 // What goes into a backup, and how each part is saved while it is in use.
 
 const lookMs = 60_000;
+const filePasses = 3;
 const zonePasses = 10;
 const roleState = roleStateDirectory('/');
 
@@ -74,7 +75,10 @@ export async function saveContents(saving: Saving): Promise<BackupIndex['trees']
 
   await saveDatabase(saving);
   const tables = isSqlite ? ['', '-*'].map((end) => `${configurationDirectory}/*.sqlite${end}`) : [];
-  await save('xcat.tar', [...own, manifestPath('/')], saving, [...tables, `${roleState}/*connections*`]);
+  const excluded = [...tables, `${roleState}/*connections*`];
+  // makedhcp and dhcpd replace their files. New leases are appended at any time, so the last pass counts as it is.
+  for (let count = 0; count < filePasses; count++)
+    if ((await save('xcat.tar', [...own, manifestPath('/')], saving, excluded)) === undefined) break;
   await saveZones(dns, saving);
   const changes = [await save('shares.tar', shares, saving)];
   if (withInstall) {

@@ -23,7 +23,7 @@ export type SavedOptions = Readonly<
   Partial<
     Record<'directory' | 'nic' | 'ip' | 'hostname' | 'netmask' | 'database' | 'attach', string> &
       Record<'after' | 'drbd' | 'device' | 'fstype' | 'mountOptions' | 'nodes' | 'prefer' | 'ping', string> &
-      Record<'extraVips' | 'units', readonly string[]> &
+      Record<'extraVips' | 'units' | 'drbdAddresses', readonly string[]> &
       Record<'tuneCluster', boolean>
   >
 >;

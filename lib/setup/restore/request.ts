@@ -1,9 +1,10 @@
 import { groupId } from '../../cluster/configuration/model';
 import { shareddata } from '../../cluster/configuration/resources';
 import { readUnit } from '../../cluster/configuration/site-units';
+import { remedyText } from '../../cluster/remedy';
 import { registeredParameters } from '../../cluster/state/group';
 import { isBelow, trimSlash } from '../../host/files/paths';
-import { Deadline } from '../../ocf/deadline';
+import { Deadline, waitUntil } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { wordsOf } from '../../ocf/parameters';
 import { required } from '../../site/fact';
@@ -12,6 +13,7 @@ import { localUnits } from '../../site/facts/site-units';
 import { Journal } from '../../site/journal';
 import { restoreProblem, runningProblem } from '../../site/rules/restore';
 import { siteQuestions } from '../../site/site';
+import { attachedSet } from '../../xcat/data/attached';
 import { standardPaths } from '../../xcat/data/layout';
 import { knownDirectories } from '../../xcat/services/servicedata';
 import type { BackupIndex } from '../backup/format';
@@ -25,6 +27,7 @@ import { type Restore, restoredPaths, type Source } from './source';
 // A restore is a set-up of the first node whose data comes from a backup. This turns its command line into the options of that set-up.
 
 const lookMs = 60_000;
+const failureMs = 120_000;
 
 /** `show` is called with what was not given. @throws Refusal. */
 export async function restoreOptions(
@@ -33,7 +36,7 @@ export async function restoreOptions(
   show: (completed: CompletedOptions) => void,
 ): Promise<SetupOptions> {
   try {
-    const cluster = requiredCluster(await siteQuestions(Deadline.in(lookMs)).cluster());
+    const cluster = await clusterNow();
     // Somebody has started the group on the complete data of a restore that was killed at its end.
     if (runningProblem(cluster)) await closeFinishedRun();
     const completed = await completeOptions(given, await otherOptions(source, given, cluster));
@@ -43,10 +46,23 @@ export async function restoreOptions(
     // The set-up refuses to mix two runs.
     const begun = journal?.unfinished ? (journal.options as SetupOptions).restore : undefined;
     if (journal?.unfinished) return { ...options, restore: { shares: [], kept: [], records: [], ...begun, ...source } };
-    return { ...options, restore: await examine(source, options, cluster) };
+    return { ...options, restore: await examine(source, options) };
   } catch (error) {
     throw error instanceof Refusal ? error : new Refusal([messageOf(error)]);
   }
+}
+
+async function clusterNow(): Promise<Cluster> {
+  return requiredCluster(await siteQuestions(Deadline.in(lookMs)).cluster());
+}
+
+/** Just after the loss, the cluster has yet to notice it and to detach the data, which hides this node's own. @throws Refusal. */
+async function awaitFailure(options: SetupOptions): Promise<void> {
+  const { manifest, ownFileSystem } = required(await siteQuestions(Deadline.in(lookMs), options).storage());
+  if (manifest || ownFileSystem !== undefined) return;
+  const isDown = async () => !attachedSet() && !runningProblem(await clusterNow());
+  if ((await waitUntil(isDown, Deadline.in(failureMs), 2000)) || !attachedSet()) return;
+  throw new Refusal([`the lost data is still attached on this node: stop it first (${remedyText({ stop: groupId })})`]);
 }
 
 /** A registered pair keeps its options. New hosts get those of the backup. */
@@ -60,11 +76,11 @@ async function otherOptions(
   if (registered)
     return backup ? undefined : { source: shareddata.name, texts: { attach: registered.attach ?? 'symlink' } };
   if (!backup) return undefined;
-  const { drbd, after, device, fstype, mountOptions, units = [], ...texts } = backup.options;
+  const { drbd, drbdAddresses, after, device, fstype, mountOptions, units = [], ...texts } = backup.options;
   const isSameDirectory = trimSlash(given.directory ?? texts.directory ?? '') === texts.directory;
   // A disk is formatted only if the administrator names it.
   const isSameStorage = isSameDirectory && (drbd === undefined) === (given.drbd === undefined) && !given.device;
-  const storage = isSameStorage ? Object.entries({ after, device, fstype, mountOptions }) : [];
+  const storage = isSameStorage ? Object.entries({ drbdAddresses, after, device, fstype, mountOptions }) : [];
   // xCAT comes back without waiting for the site's other software.
   const local = await localUnits(
     units.map((text) => readUnit(text).name),
@@ -78,11 +94,13 @@ async function otherOptions(
 }
 
 /** @throws Refusal; Failure `storage-*`. */
-async function examine(source: Source, options: SetupOptions, cluster: Cluster): Promise<Restore> {
+async function examine(source: Source, options: SetupOptions): Promise<Restore> {
+  await awaitFailure(options);
   const { backup } = source;
   const { directory, database } = options;
   const deadline = Deadline.in(lookMs);
   const site = siteQuestions(deadline, options);
+  const cluster = requiredCluster(await site.cluster());
   const registered = registeredParameters(cluster.cib)?.[shareddata.name];
   const set = required(await site.ownSet()) ?? (registered && backup?.set);
   if (required(await site.removing()))

@@ -70,7 +70,11 @@ function openDump(path: string): Source {
 /** A dump has no checksums, so only a file that tabdump cannot have written is recognised. */
 function csvProblem(text: string, table: string): string | undefined {
   if (text === '') return 'is empty: the dump may have failed';
-  if (!/^"?#/.test(text) || text.includes('\0')) return "is not tabdump's plain text, which begins with a # line";
-  if (!/\n$/.test(text) || text.split('"').length % 2 === 0) return 'ends in the middle of a row';
+  if (!/^#/.test(text) || text.includes('\0') || /^.*\r[^\n]/.test(text))
+    return 'does not begin with the # line of tabdump: if it was edited, save it as plain text without a byte order mark';
+  const lines = text.replace(/"[^"]*"/g, '').split('\n');
+  const [columns, last] = [lines[0], lines.at(-1)].map((line = '') => line.split(',').length);
+  if (lines.some((line) => line.includes('"')) || (!text.endsWith('\n') && last !== columns))
+    return 'ends in the middle of a row';
   return table !== 'nodelist' && vitalTables.includes(table) && !/\n./.test(text) ? 'has no rows' : undefined;
 }

@@ -14,6 +14,7 @@ import { stopServices } from '../../site/local-services';
 import { parseTable, readTable, xcat } from '../../xcat/client';
 import { cfglocFile, parseConnection } from '../../xcat/data/cfgloc';
 import type { DatabaseEngine } from '../../xcat/data/layout';
+import { tableNames } from '../../xcat/tables';
 import { Finding, type SetupContext, type Step } from '../step';
 import { links, settingNow } from '../steps/activation';
 import { restoreOf } from './files';
@@ -86,7 +87,10 @@ export const csvDump: Step = {
   },
 
   async run({ context, progress, stop, warn }) {
-    for (const [table, file] of dumpedTables(restoreOf(context).path)) {
+    const dumped = dumpedTables(restoreOf(context).path);
+    const absent = (await tableNames(Deadline.in(tableMs))).filter((table) => !dumped.has(table));
+    if (absent.length > 0) warn(`not in the dump, and taken from the xCAT of ${context.node}: ${absent.join(', ')}`);
+    for (const [table, file] of dumped) {
       progress(`tabrestore ${table}`);
       await restoreTable(table, file, stop).catch((error: unknown) => {
         const text = `table ${table} was not restored: ${messageOf(error)}`;

@@ -104,12 +104,18 @@ test('a restore takes the newest backup, and refuses each kind of damage', async
 
 test('a dump of dumpxCATdb is refused where tabdump cannot have written it', async (t) => {
   const site = '#key,value\r\n"master","two\nlines, ""quoted"""\r\n';
-  const directory = t.testdir({ 'site.csv': site, 'policy.csv': '#priority\n"1"\n', 'nodelist.csv': '#node\n' });
+  const directory = t.testdir({
+    'site.csv': site,
+    'policy.csv': '#priority,name\n"1","root"',
+    'nodelist.csv': '#node\n',
+  });
   t.same(await openSource(directory, never), { path: directory });
   const texts = {
     '': /is empty/,
     '#key,value\n': /has no rows/,
     '#key\n"ma\n': /middle of a row/,
+    '#key,value,disable\n"master",': /middle of a row/,
+    '\ufeff#key\n"master"\n': /byte order mark/,
     'Error\n': /# line/,
   };
   for (const [text, message] of Object.entries(texts)) {
