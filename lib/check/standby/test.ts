@@ -98,8 +98,7 @@ async function exchange(
         remarks: [`not tested, because ${activeNode} did not answer: ${what}`],
       };
     }
-    // The active node read its clock between the request and now.
-    const clockAhead = Math.max(0, asked - activeAt) + Math.min(0, Date.now() / 1000 - activeAt);
+    const clockAhead = leastLead(asked, Date.now() / 1000, activeAt);
     try {
       if (!obstacle) blocked = await blockedPorts(portsOf(needs), deadline);
     } catch (error) {
@@ -116,6 +115,11 @@ async function exchange(
   } finally {
     await stopExpectingProbes(deadline);
   }
+}
+
+/** How far a clock is at least ahead of another one, which showed `other` at some moment between `from` and `to`. */
+export function leastLead(from: number, to: number, other: number): number {
+  return Math.max(0, from - other) + Math.min(0, to - other);
 }
 
 /** The active node's time, if it answers. One with an earlier release is not waited for. */

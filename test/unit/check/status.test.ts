@@ -267,3 +267,31 @@ test('a service that is not up yet is no failure while the group is starting', a
   t.match(await line({ mon: starting }), /xcatd +not up: the group is starting or stopping/);
   t.match(await line({}), /xcatd +its main process is gone/);
 });
+
+test('the readiness of the passive node, with its age, decides on the exit code', async (t) => {
+  const well = await report();
+  const ready = { node: 'mn1', state: 'ready', ageSeconds: 40, reasons: [], remarks: [] } as const;
+  t.match(
+    describeStatus({ ...well, readiness: [ready] }, plain, now),
+    /\nreadiness +mn1 is ready to fail over \(tested 40 s ago\)\n/,
+  );
+  t.equal(statusCode({ ...well, readiness: [ready] }), 0);
+  const reason = {
+    id: 'standby-units',
+    severity: 'problem',
+    evidence: 'named is masked',
+    remedy: 'unmask it',
+  } as const;
+  const bad: StatusReport = { ...well, readiness: [{ ...ready, state: 'not-ready', reasons: [reason] }] };
+  const text = describeStatus(bad, plain, now);
+  t.match(text, /\nreadiness +mn1 is not ready \(tested 40 s ago\)\n +named is masked: unmask it\n/);
+  t.notMatch(text, 'ready to fail over');
+  t.equal(statusCode(bad), 1);
+  t.strictSame(JSON.parse(statusAsJson(bad)).readiness, [
+    {
+      ...ready,
+      state: 'not-ready',
+      reasons: [{ id: reason.id, severity: 'problem', evidence: reason.evidence, advice: 'unmask it' }],
+    },
+  ]);
+});
