@@ -144,7 +144,14 @@ test('a path and a unit are added to the running pair: no write is lost, and xca
   );
   t.equal(await xcatdPid(mn2), before);
   for (const unit of ['jobd', 'report']) t.equal(await state(mn2, 'is-active', unit), 'active');
-  t.match(await mn2.exec(['xcatha-setup', 'status']), { code: 0 });
+  // The exit code depends on whether mn1 has already found that it lacks the unit.
+  const {
+    state: group,
+    failures,
+    degraded,
+    notes,
+  } = JSON.parse((await mn2.exec(['xcatha-setup', 'status', '--json'])).stdout);
+  t.same([group, failures, degraded, notes], ['running', [], [], []]);
 });
 
 test('logs that rsyslog keeps open are shared, and a unit that one node lacks does not hold xCAT back', async (t) => {

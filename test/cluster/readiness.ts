@@ -33,7 +33,11 @@ async function attributes(node: LabNode): Promise<string[]> {
 async function retest(active: LabNode, passive: LabNode): Promise<Status> {
   const verdict = () =>
     active.run(['attrd_updater', '--query', '--name', 'xcatha-test-verdict', '--node', passive.name]);
-  const start = (node: LabNode, ...mode: string[]) => node.run(['systemctl', 'start', ...mode, 'xcatha-compare']);
+  const start = async (node: LabNode, ...mode: string[]) => {
+    // systemd limits the rate of starts.
+    await node.exec(['systemctl', 'reset-failed', 'xcatha-compare']);
+    await node.run(['systemctl', 'start', ...mode, 'xcatha-compare']);
+  };
   // A test that is under way may have seen the former state.
   const isIdle = async () =>
     (await passive.exec(['systemctl', 'is-active', 'xcatha-compare'])).stdout.trim() !== 'activating';
@@ -41,9 +45,10 @@ async function retest(active: LabNode, passive: LabNode): Promise<Status> {
   const before = await verdict();
   await active.run(['attrd_updater', '--private', '--name', 'xcatha-test-demand', '--update', randomUUID()]);
   const isDone = async () => {
+    if ((await verdict()) !== before) return isIdle();
     await start(passive, '--no-block');
     await start(active);
-    return (await verdict()) !== before && isIdle();
+    return false;
   };
   await waitUntil(isDone, limitMs, 'a new verdict');
   return status(active);
