@@ -3,11 +3,12 @@ import { known } from '../fact';
 import { type Finding, ok, together, warning } from '../finding';
 import { type Check, check } from '../site';
 
-export const selinuxCheck: Check = check(
-  'selinux',
-  'SELinux is disabled or permissive',
-  (look) => selinuxFinding(known(look.selinux)) ?? ok('it is not enforcing, now or after a reboot'),
-);
+export const selinuxCheck: Check = check('selinux', 'SELinux is disabled or permissive', (look) => {
+  const state = known(look.selinux);
+  const finding = selinuxFinding(state) ?? ok('it is not enforcing, now or after a reboot');
+  // On the active node the services are seen to work. On a passive one they may not start.
+  return state.isEnforcing && look.role === 'passive' ? { ...finding, severity: 'problem' } : finding;
+});
 
 const bootFindings = {
   configuration: warning(

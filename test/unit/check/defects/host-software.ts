@@ -7,8 +7,11 @@ const warning = (id: string, evidence: RegExp, look: Defect['look'], more: Parti
   ...more,
 });
 
+const enforcing = () => ({ selinux: { known: { isEnforcing: true, atBoot: undefined } } });
+
 export const hostSoftwareDefects: readonly Defect[] = [
-  warning('selinux', /is enforcing/, () => ({ selinux: { known: { isEnforcing: true, atBoot: undefined } } })),
+  warning('selinux', /is enforcing/, enforcing),
+  { id: 'selinux', state: 'problem', evidence: /is enforcing/, on: 'passive', look: enforcing },
   warning('selinux', /config makes/, () => ({ selinux: { known: { isEnforcing: false, atBoot: 'configuration' } } })),
   warning('vip-kept', /eth0 has no Keep/, () => ({ networkdLinks: { known: [{ ...networkdLink, keeps: false }] } })),
   warning('names-resolver', /by netconfig/, () => ({ resolverObstacle: { known: { keeper: 'netconfig' } } }), {
