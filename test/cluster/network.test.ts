@@ -1,9 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { setTimeout as setFileTimeout, test } from 'tap';
+import { waitIdle } from '../bench/idle';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { getLease, namesOnly, renewLease } from './dhcp-client';
 import { stalledDownload } from './download';
+import { check } from './findings';
 import { allowStrangers, askForAddress, learnLate } from './late';
 import { Observer } from './observer';
 import { Site } from './site';
@@ -18,12 +20,28 @@ let site: Site;
 let active: LabNode;
 let observer: Observer;
 
+/** Installs a package with one postscript, built in that year. */
+async function installPostscript(node: LabNode, year: number): Promise<void> {
+  const script = `mkdir -p /root/deb/DEBIAN /root/deb/install/postscripts; cd /root/deb
+    printf 'Package: xcat-sample\\nVersion: %s\\nArchitecture: all\\nMaintainer: none\\nDescription: sample\\n' $1 >DEBIAN/control
+    echo $1 >install/postscripts/sample; md5sum install/postscripts/sample >DEBIAN/md5sums
+    touch -d $1-01-01 install/postscripts/sample DEBIAN/md5sums
+    dpkg-deb --build . ../sample.deb; dpkg --install ../sample.deb`;
+  await node.run(['sh', '-ec', script, 'sh', String(year)]);
+}
+
+async function finding(node: LabNode, id: string): Promise<string> {
+  const found = (await check(node)).find((one) => one.id === id);
+  return `${found?.state}: ${found?.evidence}`;
+}
+
 test('a management node on PostgreSQL, with Kea', async (t) => {
   site = await Site.fresh('network', (line) => t.comment(line), { engine: 'postgresql', movedBy: 'setup' });
   await site.xcat(site.lab.node('mn1'), 'chdef', '-t', 'site', 'dhcpbackend=kea');
   // An administrator has moved the zones to a larger disk.
   for (const node of site.lab.nodes)
     await node.run(['sh', '-c', `mv ${zones} /srv/zones && ln -s /srv/zones ${zones}`]);
+  for (const node of site.lab.nodes) await installPostscript(node, 2020);
   await site.setUp('mn1');
   await site.setUp('mn2');
   active = await site.waitActive();
@@ -48,6 +66,23 @@ test('the name server dies six times: xCAT answers throughout', async (t) => {
     'xCAT was asked meanwhile',
   );
   t.equal((await site.waitActive()).name, active.name, 'nothing has moved');
+});
+
+test('upgrades on the passive node: DHCP does not start, and a package that Kea needs is missed', async (t) => {
+  const passive = site.other(active);
+  await installPostscript(passive, 2021);
+  for (const unit of ['kea-dhcp4-server', 'isc-dhcp-server']) {
+    await passive.run(['systemctl', 'restart', unit]);
+    const state = await passive.run(['systemctl', 'show', '--property=ActiveState', '--value', unit]);
+    t.equal(state.trim(), 'inactive', unit);
+    await passive.run(['journalctl', '--sync']);
+    t.match(await passive.run(['journalctl', '--unit', unit]), /xcatha: not started, because this node is passive/);
+  }
+  const ddns = ['/lib/systemd/system/kea-dhcp-ddns-server.service', '/usr/sbin/kea-dhcp-ddns'];
+  for (const file of ddns) await passive.run(['mv', file, `${file}.away`]);
+  const missed = await finding(passive, 'services-installed');
+  for (const file of ddns) await passive.run(['mv', `${file}.away`, file]);
+  t.equal(missed, 'problem: not installed: package kea-dhcp-ddns-server (service dhcpd)');
 });
 
 test('after a power cut, DNS and DHCP answer while the database recovers', async (t) => {
@@ -94,6 +129,16 @@ test('after a power cut, DNS and DHCP answer while the database recovers', async
   await dead.boot();
   await site.lab.cluster.waitQuorate();
   t.equal((await dead.run(['readlink', zones])).trim(), '/srv/zones', 'the link is still there');
+});
+
+test("the upgraded node reports xCAT's old files until its package is reinstalled", async (t) => {
+  await waitIdle(site);
+  t.equal(
+    await finding(active, 'upgrade-files'),
+    'warning: older than the installed xcat-sample: /install/postscripts/sample',
+  );
+  await installPostscript(active, 2021);
+  t.match(await finding(active, 'upgrade-files'), /^ok/);
 });
 
 test('all the while the address was on one node at most', async (t) => {
