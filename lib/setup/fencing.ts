@@ -1,4 +1,4 @@
-import { examineFencing } from '../cluster/change/fencing-requirements';
+import { examineFencing, type FencingRequest } from '../cluster/change/fencing-requirements';
 import { differingParameters, rehearseDevices } from '../cluster/change/read-back';
 import { plannedFencing } from '../cluster/configuration/arbiter';
 import { exposedSecrets, type FenceRequest, strippedValues } from '../cluster/configuration/fencing';
@@ -18,11 +18,11 @@ import type { SetupOptions } from './options';
 export async function reviewFencing(
   cib: Cib,
   requested: readonly FenceRequest[],
-  options: SetupOptions,
+  options: SetupOptions & Pick<FencingRequest, 'unlisted'>,
   deadline: Deadline,
 ): Promise<string[]> {
-  const { ip, directory, fencing, nodes } = options;
-  const { fences } = await examineFencing(cib, { fences: requested, noFencing: !fencing, nodes });
+  const { ip, directory, fencing, nodes, unlisted } = options;
+  const { fences } = await examineFencing(cib, { fences: requested, noFencing: !fencing, nodes, unlisted });
   const added = fences.filter(({ node }) => !findResource(cib, fenceId(node)));
   await rehearseDevices(added, { ip, directory }, { deadline });
   return [...(options.fences ?? []).flatMap(exposedSecrets), ...fencingWarnings(cib, fences)];

@@ -57,6 +57,7 @@ import { releaseFinding } from '../site/rules/release';
 import { selinuxFinding } from '../site/rules/selinux';
 import { exportsFinding, namedVariantFinding } from '../site/rules/services';
 import { accessFindings, directoryFinding, symlinkFinding } from '../site/rules/storage';
+import { unlistedNodes } from '../site/rules/unlisted-nodes';
 import { setupQuestions } from '../site/site';
 import { configuredAttachments, standardPaths } from '../xcat/data/layout';
 import type { OwnAddress } from '../xcat/data/manifest';
@@ -285,6 +286,7 @@ export async function lookAround(
     mode: journal.mode,
     isNew,
     departed,
+    unlisted: examined.unlisted,
     relayed,
     set: manifest?.set ?? journal.set,
     engine: engine === 'other' ? database : engine,
@@ -300,9 +302,11 @@ async function examineCluster(site: Site, options: SetupOptions, deadline: Deadl
   const answer = await site.cluster();
   // First, since crm_mon of an old release gives no answer that can be read.
   const findings = refuseProblems(releaseFinding(seen(await site.pacemakerRelease()), seen(answer)?.situation.release));
-  const cluster = requiredCluster(answer);
-  const { cib } = cluster;
+  const found = requiredCluster(answer);
   const corosync = (await site.corosync()) ?? '';
+  const unlisted = registeredParameters(found.cib) ? unlistedNodes(found, corosync) : [];
+  const cluster = { ...found, clusterNodes: found.clusterNodes.filter((name) => !unlisted.includes(name)) };
+  const { cib } = cluster;
   const fences = fencesOf(options, hasWatchdog(cib));
   const parameters = registeredParameters(cib);
   refuseProblems(nodeNamesFinding(corosync));
@@ -321,10 +325,11 @@ async function examineCluster(site: Site, options: SetupOptions, deadline: Deadl
   );
   return {
     cluster,
+    unlisted,
     parameters,
     findings: [...findings, ...safety],
     addsLaterResources: [network.name, ...(fences.length > 0 ? [arbiterId] : [])].some((id) => !findResource(cib, id)),
-    fencingWarnings: await reviewFencing(cib, fences, options, deadline),
+    fencingWarnings: await reviewFencing(cib, fences, { ...options, unlisted }, deadline),
   };
 }
 

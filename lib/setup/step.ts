@@ -110,6 +110,8 @@ export interface SetupContext extends NodeContext, Settled, Extras {
   readonly isNew: boolean;
   /** Nodes with a record that have left the cluster, and whose place this new host takes. */
   readonly departed: readonly string[];
+  /** Nodes that corosync no longer has, and Pacemaker does. They are not among `clusterNodes`. */
+  readonly unlisted: readonly string[];
   /** Set where only the active node has the shared directory mounted: it reads and writes there for this node. */
   readonly relayed?: RelayedView | undefined;
   /** The type of the shared directory's file system, as mountinfo names it. */

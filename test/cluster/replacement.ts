@@ -59,7 +59,7 @@ export async function saveInstallation(site: Site, node: LabNode): Promise<() =>
   };
 }
 
-/** Gives a node that is off the newcomer's name and address, and takes its former self out of the cluster. */
+/** Gives a node that is off the newcomer's name and address, and enters those in the survivor's corosync. */
 export async function rename(site: Site, survivor: LabNode, node: LabNode): Promise<void> {
   const renamed = (text: string) =>
     text.replaceAll(node.name, newcomer.name).replace(new RegExp(`${node.address}\\b`, 'g'), newcomer.address);
@@ -70,8 +70,7 @@ export async function rename(site: Site, survivor: LabNode, node: LabNode): Prom
   await survivor.run(['sh', '-ec', `echo '${entry}' >>/etc/hosts`]);
   const conf = renamed(await survivor.readFile(corosyncConf));
   await survivor.writeFile(corosyncConf, conf.replace(/(name: mn3\s+nodeid:) \d+/, '$1 3'));
-  for (const command of guideCommands('With a new name or address'))
-    await survivor.run(['sh', '-ec', command.replace('mn2', node.name)], limit);
+  await follow(survivor, 'With a new name or address');
 }
 
 /** Lets a booted host join, and waits for its probes. */

@@ -23,6 +23,7 @@ import { cleanupWithStorage, groupObstacles, nodeFinding, probeFinding, successo
 import { copyFinding, holders, isAvailable, outdatedSurvivor, replicationReport } from '../../site/rules/replication';
 import { groupFailures } from '../../site/rules/running';
 import { unitFindings } from '../../site/rules/site-units';
+import { unlistedFinding, unlistedNodes } from '../../site/rules/unlisted-nodes';
 import { isGroupInTransition, isMountedElsewhere, siteQuestions } from '../../site/site';
 import { readReadiness } from '../../site/standby/exchange';
 import { readLastBackup } from '../../xcat/data/last-backup';
@@ -278,6 +279,7 @@ function notesOf(cluster: Cluster, found: StatusFacts): Note[] {
   const isStuck = next?.fit.length === 0;
   return [
     ...groupObstacles(cluster),
+    ...unlistedNodes(cluster, found.corosync ?? '').map(unlistedFinding),
     ...fencingGaps(cluster, found),
     ...unitFindings(cluster),
     ...(hasGivenUp ? [givenUp] : []),

@@ -18,6 +18,8 @@ export interface FencingRequest {
   readonly noFencing?: boolean | undefined;
   /** The nodes that can run the group; unset: all that an earlier --nodes has not left out. */
   readonly nodes?: readonly string[] | undefined;
+  /** Nodes that are about to be removed from the cluster. */
+  readonly unlisted?: readonly string[] | undefined;
 }
 
 /** The cluster's fencing and the requested devices, each device with its traits. */
@@ -34,7 +36,9 @@ export async function examineFencing(cib: Cib, request: FencingRequest): Promise
   );
   const fences = await Promise.all(inspected);
   if (!request.noFencing) {
-    const nodes = request.nodes ?? clusterNodes(cib).filter((node) => !findConstraint(cib, `${locationPrefix}${node}`));
+    const isExempt = (node: string) =>
+      request.unlisted?.includes(node) || findConstraint(cib, `${locationPrefix}${node}`);
+    const nodes = request.nodes ?? clusterNodes(cib).filter((node) => !isExempt(node));
     requireFencing(cib, plannedFencing(existing, fences), nodes, readLocalFile(corosyncConf) ?? '');
   }
   return { existing, fences };

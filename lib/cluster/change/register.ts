@@ -26,6 +26,8 @@ export interface RegistrationRequest extends Omit<Surroundings, 'storage' | 'drb
   readonly after?: string | undefined;
   /** The nodes that are set up for the group: it never runs on any other node, remote ones included. Unset: nothing is said of nodes. */
   readonly nodes?: readonly string[] | undefined;
+  /** Nodes that are about to be removed from the cluster, and need no ban. */
+  readonly unlisted?: readonly string[] | undefined;
   /** A site's own templates. */
   readonly templates?: string | undefined;
   /** What a new group is made with, instead of the shell that is installed (crm before pcs, else cibadmin). */
@@ -73,7 +75,9 @@ export async function planRegistration(
   // What a group that is there follows was accepted once.
   const directory = registeredParameters(cib) ? undefined : request.options.directory;
   const storage = request.after === undefined ? undefined : resolveStorage(request.after, cib, directory);
-  const notOn = request.nodes && allNodes(cib).filter((node) => !request.nodes?.includes(node));
+  const notOn =
+    request.nodes &&
+    allNodes(cib).filter((node) => !request.nodes?.includes(node) && !request.unlisted?.includes(node));
   const drbd = request.withDrbd ? { oldRoles: hasOldRoles(cib) } : undefined;
   const carried = carryOver(buildModel(request.options, { ...request, storage, drbd, notOn, existing, fences }), cib);
   const { changes, kept } = carried;

@@ -128,6 +128,7 @@ function requestOf(context: SetupContext): RegistrationRequest {
     filesystem,
     withDrbd: context.drbd !== undefined,
     nodes,
+    unlisted: context.unlisted,
     fences: fencesOf(options, context.hasWatchdog),
     noFencing: !options.fencing,
   };

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { deleteObjectsOfFormerNodes, objectsOfFormerNodes } from '../../cluster/change/former-nodes';
-import { queryCib } from '../../host/cluster/access';
+import { queryCib, runToolOk } from '../../host/cluster/access';
 import { messageOf } from '../../ocf/failure';
 import { nodeRecordPath } from '../../xcat/data/manifest';
 import { forgetNodes } from '../node-records';
@@ -33,31 +33,35 @@ export const admission: Step = {
   },
 };
 
-/** Only a new host does this: a node may also leave the cluster for a while. */
+/** Only a new host has `departed` nodes, whose devices and records go too: a node may also leave the cluster for a while. */
 export const formerNodes: Step = {
   id: 'former-nodes',
   name: 'the former nodes',
-  title: ({ departed }) => `nothing is left of the former node ${departed.join(', ')}`,
-  applies: ({ departed }) => departed.length > 0,
+  title: ({ departed, unlisted }) =>
+    `the former node ${[...new Set([...departed, ...unlisted])].join(', ')} is removed`,
+  applies: ({ departed, unlisted }) => departed.length + unlisted.length > 0,
 
-  async check({ departed, directory }) {
+  async check({ departed, unlisted, directory }) {
     const ids = objectsOfFormerNodes(await queryCib(), departed).map(({ attributes }) => attributes.id);
     return Finding.todo(
+      ...unlisted.map((node) => `crm_node --force --remove ${node}`),
       ...(ids.length > 0 ? [`delete from the cluster: ${ids.join(', ')}`] : []),
       ...departed.map((node) => `remove ${nodeRecordPath(directory, node)}`),
     );
   },
 
   async run({ context, say, warn }) {
-    const { node, departed, directory, relayed } = context;
+    const { node, departed, unlisted, directory, relayed } = context;
     try {
+      for (const name of unlisted) await runToolOk('crm_node', ['--force', '--remove', name], {});
+      if (departed.length === 0) return;
       const backup = await deleteObjectsOfFormerNodes(departed);
       if (backup !== undefined) say(`backup of the previous CIB: ${backup}`);
       // The arbiter lists the nodes that have a fencing level.
       await updateRegistration(context);
       await (relayed ? askActiveNode(node, 'forget', { nodes: departed }) : forgetNodes(directory, departed));
     } catch (error) {
-      warn(`delete the rest by hand; it does not affect a failover: ${messageOf(error)}`);
+      warn(`delete the rest by hand: ${messageOf(error)}`);
     }
   },
 };

@@ -140,7 +140,7 @@ export const services: Step<ServicesMemo> = {
       });
       if (unused.length > 0) await stopServer(unused, Deadline.in(limitMs));
     }
-    if (keeps) await keepFiles(madeFiles(await readSavedSite(roleState)));
+    if (keeps) await keepFiles(madeFiles(context.relayed?.site ?? (await readSavedSite(roleState))));
     if (!isActiveHere(context)) await stopServices(context.database, progress);
     // Now and at each boot: a reload of systemd would slow down a takeover.
     await takeOverUnits(roleOwnedUnits(), Deadline.in(limitMs));
@@ -300,7 +300,7 @@ export const ownUnits: RemovalStep = {
       ...enabled.filter((unit) => !atBoot.includes(unit)).map((unit) => `systemctl enable ${unit}`),
       ...running.filter((unit) => !runs(unit)).map((unit) => `systemctl start ${unit}`),
       ...lingering.map((unit) => `systemctl stop ${unit}`),
-      ...withheld.map((unit) => `leave ${unit} stopped and disabled: another host keeps xCAT`),
+      ...withheld.map((unit) => `leave ${unit} stopped and disabled: ${whyWithheld(context)}`),
     ];
     if (commands.length > 0) return Finding.todo(...commands);
     return Finding.done([...new Set([...enabled, ...running])].join(', '));
@@ -312,13 +312,17 @@ export const ownUnits: RemovalStep = {
     const told = (error: Error) => warn(error.message);
     for (const unit of running) if (!runs(unit)) await startUnit(unit, Deadline.in(unitMs)).catch(told);
     for (const unit of idle) if (runs(unit)) await stopUnit(unit, Deadline.in(unitMs), politeMs).catch(told);
-    if (withheld.length > 0) warn(`left stopped and disabled, because another host keeps xCAT: ${withheld.join(', ')}`);
+    if (withheld.length > 0) warn(`left stopped and disabled, because ${whyWithheld(context)}: ${withheld.join(', ')}`);
     if (isSuperseded(context) && runs(xcatdUnit))
       warn(
         `xCAT on ${context.node} has the data from before the set-up; to turn it off: systemctl disable --now xcatd`,
       );
   },
 };
+
+function whyWithheld({ withoutStorage }: RemovalContext): string {
+  return withoutStorage ? 'the data here is from before the set-up' : 'another host keeps xCAT';
+}
 
 function runs(unit: string): boolean {
   // The NFS server's threads belong to no unit.

@@ -9,6 +9,7 @@ import { type Finding, listText, ok, problem, together, warning } from '../findi
 import { type Check, check, theCluster } from '../site';
 import { failCountFinding, groupObstacles, nodeFinding, probeFinding, quorumFinding } from './readiness';
 import { releaseFinding } from './release';
+import { unlistedFinding, unlistedNodes } from './unlisted-nodes';
 
 /** Corosync and Pacemaker. */
 export const clusterChecks: readonly Check[] = [
@@ -45,11 +46,14 @@ export const clusterChecks: readonly Check[] = [
   }),
   check('cluster-nodes', 'all nodes are online, and may run resources', (look) => {
     const { cib, situation, clusterNodes } = theCluster(look);
+    const unlisted = unlistedNodes({ situation }, look.corosync ?? '');
     const stateOf = (name: string) =>
-      nodeFinding(
-        name,
-        situation.nodes.find((one) => one.name === name),
-      );
+      unlisted.includes(name)
+        ? unlistedFinding(name)
+        : nodeFinding(
+            name,
+            situation.nodes.find((one) => one.name === name),
+          );
     return together(
       ...clusterNodes.map(
         (name) => stateOf(name) ?? probeFinding(cib, name) ?? failCountFinding(cib, name) ?? ok(name),

@@ -5,6 +5,7 @@ import { diskIn, resourceText, withPeer } from '../../../lib/host/drbd/resource-
 import { withoutLost } from '../../../lib/site/rules/agreement';
 import { hostsWith, noPlaceProblem } from '../../../lib/site/rules/drbd-admission';
 import { probeFinding } from '../../../lib/site/rules/readiness';
+import { unlistedNodes } from '../../../lib/site/rules/unlisted-nodes';
 import { printed } from '../support';
 import { record } from './samples';
 
@@ -94,4 +95,13 @@ test("the resource file gets another peer, and keeps the site's changes", async 
     t.equal(diskIn(text), '/dev/sdb');
     t.throws(() => withPeer(text, 'mn9', peer), /does not have one section "on" with an address for mn9/);
   }
+});
+
+test('a node that corosync no longer lists has left, unless it is up or awaits fencing', async (t) => {
+  const conf = (line: string) => `nodelist {\nnode {\n${line}\n}\n}\n`;
+  const unlisted = (state: object, text = conf('name: MN1')) =>
+    unlistedNodes({ situation: { nodes: [{ name: 'mn1' }, { name: 'mn2', ...state }] } } as never, text);
+  t.same(unlisted({}), ['mn2']);
+  t.same([unlisted({ isMember: true }), unlisted({ unclean: true })], [[], []]);
+  t.same([unlisted({}, ''), unlisted({}, conf('ring0_addr: mn1'))], [[], []], 'nor where corosync has no names');
 });

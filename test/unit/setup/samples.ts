@@ -66,6 +66,7 @@ export function sampleContext(journalPath: string, changes: Partial<SetupContext
     records: [],
     isNew: true,
     departed: [],
+    unlisted: [],
     fileSystem: 'ext4',
     ownFileSystem: undefined,
     registered: false,
