@@ -202,7 +202,9 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
       host.nameFacts((await role()) === 'active' ? await settings() : undefined, seen(await addresses())),
     ),
     units: fact(async () => host.unitFacts((await settings())?.database ?? 'sqlite', deadline)),
-    siteTable,
+    externalDns: ofData(
+      async (_, directory) => directory !== undefined && known(await siteTable()).externalDns === true,
+    ),
     siteUnits: fact(async () => siteUnitFacts(seen(await cluster())?.cib, deadline)),
     services: fact(host.serviceFacts),
     roleServices: ofXcat(async (_, directory) => roleServiceFacts(seen(await cluster()), directory, deadline)),

@@ -35,7 +35,7 @@ export const resolverCheck: Check = check(
   (look) => {
     const { ip, setNameserver } = theSettings(look);
     if (!setNameserver) throw new NotApplicable('set_nameserver is false');
-    if (seen(look.siteTable)?.externalDns)
+    if (seen(look.externalDns))
       return warning(`site.externaldns is set, so the cluster runs no name server at ${ip}`, giveUp);
     return resolverFinding(ip, known(look.resolverObstacle)) ?? ok('no other program overwrites it');
   },

@@ -8,7 +8,6 @@ import { clusterNodes, parseCib } from '../../../lib/host/cluster/cib';
 import { settingsKnown } from '../../../lib/site/facts/settings';
 import { toolFacts } from '../../../lib/site/facts/tools';
 import type { Look } from '../../../lib/site/site';
-import { unknownSite } from '../../../lib/xcat/client';
 import type { NodeRecord } from '../../../lib/xcat/data/manifest';
 import { pairAddressing } from '../../../lib/xcat/references/addressing';
 import { sectionOf, templates, usual } from '../cluster/sources';
@@ -238,7 +237,7 @@ export async function goodLook(changes: Partial<Look> = {}, edits: Edits = {}): 
     selinux: { known: { isEnforcing: false, atBoot: undefined } },
     networkdLinks: { known: [networkdLink] },
     resolverObstacle: { known: undefined },
-    siteTable: { known: { ...unknownSite, master: '10.88.0.100' } },
+    externalDns: { known: false },
     missingKeaDdns: { known: undefined },
     packagedFiles: { known: { family: 'debian', total: 120, outdated: [] } },
     mariadbUpgrade: { known: undefined },

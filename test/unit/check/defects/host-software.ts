@@ -1,4 +1,3 @@
-import { unknownSite } from '../../../../lib/xcat/client';
 import { networkdLink } from '../samples';
 import type { Defect } from './edits';
 
@@ -18,7 +17,7 @@ export const hostSoftwareDefects: readonly Defect[] = [
     on: 'passive',
   }),
   warning('names-resolver', /a\.conf sets rc-manager/, () => ({ resolverObstacle: { known: { override: 'a.conf' } } })),
-  warning('names-resolver', /externaldns/, () => ({ siteTable: { known: { ...unknownSite, externalDns: true } } })),
+  warning('names-resolver', /externaldns/, () => ({ externalDns: { known: true } })),
   warning('dhcp-ddns', /makedhcp -n fails/, () => ({ missingKeaDdns: { known: 'kea-dhcp-ddns-server' } })),
   warning('upgrade-files', /installed xCAT: \/install\/a$/, () => ({
     packagedFiles: { known: { family: 'redHat', total: 9, outdated: [{ path: '/install/a', package: 'xCAT' }] } },
