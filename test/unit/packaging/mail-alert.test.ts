@@ -45,6 +45,7 @@ test('what an administrator has to know is mailed', async (t) => {
     [action('xcat-db', 'monitor', 7, { interval: '20000' }), 'xcat-db on mn2: monitor: error'],
     [action('xcat-db', 'monitor', 5, { target_rc: '7' }), 'xcat-db on mn2: monitor: error'],
     [attribute('xcatha-ready', 'no: services-installed'), 'mn2 is not ready to take over: services-installed'],
+    [attribute('xcatha-ready', 'stale'), 'mn2 has stopped testing its readiness'],
   ];
   for (const [event, subject] of cases) t.equal(subjectOf(mail(event)), subject);
 });
