@@ -61,6 +61,7 @@ async function failOver(texts: OptionTexts): Promise<number> {
     return await alone(async () => {
       if (options.drill) {
         const drill = await prepared((isRepeated) => planDrill(options, isRepeated), options);
+        begun = !options.dryRun;
         return performDrill(drill, options);
       }
       const way = await prepared(() => planFailover(options.activate ? 'activate' : 'deactivate', options), options);
