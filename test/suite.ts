@@ -35,6 +35,7 @@ export const extended: readonly string[] = [
   'cluster/old-address',
   'cluster/extra-vips',
   'cluster/own-services',
+  'cluster/drill-failures',
   'cluster/replacement-renamed',
   'cluster/life-sqlite',
   'cluster/life-mariadb',

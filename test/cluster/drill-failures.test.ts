@@ -1,0 +1,62 @@
+import { setTimeout as setFileTimeout, test } from 'tap';
+import type { LabNode } from '../lab';
+import { collectMail, commandsOfGuide, drill, hasConstraint, isBackHome, mails, signalledDrill } from './drill';
+import { Site } from './site';
+
+// Drills that do not pass, on a pair with Kea.
+setFileTimeout(1_700_000);
+
+let site: Site;
+let home: LabNode;
+let standby: LabNode;
+
+test('a pair with a mail alert', async (t) => {
+  site = await Site.fresh('drill-failures', (line) => t.comment(line));
+  await site.xcat(site.lab.node('mn1'), 'chdef', '-t', 'site', 'dhcpbackend=kea');
+  await collectMail(site);
+  for (const { name } of site.lab.nodes) await site.setUp(name);
+  home = await site.waitActive();
+  standby = site.other(home);
+  await home.run(['sh', '-c', commandsOfGuide(/^crm configure alert/)]);
+});
+
+test('where the move fails, the management node is back and is proven there', async (t) => {
+  await standby.run(['mv', '/opt/xcat', '/opt/xcat.away']);
+  const { code, stdout } = await drill(home, '--force');
+  t.equal(code, 1);
+  t.match(stdout, /^FAILED +move g-xcat from .*: start of xcat-\w+ on /m);
+  t.match(
+    stdout,
+    new RegExp(`^passed +ask .* on ${home.name} [\\s\\S]*^drill failed: ${home.name} is the active`, 'm'),
+  );
+  t.match(await mails(home), new RegExp(`xcat-\\w+ on ${standby.name}: start: `));
+  await isBackHome(t, site, home);
+  await standby.run(['mv', '/opt/xcat.away', '/opt/xcat']);
+  await home.run(['crm_resource', '--cleanup']);
+});
+
+test('run on the passive node, it finds a service that runs but does not serve', async (t) => {
+  const fault = '/etc/apache2/conf-enabled/fault.conf';
+  await standby.writeFile(fault, 'Redirect 503 /install\n');
+  const { code, stdout, stderr } = await drill(standby, '--json');
+  t.equal(code, 1, stderr);
+  const report = JSON.parse(stdout);
+  t.match(report, { result: 'failed', from: home.name, to: standby.name, activeNode: home.name });
+  t.same(
+    report.services.filter(({ result }: { result: string }) => result !== 'passed'),
+    [{ node: standby.name, service: 'http', result: 'failed', detail: 'HEAD /install/: status 503' }],
+  );
+  await isBackHome(t, site, home);
+  await standby.run(['rm', fault]);
+});
+
+test('Ctrl-C clears the constraint, and the report says where the management node runs', async (t) => {
+  const { code, stdout } = await signalledDrill(home, 'INT');
+  t.equal(await hasConstraint(home), false);
+  t.equal(code, 1);
+  t.match(stdout, `\ndrill interrupted: ${(await site.waitActive()).name} is the active node`);
+});
+
+test('the lab is taken down', async () => {
+  await site.lab.down();
+});
