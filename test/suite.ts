@@ -41,6 +41,7 @@ export const extended: readonly string[] = [
   'cluster/life-mariadb',
   'cluster/readiness-postgresql',
   'cluster/readiness-mariadb',
+  ...['postgresql', 'mariadb', 'new-hosts'].map((name) => `cluster/restore-${name}`),
   // The lab and the stand-in for xCAT themselves, except for the comparison with recordings of the real xCAT.
   'lab/lab',
   ...['daemon', 'faults', 'move', 'kea', 'mariadb', 'postgresql'].map((name) => `cluster/xcat-double/${name}`),

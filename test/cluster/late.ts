@@ -13,8 +13,8 @@ const second = '52:54:00:aa:00:02';
 
 /** What was learnt late. */
 export interface Late {
-  /** Whether the management node that is there now knows all of it. */
-  isKnown(t: Test, active: LabNode): Promise<void>;
+  /** Whether the management node that is there now knows all of it. `site`: another pair, which has its data. */
+  isKnown(t: Test, active: LabNode, site?: Site): Promise<void>;
 }
 
 /** The address that DHCP gives to a machine that nobody has defined. Throws when no server answers it. */
@@ -40,17 +40,17 @@ export async function learnLate(site: Site, active: LabNode): Promise<Late> {
   await active.writeFile('/root/update', update.join('\n'));
   await active.run(['nsupdate', '-k', '/etc/xcat/ddns.key', '/root/update']);
   return {
-    async isKnown(t, next) {
-      t.equal(await site.client.resolve(`late.${domain}`, generousMs), '10.88.0.99', 'a dynamic update of DNS');
-      t.equal(await site.client.resolve(`cn7.${domain}`, generousMs), '10.88.0.17', 'a node of makedns');
+    async isKnown(t, next, pair = site) {
+      t.equal(await pair.client.resolve(`late.${domain}`, generousMs), '10.88.0.99', 'a dynamic update of DNS');
+      t.equal(await pair.client.resolve(`cn7.${domain}`, generousMs), '10.88.0.17', 'a node of makedns');
       t.match(await next.readFile('/etc/hosts'), /^10\.88\.0\.17 cn7 /m, 'a node of makehosts');
-      const query = () => site.xcat(next, 'makedhcp', '-q', 'cn7');
+      const query = () => pair.xcat(next, 'makedhcp', '-q', 'cn7');
       await t.resolves(
         waitFor(query, (answer) => answer.includes('10.88.0.17'), 'DHCP knows cn7'),
         'a node of makedhcp',
       );
-      t.not(await askForAddress(site, second), lease, 'an address that was given away is given to nobody else');
-      t.equal(await askForAddress(site, first), lease, 'but to who had it');
+      t.not(await askForAddress(pair, second), lease, 'an address that was given away is given to nobody else');
+      t.equal(await askForAddress(pair, first), lease, 'but to who had it');
     },
   };
 }

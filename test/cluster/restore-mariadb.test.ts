@@ -1,0 +1,58 @@
+import { setTimeout as setFileTimeout, test } from 'tap';
+import { waitUntil } from '../lab/processes';
+import { assertRestored, backups, freshSite, guideCommands, limit, runNightlyJob, type, workOn } from './restore';
+
+// The cluster mounts a device on one node at a time. It gets a new file system, and the restore runs where that is mounted.
+setFileTimeout(1_500_000);
+
+const disk = '/shared/disk';
+const directory = '/srv/xcat';
+
+test('a pair on MariaDB and --device is restored', async (t) => {
+  const words = ['--device', disk, '--fstype', 'ext4', '--mount-options', 'loop', '--prefer', 'mn2'];
+  const site = await freshSite(t, 'backup-restore-mariadb', { engine: 'mariadb', movedBy: 'setup', directory, words });
+  const [mn1, mn2] = [site.lab.node('mn1'), site.lab.node('mn2')];
+  await type(mn1, `mkfs.ext4 -q ${disk} 2G`);
+  for (const node of [mn1, mn2]) {
+    await type(node, 'mknod /dev/loop-control c 10 237; for n in $(seq 0 31); do mknod /dev/loop$n b 7 $n; done');
+    await type(node, `mount --mkdir -t ext4 -o loop ${disk} ${directory}`);
+    await site.setUp(node.name);
+    if (node === mn1) await node.run(['umount', directory]);
+  }
+  await site.waitActive('mn2');
+  const before = await workOn(site, mn2);
+  const account = ['mariadb', '--user=slurm', '--password=hunter2', '--default-character-set=utf8mb4', '-N'];
+  await mn2.run([
+    'mariadb',
+    '-e',
+    "CREATE DATABASE jobs; GRANT ALL ON jobs.* TO slurm@localhost IDENTIFIED BY 'hunter2'",
+  ]);
+  await mn2.run([...account, '-e', "CREATE TABLE jobs.job AS SELECT 'Größe' AS name"]);
+  for (const node of [mn1, mn2]) t.same(await runNightlyJob(node), { code: 0, output: '' }, node.name);
+  await type(mn2, `cp -a ${backups} /shared/backups`);
+  const elsewhere = ['xcatha-setup', 'restore', '/shared/backups'];
+  t.match(
+    await mn1.exec(elsewhere, limit),
+    { code: 2, stderr: /runs on mn2 with its data/ },
+    'mn1 sees no data either',
+  );
+
+  const [stop = '', ...commands] = guideCommands('The hosts are still set up');
+  const isMounted = async () => (await mn2.exec(['mountpoint', '-q', directory])).code === 0;
+  await type(mn2, `${stop}; crm resource stop fs-xcat`);
+  await waitUntil(async () => !(await isMounted()), 300_000, 'the device is unmounted');
+  t.match(await mn1.exec(elsewhere, limit), { code: 2, stderr: /fs-xcat does not run/ });
+  await type(mn2, `mkfs.ext4 -qF ${disk}; crm resource start fs-xcat; crm_resource --wait`);
+  const node = (await isMounted()) ? mn2 : mn1;
+  t.match(await site.other(node).exec(elsewhere, limit), { code: 2, stderr: `mounted the storage on ${node.name}` });
+  if (node === mn1) await type(mn1, `cp -aT /shared/backups ${backups}`);
+  for (const command of commands) await type(node, command);
+
+  const active = await site.waitActive('mn2');
+  await assertRestored(t, site, active, before);
+  t.equal(
+    await active.run([...account, '-e', 'SELECT name FROM jobs.job']),
+    'Größe\n',
+    "the site's database and account",
+  );
+});

@@ -1,0 +1,57 @@
+import { cpSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as setFileTimeout, test } from 'tap';
+import { generousMs } from './client';
+import { problemsOf } from './findings';
+import { assertRestored, backups, freshSite, guideCommands, loseStorage, tablesOf, type, workOn } from './restore';
+import { Site } from './site';
+
+// Both hosts are lost with the storage. Later the storage is lost again, and all that is left is a dumpxCATdb.
+setFileTimeout(1_800_000);
+
+const choices = { engine: 'postgresql', movedBy: 'setup', words: ['--prefer', 'mn1'] } as const;
+
+test('a site comes back on new hosts, and from dumpxCATdb', async (t) => {
+  const old = await Site.fresh('backup-restore-old', (line) => t.comment(line), choices);
+  t.teardown(() => old.lab.down());
+  for (const { name } of old.lab.nodes) await old.setUp(name);
+  const first = await old.waitActive('mn1');
+  const before = await workOn(old, first);
+  await type(first, 'echo image >/install/image; chown 1234:77 /install/image; setfacl -m u:4321:r /install/image');
+  const image = await type(first, 'cat /install/image; getfacl -pn /install/image');
+  await type(first, 'xcatha-setup backup /shared/backups --with-install');
+  const saved = t.testdir();
+  cpSync(join(old.lab.sharedDirectory, 'backups'), saved, { recursive: true });
+  await old.lab.down();
+
+  const site = await freshSite(t, 'backup-restore-new', choices);
+  const [mn1, mn2] = [site.lab.node('mn1'), site.lab.node('mn2')];
+  cpSync(saved, join(site.lab.sharedDirectory, 'backups'), { recursive: true });
+  await type(mn1, `cp -a /shared/backups ${backups}`);
+
+  await t.test('new hosts', async (t) => {
+    const commands = guideCommands('New hosts');
+    for (const command of commands) await type(command === commands.at(-1) ? mn2 : mn1, command);
+    await assertRestored(t, site, await site.waitActive('mn1'), before);
+    t.equal(await type(mn1, 'cat /install/image; getfacl -pn /install/image'), image, 'with its owner and ACL');
+  });
+
+  await t.test('dumpxCATdb', async (t) => {
+    await site.xcat(mn1, 'dumpxCATdb', '-p', '/var/backups/xcatdb');
+    await mn1.writeFile('/var/backups/xcatdb/unknown.csv', '#key,value\n"a","b"\n');
+    await loseStorage(site, mn1);
+    await type(
+      mn1,
+      `crm resource stop g-xcat; mkdir -p ${site.directory}/install; echo kept >${site.directory}/install/own`,
+    );
+    await mn1.writeFile('/root/password', site.secret, 0o600);
+    const output = await type(mn1, `${guideCommands('From dumpxCATdb')[0]} --database-password-file /root/password`);
+    t.match(output, /a dump has only the tables[\s\S]*table unknown was not restored[\s\S]*run xcatha-setup on mn2/);
+    const active = await site.waitActive('mn1');
+    await type(mn2, 'xcatha-setup');
+    t.same(await tablesOf(site, active), before.tables, 'the tables are equal');
+    t.equal(await active.readFile('/install/own'), 'kept\n', '/install is the one that was on the storage');
+    t.equal(await site.client.resolve(`cn7.${site.lab.domain}`, generousMs), '10.88.0.17', 'DNS is regenerated');
+    t.same(await problemsOf(await site.move('mn2')), []);
+  });
+});

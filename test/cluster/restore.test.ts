@@ -1,0 +1,122 @@
+import { setTimeout as setFileTimeout, test } from 'tap';
+import type { LabNode } from '../lab';
+import { waitUntil } from '../lab/processes';
+import {
+  assertRestored,
+  backups,
+  freshSite,
+  killRestore,
+  limit,
+  loseStorage,
+  restoreInPlace,
+  runNightlyJob,
+  type,
+  type Valuables,
+  workOn,
+} from './restore';
+import type { Site } from './site';
+
+// The shared storage of a pair on SQLite is lost, and restored on the second node, whose own certificates and keys are different ones.
+setFileTimeout(1_500_000);
+
+const backup = ['xcatha-setup', 'backup', backups];
+const restore = ['xcatha-setup', 'restore', backups];
+const bootFile = '/tftpboot/xcat/xnba/nodes/cn1';
+const oldBootFile = '/tftpboot/xcat/xnba/nodes/cn9.uefi';
+/** In place of tar: it waits for as long as /run/hold exists. */
+const heldTar = '#!/bin/sh\ntouch /run/held\nwhile test -e /run/hold; do sleep 0.2; done\nexec /usr/bin/tar "$@"\n';
+
+test('backup and restore', async (t) => {
+  const site: Site = await freshSite(t, 'backup-restore', { words: ['--share', '/srv/site', '--prefer', 'mn1'] });
+  const [mn1, mn2] = [site.lab.node('mn1'), site.lab.node('mn2')];
+  await mn1.run(['mkdir', '/srv/site']);
+  await mn2.writeFile(oldBootFile, '#!gpxe\nimgargs kernel inst.ks=http://mn2/install/autoinst/cn9\n');
+  for (const { name } of site.lab.nodes) await site.setUp(name);
+  await site.waitActive('mn1');
+  const before: Valuables = await workOn(site, mn1);
+  await mn1.writeFile('/srv/site/state', 'of the site\n');
+  await mn1.writeFile(bootFile, '#!gpxe\n#boot\nexit\n');
+  const listing = (node: LabNode) => type(node, `ls -A ${backups}`);
+
+  await t.test('a backup is complete or absent', async (t) => {
+    for (const inside of [`${site.directory}/backups`, '/install/backups'])
+      t.match(await mn1.exec(['xcatha-setup', 'backup', inside]), { code: 2, stderr: /would be lost with it/ });
+    await type(mn1, `mount --mkdir -t tmpfs -o size=64k tmpfs ${backups}`);
+    t.match(await mn1.exec(backup, limit), { code: 1, stderr: /no backup was made: .*(full|No space)/ });
+    t.equal(await listing(mn1), '', 'nothing stays on a full disk');
+    await mn1.run(['umount', backups]);
+
+    await mn1.writeFile('/usr/local/bin/tar', heldTar, 0o755);
+    await mn1.run(['touch', '/run/hold']);
+    await type(mn1, `${backup.join(' ')} & while kill -0 $! && ! rm /run/held; do sleep 0.2; done; kill -9 $!`);
+    t.match(await listing(mn1), /^\.xcatha-partial-\S+\n$/, 'a killed run leaves a hidden directory');
+
+    const held = mn1.exec(backup, limit);
+    await waitUntil(async () => (await mn1.exec(['test', '-e', '/run/held'])).code === 0, 240_000, 'the backup runs');
+    t.match(await mn1.exec(backup), { code: 2, stderr: /another backup/ });
+    await site.move('mn2');
+    t.match(await held, { code: 1, stderr: /no backup was made: the management node was stopped or moved/ });
+    t.equal(await listing(mn1), '', 'and the next run has removed it');
+    await mn1.run(['rm', '/run/hold', '/usr/local/bin/tar']);
+  });
+
+  await t.test('the same job is right on both nodes', async (t) => {
+    for (const node of [mn1, mn2]) t.same(await runNightlyJob(node), { code: 0, output: '' }, node.name);
+    t.equal(await listing(mn1), '');
+    t.equal(await type(mn2, `find ${backups} -perm /077`), '', 'only root can read it');
+    t.match(await type(mn2, `cd ${backups}/xcatha-* && sha256sum --check SHA256SUMS`), /sqlite\.tar: OK/);
+    t.match(await mn2.exec(restore, limit), { code: 2, stderr: /holds data set .* never overwrites data/ });
+  });
+
+  await t.test('without the storage, every command names the way out', async (t) => {
+    await loseStorage(site, mn2);
+    await mn2.run(['mkdir', '-p', site.directory]);
+    const failures = () => mn1.run(['crm_mon', '-1rf']);
+    await waitUntil(
+      async () => /\[no-manifest\].*xcatha-setup restore/.test(await failures()),
+      300_000,
+      'a start fails',
+    );
+    for (const node of [mn1, mn2]) t.match(await runNightlyJob(node), { code: 1, output: /no backup was made/ });
+    for (const words of [[], ['remove']])
+      t.match(await mn1.exec(['xcatha-setup', ...words], limit), { code: 2, stderr: /xcatha-setup restore/ });
+  });
+
+  const picture = () =>
+    type(
+      mn2,
+      `cibadmin -Q -o configuration; find ${site.directory} /var/lib/xcatha/journal.json -type f ! -name 'owner.*' -exec md5sum {} +`,
+    );
+  const configuration = await mn2.run(['cibadmin', '-Q', '-o', 'configuration']);
+
+  await t.test('a damaged backup is refused with nothing changed', async (t) => {
+    const unchanged = await picture();
+    await type(
+      mn2,
+      `cp -a ${backups}/xcatha-* /root/damaged; printf X | dd of=/root/damaged/xcat.tar bs=1 seek=9000 conv=notrunc`,
+    );
+    const refused = await mn2.exec(['xcatha-setup', 'restore', '/root/damaged'], limit);
+    t.match(refused, { code: 2, stderr: /xcat\.tar is damaged/ });
+    t.equal(await picture(), unchanged);
+  });
+
+  await t.test('a restore that is killed can be rolled back', async (t) => {
+    await killRestore(mn2, 'links');
+    await mn2.run(['xcatha-setup', 'rollback'], limit);
+    t.equal(await type(mn2, `ls ${site.directory}`), '', 'the storage is empty again');
+    t.notMatch(await mn2.run(['cibadmin', '-Q', '-o', 'resources']), 'Stopped', 'and the group is not left stopped');
+  });
+
+  await t.test("the guide's commands bring the pair back, also after a kill", async (t) => {
+    const output = await restoreInPlace(mn2, () => killRestore(mn2, 'restore-files'));
+    t.match(output, /not in the backup, and taken from the disk of mn2: \/install, \/tftpboot/);
+    const active = await site.waitActive('mn1');
+    await assertRestored(t, site, active, before);
+    t.equal(await active.readFile('/srv/site/state'), 'of the site\n', 'a path of --share');
+    t.match(await active.readFile(bootFile), '#boot', 'an installed node still boots from its disk');
+    t.equal((await active.exec(['test', '-e', oldBootFile])).code, 1, 'and no old file reinstalls one');
+    const settings = (text: string) => text.match(/<(nvpair|primitive|rsc_\w+) .*/g);
+    t.same(settings(await mn2.run(['cibadmin', '-Q', '-o', 'configuration'])), settings(configuration));
+    t.match(await type(mn2, 'xcatha-setup'), /nothing to do/);
+  });
+});
