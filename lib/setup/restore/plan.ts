@@ -64,7 +64,7 @@ export function restoreWarnings(context: SetupContext): string[] {
     return [
       ...copied,
       ...stays,
-      `a dump has only the tables: the certificates and ssh keys are those of ${node}, which compute and service nodes may not know; DNS and DHCP are regenerated, without leases, dynamic records and manual changes; text outside ASCII has become ?`,
+      `a dump has only the tables: the certificates and ssh keys are those of ${node}, which compute and service nodes may not know; DNS and DHCP are regenerated, without leases, dynamic records and manual changes; text outside ASCII has become question marks`,
     ];
   }
   const missing = (backup.options.units ?? []).filter(

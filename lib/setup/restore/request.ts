@@ -43,10 +43,8 @@ export async function restoreOptions(
     show(completed);
     const options = readOptions(completed.texts);
     const journal = Journal.read();
-    // The set-up refuses to mix two runs.
-    const begun = journal?.unfinished ? (journal.options as SetupOptions).restore : undefined;
-    if (journal?.unfinished) return { ...options, restore: { shares: [], kept: [], records: [], ...begun, ...source } };
-    return { ...options, restore: await examine(source, options) };
+    const restore = journal?.unfinished ? await resume(source, options, journal) : await examine(source, options);
+    return { ...options, restore };
   } catch (error) {
     throw error instanceof Refusal ? error : new Refusal([messageOf(error)]);
   }
@@ -91,6 +89,20 @@ async function otherOptions(
     source: 'the backup',
     texts: { ...texts, ...Object.fromEntries(storage), ...(installed.length > 0 && { units: installed }) },
   };
+}
+
+/** What an interrupted run has found out. The set-up refuses to continue one with another source. @throws as examine. */
+async function resume(source: Source, options: SetupOptions, journal: Journal): Promise<Restore> {
+  const site = siteQuestions(Deadline.in(lookMs), options);
+  const [cluster, storage] = [requiredCluster(await site.cluster()), required(await site.storage())];
+  // The node may have rebooted since.
+  if (storage.ownFileSystem !== undefined && (options.drbd === undefined || registeredParameters(cluster.cib))) {
+    const advice = 'have it mounted on this node again, then continue';
+    throw new Refusal([
+      `a run was interrupted, and ${options.directory} is on ${storage.ownFileSystem} now: ${advice}`,
+    ]);
+  }
+  return { shares: [], kept: [], records: [], ...(journal.options as SetupOptions).restore, ...source };
 }
 
 /** @throws Refusal; Failure `storage-*`. */
