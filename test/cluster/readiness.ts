@@ -90,7 +90,10 @@ async function showAndClear(t: Test, damages: readonly Damage[], active: LabNode
   t.match(move, { code: 0, stderr: `${passive.name} is not ready` }, 'a move warns');
   for (const { onActive, undo } of damages.toReversed())
     await shell(passive, undo).then(() => shell(active, onActive?.undo));
-  t.match(await retest(active, passive), { code: 0, state: 'ready' }, 'after the repair');
+  // As a package would. Without its unit file, systemd has generated one from the init script.
+  await passive.run(['systemctl', 'daemon-reload']);
+  const { code, state, reasons } = await retest(active, passive);
+  t.same([code, state, reasons], [0, 'ready', []], 'after the repair');
 }
 
 export function tellReadiness(engine: EngineName): void {
@@ -118,7 +121,7 @@ export function tellReadiness(engine: EngineName): void {
       'nft',
       `table inet site { chain in { type filter hook input priority 0; ${rules.join('; ')}; }; }`,
     ]);
-    t.match(await retest(active, passive), { code: 0, state: 'ready' });
+    t.match(await retest(active, passive), { code: 0, state: /^ready$/ });
     await passive.run(['nft', 'delete table inet site']);
     t.notMatch(await passive.run(['nft', 'list', 'tables']), 'xcatha_probe', 'the test leaves no rule');
   });
@@ -127,7 +130,7 @@ export function tellReadiness(engine: EngineName): void {
     [active, passive] = [await site.move(passive.name), active];
     await active.run(['crm_resource', '--wait', '--timeout=180s'], { timeoutMs: limitMs });
     await becomesReady(t, active, passive);
-    await passive.run(['xcatha-setup', 'remove'], { timeoutMs: limitMs });
+    for (const node of [active, passive]) await node.run(['xcatha-setup', 'remove'], { timeoutMs: limitMs });
     t.same(await attributes(active), []);
     await site.lab.down();
   });

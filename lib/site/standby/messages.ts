@@ -7,7 +7,7 @@ import type { Finding } from '../finding';
 
 // What the nodes send each other for the readiness test. Every run of the timer reads some of it, so this file loads little.
 
-/** Two tests in a row have been missed when a verdict is this old, in seconds. */
+/** A test has been missed, or has not finished, when a verdict is this old, in seconds. */
 export const staleSeconds = 450;
 
 export interface ServicePort extends Port {

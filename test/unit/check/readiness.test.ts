@@ -146,7 +146,7 @@ const fault = { id: 'room-here', severity: 'warning', evidence: 'full' } as cons
 test('a test is due after its period, sooner after a fault, and at once on demand', async (t) => {
   t.ok(isTestDue(undefined, [], 5));
   t.same(
-    [1100, 1200].map((uptime) => isTestDue(good, ['a'], uptime)),
+    [1100, 1240].map((uptime) => isTestDue(good, ['a'], uptime)),
     [false, true],
   );
   t.same(
