@@ -47,11 +47,11 @@ const ofServers: Readonly<Record<EngineName, readonly Damage[]>> = {
     {
       what: 'a locale is missing',
       onActive: {
-        make: `localedef -i de_DE -f UTF-8 de_DE.UTF-8; su - postgres -c "psql -c \\"ALTER SYSTEM SET lc_time = 'de_DE.UTF-8'\\" -c 'SELECT pg_reload_conf()'"`,
+        make: `localedef --no-archive -i de_DE -f UTF-8 de_DE.UTF-8; su - postgres -c "psql -v ON_ERROR_STOP=1 -c \\"ALTER SYSTEM SET lc_time = 'de_DE.UTF-8'\\" -c 'SELECT pg_reload_conf()'"`,
         undo: '',
       },
       make: '',
-      undo: 'localedef -i de_DE -f UTF-8 de_DE.UTF-8',
+      undo: 'localedef --no-archive -i de_DE -f UTF-8 de_DE.UTF-8',
       reason: /^standby-locales: PostgreSQL needs the locale de_DE.UTF-8/m,
     },
   ],
