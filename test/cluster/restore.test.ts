@@ -23,6 +23,8 @@ const backup = ['xcatha-setup', 'backup', backups];
 const restore = ['xcatha-setup', 'restore', backups];
 const bootFile = '/tftpboot/xcat/xnba/nodes/cn1';
 const oldBootFile = '/tftpboot/xcat/xnba/nodes/cn9.uefi';
+/** Without the time of the last cleanup, which Pacemaker writes there itself. */
+const readCib = 'cibadmin -Q -o configuration | grep -v last-lrm-refresh';
 /** In place of tar: it waits for as long as /run/hold exists. */
 const heldTar = '#!/bin/sh\ntouch /run/held\nwhile test -e /run/hold; do sleep 0.2; done\nexec /usr/bin/tar "$@"\n';
 
@@ -85,9 +87,9 @@ test('backup and restore', async (t) => {
   const picture = () =>
     type(
       mn2,
-      `cibadmin -Q -o configuration; find ${site.directory} /var/lib/xcatha/journal.json -type f ! -name 'owner.*' -exec md5sum {} +`,
+      `${readCib}; find ${site.directory} /var/lib/xcatha/journal.json -type f ! -name 'owner.*' -exec md5sum {} +`,
     );
-  const configuration = await mn2.run(['cibadmin', '-Q', '-o', 'configuration']);
+  const configuration = await type(mn2, readCib);
 
   await t.test('a damaged backup is refused with nothing changed', async (t) => {
     const unchanged = await picture();
@@ -116,7 +118,7 @@ test('backup and restore', async (t) => {
     t.match(await active.readFile(bootFile), '#boot', 'an installed node still boots from its disk');
     t.equal((await active.exec(['test', '-e', oldBootFile])).code, 1, 'and no old file reinstalls one');
     const settings = (text: string) => text.match(/<(nvpair|primitive|rsc_\w+) .*/g);
-    t.same(settings(await mn2.run(['cibadmin', '-Q', '-o', 'configuration'])), settings(configuration));
+    t.same(settings(await type(mn2, readCib)), settings(configuration));
     t.match(await type(mn2, 'xcatha-setup'), /nothing to do/);
   });
 });
