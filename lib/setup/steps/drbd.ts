@@ -68,8 +68,10 @@ export const drbd: Step<DrbdMemo, DiskContext> = {
     // Whether a registered resource is up is for Pacemaker to decide.
     const isUp = state ? hasData(state) : isRegistered;
     const isUsable = part === 'member' ? isUp : isMounted(filesystem, directory);
-    if (isUsable && isConfigured && !isBlank && !changesPeer && journal.entry('drbd')?.state !== 'begun')
-      return Finding.done(`${filesystem.device} on ${disk.path} is ${state?.disk ?? 'stopped'}`);
+    if (isUsable && isConfigured && !isBlank && !changesPeer && journal.entry('drbd')?.state !== 'begun') {
+      const condition = state?.disk === 'Inconsistent' ? 'being synchronised' : (state?.disk ?? 'stopped');
+      return Finding.done(`${filesystem.device} on ${disk.path} is ${condition}`);
+    }
     const ends = record.hosts.map(({ ip }) => ip).join(' and ');
     return Finding.todo(
       ...(needsFormat ? [`record in the cluster that ${node} is the first node`] : []),

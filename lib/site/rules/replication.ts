@@ -123,7 +123,7 @@ function suspendedFinding(resource: string, node: string, reason: string): Findi
 
 function stoppedFinding(cluster: Cluster, clone: DrbdClone, node: string): Finding | undefined {
   if (instances(cluster, clone).some(({ nodes }) => nodes.includes(node))) return undefined;
-  const evidence = `DRBD ${clone.resource} does not run on ${node}`;
+  const evidence = `Pacemaker has not started DRBD ${clone.resource} on ${node}`;
   if (isDisabled(clone.primitive))
     return problem(`${clone.id} has been stopped by an administrator`, { start: clone.id });
   if (!cluster.situation.mayAct) return problem(evidence, 'Pacemaker starts it once the cluster has quorum');

@@ -80,8 +80,8 @@ test('status and check say "cannot fail over", and a move is refused', async (t)
     [{ drbd: `Primary ${disconnected} fencing` }, /I\/O on DRBD r0 is suspended on mn2 \(fencing\)/],
     [{ cib: fenced }, /mn1 is up to date again, but still banned by DRBD's constraint drbd-fence-by-handler-r0-ms/],
     [{ cib: (text) => fenced(text).replace('drbd-fence-by-handler', 'site') }, /constraint site-r0-ms/],
-    [{ drbd: `Primary ${disconnected}`, roles: { mn2: 'Master' } }, /r0 does not run on mn1/],
-    [{ on: 'mn1', drbd: 'down', roles: { mn2: 'Promoted' } }, /r0 does not run on mn1/],
+    [{ drbd: `Primary ${disconnected}`, roles: { mn2: 'Master' } }, /not started DRBD r0 on mn1/],
+    [{ on: 'mn1', drbd: 'down', roles: { mn2: 'Promoted' } }, /not started DRBD r0 on mn1/],
     [{ cib: (text) => text.replace('name="master-p"', 'name="other"') }, /no promotion score on mn1/],
     [{ mon: (text) => text.replaceAll('romoted" managed="true', 'romoted" managed="false') }, /ms is unmanaged/],
   ];
