@@ -27,7 +27,9 @@ test('a pair with --device outlives its hosts, and its disk', async (t) => {
   const [mn1, mn2] = site.lab.nodes as [LabNode, LabNode];
   for (const node of site.lab.nodes) await node.run(['systemctl', '--quiet', 'enable', '--now', 'ssh']);
   const reinstall = await saveInstallation(site, mn2);
-  const configuration = (node: LabNode) => node.run(['cibadmin', '--query', '--scope', 'configuration']);
+  // Pacemaker itself writes last-lrm-refresh when it is asked to probe again.
+  const configuration = async (node: LabNode) =>
+    (await node.run(['cibadmin', '--query', '--scope', 'configuration'])).replace(/.*"last-lrm-refresh".*\n/, '');
 
   await t.test('the second node needs no options', async (t) => {
     for (const node of site.lab.nodes) await addLoopDevices(node);
