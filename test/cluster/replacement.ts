@@ -63,7 +63,7 @@ export async function saveInstallation(site: Site, node: LabNode): Promise<() =>
 export async function rename(site: Site, survivor: LabNode, node: LabNode): Promise<void> {
   const renamed = (text: string) =>
     text.replaceAll(node.name, newcomer.name).replace(new RegExp(`${node.address}\\b`, 'g'), newcomer.address);
-  const network = site.lab.hasGuests ? '/etc/lab-network' : '/etc/systemd/system/lab-network.service';
+  const network = '/etc/systemd/system/lab-network.service';
   for (const file of ['/etc/hostname', '/etc/hosts', network])
     await node.writeFile(file, renamed(await node.readFile(file)));
   const entry = `${newcomer.address} ${newcomer.name}.${site.lab.domain} ${newcomer.name}`;
