@@ -1,3 +1,4 @@
+import { pendingSetupId } from '../../lib/cluster/state/property-set';
 import { serviceUnits } from '../cluster/names';
 import { ownPicture } from '../cluster/picture';
 import type { Site } from '../cluster/site';
@@ -66,9 +67,10 @@ export class FirstNode implements Ground {
     await this.node.exec(['sh', '-c', script.join('\n')], limit);
   }
 
-  /** The shell's words that put the shared directory back: here, there was nothing in it. */
+  /** The shell's words that put back what the nodes share: here, an empty directory, and no options for the next node. */
   protected sharedBack(directory: string): string {
-    return `rm -rf ${directory}; mkdir -p ${directory}`;
+    const options = `<cluster_property_set id="${pendingSetupId}"/>`;
+    return `rm -rf ${directory}; mkdir -p ${directory}; cibadmin --delete --xml-text '${options}'`;
   }
 
   /** All of the node that a set-up changes, and the data on the shared directory but for what is ours. */
@@ -89,7 +91,9 @@ export class FirstNode implements Ground {
     const { node } = this;
     const addresses = (await node.run(['ip', '-o', '-4', 'address'])).replaceAll(/ valid_lft.*/g, '');
     const cib = await node.run(['cibadmin', '-Q', '-o', 'configuration']);
-    return [await ownPicture(node), addresses, cib].join('\n');
+    // Each set-up of a first node gives its data set a new id.
+    const setId = new RegExp(`<nvpair id="${pendingSetupId}-set" .*`);
+    return [await ownPicture(node), addresses, cib.replace(setId, 'the id of the data set')].join('\n');
   }
 
   async settle(): Promise<void> {}
