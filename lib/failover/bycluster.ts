@@ -27,6 +27,7 @@ import { requireRoomForTakeover } from './room';
 import { destinations, type Found, isAsWanted, lookAround, opposingMoves } from './situation';
 
 const silenceMs = 30_000;
+const progressMs = 5000;
 /** The time for all resources to stop and to start, and for the cluster to decide, ms. */
 const limitMs = resourceDefinitions
   .flatMap(({ actions }) => actions)
@@ -102,7 +103,7 @@ async function move(found: Found, own: OwnConstraint, targets: readonly string[]
     try {
       await requireOnlyMove(own);
       return await stage(2, `${targets.join(' or ')} takes over`, async () => {
-        const now = await settled(stop);
+        const now = await settledShowing(work);
         if (now.activeNode !== undefined && targets.includes(now.activeNode)) return now;
         throw await moveFailure(found, now, own, targets);
       });
@@ -137,6 +138,31 @@ export async function settled(stop: AbortSignal): Promise<Situation> {
     }
     await deadline.sleep(1000);
   }
+}
+
+/** The same, and shows meanwhile what the cluster is doing. */
+async function settledShowing({ show, stop }: FailoverWork): Promise<Situation> {
+  let isOver = false;
+  const look = async (): Promise<void> => {
+    const now = await clusterSituation().catch(() => undefined);
+    if (isOver) return;
+    if (now) show.progress(waitingText(now));
+    timer.refresh();
+  };
+  const timer = setTimeout(look, progressMs);
+  try {
+    return await settled(stop);
+  } finally {
+    isOver = true;
+    clearTimeout(timer);
+  }
+}
+
+export function waitingText({ allResources }: Situation): string {
+  const texts = allResources
+    .filter(isInTransition)
+    .map(({ id, role, nodes }) => `${id} is ${role.toLowerCase()} on ${nodes.join(' and ')}`);
+  return texts.join(', ') || 'waiting for the cluster';
 }
 
 /** Why the group is not where it was wanted: what has failed since it was looked at first, in the agents' words. */
