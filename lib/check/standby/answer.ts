@@ -5,8 +5,10 @@ import type { Deadline } from '../../ocf/deadline';
 import { seen } from '../../site/fact';
 import { siteQuestions } from '../../site/site';
 import { saveState } from '../../site/standby/cache';
+import { readReadiness } from '../../site/standby/exchange';
 import { publishAnswer, type TestRequest } from '../../site/standby/messages';
 import { portsOf, publishNeeds } from '../../site/standby/needs';
+import { isExcused } from '../../site/standby/verdict';
 import { readyAttribute, withdrawReadiness } from '../../xcat/comparison/readiness-attributes';
 
 /** The last request of each passive node that the active node has answered, and when, in seconds after boot. */
@@ -32,7 +34,10 @@ export async function answerRequests({ activeSince, last, fresh, silent }: Work,
   if (!cluster || !settings || cluster.situation.activeNode !== cluster.node) return;
   if (!last) await withdrawReadiness(deadline);
   const nodes = { ...last?.nodes };
-  for (const [node, known] of Object.entries(nodes).filter(([name]) => silent.includes(name))) {
+  // No node tests while a resource is stopped, so each gets time after the next start.
+  const excused = silent.length > 0 ? (await readReadiness(cluster, deadline)).filter(isExcused) : [];
+  const overdue = silent.filter((name) => !excused.some(({ node }) => node === name));
+  for (const [node, known] of Object.entries(nodes).filter(([name]) => overdue.includes(name))) {
     await runTool('attrd_updater', ['--node', node, '--name', readyAttribute, '--update', 'stale'], { deadline });
     nodes[node] = { ...known, isStale: true };
   }

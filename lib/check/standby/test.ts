@@ -4,17 +4,18 @@ import { uptimeSeconds } from '../../host/clock';
 import { blockedPorts, expectProbes, stopExpectingProbes } from '../../host/network/firewall-probe';
 import { isIPv4 } from '../../host/network/ipaddress';
 import { attributeOf, setAttribute } from '../../host/node-attributes';
+import { isInstalled } from '../../host/programs/run';
 import { bootId } from '../../host/runstate';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { fact, seen } from '../../site/fact';
 import { publishedComparison } from '../../site/facts/comparison';
-import { type Finding, findingText } from '../../site/finding';
+import { type Finding, findingText, listText } from '../../site/finding';
 import { ownAddressBeside } from '../../site/rules/extra-vips';
 import { siteQuestions } from '../../site/site';
 import { type Exchanged, standbyQuestions } from '../../site/standby/facts';
 import { publishRequest, publishVerdict, readAnswer, type Verdict } from '../../site/standby/messages';
-import { portsOf, readNeeds } from '../../site/standby/needs';
+import { portsOf, readNeeds, unknownNeeds } from '../../site/standby/needs';
 import { readyAttribute } from '../../xcat/comparison/readiness-attributes';
 import { supportAttribute } from '../../xcat/comparison/test-support';
 import { attachedSet } from '../../xcat/data/attached';
@@ -40,7 +41,10 @@ export async function testReadiness(
   const activeNode = cluster?.situation.activeNode;
   if (!cluster || !settings || activeNode === undefined || activeNode === cluster.node) return;
   const own = ownAddressBeside({ ...settings, nic: undefined }, seen(await site.addresses()) ?? [])?.ip;
-  const { remarks, activeAt, ...exchanged } = await exchange({ activeNode, own, virtual: settings.ip }, last, deadline);
+  const parties = { activeNode, canAnswer: await hasTest(activeNode, deadline), own, virtual: settings.ip };
+  const { remarks, activeAt, ...found } = await exchange(parties, last, deadline);
+  const unansweredSince = parties.canAnswer && activeAt === undefined ? (last?.unansweredSince ?? uptime) : undefined;
+  const exchanged = { ...found, unansweredSeconds: uptime - (unansweredSince ?? uptime) };
   if (attachedSet() || (await site.atWork()) !== undefined) return;
   const at = Math.round(Date.now() / 1000);
   const reasons = await reasonsAgainst({
@@ -50,7 +54,8 @@ export async function testReadiness(
   });
   if ((await clusterSituation({ deadline })).activeNode !== activeNode) return;
   const { blocked } = exchanged;
-  await publishVerdict({ boot: bootId(), uptime, at, activeAt, demands, reasons, remarks, blocked }, deadline);
+  const verdict = { boot: bootId(), uptime, at, activeAt, unansweredSince, demands, reasons, remarks, blocked };
+  await publishVerdict(verdict, deadline);
   await setAttribute(readyAttribute, summary(reasons), 'public');
   if (summary(reasons) === summary(last?.reasons ?? [])) return;
   if (reasons.length === 0) say('this node is ready to fail over again');
@@ -61,8 +66,15 @@ function summary(reasons: readonly Finding[]): string {
   return reasons.length === 0 ? 'yes' : `no: ${[...new Set(reasons.map(({ id }) => id))].join()}`;
 }
 
+/** Whether a node has a release with the readiness test. */
+async function hasTest(node: string, deadline: Deadline): Promise<boolean> {
+  return ((await attributeOf(node, supportAttribute, deadline)) ?? (await readNeeds(node, deadline))) !== undefined;
+}
+
 interface Parties {
   readonly activeNode: string;
+  /** One with an earlier release is not waited for. */
+  readonly canAnswer: boolean;
   /** This node's address in the network of the virtual one. */
   readonly own: string | undefined;
   readonly virtual: string;
@@ -70,22 +82,23 @@ interface Parties {
 
 /** Asks the active node for its needs, its time and probes of the firewall. */
 async function exchange(
-  { activeNode, own, virtual }: Parties,
+  { activeNode, canAnswer, own, virtual }: Parties,
   last: Verdict | undefined,
   deadline: Deadline,
 ): Promise<Exchanged & Pick<Verdict, 'activeAt' | 'remarks'>> {
-  const address = own !== undefined && isIPv4(own) ? own : undefined;
+  const hasNft = isInstalled('nft');
+  const address = hasNft && own !== undefined && isIPv4(own) ? own : undefined;
   const id = randomUUID().slice(0, 8);
   try {
     let obstacle = address
       ? await expectProbes({ own: address, virtual }, deadline).then(() => undefined, messageOf)
-      : 'no IPv4 address';
+      : `no ${hasNft ? 'IPv4 address' : 'nft'}`;
     const asked = Date.now() / 1000;
     await publishRequest({ id, address: obstacle ? undefined : address }, deadline);
-    const activeAt = await awaitAnswer(activeNode, id, deadline);
+    const activeAt = canAnswer ? await awaitAnswer(activeNode, id, deadline) : undefined;
     const needs = await readNeeds(activeNode, deadline);
-    // An incomplete test must not clear a fault.
-    let blocked = last?.blocked ?? [];
+    // An incomplete test must not clear a fault, unless no later one could.
+    let blocked = address ? (last?.blocked ?? []) : [];
     if (activeAt === undefined || !needs) {
       const what = needs
         ? 'the firewall and the clock'
@@ -104,13 +117,17 @@ async function exchange(
     } catch (error) {
       obstacle = messageOf(error);
     }
+    const unknown = unknownNeeds(needs);
     return {
       activeNode,
       needs,
       blocked,
       clockAhead,
       activeAt,
-      remarks: obstacle ? [`the firewall was not tested: ${obstacle}`] : [],
+      remarks: [
+        ...(obstacle ? [`the firewall was not tested: ${obstacle}`] : []),
+        ...(unknown.length > 0 ? [`not tested, because ${activeNode} could not list them: ${listText(unknown)}`] : []),
+      ],
     };
   } finally {
     await stopExpectingProbes(deadline);
@@ -122,15 +139,13 @@ export function leastLead(from: number, to: number, other: number): number {
   return Math.max(0, from - other) + Math.min(0, to - other);
 }
 
-/** The active node's time, if it answers. One with an earlier release is not waited for. */
+/** The active node's time, if it answers. */
 async function awaitAnswer(activeNode: string, id: string, deadline: Deadline): Promise<number | undefined> {
-  const canAnswer =
-    (await attributeOf(activeNode, supportAttribute, deadline)) ?? (await readNeeds(activeNode, deadline));
   let activeAt: number | undefined;
   const isOver = async () => {
     activeAt = await readAnswer(activeNode, id, deadline);
     return activeAt !== undefined || attachedSet() !== undefined;
   };
-  if (canAnswer) await waitUntil(isOver, deadline.within(answerMs), 3000);
+  await waitUntil(isOver, deadline.within(answerMs), 3000);
   return activeAt;
 }

@@ -32,6 +32,8 @@ export interface Exchanged {
   readonly blocked: readonly ServicePort[];
   /** How far this node's clock is at least ahead of the active node's, in seconds; negative if it is behind. */
   readonly clockAhead: number;
+  /** For how long the active node has answered no test, although its release can. */
+  readonly unansweredSeconds?: number;
 }
 
 /** All that the readiness test judges by. */

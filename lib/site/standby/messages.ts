@@ -22,6 +22,8 @@ export interface Verdict {
   /** When it was made, in seconds since 1970: by the node's own clock, and by the active node's if that has answered. */
   readonly at: number;
   readonly activeAt?: number | undefined;
+  /** The uptime at the first of the tests in a row that the active node should have answered, and has not. */
+  readonly unansweredSince?: number | undefined;
   /** The demands that it meets. */
   readonly demands: readonly string[];
   readonly reasons: readonly Finding[];

@@ -92,6 +92,17 @@ export async function publishNeeds(settings: Settings, deadline: Deadline): Prom
   return needs;
 }
 
+/** What cannot be tested, because the active node could not find it out. */
+export function unknownNeeds({ modules, locales, interfaces, owners }: Needs): string[] {
+  const parts = {
+    'Perl modules': modules,
+    locales,
+    "the interfaces in xCAT's tables": interfaces,
+    'the owners of shared files': owners,
+  };
+  return Object.entries(parts).flatMap(([name, part]) => (part === undefined ? [name] : []));
+}
+
 /** Each port of the services once. */
 export function portsOf({ services }: Needs): ServicePort[] {
   const ports = services.flatMap(({ name, sockets }) =>

@@ -2,12 +2,14 @@ import { isSamePort, portText } from '../../host/network/sockets';
 import { accountDifferences, interfaceDifferences } from '../../xcat/differences';
 import { isConsoleServer } from '../../xcat/services/consoles';
 import { known, seen } from '../fact';
-import { type Finding, listText, problem, warning } from '../finding';
+import { ageText, type Finding, listText, problem, warning } from '../finding';
 import { clockToleranceSeconds, versionProblems } from '../rules/agreement';
 import { interfaceFinding } from '../rules/extra-vips';
 import { theCluster, theSettings } from '../site';
 import type { StandbyLook } from './facts';
+import { staleSeconds } from './messages';
 import type { NeededService } from './needs';
+import { timerAdvice } from './verdict';
 
 /**
  * The rules that only the readiness test has: they compare a passive node with what the active one runs now. Each returns what is wrong.
@@ -72,6 +74,11 @@ export const standbyRules: Readonly<Record<string, (look: StandbyLook) => Findin
     if (Math.abs(clockAhead) <= clockToleranceSeconds) return [];
     const how = `${Math.round(Math.abs(clockAhead))} s ${clockAhead > 0 ? 'ahead of' : 'behind'}`;
     return [warning(`the clock is at least ${how} that of ${activeNode}`, 'correct both clocks (chronyc makestep)')];
+  },
+  'nodes-reporting': ({ exchanged: { activeNode, unansweredSeconds = 0 } }) => {
+    if (unansweredSeconds < staleSeconds) return [];
+    const evidence = `the test is incomplete, because ${activeNode} has not answered for ${ageText(unansweredSeconds)}`;
+    return [warning(evidence, timerAdvice(activeNode))];
   },
   'nodes-versions': (look) =>
     versionProblems(known(look.versions), known(look.needs).versions, look.exchanged.activeNode),

@@ -52,9 +52,11 @@ function byTest(cluster: Cluster, node: string, { verdicts, testing }: Published
     return { node, state: reasons.length > 0 ? 'not-ready' : 'ready', ageSeconds, reasons, remarks };
   }
   const untested = { node, state: 'untested', ageSeconds: undefined, reasons: [], remarks: [] } as const;
-  if (!verdict && !testing.includes(node))
+  const since = passiveSince(cluster, node);
+  // A node says that it has the test when it is probed.
+  if (!verdict && since !== undefined && !testing.includes(node))
     return { ...untested, remarks: ['its release of xcatha has no readiness test: run xcatha-setup check there'] };
-  if (Math.abs(now - (passiveSince(cluster, node) ?? now)) < firstVerdictSeconds)
+  if (Math.abs(now - (since ?? now)) < firstVerdictSeconds)
     return { ...untested, remarks: ['its first test is due within a few minutes'] };
   if (!verdict) return { ...untested, reasons: [silence(node)] };
   return { node, state: 'stale', ageSeconds, reasons: [silence(node), ...verdict.reasons], remarks: [] };
@@ -73,10 +75,18 @@ function passiveSince({ cib, situation }: Cluster, node: string): number | undef
   return own.length === 0 ? undefined : Math.max(...starts, Math.min(...own));
 }
 
+/** Whether a node has no current verdict, and none can be expected of it yet. */
+export function isExcused({ state, reasons }: Readiness): boolean {
+  return state === 'untested' && reasons.length === 0;
+}
+
 /** For a node whose test does not run or does not finish. */
 export function silence(node: string): Finding {
-  const advice = `on ${node}, start ${compareTimer}, and see journalctl -u ${compareTimer.replace('.timer', '')}`;
-  return { ...warning(`${node} does not report its readiness`, advice), id: 'nodes-reporting' };
+  return { ...warning(`${node} does not report its readiness`, timerAdvice(node)), id: 'nodes-reporting' };
+}
+
+export function timerAdvice(node: string): string {
+  return `on ${node}, start ${compareTimer}, and see journalctl -u ${compareTimer.replace('.timer', '')}`;
 }
 
 /** The verdict in a line, without its reasons. */

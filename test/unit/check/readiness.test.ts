@@ -5,8 +5,8 @@ import { isTestDue } from '../../../lib/check/standby/timer';
 import { operations } from '../../../lib/cluster/state/history';
 import type { StandbyLook } from '../../../lib/site/standby/facts';
 import type { Verdict } from '../../../lib/site/standby/messages';
-import type { Needs } from '../../../lib/site/standby/needs';
-import { type Published, readinessOf } from '../../../lib/site/standby/verdict';
+import { type Needs, unknownNeeds } from '../../../lib/site/standby/needs';
+import { isExcused, type Published, readinessOf } from '../../../lib/site/standby/verdict';
 import { clusterOf, passiveLook } from './samples';
 
 const service = { programs: [], users: [], groups: [] };
@@ -103,6 +103,10 @@ test('each fault gives one reason', async (t) => {
       { exchanged: { ...exchanged, clockAhead: -300 } },
       /^standby-clock: the clock is at least 300 s behind that of mn2$/,
     ],
+    [
+      { exchanged: { ...exchanged, unansweredSeconds: 480 } },
+      /^nodes-reporting: the test is incomplete, because mn2 has not answered for 8 min$/,
+    ],
     [{ versions: { known: { xcatVersion: '2.19.0', distribution: 'debian 13' } } }, /^nodes-versions: .*debian 13/],
     [{ storage: { why: 'the storage hangs' } }, /^storage-answers: the storage hangs$/],
     [{ moduleFailure: { why: 'perl does not run' } }, /^standby-modules: a test failed: perl does not run$/],
@@ -122,6 +126,12 @@ test('what does not hinder a takeover is no reason', async (t) => {
   t.same((await tested({ portHolders: { known: harmless } })).reasons, []);
   t.same((await tested({ time: { known: { service: undefined, synchronised: false } } })).reasons, []);
   t.same((await tested({ exchanged: { ...exchanged, clockAhead: 30 } })).reasons, []);
+  t.same((await tested({ exchanged: { ...exchanged, unansweredSeconds: 200 } })).reasons, []);
+});
+
+test('what the active node could not find out is named as not tested', async (t) => {
+  t.same(unknownNeeds({ ...needs, modules: [], locales: [] }), []);
+  t.same(unknownNeeds({ ...needs, locales: [], owners: undefined }), ['Perl modules', 'the owners of shared files']);
 });
 
 test('the time that an answer takes is no difference between the clocks', async (t) => {
@@ -181,6 +191,17 @@ test('a verdict counts until it is stale, and a missing one is a fault only wher
   t.equal(judged(40, { activeAt: start - 9000 }), 'mn1 untested', 'a verdict from before it was the active node');
   t.equal(judged(500), 'mn1 untested  nodes-reporting', 'its timer does not run');
   t.equal(judged(500, undefined, []), 'mn1 untested', 'an earlier release');
+  const old = { verdicts: new Map([['mn1', { ...good, activeAt: start - 9000 }]]), testing: [] };
+  const excused = [40, 500].flatMap((seconds) => readinessOf(recorded, old, start + seconds).map(isExcused));
+  t.same(excused, [true, false], 'the attribute becomes stale only when the verdict does');
+});
+
+test('a node that has rebooted and is not probed yet is not taken for an earlier release', async (t) => {
+  const cluster = await clusterOf({
+    cib: (text) => text.replace(/(<node_state [^>]*uname="mn1"[^>]*>).*?(<\/node_state>)/s, '$1$2'),
+  });
+  const [one] = readinessOf(cluster, { verdicts: new Map(), testing: [] }, Date.now() / 1000);
+  t.match(one, { state: 'untested', remarks: [/first test is due/] });
 });
 
 test('a node that the cluster would not choose is not ready, whatever its test says', async (t) => {
