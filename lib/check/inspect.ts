@@ -24,6 +24,7 @@ import { storageChecks } from '../site/rules/storage';
 import { upgradeChecks } from '../site/rules/upgrades';
 import { xcatChecks } from '../site/rules/xcat';
 import { type Check, type Look, siteQuestions } from '../site/site';
+import { readinessCheck } from '../site/standby/check';
 
 /** All checks by group, with what the group is about, in the order in which they are shown. */
 export const groups: Readonly<Record<string, readonly [about: string, checks: readonly Check[]]>> = {
@@ -33,7 +34,7 @@ export const groups: Readonly<Record<string, readonly [about: string, checks: re
   group: ['the group g-xcat', [...groupChecks, ...runningChecks]],
   storage: ['the shared directory', [...storageChecks, ...drbdChecks]],
   data: ["xCAT's data", dataChecks],
-  nodes: ['differences between the nodes', [...nodeChecks, ...localStateChecks]],
+  nodes: ['differences between the nodes', [...nodeChecks, ...localStateChecks, readinessCheck]],
   network: ['the virtual IP address', [...networkChecks, networkdCheck, sshCheck, extraVipsCheck]],
   names: ['names', [...nameChecks, resolverCheck]],
   database: ['the database', databaseChecks],

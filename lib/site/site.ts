@@ -63,6 +63,7 @@ import { databaseContext } from './local-services';
 import { knownProgress } from './removal-progress';
 import type { Request } from './request';
 import { orderOf } from './rules/registration';
+import { readReadiness } from './standby/exchange';
 
 /**
  * `active`: this node is the management node. `passive`: it is set up, and is not the management node. `plain`: it was never set up.
@@ -272,6 +273,11 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
     ),
     /** What the nodes report of the files and settings that stay on each. */
     comparison: ofSetup(async () => comparisonFacts(seen(await cluster()), seen(await scope()), deadline)),
+    /** The last verdicts of the passive nodes. */
+    readiness: once(async () => {
+      const here = seen(await cluster());
+      return here ? readReadiness(here, deadline) : [];
+    }),
     selinux: fact(selinuxState),
     networkdLinks: ofSetup(async (own) => networkdLinks(own, known(await addresses()))),
     resolverObstacle: ofSetup(resolverObstacle),

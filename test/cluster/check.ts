@@ -163,10 +163,10 @@ async function missCluster(t: Test, site: Site): Promise<void> {
   await site.lab.cluster.waitQuorate();
 }
 
-/** The checks that found something, but for what a lab cannot have. */
+/** The checks that found something, but for what a lab cannot have, and for nodes-ready, which repeats the defects of minutes ago. */
 function named(rows: readonly Finding[]): string[] {
   const found = rows.filter(({ state }) => ['warning', 'problem', 'unknown'].includes(state)).map(({ id }) => id);
-  return found.filter((id) => !notInLab.includes(id));
+  return found.filter((id) => !notInLab.includes(id) && id !== 'nodes-ready');
 }
 
 /** The defect is found under its own name, beside what stands anyway, and is gone when it is undone. */

@@ -103,9 +103,14 @@ export function lastMove(
   }
   if (here) return move(active, `restarted in place: ${failureText(here)}`, [failed(here)]);
   if (elsewhere) return move(undefined, failureText(elsewhere), [failed(elsewhere)]);
-  if (registered) return move(undefined, 'first start after the set-up', []);
+  if (registered) return withoutDns(move(undefined, 'first start after the set-up', []));
   const gap = began ? `before Pacemaker started on this node (${localTime(began.at)})` : 'that led to this start';
   return move(undefined, `cause unknown: nothing is on record ${gap}`, []);
+}
+
+/** The start of xcat-network brings no DNS where named does not run, nor at the first start, when xCAT has yet to configure it. */
+export function withoutDns(move: LastMove): LastMove {
+  return { ...move, course: move.course.filter(({ event }) => event !== 'DNS') };
 }
 
 /** The newest first. The log keeps what `stonith_admin --cleanup --history` removes. */

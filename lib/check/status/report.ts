@@ -25,11 +25,10 @@ import { groupFailures } from '../../site/rules/running';
 import { unitFindings } from '../../site/rules/site-units';
 import { unlistedFinding, unlistedNodes } from '../../site/rules/unlisted-nodes';
 import { isGroupInTransition, isMountedElsewhere, siteQuestions } from '../../site/site';
-import { readReadiness } from '../../site/standby/exchange';
 import { readLastBackup } from '../../xcat/data/last-backup';
 import { packagesText } from '../../xcat/services/expected';
 import { retryUnderWay } from '../../xcat/services/runservice';
-import { type LastMove, lastMove } from './lastmove';
+import { lastMove, withoutDns } from './lastmove';
 
 /** No status takes longer than this, ms. */
 const statusMs = 45_000;
@@ -61,6 +60,7 @@ export async function statusFacts() {
     removing,
     corosync,
     fenceTraits,
+    readiness,
   } = siteQuestions(Deadline.in(statusMs));
   return answersTo({
     ...{
@@ -75,15 +75,12 @@ export async function statusFacts() {
       removing,
       corosync,
       fenceTraits,
+      readiness,
     },
     /** What an agent on this node is retrying. */
     retrying: fact(retryUnderWay),
     leaseWaits: fact(leaseWaits),
     isRetryTimerActive: fact(() => isTriggerActive('xcatha-retry.timer', Deadline.in(statusMs))),
-    readiness: once(async () => {
-      const here = seen(await cluster());
-      return here ? readReadiness(here, Deadline.in(statusMs)) : [];
-    }),
     lastBackup: once(async () => {
       const directory = seen(await storage())?.manifest && (await registered())?.directory;
       return directory ? readLastBackup(directory, Deadline.in(backupRecordMs)).catch(() => undefined) : undefined;
@@ -232,11 +229,6 @@ function overwrittenFailures(cluster: Cluster, history: readonly Operated[]): st
       : [];
   });
   return [...new Set(lines)];
-}
-
-/** The start of xcat-network brings DNS back only where named runs. */
-function withoutDns(move: LastMove): LastMove {
-  return { ...move, course: move.course.filter(({ event }) => event !== 'DNS') };
 }
 
 /** An interrupted run of xcatha-setup, which continues only when it is started again. */

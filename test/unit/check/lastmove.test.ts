@@ -253,6 +253,11 @@ test('the first start follows the registration, also after a removal', async (t)
   const { notices } = parseLog(line, new Map(), new Date('2026-11-26'));
   const first = [operated('mn1', 'stop', at - 40), operated('mn1', 'start', at)];
   t.match(lastMove(first, [], 'mn1', notices), { from: undefined, why: 'first start after the set-up' });
+  const withNetwork = [...first, operated('mn1', 'start', at + 2, { resource: 'xcat-network' })];
+  t.notOk(
+    lastMove(withNetwork, [], 'mn1', notices)?.course.some(({ event }) => event === 'DNS'),
+    'named starts later than its resource',
+  );
   const moved = [...first, operated('mn1', 'stop', at + 60), operated('mn2', 'start', at + 62)];
   t.match(lastMove(moved, [], 'mn2', notices), { from: 'mn1', why: /stopped cleanly/ });
 });

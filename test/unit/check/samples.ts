@@ -233,6 +233,7 @@ export async function goodLook(changes: Partial<Look> = {}, edits: Edits = {}): 
       })),
     },
     comparison: comparison(),
+    readiness: [{ node: 'mn1', state: 'ready', ageSeconds: 40, reasons: [], remarks: [] }],
     ssh: { known: { state: 'serving', addresses: ['10.88.0.100'] } },
     selinux: { known: { isEnforcing: false, atBoot: undefined } },
     networkdLinks: { known: [networkdLink] },

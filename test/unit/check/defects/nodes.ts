@@ -4,7 +4,20 @@ import { constraint, type Defect, names, provisioning, site, storage, tables } f
 /** The other node's interface has another name. */
 const strangers = [record('mn1', { addresses: [{ nic: 'ens3', ip: '10.88.0.1', prefix: 24 }] }), record('mn2')];
 
+const blocked = {
+  id: 'standby-firewall',
+  severity: 'problem',
+  evidence: 'the firewall blocks udp port 53',
+  remedy: 'open it',
+} as const;
+
 export const nodesDefects: readonly Defect[] = [
+  {
+    id: 'nodes-ready',
+    state: 'warning',
+    evidence: /^mn1 is not ready \(tested 40 s ago\): the firewall blocks udp port 53$/,
+    look: () => ({ readiness: [{ node: 'mn1', state: 'not-ready', ageSeconds: 40, reasons: [blocked], remarks: [] }] }),
+  },
   {
     id: 'group-nodes',
     state: 'warning',
