@@ -64,9 +64,9 @@ export function backupsIn(directory: string): string[] {
     .map((name) => join(directory, name));
 }
 
-/** Whether a directory is meant to be a backup, whole or not. */
+/** Whether a directory is meant to be a backup, whole or not. Checksums prove nothing: a site may keep its own beside a dump. */
 export function isBackup(directory: string): boolean {
-  return [indexName, sumsName, 'xcat.tar'].some((name) => existsSync(join(directory, name)));
+  return [indexName, 'xcat.tar'].some((name) => existsSync(join(directory, name)));
 }
 
 /** Adds the index and the checksums to the files in a directory. @throws Error. */
@@ -100,6 +100,8 @@ export async function verifyBackup(directory: string, stop: AbortSignal): Promis
   const index = readIndex(directory);
   const sums = textLines(readPart(directory, sumsName));
   for (const name of [indexName, ...index.files]) {
+    if (!sums.some((line) => line.endsWith(`  ${name}`)))
+      throw new Error(`${sumsName} is damaged: it has no checksum of ${name}`);
     const sum = await sha256(partPath(directory, name), stop);
     if (!sums.includes(`${sum}  ${name}`)) throw new Error(`${name} is damaged: it does not match ${sumsName}`);
   }

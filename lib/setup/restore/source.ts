@@ -1,8 +1,8 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { messageOf } from '../../ocf/failure';
+import { attempt, messageOf } from '../../ocf/failure';
 import type { NodeRecord } from '../../xcat/data/manifest';
-import { type BackupIndex, backupsIn, isBackup, verifyBackup } from '../backup/format';
+import { type BackupIndex, backupsIn, isBackup, readIndex, verifyBackup } from '../backup/format';
 import { Refusal } from '../refusal';
 
 /** What a restore reads. */
@@ -33,8 +33,10 @@ export function restoredPaths({ backup }: Source): string[] {
 export async function openSource(given: string, stop: AbortSignal): Promise<Source> {
   if (!statSync(given, { throwIfNoEntry: false })?.isDirectory())
     throw new Refusal([`${given} is not a directory: give a backup, or a directory that dumpxCATdb has written`]);
-  const [path, previous] = isBackup(given) ? [given] : backupsIn(given);
+  const backups = isBackup(given) ? [given] : backupsIn(given);
+  const [path, previous] = backups;
   if (path === undefined) return openDump(given);
+  refuseSeveralPairs(given, backups);
   try {
     return { path, backup: await verifyBackup(path, stop) };
   } catch (error) {
@@ -42,6 +44,18 @@ export async function openSource(given: string, stop: AbortSignal): Promise<Sour
     const other = previous === undefined ? '' : `; the one before it is ${previous}`;
     throw new Refusal([`the backup ${path} cannot be used: ${messageOf(error)}${other}`]);
   }
+}
+
+/** Pairs may share a destination. The virtual address tells them apart, since a restore on new hosts changes the id of the data set. */
+function refuseSeveralPairs(directory: string, backups: readonly string[]): void {
+  const newest = new Map<string, string>();
+  for (const path of backups) {
+    const ip = attempt(() => readIndex(path).options.ip);
+    if (ip !== undefined && !newest.has(ip)) newest.set(ip, path);
+  }
+  if (newest.size < 2) return;
+  const choices = [...newest].map(([ip, path]) => `${path} for ${ip}`).join(', or ');
+  throw new Refusal([`${directory} has backups of several management nodes: give ${choices}`]);
 }
 
 /** xCAT cannot work without these. */
@@ -72,6 +86,9 @@ function csvProblem(text: string, table: string): string | undefined {
   if (text === '') return 'is empty: the dump may have failed';
   if (!/^#/.test(text) || text.includes('\0') || /^.*\r[^\n]/.test(text))
     return 'does not begin with the # line of tabdump: if it was edited, save it as plain text without a byte order mark';
+  // tabrestore ignores quotes there.
+  if (!/^#[\w"]+(,[\w"]+)*[^\S\n]*(\n|$)/.test(text))
+    return 'must have only the names of the columns in its first line, separated by commas';
   const lines = text.replace(/"[^"]*"/g, '').split('\n');
   const [columns, last] = [lines[0], lines.at(-1)].map((line = '') => line.split(',').length);
   if (lines.some((line) => line.includes('"')) || (!text.endsWith('\n') && last !== columns))

@@ -87,7 +87,7 @@ test('a restore takes the newest backup, and refuses each kind of damage', async
     [(path) => edit(join(path, 'xcat.tar'), (text) => text.toUpperCase()), /xcat\.tar is damaged/],
     [(path) => rmSync(join(path, 'xcat.tar')), /xcat\.tar is missing/],
     [(path) => rmSync(join(path, 'SHA256SUMS')), /SHA256SUMS is missing/],
-    [(path) => edit(join(path, 'SHA256SUMS'), (text) => text.replace(/.*xcat\.tar\n/, '')), /xcat\.tar is damaged/],
+    [(path) => edit(join(path, 'SHA256SUMS'), (text) => text.replace(/.*xcat\.tar\n/, '')), /SHA256SUMS is damaged/],
     [(path) => truncateSync(join(path, 'backup.json'), 40), /backup\.json is damaged/],
     [(path) => edit(join(path, 'backup.json'), (text) => text.replace('mn1', 'mn2')), /backup\.json is damaged/],
     [(path) => edit(join(path, 'backup.json'), (text) => text.replace('"format": 1', '"format": 2')), /newer release/],
@@ -108,6 +108,7 @@ test('a dump of dumpxCATdb is refused where tabdump cannot have written it', asy
     'site.csv': site,
     'policy.csv': '#priority,name\n"1","root"',
     'nodelist.csv': '#node\n',
+    SHA256SUMS: "the site's own",
   });
   t.same(await openSource(directory, never), { path: directory });
   const texts = {
@@ -117,6 +118,10 @@ test('a dump of dumpxCATdb is refused where tabdump cannot have written it', asy
     '#key,value,disable\n"master",': /middle of a row/,
     '\ufeff#key\n"master"\n': /byte order mark/,
     'Error\n': /# line/,
+    '# Exported: today\n#key,value\n"master","mn"\n': /first line/,
+    '#key, value,\n"master","mn",\n': /first line/,
+    '#key;value\n"master";"mn"\n': /separated by commas/,
+    '#key\tvalue\nmaster\tmn\n': /separated by commas/,
   };
   for (const [text, message] of Object.entries(texts)) {
     writeFileSync(join(directory, 'site.csv'), text);
@@ -125,4 +130,15 @@ test('a dump of dumpxCATdb is refused where tabdump cannot have written it', asy
   rmSync(join(directory, 'site.csv'));
   await t.rejects(openSource(directory, never), /site\.csv is missing/);
   await t.rejects(openSource(join(directory, 'policy.csv'), never), /is not a directory/);
+});
+
+test('a restore does not choose between the backups of several management nodes', async (t) => {
+  const directory = t.testdir();
+  await makeBackup(directory, 1, { options: { ip: '10.0.0.100' } });
+  const own = await makeBackup(directory, 2, { set: 'set-2', options: { ip: '10.0.0.100' } });
+  t.equal((await openSource(directory, never)).path, own, 'a restore on new hosts has changed the data set');
+  const other = await makeBackup(directory, 3, { set: 'set-3', options: { ip: '10.1.0.100' } });
+  const message = `give ${other} for 10.1.0.100, or ${own} for 10.0.0.100`;
+  await t.rejects(openSource(directory, never), { name: 'Refusal', message });
+  t.equal((await openSource(own, never)).path, own);
 });
