@@ -80,7 +80,7 @@ function unmountedProblem({ options, cluster, storage, hadDrbd }: RestoreTarget)
   if (readDrbdRecord(cib)) {
     return problem(
       `${evidence}, and ${resource} does not run`,
-      'if both DRBD disks are lost, run xcatha-setup remove --without-storage on both nodes, then restore with --drbd and a blank disk',
+      remedy`if both DRBD disks are lost, run xcatha-setup remove --without-storage on both nodes, then restore with --drbd and a blank disk; if a disk is up to date, keep DRBD: run ${{ start: resource }} and ${{ cleanup: resource }}, and restore on the node where it starts`,
     );
   }
   return problem(

@@ -67,6 +67,7 @@ test("a restore never writes to the node's own disk, and says how to get the sto
       ...changes,
     });
   t.match(refusal({}), /fs-xcat does not run: if both DRBD disks are lost, run xcatha-setup remove --without-storage/);
+  t.match(refusal({}), /if a disk is up to date, .*start fs-xcat/);
   const removed = await clusterOf({
     cib: (text) => text.replaceAll('g-xcat', 'other'),
     mon: (text) => text.replaceAll('g-xcat', 'other'),
