@@ -58,6 +58,7 @@ const needs: readonly Need[] = [
   { what: 'arping', deb: 'iputils-arping', rpm: 'iputils' },
   { what: 'ping', deb: 'iputils-ping', rpm: 'iputils' },
   { what: 'the copy of the data', deb: 'rsync', rpm: 'rsync' },
+  { what: 'the backup of SQLite tables', deb: 'sqlite3', rpm: '(sqlite or sqlite3)' },
   { what: 'units', deb: 'systemd', rpm: 'systemd' },
   { what: 'mount, logger', deb: 'mount', rpm: 'util-linux' },
   { what: 'hostname', deb: 'hostname', rpm: 'hostname' },

@@ -7,8 +7,8 @@ import { dependencies, type Facts, filesBelow, packed, type Runtime, recommended
 /** Who answers for a package that was made from these sources. */
 const maintainer = 'The xcatha authors <xcatha@localhost>';
 
-/** What only some sites have a use for: the tables of SQLite are checked for damage, duplicates of an IPv6 address are looked for. */
-const suggested = ['sqlite3', 'ndisc6'];
+/** What only some sites have a use for: duplicates of an IPv6 address are looked for. */
+const suggested = ['ndisc6'];
 
 /** Makes the package of the tree at `stage`; returns its path. */
 export function makeDeb(facts: Facts, runtime: Runtime, stage: string, target: string): string {

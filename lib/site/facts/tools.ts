@@ -32,7 +32,8 @@ export const usefulTools: readonly Tool[] = [
 
 /** What the engine needs of client programs: without it xcat-db does not start, or with SQLite does not see damage. */
 export function databaseTool(engine: DatabaseEngine): Tool {
-  if (engine === 'sqlite') return { names: ['sqlite3'], purpose: 'finding damaged tables', from: 'sqlite3 (sqlite)' };
+  if (engine === 'sqlite')
+    return { names: ['sqlite3'], purpose: 'backups, and finding damaged tables', from: 'sqlite3 (sqlite)' };
   return { ...serverKinds[engine].client, purpose: "asking xCAT's database" };
 }
 
