@@ -19,6 +19,7 @@ const words: Record<StepResult, [string, 'green' | 'red' | 'dim']> = {
  */
 export class ProgressReporter implements Reporter {
   private readonly started = performance.now();
+  private number = 0;
   private title = '';
   private text = '';
   private stepStarted = 0;
@@ -31,7 +32,9 @@ export class ProgressReporter implements Reporter {
   ) {}
 
   begin(number: number, total: number, title: string): void {
-    this.title = `${String(number).padStart(2)}/${total} ${title}`;
+    this.number = number;
+    // A step that runs alone comes before a plan, which has its own numbers.
+    this.title = total === 1 ? title : `${String(number).padStart(2)}/${total} ${title}`;
     this.text = '';
     this.stepStarted = performance.now();
     this.lastPlain = this.stepStarted;
@@ -88,7 +91,7 @@ export class ProgressReporter implements Reporter {
     if (!this.terminal.interactive) return;
     const width = this.terminal.columns - 1;
     const whole = `${this.clock()} ${this.title}${this.text ? `: ${this.text}` : ''} ...`;
-    const short = `${this.clock()} ${this.title.split('/')[0]}: ${this.text} ...`;
+    const short = `${this.clock()} ${String(this.number).padStart(2)}: ${this.text} ...`;
     this.terminal.write(`\r\x1b[K${(whole.length <= width || this.text === '' ? whole : short).slice(0, width)}`);
   }
 

@@ -48,3 +48,11 @@ test('on a terminal progress is rewritten in place, within its width, and colour
   t.match(terminal.text(), /\x1b\[32m\[Passed\]\x1b\[0m\n$/);
   t.same(log, [' 6/12 data [Passed]']);
 });
+
+test('a step that runs alone has no number, so that the count does not restart after it', async (t) => {
+  const log: string[] = [];
+  const reporter = new ProgressReporter(fakeTerminal(), (line) => log.push(line));
+  reporter.begin(1, 1, 'DRBD replicates /dev/sdb');
+  reporter.end('already', '');
+  t.same(log, ['DRBD replicates /dev/sdb [Passed]']);
+});
