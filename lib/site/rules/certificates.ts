@@ -45,7 +45,7 @@ export const certificateChecks: readonly Check[] = [
     if (server.names.some((name) => name.split('.')[0] === short)) return ok(server.names.join(', '));
     return warning(
       `it is made out to ${server.names.join(', ')}, not to ${short}`,
-      `neither xCAT's commands nor service nodes mind; where a client of the REST interface does: ${regenerate}`,
+      `this is usual after a set-up, and xCAT's commands and service nodes accept it: do nothing, unless a client of the REST interface rejects the name; then run ${regenerate}`,
     );
   }),
 ];
