@@ -22,7 +22,7 @@ export async function installXcat(node: LabNode, address: XcatAddress, signal?: 
   await node.run(['sh', '-ec', 'rm -f /etc/ssh/ssh_host_*; ssh-keygen -A']);
   await node.run(['systemctl', '--quiet', 'enable', 'xcatd']);
   const configure = () =>
-    node.run(['xcatconfig', '-i'], { env: xcatEnvironment, timeoutMs: 180_000, ...(signal && { signal }) });
+    node.run(['xcatconfig', '-i'], { env: xcatEnvironment, timeoutMs: 600_000, ...(signal && { signal }) });
   await (address === 'own' ? configure() : withVirtualAddress(node, configure));
   if (await has('/etc/apache2/conf-available/xcat.conf.apach24')) await enableApacheConf(node);
   // A container has no NFS: a site that exports nothing. A server that cannot run would be degraded for ever.
