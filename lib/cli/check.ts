@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import { exitCodeOf, groups, inspect, lookAtSite, type Result } from '../check/inspect';
 import { remedyText, shellHere } from '../cluster/remedy';
+import { awaitJoin } from '../cluster/state/joining';
 import { seen } from '../site/fact';
 import { type Finding, type Severity, severities } from '../site/finding';
 import type { Look } from '../site/site';
@@ -16,6 +17,7 @@ Exit codes: 0 all checks passed or do not apply to this node; 1 a warning, or a 
 export function addCheckCommand(program: Command): void {
   const description = 'check this node, the cluster and the shared data; changes nothing';
   addLookingCommand(program, 'check', description, exitCodes, async ({ json, all, verbose }) => {
+    await awaitJoin((text) => process.stderr.write(`xcatha-setup: ${text}\n`));
     const look = await lookAtSite();
     const results = inspect(look);
     const terminal = standardTerminal(process.stdout, process.env);

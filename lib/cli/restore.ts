@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
+import { awaitJoin } from '../cluster/state/joining';
 import { takenText } from '../setup/known-options';
 import type { OptionTexts, SetupOptions } from '../setup/options';
 import { restoreOptions } from '../setup/restore/request';
@@ -37,6 +38,7 @@ async function optionsFor(directory: string, given: OptionTexts, stop: AbortSign
   const source = await openSource(resolve(directory), stop);
   const { path, backup } = source;
   if (backup) say(`the backup ${path} is intact; it was made on ${backup.node} at ${backup.created}`);
+  await awaitJoin(say);
   return restoreOptions(source, given, ({ taken }) => {
     for (const one of taken) say(takenText(one));
   });

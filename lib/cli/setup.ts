@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import { groupId } from '../cluster/configuration/model';
 import { type Remedy, remedyText } from '../cluster/remedy';
+import { awaitJoin } from '../cluster/state/joining';
 import { completeOptions, takenText } from '../setup/known-options';
 import { lacksRequired, type OptionTexts, readOptions, type SetupOptions } from '../setup/options';
 import { hasExposedSecret } from '../setup/pending-options';
@@ -94,8 +95,9 @@ async function telling(placed: (problem: string) => string, work: () => Promise<
 
 /** The given options, and those that the pair has already. @throws Refusal. */
 async function allOptions(given: OptionTexts): Promise<SetupOptions> {
-  const { texts, taken } = await completeOptions(given);
   const say = (text: string) => process.stderr.write(`xcatha-setup: ${text}\n`);
+  await awaitJoin(say);
+  const { texts, taken } = await completeOptions(given);
   for (const one of taken) say(takenText(one));
   if (lacksRequired(texts))
     say('found no earlier set-up; to take its options, run this as root on a node that has joined the cluster');

@@ -2,12 +2,12 @@ import { setTimeout as setFileTimeout, test } from 'tap';
 import type { LabNode } from '../lab';
 import {
   invocations,
-  joinCluster,
   lose,
   newcomer,
   rename,
   saveInstallation,
   setupCommand,
+  startCluster,
   takeOver,
   verify,
 } from './replacement';
@@ -36,7 +36,8 @@ test('mn3 takes the place of mn2', async (t) => {
   await reinstall();
   await rename(site, mn1, host);
   await host.boot();
-  await joinCluster(site, mn1, host, newcomer.name);
+  // As if the guide's commands were pasted: the set-up has to wait for the cluster.
+  await startCluster(mn1, host);
   t.match(await host.exec(['xcatha-setup'], limit), { code: 2, stderr: /no device fences mn3: .*--fence/ });
   t.comment(await host.run(setupCommand(host, newcomer.name), limit));
 

@@ -63,7 +63,7 @@ export async function saveInstallation(site: Site, node: LabNode): Promise<() =>
 export async function rename(site: Site, survivor: LabNode, node: LabNode): Promise<void> {
   const renamed = (text: string) =>
     text.replaceAll(node.name, newcomer.name).replace(new RegExp(`${node.address}\\b`, 'g'), newcomer.address);
-  const network = '/etc/systemd/system/lab-network.service';
+  const network = site.lab.hasGuests ? '/etc/lab-network' : '/etc/systemd/system/lab-network.service';
   for (const file of ['/etc/hostname', '/etc/hosts', network])
     await node.writeFile(file, renamed(await node.readFile(file)));
   const entry = `${newcomer.address} ${newcomer.name}.${site.lab.domain} ${newcomer.name}`;
@@ -73,10 +73,15 @@ export async function rename(site: Site, survivor: LabNode, node: LabNode): Prom
   await follow(survivor, 'With a new name or address');
 }
 
-/** Lets a booted host join, and waits for its probes. */
-export async function joinCluster(site: Site, survivor: LabNode, node: LabNode, name = node.name): Promise<void> {
+/** Starts the cluster on a booted host. */
+export async function startCluster(survivor: LabNode, node: LabNode): Promise<void> {
   await node.writeFile(corosyncConf, await survivor.readFile(corosyncConf));
   await follow(node, 'On the new host');
+}
+
+/** Lets a booted host join, and waits for its probes. */
+export async function joinCluster(site: Site, survivor: LabNode, node: LabNode, name = node.name): Promise<void> {
+  await startCluster(survivor, node);
   await site.lab.cluster.waitQuorate({ nodes: [survivor.name, name] });
   await survivor.run(['crm_resource', '--wait', '--timeout=120'], limit);
 }
