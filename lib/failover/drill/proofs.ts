@@ -98,10 +98,12 @@ async function askXcatd({ ip, site }: Target, deadline: Deadline): Promise<Answe
 }
 
 async function askHttp({ ip, site: { httpPort = 80 } }: Target, deadline: Deadline): Promise<Answer> {
-  const status = await askWebServer(ip, httpPort, '/install/', deadline);
-  // 403: the site has turned directory listings off.
-  const isGood = status !== undefined && (status < 400 || status === 403);
-  return answer('HEAD /install/', isGood, status === undefined ? undefined : `status ${status}`);
+  const ask = async (path: string) => ({ path, status: await askWebServer(ip, httpPort, path, deadline) });
+  const listing = await ask('/install/');
+  // Directory listings may be turned off. Then ask for a file that every compute node needs.
+  const { path, status } = listing.status === 403 ? await ask('/install/postscripts/xcatdsklspost') : listing;
+  if (status === undefined) return answer(`HEAD ${path}`, false);
+  return answer(`HEAD ${path}`, status < 400, `status ${status}`);
 }
 
 /** DHCP servers read raw packets from their interfaces, and so never see a request from their own host. */

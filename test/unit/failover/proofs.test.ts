@@ -43,9 +43,20 @@ test('the web server has to know /install', async (t) => {
     t,
     createHttpServer((_request, response) => response.writeHead(status).end()),
   );
-  for (const [code, result] of Object.entries({ 200: 'passed', 403: 'passed', 404: 'failed', 503: 'failed' })) {
+  for (const [code, result] of Object.entries({ 200: 'passed', 404: 'failed', 503: 'failed' })) {
     status = Number(code);
     t.match(await askOnce('http', { httpPort }), { result, detail: `HEAD /install/: status ${code}` });
+  }
+});
+
+test('without directory listings, it has to serve a postscript', async (t) => {
+  let status = 200;
+  const server = createHttpServer(({ url }, response) => response.writeHead(url === '/install/' ? 403 : status).end());
+  const httpPort = await portOf(t, server);
+  for (const [code, result] of Object.entries({ 200: 'passed', 403: 'failed', 404: 'failed' })) {
+    status = Number(code);
+    const detail = `HEAD /install/postscripts/xcatdsklspost: status ${code}`;
+    t.match(await askOnce('http', { httpPort }), { result, detail });
   }
 });
 
