@@ -265,7 +265,7 @@ function notesOf(cluster: Cluster, found: StatusFacts): Note[] {
     activeNode === undefined && !isGroupInTransition(cluster) && failed.length > 0 && !outdatedSurvivor(cluster);
   const givenUp = {
     evidence: 'not all resources are started, after failures',
-    remedy: remedy`${cleanup} clears the fail counts, so that the cluster tries again`,
+    remedy: remedy`to let the cluster try again, clear the fail counts: ${cleanup}`,
   };
   const next = activeNode === undefined ? undefined : successors(cluster, activeNode);
   const isStuck = next?.fit.length === 0;
