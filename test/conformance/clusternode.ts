@@ -101,7 +101,7 @@ export async function load(node: LabNode, format: Format, text: string, cibFile:
   const file = `${cibFile}.${format}`;
   await node.writeFile(file, text);
   if (format === 'crm') await onFile(node, cibFile, ['crm', 'configure', 'load', 'update', file]);
-  if (format === 'pcs') await node.run(['sh', file, cibFile]);
+  if (format === 'pcs') await node.run(['sh', file, cibFile], { timeoutMs: 600_000 });
   if (format === 'cib') await onFile(node, cibFile, ['cibadmin', '--modify', '--allow-create', '--xml-file', file]);
 }
 

@@ -276,7 +276,7 @@ export async function testRegistration(t: Test, lab: Lab, { crmTakesOldRoles }: 
       ['crm', 'configure', 'load', 'update', '/root/group.crm'],
       ['sh', '/root/group.pcs'],
     ]) {
-      await node.run(command);
+      await node.run(command, { timeoutMs: 600_000 });
       const { changed, failure, plan } = await registrar(node, { action: 'register', request });
       t.same([changed, failure, plan?.changes, plan?.kept], [false, undefined, [], []], command.join(' '));
       t.same((await registrar(node, { action: 'unregister' })).removed?.toSorted(), ['g-xcat', ...besides]);
