@@ -1,0 +1,36 @@
+import { test } from 'tap';
+import { newcomer } from '../cluster/replacement';
+import { assertRestored, guideCommands, runNightlyJob, type, workOn } from '../cluster/restore';
+import { blankPair, rejoin, waitReplicated } from './drbd-pair';
+import { replaceHost } from './replacement';
+import { setUpPair, slowMonitors } from './support';
+
+test('a pair on DRBD loses both hosts in turn, and then its file system', async (t) => {
+  const site = await blankPair(t, 'drbd-replacement', { dataDiskMb: 256 });
+  const first = await setUpPair(site);
+  const second = site.other(first);
+  await slowMonitors(first);
+  await waitReplicated(first);
+
+  await t.test('a host is replaced by one with the same name', async (t) => {
+    await replaceHost(t, site, first);
+    await rejoin(site, first);
+  });
+  await t.test('the other one by a host with another name and address', (t) => replaceHost(t, site, second, true));
+
+  await t.test('a backup is restored onto a new file system', async (t) => {
+    await second.boot();
+    await site.lab.cluster.waitQuorate({ nodes: [second.name, newcomer.name] });
+    await waitReplicated(second);
+    await type(first, 'xcatha-failover --deactivate');
+    await site.waitActive(second.name);
+    const before = await workOn(site, second);
+    for (const node of [first, second]) t.same(await runNightlyJob(node), { code: 0, output: '' });
+
+    const [stop = '', ...commands] = guideCommands('The hosts are still set up');
+    await type(second, `set -e; ${stop}; crm resource stop fs-xcat; crm_resource --wait`);
+    await type(second, 'set -e; mkfs.ext4 -qF /dev/drbd0; crm resource start fs-xcat; crm_resource --wait');
+    for (const command of commands) t.comment(await type(second, command));
+    await assertRestored(t, site, await site.waitActive(second.name), before);
+  });
+});
