@@ -122,7 +122,7 @@ export const files: Step<FilesMemo> = {
       await moveTree(staging + path, directory + path);
     }
     const copied = ownPart(context).attachments.map(({ path }) => path);
-    await renewBootFiles(restore, directory, copied, work.stop);
+    await renewBootFiles(restore, directory, copied, work);
     await removeStaging(staging);
     for (const record of restore.records) await writeNodeRecord(directory, record, Deadline.in(smallMs));
     progress('flushing to the storage');
