@@ -7,7 +7,7 @@ import { siteQuestions } from '../../site/site';
 import { saveState } from '../../site/standby/cache';
 import { readReadiness } from '../../site/standby/exchange';
 import { publishAnswer, type TestRequest } from '../../site/standby/messages';
-import { portsOf, publishNeeds } from '../../site/standby/needs';
+import { publicPorts, publishNeeds } from '../../site/standby/needs';
 import { isExcused } from '../../site/standby/verdict';
 import { readyAttribute, withdrawReadiness } from '../../xcat/comparison/readiness-attributes';
 
@@ -48,7 +48,7 @@ export async function answerRequests({ activeSince, last, fresh, silent }: Work,
   if (requests.length === 0) return;
   const needs = await publishNeeds(settings, deadline);
   for (const [, { address }] of requests) {
-    if (address) await sendProbes(address, portsOf(needs), deadline);
+    if (address) await sendProbes(address, publicPorts(needs), deadline);
   }
   await publishAnswer(
     Object.values(nodes).map(({ id }) => id),

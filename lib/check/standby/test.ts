@@ -15,7 +15,7 @@ import { ownAddressBeside } from '../../site/rules/extra-vips';
 import { siteQuestions } from '../../site/site';
 import { type Exchanged, standbyQuestions } from '../../site/standby/facts';
 import { publishRequest, publishVerdict, readAnswer, type Verdict } from '../../site/standby/messages';
-import { portsOf, readNeeds, unknownNeeds } from '../../site/standby/needs';
+import { publicPorts, readNeeds, unknownNeeds } from '../../site/standby/needs';
 import { readyAttribute } from '../../xcat/comparison/readiness-attributes';
 import { supportAttribute } from '../../xcat/comparison/test-support';
 import { attachedSet } from '../../xcat/data/attached';
@@ -113,7 +113,7 @@ async function exchange(
     }
     const clockAhead = leastLead(asked, Date.now() / 1000, activeAt);
     try {
-      if (!obstacle) blocked = await blockedPorts(portsOf(needs), deadline);
+      if (!obstacle) blocked = await blockedPorts(publicPorts(needs), deadline);
     } catch (error) {
       obstacle = messageOf(error);
     }

@@ -9,7 +9,7 @@ import { isSamePort, type ListeningSocket, listeningSockets, type Port } from '.
 import { unitProcesses } from '../../host/programs/unitprocesses';
 import type { Deadline } from '../../ocf/deadline';
 import { attempt } from '../../ocf/failure';
-import { readTable, type Site } from '../../xcat/client';
+import { readTable, type Site, serviceNodes } from '../../xcat/client';
 import { readinessAttributes } from '../../xcat/comparison/readiness-attributes';
 import { parseConnection, readCfgloc } from '../../xcat/data/cfgloc';
 import type { DatabaseEngine } from '../../xcat/data/layout';
@@ -43,6 +43,8 @@ export interface NeededService {
  */
 export interface Needs {
   readonly services: readonly NeededService[];
+  /** The database server, if no service node needs to reach it. */
+  readonly localService?: string | undefined;
   readonly versions: Versions;
   /** The active node's own. */
   readonly addresses: readonly OwnAddress[];
@@ -70,8 +72,13 @@ export async function publishNeeds(settings: Settings, deadline: Deadline): Prom
   const owners = await optional(
     cached('owners', async () => fileOwners(directory, await storageFacts(directory, limit()), limit()), { key }),
   );
+  const hasServiceNodes = async () => (await serviceNodes(limit())).length > 0;
+  const isLocal =
+    database !== 'sqlite' &&
+    (await optional(cached('service-nodes', hasServiceNodes, { key, maxSeconds: 600 }))) === false;
   const needs: Needs = {
     services: await neededServices(database, accounts, deadline),
+    localService: isLocal ? database : undefined,
     versions: await comparedVersions(database, undefined, deadline),
     addresses: (await heldAddresses(deadline)).flatMap(({ nic, ip, prefix }) =>
       virtual.includes(ip) ? [] : [{ nic, ip, prefix }],
@@ -109,6 +116,11 @@ export function portsOf({ services }: Needs): ServicePort[] {
     sockets.map(({ protocol, port }) => ({ protocol, port, service: name })),
   );
   return ports.filter((port, at) => ports.findIndex((other) => isSamePort(port, other)) === at);
+}
+
+/** The ports that the firewall has to let in. */
+export function publicPorts(needs: Needs): ServicePort[] {
+  return portsOf(needs).filter(({ service }) => service !== needs.localService);
 }
 
 /** Debian installs PostgreSQL's versions side by side. There the server's program, whose path has the version, is compared instead. */

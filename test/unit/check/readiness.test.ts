@@ -5,7 +5,7 @@ import { isTestDue } from '../../../lib/check/standby/timer';
 import { operations } from '../../../lib/cluster/state/history';
 import type { StandbyLook } from '../../../lib/site/standby/facts';
 import type { Verdict } from '../../../lib/site/standby/messages';
-import { type Needs, unknownNeeds } from '../../../lib/site/standby/needs';
+import { type Needs, publicPorts, unknownNeeds } from '../../../lib/site/standby/needs';
 import { isExcused, type Published, readinessOf } from '../../../lib/site/standby/verdict';
 import { clusterOf, passiveLook } from './samples';
 
@@ -210,4 +210,12 @@ test('a node that the cluster would not choose is not ready, whatever its test s
   });
   const [one] = readinessOf(cluster, { verdicts: new Map([['mn1', good]]), testing: [] }, 10);
   t.match(one, { state: 'not-ready', reasons: [{ id: 'cluster-nodes', evidence: 'mn1 is in standby' }] });
+});
+
+test('the firewall may close the port of a database that no service node uses', async (t) => {
+  const sockets = [{ protocol: 'tcp', port: 5432, address: '*' }];
+  const services = [...needs.services, { ...service, name: 'postgresql', units: ['postgresql'], sockets }];
+  const ports = (localService) => publicPorts({ ...needs, services, localService }).map(({ port }) => port);
+  t.same(ports(undefined), [53, 3001, 5432]);
+  t.same(ports('postgresql'), [53, 3001]);
 });
