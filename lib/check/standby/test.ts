@@ -22,7 +22,7 @@ import { attachedSet } from '../../xcat/data/attached';
 import { reasonsAgainst } from './judge';
 
 /** A period of the active node's timer, and time for its work. */
-const answerMs = 60_000;
+const answerMs = 70_000;
 
 /**
  * Tests this passive node and publishes the verdict. Nothing is tested or published while the group does not run on another node, or

@@ -11,7 +11,7 @@ import { isSetUp } from '../../xcat/data/manifest';
 import type { Answered } from './answer';
 
 /** Seconds from the start of one test to the next. With the waits for both nodes' timers, a fault shows within five minutes. */
-const periodSeconds = { ready: 230, notReady: 100 };
+const periodSeconds = { ready: 220, notReady: 100 };
 /** Below TimeoutStartSec of the unit. */
 const limitMs = 170_000;
 

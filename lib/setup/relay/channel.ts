@@ -15,7 +15,7 @@ const curve = 'prime256v1';
 const cipher = 'aes-256-gcm';
 const toolMs = 15_000;
 const pollMs = 2000;
-/** The active node looks for requests every 20 s. */
+/** The active node looks for requests every 30 s. */
 const answerMs = 75_000;
 /** A set-up asks several times in a row, so the active node keeps looking for a while, within its unit's time limit. */
 const lingerMs = 20_000;

@@ -12,7 +12,7 @@ import type { Cluster } from './cluster';
 /** A node whose timer runs confirms its report more often than this, in seconds. */
 export const staleSeconds = 1200;
 /** Two periods of xcatha-compare.timer. */
-const answerMs = 40_000;
+const answerMs = 60_000;
 
 export interface Comparison {
   /** This node's report, as of now. */
