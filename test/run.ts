@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { natural } from './bench/settings';
 import { checkFaults, forgetFaults, writeFaults } from './faults/document';
 import { ensureGuestImage } from './lab/guest/image';
 import { ensureImage } from './lab/image';
@@ -13,7 +14,7 @@ import { profiles } from './lab/profiles';
 import { findFiles, guestFileSeconds, isUnit, otherDistributions, selectFiles, usesGuests } from './suite';
 
 // Runs test files and adds up their results. The last line is `N passed, N failed`.
-// Usage: [ALL=1] [FILES='NAME...'] node build/js/test/run.js [NAME...]
+// Usage: [ALL=1] [JOBS=N] [FILES='NAME...'] node build/js/test/run.js [NAME...]
 //
 // tap's own runner is not used: it sorts the files by name, holds back each result until all earlier files have ended, and adds loaders
 // to every Node process.
@@ -68,7 +69,8 @@ async function runFiles(files: readonly string[]): Promise<Result[]> {
   const worker = async () => {
     for (const file of queue) results.push(await runFile(file, disks));
   };
-  const length = files.some(usesGuests) ? jobs.guests : jobs.containers;
+  const usual = files.some(usesGuests) ? jobs.guests : jobs.containers;
+  const length = natural('JOBS', process.env.JOBS || String(usual));
   await Promise.all(Array.from({ length }, worker)).finally(() => rmSync(disks, { recursive: true }));
   return results;
 }

@@ -54,6 +54,9 @@ export const extended: readonly string[] = [
 /** These start first, after the unit tests, so that no long file runs alone at the end. */
 const longestFirst: readonly string[] = [
   'conformance/services',
+  'cluster/upgrade/from-3e3a6b7',
+  'cluster/upgrade/from-4ca9e03',
+  'sweep/setup',
   'cluster/comeback',
   'cluster/shared-storage',
   'cluster/life-mariadb',
