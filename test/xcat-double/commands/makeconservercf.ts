@@ -1,4 +1,4 @@
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { siteValue } from '../database/site';
 import { terminal } from '../protocol/output';
@@ -11,6 +11,7 @@ import type { Context } from './command';
 
 /** The script that xCAT restarts conserver by; Debian has none of that name. */
 const SCRIPT = '/etc/init.d/conserver';
+const CONFIGURATION = '/etc/conserver.cf';
 const GOCONSERVER = '/usr/bin/goconserver';
 
 /** `makeconservercf`: /etc/conserver.cf for all nodes with a console. Fails when site.master cannot be reached. */
@@ -29,7 +30,8 @@ export async function makeConserverConfiguration(context: Context): Promise<void
     return;
   }
   if (existsSync(GOCONSERVER) && !(await takeOverFromGoconserver(output))) return;
-  writeFileSync('/etc/conserver.cf', await conserverCf(master, await consoles(database)), { mode: 0o644 });
+  const found = existsSync(CONFIGURATION) ? readFileSync(CONFIGURATION, 'utf8') : '';
+  writeFileSync(CONFIGURATION, await conserverCf(master, await consoles(database), found), { mode: 0o644 });
   for (const action of ['stop', 'start']) {
     const works = existsSync(SCRIPT) && (await run(SCRIPT, [action])).code === 0;
     if (!works && bypass) terminal.err(`Command failed: ${SCRIPT} ${action} 2>&1. Error message: .\n\n`);

@@ -1,12 +1,13 @@
+import type { Database } from '../database/database';
 import { siteValues } from '../database/site';
-import { isConfigured, updateRecords, writeConfiguration, writeKey } from '../services/bind';
+import { completeConfiguration, nameServersOf, removeConfiguration, updateRecords } from '../services/bind';
 import { type HostEntry, readHosts } from '../services/hosts-file';
 import { nameServerPaths } from '../services/name-server-paths';
 import { sharedSecret } from '../services/omapi-key';
 import { isActive, systemctl } from '../services/service';
 import { unitOf } from '../services/unit-names';
 import { type DnsRecord, forwardZone, recordsOf, reverseZones, type Zone } from '../services/zones';
-import { shortHostname } from '../system/addresses';
+import { isLocal, localAddresses, resolve, shortHostname } from '../system/addresses';
 import { delay, pause, work } from '../system/pause';
 import type { Context } from './command';
 import { expandNoderange, InvalidNoderange } from './noderange';
@@ -42,6 +43,10 @@ export async function makeDns(context: Context): Promise<void> {
   const server = nameservers.split(',')[0] || site.get('master') || '127.0.0.1';
   const refusal = await update(server, records);
   if (refusal) return output.error(`Failure encountered updating ${domain}: ${refusal}`);
+  // The real one sends them to the hosts that the zone names.
+  const named = await nameServersOf(domain);
+  if (named.length > 0 && !(await isAnyHere(named)))
+    return output.error(`No reply received when sending DNS update to zone ${domain}`);
   output.data('Completed updating DNS records.\nDNS setup is completed');
 }
 
@@ -69,17 +74,21 @@ async function serveZones(
 ): Promise<boolean> {
   const unit = unitOf('named');
   const paths = nameServerPaths(undefined, site);
-  const isNew = args.includes('-n') || !zones.every((zone) => isConfigured(zone, paths));
-  const secret = await sharedSecret(database);
-  if (isNew) await systemctl('stop', unit);
-  output.data('Updating zones.');
-  if (isNew) {
-    const forwarders = (site.get('forwarders') ?? '').split(',').filter(Boolean);
-    const server = `${shortHostname()}.${domain}`;
-    writeConfiguration({ zones, secret, forwarders, server, serverAddress: site.get('master') ?? '127.0.0.1' }, paths);
-  } else {
-    writeKey(secret);
+  if (args.includes('-n')) {
+    await systemctl('stop', unit);
+    removeConfiguration(paths);
   }
+  output.data('Updating zones.');
+  const setup = {
+    zones,
+    secret: await sharedSecret(database),
+    forwarders: (site.get('forwarders') ?? '').split(',').filter(Boolean),
+    secondaries: await secondaries(database),
+    listenOn: await listenAddresses(site.get('dnsinterfaces') ?? ''),
+    server: `${shortHostname()}.${domain}`,
+    serverAddress: (await resolve(shortHostname())) ?? site.get('master') ?? '127.0.0.1',
+  };
+  const isNew = completeConfiguration(setup, paths);
   output.data('Completed updating zones.');
   if (!isNew && (await isActive(unit))) return true;
   output.data(`Restarting ${paths.spokenName}`);
@@ -87,6 +96,29 @@ async function serveZones(
   output.data('Restarting named complete');
   await pause(isNew ? AFTER_NEW_CONFIGURATION : AFTER_RESTART);
   return true;
+}
+
+async function secondaries(database: Database): Promise<string[]> {
+  const range = (await database.rows('servicenode')).flatMap(({ node = '', nameserver }) =>
+    nameserver === '2' ? node : [],
+  );
+  const nodes = range.length > 0 ? await expandNoderange(database, range.join(',')) : [];
+  return (await Promise.all(nodes.map(resolve))).flatMap((address) => address ?? []);
+}
+
+/** The addresses on the interfaces of the first entry that is for this host, or for all. */
+async function listenAddresses(value: string): Promise<string[]> {
+  for (const entry of value.split(';').filter(Boolean)) {
+    const [list = '', hosts] = entry.split('|').reverse();
+    if (hosts !== undefined && !(await isAnyHere(hosts.split(',')))) continue;
+    const named = localAddresses().filter((one) => list.split(',').includes(one.interface));
+    return ['127.0.0.1', ...named.map(({ address }) => address)];
+  }
+  return [];
+}
+
+async function isAnyHere(hosts: readonly string[]): Promise<boolean> {
+  return (await Promise.all(hosts.map(resolve))).some((address) => address !== undefined && isLocal(address));
 }
 
 /** Sends the records, for ever if nobody takes them; returns why they were refused, if they were. */

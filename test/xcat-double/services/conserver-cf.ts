@@ -14,30 +14,41 @@ export async function consoles(database: Database): Promise<NodeConsole[]> {
   return rows.map((row) => ({ node: row.node ?? '', method: row.cons ?? '' }));
 }
 
-/** The text of /etc/conserver.cf: it trusts this node by every address and name it has, and the management node. */
-export async function conserverCf(master: string, nodes: readonly NodeConsole[]): Promise<string> {
-  const own = localAddresses()
-    .map((local) => local.address)
-    .filter((address) => address !== master);
-  const names = ['localhost', shortHostname(), await nameOf(master)];
-  const trusted = [...new Set([...own, ...names])].filter(Boolean).join(',');
-  return `config * {
+const config = `config * {
   sslrequired yes;
   sslcacertificatefile /etc/xcat/cert/ca.pem;
   sslcredentials /etc/xcat/cert/server-cred.pem;
 }
-access * {
-  trusted 127.0.0.1;
-  trusted ${master};
-  trusted ${trusted};
-}
-default * {
+`;
+
+const defaults = `default * {
   logfile /var/log/consoles/&;
   timestamp 1lab;
   rw *;
   master localhost;
 }
-${nodes.map(consoleStatement).join('')}`;
+`;
+
+/** The text of /etc/conserver.cf. Of the one that was `found`, the access block and xCAT's own consoles are replaced. */
+export async function conserverCf(master: string, nodes: readonly NodeConsole[], found: string): Promise<string> {
+  const kept = found.replace(/^#xCAT BEGIN [\s\S]*?^#xCAT END .*\n|^access \*[^}]*\}\n/gm, '');
+  return [
+    kept.includes('config * {') ? '' : config,
+    await access(master),
+    kept.includes('default * {') ? '' : defaults,
+    kept,
+    ...nodes.map(consoleStatement),
+  ].join('');
+}
+
+/** It trusts this node by every address and name it has, and the management node. */
+async function access(master: string): Promise<string> {
+  const own = localAddresses()
+    .map((local) => local.address)
+    .filter((address) => address !== master);
+  const names = ['localhost', shortHostname(), await nameOf(master)];
+  const trusted = [...new Set([...own, ...names])].filter(Boolean).join(',');
+  return `access * {\n  trusted 127.0.0.1;\n  trusted ${master};\n  trusted ${trusted};\n}\n`;
 }
 
 function consoleStatement({ node, method }: NodeConsole): string {
