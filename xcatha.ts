@@ -153,6 +153,11 @@ async function runInternal([role, ...args]: readonly string[]): Promise<number> 
     for (const line of await correctDhcpConfiguration(args[0])) write(1, `${line}\n`);
     return 0;
   }
+  if (role === 'dns') {
+    const { correctRunningDns } = await import('./lib/xcat/dns/addresses.js');
+    for (const line of await correctRunningDns()) write(1, `${line}\n`);
+    return 0;
+  }
   if (role === 'dhcp-condition') {
     const { dhcpConditionCode } = await import('./lib/failover/dhcp-condition.js');
     return dhcpConditionCode((line) => write(1, `${line}\n`));

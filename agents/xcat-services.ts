@@ -61,7 +61,7 @@ const parameters = {
     reloadable: true,
     shortdesc: 'when to regenerate configuration',
     longdesc:
-      'Whether a start regenerates the configuration of DNS, DHCP and the console server from the xCAT tables (makehosts, makedns -n, makedhcp -n and -a, makeconservercf or makegocons). auto: only if the shared data has none that fits, as at the first start or with another DHCP server or distribution, so that a failover does not slow down with the number of compute nodes. always: at every start. never: not at all.',
+      'Whether a start regenerates the configuration of DNS, DHCP and the console server from the xCAT tables (makehosts, makedns -n, makedhcp -n and -a, makeconservercf or makegocons). That discards edits by hand, so a copy is kept first. auto: only if the shared data has none, has one for another DHCP server or distribution, or the server rejects it. always: at every start. never: not at all.',
   },
   database: {
     type: 'string',
@@ -77,7 +77,7 @@ export const definition: AgentDefinition<typeof parameters> = {
   shortdesc: 'xcatd, DNS, DHCP and console services of an xCAT management node',
   longdesc: `Runs the services of an xCAT management node: xcatd, the console server, and those that need only the shared data
 and the address (${networkServices}). Zones, leases and configuration are kept in the shared directory, so that the next
-active node gives the same answers; what does not fit a node is regenerated from xCAT's tables. A start completes when every
+active node gives the same answers. A start completes when every
 service answers. The compute nodes' entries in /etc/hosts and root's ssh key move with the resource. A stop verifies that no
 service is left running, and restores the node's own entries and key.`,
   parameters,

@@ -11,6 +11,7 @@ import { policy } from './steps/policy';
 import { probes } from './steps/probes';
 import { register, removeGroup } from './steps/register';
 import { admission, formerNodes } from './steps/replacement';
+import { serviceData } from './steps/service-data';
 import { ownFiles, ownServices, ownUnits, services } from './steps/services';
 import { shares } from './steps/shares';
 import { removeSsh, ssh } from './steps/ssh';
@@ -32,6 +33,7 @@ export const plan: readonly Step[] = [
   attributes,
   database,
   policy,
+  serviceData,
   deactivate,
   services,
   ssh,

@@ -94,7 +94,8 @@ export async function prepare(options: SetupOptions, log: Log): Promise<Prepared
     planOf(options).filter((step) => step.applies?.(context) ?? true),
     context,
   );
-  return { context, checked, warnings: warningsOf(context) };
+  const ofSteps = await Promise.all(checked.map(({ step }) => step.warnings?.(context) ?? []));
+  return { context, checked, warnings: [...warningsOf(context), ...ofSteps.flat()] };
 }
 
 function planOf({ restore }: Request): readonly Step[] {

@@ -184,6 +184,8 @@ export interface Step<Memo = unknown, Context = SetupContext> {
   /** False leaves the step out of the plan: it belongs to an option that the site does not use. */
   applies?(context: Context): boolean;
   check(context: Context): Promise<Finding>;
+  /** What the step cannot keep. Shown before the first change. */
+  warnings?(context: Context): Promise<string[]>;
   run?(work: Work<Memo, Context>): Promise<void>;
   /**
    * Takes an unfinished run back, by the memo alone: the cluster or the storage may be gone by then. Called where `run` has noted

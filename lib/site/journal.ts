@@ -26,6 +26,7 @@ export type StepId =
   | 'attributes'
   | 'database'
   | 'policy'
+  | 'service-data'
   | 'deactivate'
   | 'services'
   | 'ssh'

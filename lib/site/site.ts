@@ -30,7 +30,6 @@ import { placesOf } from '../xcat/data/servers';
 import { runningDhcp } from '../xcat/dhcp/configuration';
 import { activePlacement } from '../xcat/dhcp/placement';
 import { missingOfXcat } from '../xcat/installation';
-import { namedPlaces } from '../xcat/places';
 import { bootPlaces, findBootFiles } from '../xcat/references/boot-files';
 import { sshState } from '../xcat/vip/ssh';
 import { type Answers, fact, known, NotApplicable, once, required, seen } from './fact';
@@ -44,7 +43,7 @@ import { missingKeaDdns } from './facts/kea';
 import { namedVariantsInUse } from './facts/named-variants';
 import { networkdLinks, resolverObstacle } from './facts/network-managers';
 import { nfsFacts } from './facts/nfs';
-import { outsidePlaces } from './facts/outside';
+import { outsidePlaces, usedPlaces } from './facts/outside';
 import { engineHere, inventoryHere } from './facts/own-xcat';
 import { packagedFileFacts } from './facts/packaged-files';
 import { addressingHere, clusterAddresses } from './facts/references';
@@ -264,7 +263,7 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
     ),
     outside: ofSetup(async ({ directory, attachments }) => {
       const rows: Partial<Record<string, readonly Row[]>> = known(await tables());
-      const places = await namedPlaces(async (table) => rows[table] ?? readTable(table, deadline));
+      const places = await usedPlaces(async (table) => rows[table] ?? readTable(table, deadline));
       const paths = attachments.map(({ path }) => path);
       return outsidePlaces(places, { directory, paths, isAttached: true, cib: seen(await cluster())?.cib }, deadline);
     }),
@@ -320,7 +319,7 @@ export function setupQuestions(deadline: Deadline, request: Request) {
     inventory,
     /** Where this node's xCAT leads out of the standard paths: the first node's own, or that of the management node. */
     outside: fact(async () => {
-      const places = await namedPlaces((table) => readOwnTable(table, deadline));
+      const places = await usedPlaces((table) => readOwnTable(table, deadline));
       const shared = {
         directory: request.directory,
         paths: standardPaths(request.database),

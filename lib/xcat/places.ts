@@ -8,8 +8,11 @@ export interface NamedPlace {
   /** For messages: `site.tftpdir`, `linuximage.rootimgdir of compute`. */
   readonly namedBy: string;
   readonly path: string;
-  /** `data`: a directory that xCAT fills or serves. `input`: a file that it only reads, or a directory that another program has in use. */
-  readonly kind: 'data' | 'input';
+  /**
+   * `data`: a directory that xCAT fills or serves. `input`: a file that it only reads, or a directory that another program has in use.
+   * `configuration`: a file or directory that DNS or DHCP needs to start.
+   */
+  readonly kind: 'data' | 'input' | 'configuration';
   /** It may be a path on another host, such as a service node. */
   readonly mayBeElsewhere?: boolean;
 }

@@ -85,17 +85,17 @@ test('a set-up on the running pair that is killed can be rolled back, or resumed
   const state = () => xcat('cat /tftpboot/pxelinux.cfg/gpu1; lsdef gpu1 -i conserver,xcatmaster');
   const before = await state();
   // Found before xCAT's own. The tables have been changed when it is called.
-  await node.writeFile('/usr/local/sbin/makedhcp', '#!/bin/sh\nrm "$0"; kill -9 $PPID\n', 0o755);
-  await node.run(['cp', '-p', '/usr/local/sbin/makedhcp', '/root/makedhcp']);
+  await node.writeFile('/usr/local/sbin/makeconservercf', '#!/bin/sh\nrm "$0"; kill -9 $PPID\n', 0o755);
+  await node.run(['cp', '-p', '/usr/local/sbin/makeconservercf', '/root/makeconservercf']);
   t.not((await node.exec(site.setupCommand, limit)).code, 0);
   const corrected = await state();
   t.match(corrected, new RegExp(`XCAT=${vip}:3001[^]*conserver=${vip}\\s+xcatmaster=${vip}`));
   await node.run(['xcatha-setup', 'rollback'], limit);
   t.equal(await state(), before);
 
-  await node.run(['cp', '-p', '/root/makedhcp', '/usr/local/sbin']);
+  await node.run(['cp', '-p', '/root/makeconservercf', '/usr/local/sbin']);
   t.not((await node.exec(site.setupCommand, limit)).code, 0);
-  t.match(await node.run([...site.setupCommand, '--dry-run'], limit), /makedhcp -a\n +makeconservercf/);
+  t.match(await node.run([...site.setupCommand, '--dry-run'], limit), /^ +makeconservercf$/m);
   await site.setUp('mn1');
   t.equal(await state(), corrected);
   t.same(await findings(), []);

@@ -23,6 +23,7 @@ const layers: Readonly<Record<string, Layer>> = {
       'lib/xcat/comparison/refresh.ts',
       'lib/xcat/services/clients.ts',
       'lib/xcat/dhcp/configuration.ts',
+      'lib/xcat/dns/addresses.ts',
       'lib/xcat/services/save-state.ts',
       'lib/xcat/vip/ssh.ts',
       'lib/check/standby/timer.ts',

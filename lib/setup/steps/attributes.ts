@@ -7,7 +7,6 @@ import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { addressingHere, pairHere } from '../../site/facts/references';
 import { startXcatd } from '../../site/local-services';
-import { make } from '../../xcat/client';
 import { attachedSet } from '../../xcat/data/attached';
 import { cfglocFile } from '../../xcat/data/cfgloc';
 import { withoutVirtualAddresses, wrongGateways, wrongInterfaces } from '../../xcat/dhcp/attributes';
@@ -26,8 +25,7 @@ import { corrections, readServerTables, uncorrectable } from '../../xcat/referen
 import { missingNetworks } from '../../xcat/references/extra-networks';
 import type { TableRows } from '../../xcat/references/rows';
 import { runningNodeCommands } from '../../xcat/references/running-nodes';
-import { catalogue } from '../../xcat/services/catalogue';
-import { renewConserver } from '../../xcat/services/consoles';
+import { conserver, remakeConserverEntries } from '../../xcat/services/consoles';
 import type { WrongAttribute } from '../../xcat/tables';
 import { checkOldTables, restoreOldTables } from '../oldtables';
 import {
@@ -82,7 +80,7 @@ export const attributes: Step<AttributesMemo> = {
       return context.mode === 'create' ? Finding.todo(blind) : Finding.unneeded(`they cannot be read now: ${found}`);
     }
     const changes = [...changesIn(context), ...found.changes];
-    const commands = context.mode === 'join' ? regeneration(changes).map((words) => words.join(' ')) : [];
+    const commands = context.mode === 'join' && affectsConserver(changes) ? ['makeconservercf'] : [];
     const plan = [...planOf(found), ...commands];
     return plan.length === 0 ? Finding.done(`all are set to ${ip}`) : Finding.todo(...plan);
   },
@@ -96,11 +94,13 @@ export const attributes: Step<AttributesMemo> = {
       await note({ attempts: [...(memo?.attempts ?? []), { changes, words }] });
     }
     await correct(found, work);
-    if (context.mode === 'join') await regenerate(changesIn(context), work);
+    if (context.mode === 'join') await updateConsoles(changesIn(context), work);
     if (changes.some(({ attribute, object, found }) => attribute === 'xcatmaster' && !found && object !== 'all'))
       warn(
         'not every node can inherit xcatmaster from the group all: set it for new nodes, or they will boot from a single host',
       );
+    if (changes.some(({ attribute }) => attribute === 'dhcpinterfaces') && context.mode === 'join')
+      warn('DHCP keeps serving the networks that it has: for others, run makedhcp -n, which discards edits by hand');
     const [left, ...more] = uncorrectable(tables, addressing);
     const others = more.length > 0 ? ` (and ${more.length} more)` : '';
     if (left) warn(`${left}${others}, in a network without a virtual address: add one with --extra-vip`);
@@ -115,7 +115,7 @@ export const attributes: Step<AttributesMemo> = {
       await undoChanges(changes, { progress });
       await restoreInFiles(words, { progress });
     }
-    await regenerate(
+    await updateConsoles(
       attempts.flatMap(({ changes }) => changes),
       { progress, warn },
     );
@@ -194,30 +194,23 @@ function unsharedExports({ changes, shared, addressing }: References): string[] 
   return [...new Set(unshared.map(([, , top = '']) => top))];
 }
 
-/** The commands that bring the running DHCP and console servers up to date with changed tables. */
-function regeneration(changes: readonly WrongAttribute[]): string[][] {
-  const affects = (service: 'dhcpd' | 'conserver', ...tables: string[]) =>
-    changes.some(({ table, attribute }) => tables.includes(table) && attribute !== 'mgtifname') &&
-    catalogue[service].units().some((unit) => unitProcesses(unit).length > 0);
-  return [
-    ...(affects('dhcpd', 'site', 'networks') ? [['makedhcp', '-n']] : []),
-    ...(affects('dhcpd', 'site', 'networks', 'noderes', 'bootparams', 'iscsi') ? [['makedhcp', '-a']] : []),
-    // goconserver on a management node serves all consoles, whatever the table says.
-    ...(affects('conserver', 'nodehm') ? [['makeconservercf']] : []),
-  ];
+/** Whether conserver may send consoles to a single host. goconserver on a management node serves all, whatever the table says. */
+function affectsConserver(changes: readonly WrongAttribute[]): boolean {
+  return (
+    changes.some(({ table }) => table === 'nodehm') && conserver.units().some((unit) => unitProcesses(unit).length > 0)
+  );
 }
 
-/** Never throws: the tables are right, whatever these commands do. */
-async function regenerate(
+/** Never throws: the tables are right, whatever the command does. */
+async function updateConsoles(
   changes: readonly WrongAttribute[],
   { progress, warn }: Pick<Running, 'progress' | 'warn'>,
 ): Promise<void> {
-  for (const command of regeneration(changes)) {
-    progress(command.join(' '));
-    await make(command, Deadline.in(makeMs))
-      .then(renewConserver)
-      .catch((error: unknown) => warn(`${messageOf(error)}; fix that and run ${command.join(' ')}`));
-  }
+  if (!affectsConserver(changes)) return;
+  progress('makeconservercf');
+  await remakeConserverEntries(Deadline.in(makeMs)).catch((error: unknown) =>
+    warn(`${messageOf(error)}; fix that and run makeconservercf`),
+  );
 }
 
 /** Makes xCAT use this node's own data and addresses again, wherever a virtual address was set. */
@@ -260,7 +253,7 @@ export const ownXcat: RemovalStep = {
   },
 };
 
-async function ownAddressing(context: RemovalContext, tables: TableRows): Promise<Addressing | undefined> {
+export async function ownAddressing(context: RemovalContext, tables: TableRows): Promise<Addressing | undefined> {
   const { ip, extraVips, journal } = context;
   const virtual = [{ ip, hostname: journal.options.hostname }, ...extraVips] as const;
   return singleHostAddressing(await pairHere(virtual, tables, Deadline.in(lookMs)));

@@ -3,31 +3,29 @@ import { extraVipDefinition, extraVipId, extraVipParameters } from '../../cluste
 import { savedCib } from '../../host/cluster/access';
 import { findResource } from '../../host/cluster/cib';
 import { addAddress, type HeldAddress, heldAddresses } from '../../host/network/addresses';
+import { sameNetwork } from '../../host/network/ipaddress';
 import { otherHostAnswering } from '../../host/network/neighbours';
-import { unitProcesses } from '../../host/programs/unitprocesses';
 import { Deadline } from '../../ocf/deadline';
-import { messageOf } from '../../ocf/failure';
 import { listText } from '../../site/finding';
-import { make, type Row, readTable } from '../../xcat/client';
+import { make, type Row, readSite, readTable } from '../../xcat/client';
 import { attachedSet } from '../../xcat/data/attached';
+import type { Exchange } from '../../xcat/references/exchange';
 import { missingNetworks } from '../../xcat/references/extra-networks';
-import { dhcpd } from '../../xcat/services/dhcpd';
-import { named } from '../../xcat/services/named';
-import type { Service } from '../../xcat/services/service';
 import { recordedExtraVips, stopExtraVips } from '../extra-vips';
 import { type ExtraVip, Finding, isActiveHere, type SetupContext, type Step } from '../step';
 import { needsActivation } from './activation';
 import { notJoined, outdatedText } from './register';
+import { readdressRunning } from './service-data';
 
 const lookMs = 15_000;
 const limitMs = 120_000;
-/** makedns and makedhcp take minutes on a large site. */
-const makeMs = 1_800_000;
 
 interface Memo {
   readonly node: string;
   /** The resources that this step starts. */
   readonly ids: readonly string[];
+  /** Their addresses; undefined in the journal of an earlier release. */
+  readonly addresses?: readonly HeldAddress[];
   /** Those of their addresses that this node had before. */
   readonly before: readonly HeldAddress[];
   /** The networks that it adds to the tables of a running pair. Undefined on the first node, which changes only a copy of its data. */
@@ -53,15 +51,14 @@ export const extraVips: Step<Memo> = {
     if (obstacle) return Finding.impossible(`--extra-vip cannot be added yet: ${obstacle}`);
     // Where this node's own xCAT does not answer, the one on the copy will.
     const networks = await networksToAdd(context, Deadline.in(lookMs)).catch(() => []);
-    const dns = await dnsCommands(context, Deadline.in(lookMs)).catch(() => []);
     const plan = [
       ...added.map(({ ip }) => agentCommand(extraVipDefinition(extraVipId(ip)), 'start')),
-      ...[...networks.map(definitionCommand), ...dns].map((words) => words.join(' ')),
+      ...networks.map(definitionCommand).map((words) => words.join(' ')),
     ];
     return plan.length > 0 ? Finding.todo(...plan) : Finding.done('they are managed by the cluster');
   },
 
-  async run({ context, memo, note, progress, warn }) {
+  async run({ context, memo, note, progress }) {
     const { node } = context;
     const added = newAddresses(context);
     const parameters = extraVipParameters(added);
@@ -71,6 +68,7 @@ export const extraVips: Step<Memo> = {
       memo ?? {
         node,
         ids: Object.keys(parameters),
+        addresses: added,
         before: held.filter(({ ip }) => added.some((one) => one.ip === ip)),
         networks: isActiveHere(context) ? networks.flatMap(({ netname }) => netname ?? []) : undefined,
       },
@@ -80,16 +78,9 @@ export const extraVips: Step<Memo> = {
       await runAgent(extraVipDefinition(id), 'start', { node, parameters });
     }
     for (const row of networks) await make(definitionCommand(row), Deadline.in(limitMs));
-    for (const command of await dnsCommands(context, Deadline.in(limitMs))) {
-      const text = command.join(' ');
-      progress(text);
-      await make(command, Deadline.in(makeMs)).catch((error: unknown) =>
-        warn(`DNS may not serve the new addresses and names: ${messageOf(error)}; fix that and run ${text}`),
-      );
-    }
   },
 
-  async undo({ memo: { node, ids, before, networks } }) {
+  async undo({ memo: { node, ids, addresses = [], before, networks }, warn }) {
     const cib = await savedCib();
     if (cib && ids.some((id) => findResource(cib, id))) return; // they belong to the cluster by now
     await stopExtraVips(node, ids);
@@ -100,8 +91,8 @@ export const extraVips: Step<Memo> = {
     const rows = await readTable('networks', Deadline.in(limitMs));
     for (const name of networks.filter((one) => rows.some(({ netname }) => netname === one)))
       await make(['rmdef', '-t', 'network', '-o', name], Deadline.in(limitMs));
-    // A configuration that was generated meanwhile hands the addresses out.
-    if (isRunning(dhcpd)) for (const flag of ['-n', '-a']) await make(['makedhcp', flag], Deadline.in(makeMs));
+    const stopped = addresses.filter(({ ip }) => !before.some((one) => one.ip === ip));
+    await readdressRunning(await readSite(Deadline.in(limitMs)), ownAddressesFor(stopped, held), warn);
   },
 };
 
@@ -143,21 +134,12 @@ function definitionCommand({ netname = '', ...attributes }: Row): string[] {
   return ['mkdef', '-t', 'network', '-o', netname, ...assignments];
 }
 
-/**
- * What a running name server needs for the addresses that this node was not yet set up with. It finds a new address by itself, unless
- * site.dnsinterfaces has made xCAT list the addresses.
- */
-async function dnsCommands(context: SetupContext, deadline: Deadline): Promise<string[][]> {
-  const recorded = context.records.find(({ node }) => node === context.node)?.extraVips ?? [];
-  const changed = context.extraVips.filter(
-    ({ ip, hostname }) => !recorded.some((one) => one.ip === ip && one.hostname === hostname),
+/** For each of the addresses, the first one of this host in its network. */
+function ownAddressesFor(addresses: readonly HeldAddress[], held: readonly HeldAddress[]): Exchange {
+  return new Map(
+    addresses.flatMap(({ ip, prefix }) => {
+      const own = held.find((other) => sameNetwork(other.ip, ip, prefix));
+      return own ? [[ip, own.ip]] : [];
+    }),
   );
-  if (changed.length === 0 || !isActiveHere(context) || !isRunning(named)) return [];
-  const site = await readTable('site', deadline);
-  if (site.some(({ key, value }) => key === 'dnsinterfaces' && value)) return [['makedns'], ['rndc', 'reconfig']];
-  return changed.some(({ hostname }) => hostname !== undefined) ? [['makedns']] : [];
-}
-
-function isRunning(service: Service): boolean {
-  return service.units().some((unit) => unitProcesses(unit).length > 0);
 }

@@ -35,6 +35,8 @@ import { readSite, type Site } from '../../xcat/client';
 import { attachmentsOf } from '../../xcat/data/layout';
 import { localSet } from '../../xcat/data/manifest';
 import { runningDhcp } from '../../xcat/dhcp/configuration';
+import { correctDnsConfiguration } from '../../xcat/dns/addresses';
+import { updateOwnRecords } from '../../xcat/dns/own-records';
 import {
   enabledExports,
   keepExports,
@@ -51,6 +53,7 @@ import { keepTimeConfig } from '../../xcat/rolestate/time-config';
 import { catalogue, isIndependent, madeFiles, serviceNames, unitsOf } from '../../xcat/services/catalogue';
 import { type Chosen, chooseServices, roleOwnedUnits, withChosenDhcp } from '../../xcat/services/chosen';
 import { exportsBelongToRole, hasExportsMark, nfs, nfsRuns, reexport } from '../../xcat/services/nfs';
+import { readdressUnit, siteConfigurations } from '../../xcat/services/site-configuration';
 import { isPlain, type PlainService, startService } from '../../xcat/services/start';
 import { xcatdUnit } from '../../xcat/services/xcatd';
 import { startedForOldSetup } from '../oldtables';
@@ -63,6 +66,7 @@ import {
   type SetupContext,
   type Step,
 } from '../step';
+import { ownAddressing } from './attributes';
 import type { DataMemo } from './data';
 import type { UnitsMemo } from './units';
 
@@ -234,8 +238,7 @@ export const ownFiles: RemovalStep = {
 
 /**
  * Where the data goes, xCAT goes on: names and root's ssh key stay, and what ran as the management node runs on and starts at
- * boot, DNS, DHCP and consoles configured anew, since what they have names the virtual address. What fails is reported:
- * xCAT works here all the same.
+ * boot. DNS, DHCP and consoles keep their configuration, with this node's addresses. What fails is reported: xCAT works here all the same.
  */
 export const ownServices: RemovalStep = {
   id: 'own-services',
@@ -245,8 +248,8 @@ export const ownServices: RemovalStep = {
     if (!takesData) return Finding.unneeded('xCAT does not stay on this node');
     return Finding.todo(
       'keep the /etc/hosts entries and the root ssh key that compute nodes accept',
-      'makehosts, makedns, makedhcp -n and -a, makeconservercf or makegocons, for the services in use',
-      'start those services and enable them at boot',
+      'keep the configuration, zones and leases of DNS, DHCP and consoles, and replace the virtual addresses in them',
+      'start the services in use, and enable them at boot',
     );
   },
 
@@ -275,10 +278,8 @@ export const ownServices: RemovalStep = {
     const chosen = await chooseServices(asked, roleState, deadline);
     for (const service of withChosenDhcp(chosen, site, log).filter(isPlain)) {
       if (told === undefined && !ranBefore(service, context)) continue;
-      progress(`configuring and starting ${service.name}`);
-      const commands = (catalogue[service.name].making?.before ?? []).map((words) => words.join(' '));
-      const again = commands.length === 0 ? '' : ` (after fixing that, run ${commands.join(' and ')})`;
-      await tryOrWarn(`${service.name} may not be fully configured${again}`, goOn(service, site, work, deadline));
+      progress(`starting ${service.name}`);
+      await tryOrWarn(`${service.name} may not be fully configured`, goOn(service, site, work, deadline));
     }
   },
 };
@@ -375,11 +376,29 @@ function ranBefore({ name, units }: Chosen, context: RemovalContext): boolean {
 }
 
 /** A service runs under this node's own address from now on, also without the cluster, which had settings of its own for some. */
-async function goOn(service: PlainService, site: Site, { say }: Running, deadline: Deadline): Promise<void> {
+async function goOn(
+  service: PlainService,
+  site: Site,
+  work: Running & { readonly context: RemovalContext },
+  deadline: Deadline,
+): Promise<void> {
+  const { context, say, warn } = work;
+  const [main = ''] = service.units;
+  const configuration = siteConfigurations(site).find((one) => one.service.units[0] === main);
+  // The cluster has never run on it: the next step restores the service as it was.
+  if (configuration?.state === 'edited') return;
   for (const unit of service.units) {
     const settings = catalogue[service.name].settings?.[unit];
     if (settings) say(`${unit} is configured for xCAT in ${await configureUnit(unit, settings, deadline)}`);
   }
-  const running = await startService(service, site, 'renewed', { deadline, log: noLog, retries: 1, retryDelayMs: 0 });
+  const isDns = service.name === 'named';
+  if (isDns) await correctDnsConfiguration(site, deadline);
+  const addressing = await ownAddressing(context, { site: [{ key: 'domain', value: site.domain ?? '' }] });
+  if (addressing) await readdressUnit(main, site, addressing.exchange, deadline);
+  const basis = configuration?.state === 'unused' ? 'madeAnew' : 'asItIs';
+  const running = await startService(service, site, basis, { deadline, log: noLog, retries: 1, retryDelayMs: 0 });
   await enableAtBoot(running?.units ?? [], deadline);
+  const failures =
+    isDns && running ? await updateOwnRecords(site, deadline, [context.journal.options.hostname ?? []].flat()) : [];
+  for (const failure of failures) warn(`DNS was not updated: ${failure}`);
 }

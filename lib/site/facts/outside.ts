@@ -6,10 +6,12 @@ import { isNetworkMount, type Mount, mountOf, ownFileSystem, readMounts } from '
 import { pathBehindLinks, programOnStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { attempt } from '../../ocf/failure';
+import { type Row, siteOf } from '../../xcat/client';
 import { configurationDirectory } from '../../xcat/data/layout';
 import { storageLimitMs } from '../../xcat/data/manifest';
-import type { NamedPlace } from '../../xcat/places';
+import { type NamedPlace, namedPlaces, type PlaceTable } from '../../xcat/places';
 import { catalogue } from '../../xcat/services/catalogue';
+import { configurationPlaces, siteConfigurations } from '../../xcat/services/site-configuration';
 import { localPath } from './local-path';
 
 /** A path that xCAT uses and that is not part of the shared data. */
@@ -19,7 +21,7 @@ export interface OutsidePlace {
   readonly path: string;
   /** It is on other storage that both nodes can have: on the network, or mounted by the cluster. */
   readonly isRemote: boolean;
-  /** Else, what is there on this node. `data`: a directory of xCAT's data, which can be shared as it is. */
+  /** Else, what is there on this node. `data`: data of xCAT, DNS or DHCP, which can be shared as it is. */
   readonly found?: 'data' | 'other' | 'absent';
 }
 
@@ -38,6 +40,15 @@ const packaged = ['/opt/xcat', '/usr/share'];
 /** A setting may name these, but they are the host's. */
 const generalDirectories = ['/home', '/media', '/mnt', '/srv'];
 
+/** The paths in xCAT's tables, and in the configuration of DNS and DHCP. Throws what `read` throws, and system errors. */
+export async function usedPlaces(read: (table: PlaceTable) => Promise<readonly Row[]>): Promise<NamedPlace[]> {
+  const rows = await read('site');
+  const site = siteOf(rows);
+  const named = await namedPlaces(async (table) => (table === 'site' ? rows : read(table)));
+  const configured = configurationPlaces(siteConfigurations(site), site);
+  return [...named.filter(({ path }) => !configured.some((one) => one.path === path)), ...configured];
+}
+
 /** Where `places`, or a link near the top of `trees`, leads out of the shared data. @throws Failure `storage-*`. */
 export async function outsidePlaces(
   places: readonly NamedPlace[],
@@ -55,8 +66,9 @@ export async function outsidePlaces(
     // Not looked at: network storage that is gone would not answer.
     if (isOnOtherStorage(real, shared, mounts)) return [{ namedBy, path, isRemote: true }];
     const local = attempt(() => localPath(path), 'ELOOP', 'ENAMETOOLONG');
-    const isData =
-      kind === 'data' && local?.kind === 'directory' && local.real === path && !generalDirectories.includes(path);
+    const isShareable =
+      local?.kind === 'directory' ? kind !== 'input' : local?.kind === 'file' && kind === 'configuration';
+    const isData = isShareable && local?.real === path && !generalDirectories.includes(path);
     const found = isData ? 'data' : local === undefined || local.kind === 'absent' ? 'absent' : 'other';
     return [{ namedBy, path, isRemote: false, found }];
   };

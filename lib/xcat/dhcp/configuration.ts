@@ -1,4 +1,4 @@
-import { replaceFile } from '../../host/files/atomicfile';
+import { writeConfigFiles } from '../../host/files/config-files';
 import { jsonValue } from '../../host/files/json';
 import { readLocalFile } from '../../host/files/localfile';
 import { type HeldAddress, heldAddresses } from '../../host/network/addresses';
@@ -91,9 +91,9 @@ export async function correctDhcpConfiguration(backend: string | undefined): Pro
   const held = await heldAddresses(Deadline.in(10_000));
   const done: string[] = [];
   for (const file of backend === 'kea' ? files.kea : files.isc) {
-    const { text, faults } = withVirtualAddresses(readLocalFile(file) ?? '', virtual, held);
+    const { text, faults } = withVirtualAddresses(readLocalFile(file, 'latin1') ?? '', virtual, held);
     if (faults.length === 0) continue;
-    await replaceFile(file, text);
+    await writeConfigFiles(new Map([[file, text]]));
     done.push(`corrected ${file}, which ${faults.join(' and ')}`);
   }
   return done;

@@ -36,7 +36,10 @@ export function roleUnits(): string[] {
 
 /** All files of a host that xCAT's commands write for its services while it is the management node, and what they put aside. */
 export function madeFiles({ bindConfig }: Pick<Site, 'bindConfig'> = {}): string[] {
-  const usual = Object.values(catalogue).flatMap(({ making }) => making?.writes ?? []);
+  const usual = Object.values(catalogue).flatMap(({ making, data }) => [
+    ...(making?.writes ?? []),
+    ...(data?.files ?? []),
+  ]);
   const written = [...new Set([...usual, ...(bindConfig === undefined ? [] : [bindConfig])])];
   return [...written.flatMap((path) => [path, `${path}.xcatbak`]), '/etc/hosts.xcatbak'];
 }

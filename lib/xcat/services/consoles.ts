@@ -6,6 +6,7 @@ import { readLocalFile } from '../../host/files/localfile';
 import { beganAt, killProcess, parentOf } from '../../host/programs/processes';
 import { unitProcesses } from '../../host/programs/unitprocesses';
 import type { Deadline } from '../../ocf/deadline';
+import { make } from '../client';
 import { configurationDirectory } from '../data/layout';
 import { readShared } from '../data/manifest';
 import type { RoleState } from '../rolestate/rolestate';
@@ -114,9 +115,25 @@ export async function savedConsoleServer(roleState: RoleState): Promise<ConsoleS
 }
 
 /** Saves which console server runs, for the next node. @throws Failure `storage-*`. */
-export async function saveConsoleServer(roleState: RoleState): Promise<void> {
-  const running = runningConsoleServer();
-  if (running) await roleState.write(savedName, running);
+export async function saveConsoleServer(
+  roleState: RoleState,
+  name: ConsoleServer | undefined = runningConsoleServer(),
+): Promise<void> {
+  if (name) await roleState.write(savedName, name);
+}
+
+/** Has xCAT write its consoles again. It would also replace the site's list of trusted hosts. @throws Failure `make-failed`; system errors. */
+export async function remakeConserverEntries(deadline: Deadline): Promise<void> {
+  const accessBlock = /^access \*[^}]*\}/m;
+  const [access] = accessBlock.exec(readLocalFile(conserverFile) ?? '') ?? [];
+  await make(['makeconservercf'], deadline);
+  const made = readLocalFile(conserverFile) ?? '';
+  if (access !== undefined)
+    await replaceFile(
+      conserverFile,
+      made.replace(accessBlock, () => access),
+    );
+  renewConserver();
 }
 
 /**

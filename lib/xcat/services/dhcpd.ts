@@ -1,11 +1,10 @@
 import { talk } from '../../host/network/talk';
-import { selfCommand } from '../../host/programs/self';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import type { Site } from '../client';
 import { type DhcpBackend, type Distribution, thisDistribution, type UnitNames, unitNames } from '../distribution';
 import { kea } from './kea';
-import { installedUnits, type Service } from './service';
+import { hookCommand, installedUnits, type Service } from './service';
 
 const iscUnit: UnitNames = {
   debian: ['isc-dhcp-server'],
@@ -47,6 +46,7 @@ export const dhcpd: Service = {
   making: {
     writes: [...iscFiles, ...kea.files],
     before: [['makedhcp', '-n']],
+    test: (unit) => (unitNames(iscUnit).includes(unit) ? ['dhcpd', '-t'] : ['kea-dhcp4', '-t', kea.namesNode[0]]),
     after: [['makedhcp', '-a']],
     runsUnmade: true,
   },
@@ -60,14 +60,9 @@ export const dhcpd: Service = {
  * virtual addresses are put into it.
  */
 function serverHooks(unit: string): string[] {
-  const command = (...args: string[]) => {
-    const words = selfCommand(args).map((word) => JSON.stringify(word).replace(/[%$]/g, '$&$&'));
-    // +: as root. Through env: under SELinux, systemd may not execute a file in a library directory.
-    return `+/usr/bin/env ${words.join(' ')}`;
-  };
-  const condition = `ExecCondition=${command('dhcp-condition')}`;
+  const condition = `ExecCondition=${hookCommand('dhcp-condition')}`;
   // -: the server starts even if this fails.
-  const correct = (backend: DhcpBackend) => `-${command('dhcp', backend)}`;
+  const correct = (backend: DhcpBackend) => `-${hookCommand('dhcp', backend)}`;
   if (unitNames(iscUnit).includes(unit)) return [condition, `ExecStartPre=${correct('isc')}`];
   if (!unitNames(kea.server).includes(unit)) return [];
   const reload = ['', correct('kea'), '/bin/kill -HUP $MAINPID'];

@@ -3,6 +3,7 @@ import { heldAddresses } from '../../host/network/addresses';
 import { sameNetwork } from '../../host/network/ipaddress';
 import { onStorage, programOnStorage } from '../../host/storage/storage';
 import { readNodeRecord, readShared, storageLimitMs } from '../data/manifest';
+import { type Exchange, exchangeText } from '../references/exchange';
 import type { RoleState } from '../rolestate/rolestate';
 import { readSavedSite } from '../rolestate/saved-site';
 import type { ServiceData } from './service';
@@ -56,21 +57,18 @@ export async function exchangeServers(
   if (changed !== text) await onStorage(directory, { op: 'write', path, text: changed }, deadline, storageLimitMs);
 }
 
-/** Lines about the addresses of hosts, not about who serves them. */
-const ofHosts = /\b(fixed-address|range)\b|"(ip-address|pool)"/;
+/** Statements about the addresses of hosts, not about who serves them. */
+const ofHosts = /(\b(?:fixed-address|range)\s[^;]*|^[ \t]*(?:lease|host)\s+\S+|"(?:ip-address|pool)"\s*:\s*"[^"]*")/m;
 
 /** A configuration with other servers in place of those that are gone. `within`: the parts of the text where servers stand. */
-export function withServers(text: string, servers: ReadonlyMap<string, string>, within = /^.+$/gs): string {
-  const gone = [...servers.keys()].filter((address) => text.includes(address));
-  if (gone.length === 0) return text;
-  const whole = new RegExp(`(?<![\\d.])(${gone.join('|').replaceAll('.', '\\.')})(?![\\d.])`, 'g');
-  const exchanged = (line: string) => line.replace(whole, (address) => servers.get(address) ?? address);
+export function withServers(text: string, servers: Exchange, within = /^.+$/gs): string {
+  const lowerCase = text.toLowerCase();
+  if (![...servers.keys()].some((server) => lowerCase.includes(server))) return text;
   // Kea's DDNS server knows no hosts: its "ip-address" is that of a name server.
   const hasHosts = !text.includes('"DhcpDdns"');
   return text.replace(within, (part) =>
-    part
-      .split('\n')
-      .map((line) => (hasHosts && ofHosts.test(line) ? line : exchanged(line)))
-      .join('\n'),
+    (hasHosts ? part.split(ofHosts) : [part])
+      .map((piece, index) => (index % 2 ? piece : exchangeText(piece, servers)))
+      .join(''),
   );
 }

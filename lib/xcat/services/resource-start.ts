@@ -38,6 +38,7 @@ import { watchForChanges } from './save-state';
 import { keepFormer, restoreServiceData } from './servicedata';
 import {
   correctDhcp,
+  isConfigurationAtFault,
   isPlain,
   makeConfigurations,
   type PlainService,
@@ -213,7 +214,7 @@ async function restoreAll(services: readonly PlainService[], { options, context,
 }
 
 /**
- * Starts in parallel the services that xCAT need not configure; DHCP once `bootFiles` are served, NFS after DNS. Where one fails on
+ * Starts in parallel the services that xCAT need not configure; DHCP once `bootFiles` are served, NFS after DNS. Where one rejects
  * its old configuration, xCAT makes a new one.
  */
 async function startAll(services: readonly PlainService[], startup: Startup, bootFiles?: Promise<void>): Promise<void> {
@@ -223,14 +224,21 @@ async function startAll(services: readonly PlainService[], startup: Startup, boo
     if (service.name === 'dhcpd') await bootFiles;
     const canRegenerate = catalogue[service.name].making !== undefined && options.regenerate !== 'never';
     const { site = unknownSite, missing = [] } = recallRunning(instance) ?? {};
+    let isToRegenerate = false;
+    const startOrGiveUp = () =>
+      startService(service, site, 'asItIs', { ...retry, retries: 1 }).catch(async (error: unknown) => {
+        isToRegenerate = await isConfigurationAtFault(service, site, error, context.deadline);
+        if (isToRegenerate || retry.retries <= 1) throw error;
+        return startService(service, site, 'asItIs', { ...retry, retries: retry.retries - 1 });
+      });
     try {
-      const start = () => startService(service, site, 'asItIs', canRegenerate ? { ...retry, retries: 1 } : retry);
+      const start = canRegenerate ? startOrGiveUp : () => startService(service, site, 'asItIs', retry);
       const started = await (service.name === 'nfs'
         ? takeOverNfs(service, startup.roleState, context, start)
         : start());
       noteStarted(instance, service.name, started);
     } catch (error) {
-      if (canRegenerate && (await scheduleRegeneration(service, messageOf(error), startup))) return;
+      if (isToRegenerate && (await scheduleRegeneration(service, messageOf(error), startup))) return;
       if (missing.some(({ name }) => name === service.name)) noteStarted(instance, service.name, undefined);
       else if (options.critical.includes(service.name)) failures.push(messageOf(error));
       else log.warning(`${service.name} is not critical: continuing without it`);
@@ -267,9 +275,10 @@ async function scheduleRegeneration(
     return false;
   }
   for (const text of notices) log.warning(text);
-  note(instance, ({ unmade = [], replaced = [] }) => ({
+  note(instance, ({ unmade = [], replaced = [], backedUp = [] }) => ({
     unmade: [...unmade, service.name],
     replaced: [...replaced, ...notices],
+    backedUp: [...backedUp, service.name],
   }));
   return true;
 }

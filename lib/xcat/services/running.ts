@@ -46,6 +46,8 @@ export interface Running {
   readonly lacking?: readonly string[];
   /** What did not start on its configuration, which xCAT has made anew since, and where the former one is kept. */
   readonly replaced?: readonly string[];
+  /** The services of those notices. */
+  readonly backedUp?: readonly ServiceName[];
   /** The names have been restored: /etc/hosts is now what is saved for the next node. */
   readonly settled: boolean;
   /** xcatd was seen to run its in.tftpd. */

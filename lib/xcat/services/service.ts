@@ -1,4 +1,5 @@
 import { isInstalled } from '../../host/programs/run';
+import { selfCommand } from '../../host/programs/self';
 import { hasUnitFile, installedUnit } from '../../host/programs/units';
 import type { Deadline } from '../../ocf/deadline';
 import type { Failure } from '../../ocf/failure';
@@ -97,12 +98,8 @@ export interface Making {
   readonly writes: readonly string[];
   /** Those that write the configuration, before the unit runs. They start or restart the unit themselves. */
   readonly before: readonly (readonly string[])[];
-  /** The same for a service that keeps other data, such as dynamic updates, while its unit runs; `before` unless given. */
-  readonly renewal?: readonly (readonly string[])[];
-  /** What they need first. */
-  readonly beforeRenewal?: (deadline: Deadline, site: Site) => Promise<void>;
-  /** Whether xCAT has made the present configuration: any other is not renewed. */
-  readonly isMade?: (site: Site) => boolean;
+  /** The command with which the program of a unit tests its configuration. */
+  readonly test?: (unit: string, site: Site) => readonly string[];
   /** Those that need the running unit. */
   readonly after?: readonly (readonly string[])[];
   /** Why it cannot be made, so that there is nothing for the service to do. */
@@ -128,6 +125,13 @@ export function installedUnits(names: readonly UnitNames[]): string[] {
 function hasSoftware(unit: string): boolean {
   const program = programOf(unit);
   return program === undefined || hasUnitFile(`${unit}.service`) || isInstalled(program);
+}
+
+/** For `hooks`: the command that runs xcatha as root in one of its internal roles. */
+export function hookCommand(...args: readonly string[]): string {
+  const words = selfCommand(args).map((word) => JSON.stringify(word).replace(/[%$]/g, '$&$&'));
+  // Through env: under SELinux, systemd may not execute a file in a library directory.
+  return `+/usr/bin/env ${words.join(' ')}`;
 }
 
 /** Whether xCAT has made a configuration: its first line says so. */

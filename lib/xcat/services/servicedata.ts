@@ -1,12 +1,9 @@
 import { chownSync, existsSync, mkdirSync } from 'node:fs';
-import { networkInterfaces } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type Accounts, localAccounts } from '../../host/accounts';
 import { endOfLinks, replaceFile } from '../../host/files/atomicfile';
 import { readLocalFile } from '../../host/files/localfile';
 import { isBelow } from '../../host/files/paths';
-import { interfaceNames, splitAlias } from '../../host/network/interfaces';
-import { sameNetwork } from '../../host/network/ipaddress';
 import { errorLine } from '../../host/programs/error-line';
 import { type Attachment, attach, attachmentState, detach, located } from '../../host/storage/attachment';
 import { copyIn } from '../../host/storage/replacement';
@@ -15,7 +12,14 @@ import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import { attachmentsOf, recordsDirectory } from '../data/layout';
-import { type OwnAddress, readShared, storageLimitMs } from '../data/manifest';
+import { readShared, storageLimitMs } from '../data/manifest';
+import {
+  interfacesHere,
+  type NamedInterfaces,
+  namedInterfaces,
+  renamingFor,
+  withRenamedInterfaces,
+} from '../dhcp/interface-names';
 import type { RoleState } from '../rolestate/rolestate';
 import { readSavedSite } from '../rolestate/saved-site';
 import { catalogue, type ServiceName, serviceNames } from './catalogue';
@@ -28,13 +32,9 @@ import type { ServiceData } from './service';
 // node answers as this one did, also after a power cut. Bind mounts keep the paths that the service, AppArmor and SELinux expect.
 
 /** What is saved in the role state about the data of a service. */
-interface Note {
+interface Note extends NamedInterfaces {
   /** The kind of node that xCAT has made the configuration for; undefined: it has yet to be made. */
   readonly madeFor?: string;
-  /** The interfaces that the configuration names. */
-  readonly interfaces?: readonly string[];
-  /** Their addresses on that node: on another one, the same name may face another network. */
-  readonly addresses?: readonly OwnAddress[];
   /** The numbers that the files in the directories belong to. */
   readonly accounts?: Accounts;
   /** The texts of single files, by path. */
@@ -51,7 +51,11 @@ async function dataOf(name: ServiceName, roleState: RoleState): Promise<ServiceD
  * The directories of services that this node has, with their places on the shared one. Those that are `attached` are left out, and not
  * even looked at: the storage behind them may have died.
  */
-function placesOf(services: readonly Chosen[], directory: string, attached: readonly Attachment[] = []): Attachment[] {
+export function placesOf(
+  services: readonly Chosen[],
+  directory: string,
+  attached: readonly Attachment[] = [],
+): Attachment[] {
   return located(
     allPlacesOf(services, directory, attached).filter(({ path }) => existsSync(path)),
     'bind',
@@ -114,14 +118,14 @@ async function restoreOne(
   const { making } = catalogue[service.name];
   const data = await dataOf(service.name, roleState);
   if (!data) return true;
-  const note = await readNote(roleState, service.name);
+  const saved = await readNote(roleState, service.name);
   const places = placesOf([service], directory).filter((place) => attachmentState(place) !== 'attached');
   const absent = await sharedAs('absent', places, directory, deadline);
   for (const place of absent) await copyIn(place, directory, deadline);
   const accounts = accountsOf(data);
   const ofSite = await sharedAs('directory', attachmentsOf(directory, data.siteDirectories ?? []), directory, deadline);
   const sources = [...places.filter((place) => !absent.includes(place)), ...ofSite].map(({ source }) => source);
-  if (sources.length > 0) await giveTo(accounts, note.accounts, sources, roleState, log);
+  if (sources.length > 0) await giveTo(accounts, saved.accounts, sources, roleState, log);
   const unflushed = places.filter(({ source }) => data.unflushed?.some((path) => source === `${directory}${path}`));
   if (unflushed.length > 0) {
     // Where the file system or this node knows no such thing, what is written in the last seconds before a power cut may be lost.
@@ -132,18 +136,19 @@ async function restoreOne(
   }
   await Promise.all(places.map((place) => attach(place, 'bind', deadline)));
   await createSiteDirectories(data, absent, accounts, roleState);
-  const nics = interfaceNames();
-  const hasInterfaces =
-    (note.interfaces ?? []).every((name) => nics.includes(name)) && !note.addresses?.some(isOnOtherNic);
-  const isForHere = note.madeFor === sortOf(service) && hasInterfaces;
-  const fits = making === undefined || isForHere;
-  const { namesNode = [], directories, serversIn } = data;
+  const isForHere = making === undefined || saved.madeFor === sortOf(service);
+  const fitting = isForHere ? await withOwnInterfaces(service.name, saved, data, roleState) : undefined;
+  const fits = fitting !== undefined;
+  const { namesNode = [], serversIn } = data;
   const servers = namesNode.length > 0 ? await formerServers() : new Map();
-  for (const [path, saved] of fits ? Object.entries(note.files ?? {}) : []) {
-    const text = withServers(saved, servers, serversIn);
-    if (readLocalFile(path) !== text) await restoreFile(path, text, accounts);
+  const shared = sharedFiles(data);
+  const texts = Object.entries(fitting?.files ?? {});
+  for (const [path, former] of texts) {
+    const text = withServers(former, servers, serversIn);
+    if (shared.includes(path))
+      await onStorage(directory, { op: 'write', path: directory + path, text }, deadline, storageLimitMs);
+    else if (readLocalFile(path) !== text) await restoreFile(path, text, accounts);
   }
-  const shared = namesNode.filter((path) => isBelow(path, [...directories, ...(data.siteDirectories ?? [])]));
   for (const path of fits && servers.size > 0 ? shared : []) {
     await exchangeServers(`${directory}${path}`, servers, roleState, serversIn);
   }
@@ -153,8 +158,39 @@ async function restoreOne(
   for (const path of await discoveryFiles(data, master, servers, roleState)) {
     await exchangeServers(path, servers, roleState);
   }
-  await writeNote(roleState, service.name, note, { ...note, accounts });
+  const single = fitting?.files && { files: Object.fromEntries(texts.filter(([path]) => !shared.includes(path))) };
+  const note = fitting ?? saved;
+  await writeNote(roleState, service.name, note, { ...note, ...single, accounts });
   return fits;
+}
+
+/** The files with names of the node that lie in shared directories. */
+function sharedFiles({ namesNode = [], directories, siteDirectories = [] }: ServiceData): string[] {
+  return namesNode.filter((path) => isBelow(path, [...directories, ...siteDirectories]));
+}
+
+/**
+ * The note with this node's names for the interfaces, in the texts of all files that change; undefined where they cannot be matched. It is
+ * saved before any file, so that a start that is killed renames nothing twice.
+ */
+async function withOwnInterfaces(
+  name: ServiceName,
+  saved: Note,
+  data: ServiceData,
+  roleState: RoleState,
+): Promise<Note | undefined> {
+  const renaming = renamingFor(saved, interfacesHere());
+  if (!renaming) return undefined;
+  if (renaming.names.size + renaming.added.length === 0) return saved;
+  const { directory, deadline } = roleState;
+  const files: Record<string, string> = {};
+  for (const path of new Set([...Object.keys(saved.files ?? {}), ...sharedFiles(data)])) {
+    const text = saved.files?.[path] ?? (await readShared(directory, directory + path, deadline));
+    if (text !== null) files[path] = withRenamedInterfaces(text, renaming);
+  }
+  const renamed = { ...saved, ...renaming.result, files };
+  await writeNote(roleState, name, saved, renamed);
+  return renamed;
 }
 
 /** Directories that were `copied` from this node at the first start lack a subdirectory that the site has made on the other one. */
@@ -249,18 +285,37 @@ async function workOn(directory: string, words: string[], deadline: Deadline, pl
   if (code !== 0) throw new Failure('storage-error', `${place}: ${errorLine(stderr)}`);
 }
 
-/** Notes that xCAT has made the configuration of a service for this node. @throws Failure `storage-*`. */
-export async function noteMade(service: Chosen, roleState: RoleState): Promise<void> {
+/** Notes that a service has a configuration for this node. `edit` changes the saved texts of single files. @throws Failure `storage-*`. */
+export async function noteMade(
+  service: Chosen,
+  roleState: RoleState,
+  edit = (text: string): string => text,
+): Promise<void> {
   const data = await dataOf(service.name, roleState);
   if (!data) return;
-  const { directory, deadline } = roleState;
-  const texts = await Promise.all(here(data.namesNode).map((path) => readShared(directory, path, deadline)));
-  const words = new Set(texts.flatMap((text) => text?.split(/[\s",;{}]+/) ?? []));
   const note = await readNote(roleState, service.name);
-  const interfaces = interfaceNames().filter((name) => words.has(name));
-  const addresses = addressesHere().filter(({ nic }) => interfaces.includes(nic));
-  const made = { madeFor: sortOf(service), interfaces, addresses, accounts: accountsOf(data), files: filesOf(data) };
-  await writeNote(roleState, service.name, note, { ...note, ...made });
+  const files = Object.fromEntries(Object.entries(filesOf(data)).map(([path, text]) => [path, edit(text)]));
+  const interfaces = await interfacesIn(files, data, roleState);
+  await writeNote(roleState, service.name, note, {
+    madeFor: sortOf(service),
+    ...interfaces,
+    accounts: accountsOf(data),
+    files,
+  });
+}
+
+async function interfacesIn(
+  files: Readonly<Record<string, string>>,
+  data: ServiceData,
+  { directory, deadline }: RoleState,
+): Promise<NamedInterfaces> {
+  const shared = await Promise.all(here(sharedFiles(data)).map((path) => readShared(directory, path, deadline)));
+  return namedInterfaces([...Object.values(files), ...shared.map((text) => text ?? '')], interfacesHere());
+}
+
+/** For a set-up that is rolled back. @throws Failure `storage-*`. */
+export async function dropNotes(roleState: RoleState): Promise<void> {
+  for (const name of serviceNames.filter((each) => catalogue[each].data)) await roleState.remove(`service-${name}`);
 }
 
 /** The unit that xCAT has made the configuration of a service for, if it has. @throws Failure `storage-*`. */
@@ -276,8 +331,9 @@ export async function saveServiceFiles(names: readonly ServiceName[], roleState:
     const note = await readNote(roleState, name);
     // A file is empty for a moment while xCAT rewrites it.
     const texts = Object.entries(filesOf(data)).map(([path, text]) => [path, text || (note.files?.[path] ?? '')]);
-    if (note.madeFor !== undefined)
-      await writeNote(roleState, name, note, { ...note, files: Object.fromEntries(texts) });
+    const files = Object.fromEntries(texts);
+    if (note.madeFor === undefined || JSON.stringify(files) === JSON.stringify(note.files)) continue;
+    await writeNote(roleState, name, note, { ...note, ...(await interfacesIn(files, data, roleState)), files });
   }
 }
 
@@ -314,20 +370,6 @@ export async function detachServiceData(
 /** What sort of node a configuration is for: another program or distribution has its own. */
 function sortOf({ name, units }: Chosen): string {
   return [units[0], here(catalogue[name].data?.directories)[0]].join(' ');
-}
-
-function addressesHere(): OwnAddress[] {
-  return Object.entries(networkInterfaces()).flatMap(([name, infos = []]) =>
-    infos
-      .filter(({ family, internal }) => family === 'IPv4' && !internal)
-      .map(({ address, cidr }) => ({ nic: splitAlias(name).nic, ip: address, prefix: Number(cidr?.split('/')[1]) })),
-  );
-}
-
-/** Whether this node is in the network of another node's address, but not through an interface of the same name. */
-function isOnOtherNic({ nic, ip, prefix }: OwnAddress): boolean {
-  const facing = addressesHere().filter((own) => sameNetwork(own.ip, ip, prefix));
-  return facing.length > 0 && !facing.some((own) => own.nic === nic);
 }
 
 function here(paths: readonly string[] = []): string[] {

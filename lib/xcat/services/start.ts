@@ -1,6 +1,7 @@
 import { inTurn } from '../../host/lock';
 import { listeningPorts } from '../../host/network/ports';
 import { killProcess } from '../../host/programs/processes';
+import { isInstalled, run } from '../../host/programs/run';
 import { recentLines, unitError } from '../../host/programs/unitlog';
 import { unitProcesses } from '../../host/programs/unitprocesses';
 import { restartUnit, startUnit, stopUnit } from '../../host/programs/units';
@@ -18,7 +19,7 @@ import { askService, databaseProblem, portProblem } from './health';
 import { note, noteStarted, running } from './running';
 import { runService, type ServiceContext } from './runservice';
 import type { Making } from './service';
-import { noteMade, restoreServiceData } from './servicedata';
+import { keepFormer, noteMade, restoreServiceData } from './servicedata';
 import { wakeSuspended } from './stop';
 import { holderText, orphanedTftp, xcatdPoliteMs, xcatdProblem, xcatdProcesses, xcatdUnit } from './xcatd';
 
@@ -27,6 +28,7 @@ const visibleLimitMs = 10_000;
 const answerLimitMs = 2000;
 /** How long units that must not run beside a service may take to end, ms. */
 const endLimitMs = 20_000;
+const testLimitMs = 20_000;
 /** Time of a start reserved for a service whose configuration cannot be made, at most, ms. */
 const unmadeMs = 25_000;
 
@@ -37,8 +39,8 @@ export function isPlain(service: Chosen): service is PlainService {
   return service.name !== 'xcatd';
 }
 
-/** The configuration that a service starts on; `renewed`: it keeps its data and gets another address. */
-type Basis = 'asItIs' | 'madeAnew' | 'renewed';
+/** The configuration that a service starts on. */
+type Basis = 'asItIs' | 'madeAnew';
 
 /**
  * Starts a service, or finds that there is nothing for it to do (undefined). Returns it with the units that run.
@@ -115,14 +117,7 @@ async function bringUp(
   const making = basis === 'asItIs' ? undefined : catalogue[service.name].making;
   const [unit = ''] = service.units;
   await stopRivals(service, deadline);
-  // What renews the data of a service changes it in the running server.
-  if (basis === 'renewed' && making?.renewal) {
-    if (unitProcesses(unit).length === 0) await startUnit(unit, deadline);
-    // A configuration that xCAT did not make lacks its domain: there is nothing to renew.
-    if (making.isMade?.(site) === false) return undefined;
-    await making.beforeRenewal?.(deadline, site);
-  }
-  const unmade = making && (await configure(making, site, basis, deadline));
+  const unmade = making && (await configure(making, site, deadline));
   const reason = unmade ?? idle?.() ?? (await prepare?.(site, deadline));
   if (reason) return reason;
   // Before the server itself: Kea sends the name of a lease to its DDNS server only once, by UDP.
@@ -140,17 +135,38 @@ async function bringUp(
 }
 
 /** Returns why there is nothing to make, if so. @throws Failure `make-failed`. */
-async function configure(making: Making, site: Site, basis: Basis, deadline: Deadline): Promise<string | undefined> {
+async function configure(making: Making, site: Site, deadline: Deadline): Promise<string | undefined> {
   const reason = making.impossible?.(site);
   if (reason) return reason;
-  const commands = (basis === 'renewed' ? making.renewal : undefined) ?? making.before;
   try {
-    for (const command of commands) await make(command, deadline);
+    for (const command of making.before) await make(command, deadline);
     return undefined;
   } catch (error) {
     if (making.nothing?.test(messageOf(error))) return 'no node has a console';
     throw error;
   }
+}
+
+/**
+ * Whether a service that has failed to start may have failed because of its configuration. If not, such as where its port is taken, a new
+ * one would only lose the site's edits.
+ */
+export async function isConfigurationAtFault(
+  { name, units: [unit = ''] }: PlainService,
+  site: Site,
+  error: unknown,
+  deadline: Deadline,
+): Promise<boolean> {
+  const [program, ...args] = catalogue[name].making?.test?.(unit, site) ?? [];
+  // dhcpd's test does not look at the interfaces.
+  if (
+    program === undefined ||
+    !isInstalled(program) ||
+    /No subnet declaration|Not configured to listen/.test(messageOf(error))
+  )
+    return true;
+  const { code, timedOut } = await run(program, args, { deadline, timeoutMs: testLimitMs });
+  return code !== 0 && !timedOut;
 }
 
 /** Stops what must not run beside a service, and the service itself where it was started on this node's own data. */
@@ -292,7 +308,10 @@ export function makeConfigurations(
         try {
           // Where the site table names another DHCP server than expected, its directories are attached now.
           if (roleState) await restoreServiceData(resource, [service], roleState, context.log);
-          const made = await makeService(service, site, context);
+          const outdated = roleState && (await backUp(resource, service, roleState, context.log));
+          const made = await (outdated
+            ? startUnmade(service, site, outdated, context)
+            : makeService(service, site, context));
           // A configuration that leaves the service nothing to do counts as made too, so the next start does not ask xCAT again.
           const isMade = made ? made.outdated === undefined : catalogue[service.name].idle?.() !== undefined;
           if (isMade && roleState) await noteMade(made ?? service, roleState);
@@ -304,6 +323,34 @@ export function makeConfigurations(
     }
     return problems;
   });
+}
+
+/** Keeps a copy of the configuration that xCAT is about to replace. Returns why that has failed, if so. */
+async function backUp(
+  resource: string,
+  service: PlainService,
+  roleState: RoleState,
+  log: Log,
+): Promise<string | undefined> {
+  const { knowledge = [], backedUp = [] } = running.recall(resource) ?? {};
+  try {
+    const copy = backedUp.includes(service.name) ? undefined : await keepFormer(service, knowledge, roleState);
+    if (copy !== undefined)
+      log.warning(`xCAT regenerates the configuration of ${service.name}; the former one is kept in ${copy}`);
+    return undefined;
+  } catch (error) {
+    return `it was not regenerated, because it could not be backed up: ${messageOf(error)}`;
+  }
+}
+
+async function startUnmade(
+  service: PlainService,
+  site: Site,
+  outdated: string,
+  context: ServiceContext,
+): Promise<Chosen | undefined> {
+  const started = await startService(service, site, 'asItIs', context);
+  return started && { ...started, outdated };
 }
 
 /** Where the site table names another DHCP server than the saved one that was started, its configuration has to be made. */

@@ -91,7 +91,7 @@ async function earlyNameServer(t: Test, agents: AgentNode): Promise<void> {
   const text = await node.readFile(options);
   t.match(text, 'directory "/var/lib/bind/";', 'the configuration is what makedns wrote');
   await node.run(['sed', '-i', 's#directory.*#&\\n\\tlisten-on { 127.0.0.1; };#', options]);
-  await node.run(['systemctl', 'restart', 'named']);
+  await node.run(['rndc', 'reconfig']);
   await node.run(['sed', '-i', '/listen-on/d', options]);
   const before = await node.run(['systemctl', 'show', '-p', 'MainPID', 'named']);
   succeeds(t, await act(agents, 'start', { ...never, services: 'xcatd,named' }));

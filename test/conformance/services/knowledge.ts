@@ -1,11 +1,12 @@
 import type { Test } from 'tap';
 import { type AgentNode, ends, sharedDirectory, succeeds } from '../agentnode';
-import { act, agent, type Cases, startBelow, stopBelow, xcat } from './stage';
+import { act, agent, type Cases, clock, logSince, startBelow, stopBelow, xcat } from './stage';
 
 /** What DNS, DHCP and consoles know lies with the data. One host plays both here. */
 export const knowledge: Cases = {
   'what DNS and DHCP know is there after a power cut, and nothing is made anew': powerCut,
   'interfaces of other names': otherInterfaces,
+  'edits by hand go only on request, and leave a copy': keptEdits,
   'a site without consoles is asked once; its first one is there on the next node': laterConsoles,
   'DNS that does not run on what it knew, while xcatd is away': unmadeWithoutXcatd,
 };
@@ -62,21 +63,44 @@ async function otherInterfaces(t: Test, agents: AgentNode): Promise<void> {
   succeeds(t, await act(agents, 'start', few));
   const note = `${notes}/service-dhcpd.json`;
   t.match(await node.readFile(note), '"interfaces":["eth0"]');
-  const others = {
-    'that this node lacks': 's/eth0/ens9/',
-    'that faces another network here': 's/eth0/lo/g',
-  };
-  for (const [which, edit] of Object.entries(others)) {
+  const [configuration, defaults] = ['/etc/dhcp/dhcpd.conf', '/etc/default/isc-dhcp-server'];
+  await node.run(['sed', '-i', '$a # by hand', configuration]);
+  const texts = () => node.run(['cat', configuration, defaults]);
+  const before = await texts();
+  for (const [which, name] of Object.entries({
+    'that this node lacks': 'ens9',
+    'that faces another network here': 'lo',
+  })) {
     succeeds(t, await act(agents, 'stop', few));
-    await node.run(['sed', '-i', edit, note]);
-    const before = await node.run(['stat', '-c', '%y', `${sharedDirectory}/etc/dhcp/dhcpd.conf`]);
+    await node.run(['sed', '-i', `s/eth0/${name}/g`, note, defaults, sharedDirectory + configuration]);
     await stopBelow(t, agents);
     await startBelow(t, agents);
     succeeds(t, await act(agents, 'start', few));
-    const after = await node.run(['stat', '-c', '%y', '/etc/dhcp/dhcpd.conf']);
-    t.not(after, before, `a configuration with an interface ${which} is regenerated`);
+    t.equal(await texts(), before, `an interface ${which} is renamed, and the rest stays`);
     t.match(await node.readFile(note), '"interfaces":["eth0"]');
   }
+}
+
+async function keptEdits(t: Test, agents: AgentNode): Promise<void> {
+  const { node } = agents;
+  const dns = { services: 'xcatd,named', retries: '1' };
+  const configuration = `${sharedDirectory}/etc/bind/named.conf`;
+  const obstacle = '/run/systemd/system/named.service.d/obstacle.conf';
+  succeeds(t, await act(agents, 'start', dns));
+  await node.run(['sed', '-i', '$a // by hand', configuration]);
+  succeeds(t, await act(agents, 'stop', dns));
+  await node.writeFile(obstacle, '[Service]\nExecStartPre=/bin/false\n');
+  await node.run(['systemctl', 'daemon-reload']);
+  ends(t, await act(agents, 'start', dns), 1, 'services-failed', 'named fails for a reason of this host');
+  t.match(await node.readFile(configuration), '// by hand', 'its configuration is not regenerated');
+  await node.run(['sh', '-c', `rm ${obstacle}; systemctl daemon-reload; systemctl reset-failed named`]);
+  succeeds(t, await act(agents, 'stop', dns));
+
+  const since = await clock(node);
+  succeeds(t, await act(agents, 'start', { ...dns, regenerate: 'always' }));
+  t.notMatch(await node.readFile(configuration), '// by hand', 'on request it is');
+  const [, copy] = /named; the former one is kept in (\S+)/.exec(await logSince(node, since)) ?? [];
+  t.match(await node.readFile(`${copy}/etc/bind/named.conf`), '// by hand', 'and the log names a copy');
 }
 
 async function laterConsoles(t: Test, agents: AgentNode): Promise<void> {

@@ -47,6 +47,8 @@ const programs = {
   },
   makeconservercf: () => '',
   sync: () => '',
+  mkdir: () => '',
+  cp: () => '',
 };
 const well = { code: 0, reason: '' };
 

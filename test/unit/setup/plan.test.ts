@@ -22,6 +22,7 @@ test("the data is copied first, the copy is changed, and then this node's own se
         'attributes',
         'database',
         'policy',
+        'service-data',
         'deactivate',
       ],
       ...['services', 'ssh', 'admission', 'join', 'options', 'drbd-release', 'register', 'former-nodes', 'probes'],

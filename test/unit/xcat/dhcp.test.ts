@@ -63,6 +63,16 @@ host mn1 { hardware ethernet 52:54:00:00:00:01; fixed-address 10.0.0.1; }
   t.equal(withServers(ddns('10.0.0.1'), servers), ddns('10.0.0.100'), 'where Kea sends the names of leases');
 });
 
+test('a host on one line keeps its address and gets the new server, also where that is given by name', async (t) => {
+  const servers = new Map([
+    ['10.0.0.1', '10.0.0.100'],
+    ['mn1', '10.0.0.100'],
+  ]);
+  const host = (address: string, name: string) =>
+    `host mn1 { fixed-address 10.0.0.1; next-server ${address}; option ntp-servers ${name}; option host-name "mn1"; }\nlease 10.0.0.1 {\n`;
+  t.equal(withServers(host('10.0.0.1', 'MN1'), servers), host('10.0.0.100', '10.0.0.100'));
+});
+
 test('named listens where the node has its addresses; other lists of hosts stay', async (t) => {
   const conf = (address: string) => `options {
 \tlisten-on {

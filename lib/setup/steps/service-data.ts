@@ -1,0 +1,229 @@
+import { existsSync } from 'node:fs';
+import { endOfLinks } from '../../host/files/atomicfile';
+import { writeConfigFiles } from '../../host/files/config-files';
+import { freeName, isBelow } from '../../host/files/paths';
+import { run } from '../../host/programs/run';
+import { unitProcesses } from '../../host/programs/unitprocesses';
+import { restartUnit } from '../../host/programs/units';
+import { copyIn } from '../../host/storage/replacement';
+import { Deadline } from '../../ocf/deadline';
+import { addressingHere } from '../../site/facts/references';
+import { readOwnTable } from '../../site/facts/site-table';
+import { type Site, siteOf, unknownSite } from '../../xcat/client';
+import { attachedSet } from '../../xcat/data/attached';
+import { correctDnsConfiguration, dnsCorrections } from '../../xcat/dns/addresses';
+import { updateOwnRecords } from '../../xcat/dns/own-records';
+import type { Exchange } from '../../xcat/references/exchange';
+import { type RoleState, roleStateIn } from '../../xcat/rolestate/rolestate';
+import { readSavedSite } from '../../xcat/rolestate/saved-site';
+import { catalogue } from '../../xcat/services/catalogue';
+import { isConsoleServer, saveConsoleServer } from '../../xcat/services/consoles';
+import { chooseDhcp, dhcpUnits } from '../../xcat/services/dhcpd';
+import { dropNotes, keepFormer, noteMade, placesOf } from '../../xcat/services/servicedata';
+import {
+  readdressedFiles,
+  readdressUnit,
+  type SiteConfiguration,
+  siteConfigurations,
+} from '../../xcat/services/site-configuration';
+import { makeParents, moveTree, removeEmptyParents, removeRecord, treeThere } from '../copy';
+import { Finding, isActiveHere, type Running, type SetupContext, type Step, type Work } from '../step';
+import { needsActivation } from './activation';
+import type { DataMemo } from './data';
+
+const limitMs = 120_000;
+
+/** What the first node has copied. On a running pair nothing is noted: a virtual address is right there in any case. */
+interface Memo {
+  readonly directory: string;
+  readonly copies: readonly string[];
+}
+
+/**
+ * DNS, DHCP and consoles go on with the configuration, zones and leases that they have. The first node copies them to the shared directory.
+ * In the copy, and later on the active node, only the addresses of the hosts change.
+ */
+export const serviceData: Step<Memo> = {
+  id: 'service-data',
+  name: 'the configuration of DNS, DHCP and consoles',
+  title: () => 'DNS, DHCP and consoles keep their configuration, with the virtual addresses',
+  applies: ({ options }) => !options.restore,
+
+  async check(context) {
+    if (context.mode === 'join')
+      return isActiveHere(context) && attachedSet()
+        ? checkRunning(context)
+        : Finding.unneeded('it is in the shared data');
+    if (context.journal.isDone('service-data') || !needsActivation(context))
+      return Finding.done('copied by an earlier run');
+    const site = await ownSite();
+    const exchange = await exchangeFor(context, site);
+    const kept = siteConfigurations(site).filter((one) => isKept(one, site));
+    const movesDns = site.master !== context.address.ip && kept.some(({ service }) => service.name === 'named');
+    return Finding.todo(
+      ...kept.map(
+        ({ service }) => `keep the configuration of ${service.units[0]}: ${pathsOf(service, context).join(', ')}`,
+      ),
+      ...kept.flatMap((one) => [...readdressedFiles(one, exchange).keys()]).map(readdressText),
+      ...(movesDns ? dnsNotes(context) : []),
+      `the first start generates ${kept.length > 0 ? 'any other' : 'the'} configuration from xCAT's tables`,
+    );
+  },
+
+  async warnings(context) {
+    if (!needsActivation(context) || context.journal.isDone('service-data')) return [];
+    const site = await ownSite();
+    return siteConfigurations(site).flatMap((one) => {
+      const why = one.state === 'unused' ? undefined : whyNotKept(one, site);
+      const [file] = one.files.keys();
+      return why ? [`${file} is not taken over, because ${why}; a copy goes to ${context.directory}/.xcatha/kept`] : [];
+    });
+  },
+
+  async run(work) {
+    const { context, warn } = work;
+    const roleState = roleStateIn(context.directory, Deadline.in(limitMs));
+    const site = await readSavedSite(roleState);
+    const exchange = await exchangeFor(context, site);
+    if (context.mode === 'create') return copyAll(site, exchange, roleState, work);
+    await readdressRunning(site, exchange, warn);
+  },
+
+  async undo({ memo }) {
+    await dropNotes(roleStateIn(memo.directory, Deadline.in(limitMs)));
+    await removeCopies(memo);
+  },
+};
+
+function readdressText(path: string): string {
+  return `replace the host's address in ${path}`;
+}
+
+function dnsNotes({ address, node }: SetupContext): string[] {
+  return [
+    `the zones of makedns get the virtual host name as name server; other records that point to ${node} stay`,
+    `secondary name servers and forwarders must accept the management node as ${address.ip}`,
+  ];
+}
+
+/** Where this node's xCAT does not answer, the plan assumes its defaults. */
+function ownSite(): Promise<Site> {
+  return readOwnTable('site', Deadline.in(limitMs)).then(siteOf, () => unknownSite);
+}
+
+async function exchangeFor(context: SetupContext, { domain = '' }: Site): Promise<Exchange> {
+  const { address, hostname, extraVips, nodes = context.clusterNodes, records, clusterAddresses } = context;
+  const hosts = { virtual: [{ ...address, hostname }, ...extraVips] as const, nodes, records, clusterAddresses };
+  return (await addressingHere(hosts, { site: [{ key: 'domain', value: domain }] }, Deadline.in(limitMs))).exchange;
+}
+
+function isKept(configuration: SiteConfiguration, site: Site): boolean {
+  return whyNotKept(configuration, site) === undefined;
+}
+
+function whyNotKept({ service: { name, units }, state }: SiteConfiguration, site: Site): string | undefined {
+  const elsewhere = catalogue[name].elsewhere?.(site);
+  if (elsewhere) return `${elsewhere}, so the cluster does not run ${units[0]}`;
+  const [chosen] = name === 'dhcpd' ? dhcpUnits(chooseDhcp(site.dhcpBackend).backend) : units;
+  if (chosen !== units[0]) return `site.dhcpbackend selects ${chosen}`;
+  if (state === 'serving') return undefined;
+  return `it serves ${name === 'named' ? 'no zone for site.domain' : 'no network of this host'}: xCAT will generate a new one`;
+}
+
+function pathsOf(service: SiteConfiguration['service'], { directory }: SetupContext): string[] {
+  const files = catalogue[service.name].data?.files ?? [];
+  return [...placesOf([service], directory).map(({ path }) => path), ...files.filter(existsSync)];
+}
+
+async function copyAll(
+  site: Site,
+  exchange: Exchange,
+  roleState: RoleState,
+  { context, memo, note, progress, say }: Work<Memo>,
+): Promise<void> {
+  const { directory, attachments, journal } = context;
+  const all = siteConfigurations(site).filter(({ state }) => state !== 'unused');
+  const kept = all.filter((one) => isKept(one, site));
+  const places = placesOf(
+    kept.map(({ service }) => service),
+    directory,
+  );
+  if (memo) await removeCopies(memo);
+  for (const { source } of places)
+    if (await treeThere(directory, source)) await moveTree(source, freeName(`${source}.xcatha-before`));
+  await note({ directory, copies: places.map(({ source }) => source) });
+  for (const place of places) {
+    progress(`copying ${place.path}`);
+    await makeParents(place.source.slice(directory.length), directory);
+    await copyIn(place, directory, roleState.deadline);
+  }
+  const shared = [...places, ...attachments];
+  /** Where the copy of a local file is. Single files have none: their texts are in the role state. */
+  const copiesOf = (path: string) =>
+    shared
+      .filter((place) => isBelow(path, [place.path, place.source]))
+      .map((place) => (isBelow(path, [place.source]) ? path : place.source + path.slice(place.path.length)));
+  for (const one of kept) {
+    const changed = [...readdressedFiles(one, exchange)];
+    await writeConfigFiles(
+      new Map(changed.flatMap(([path, text]) => copiesOf(endOfLinks(path)).map((copy) => [copy, text]))),
+    );
+    await noteMade(one.service, roleState, (text) => one.readdress(text, exchange));
+  }
+  const ran = (journal.entry('data')?.memo as DataMemo | undefined)?.running ?? [];
+  const consoles = kept.flatMap(({ service: { name, units } }) => (isConsoleServer(name) ? [{ name, units }] : []));
+  await saveConsoleServer(
+    roleState,
+    (consoles.find(({ units }) => units.some((unit) => ran.includes(unit))) ?? consoles.at(-1))?.name,
+  );
+  for (const { service } of all.filter((one) => !kept.includes(one))) {
+    const copy = await keepFormer(service, placesOf([service], directory), roleState);
+    say(`the former configuration of ${service.units[0]} is kept in ${copy}`);
+  }
+}
+
+async function removeCopies({ directory, copies }: Memo): Promise<void> {
+  for (const source of copies) {
+    await removeRecord(source);
+    await removeRecord(`${source}.xcatha-incoming`);
+    await removeEmptyParents(source.slice(directory.length), directory);
+  }
+}
+
+function runningConfigurations(site: Site): SiteConfiguration[] {
+  return siteConfigurations(site).filter(({ service }) => unitProcesses(service.units[0] ?? '').length > 0);
+}
+
+async function checkRunning(context: SetupContext): Promise<Finding> {
+  const deadline = Deadline.in(limitMs);
+  const site = await readSavedSite(roleStateIn(context.directory, deadline));
+  const exchange = await exchangeFor(context, site);
+  const running = runningConfigurations(site);
+  const plan = running.flatMap((one) => {
+    const paths = [...readdressedFiles(one, exchange).keys()];
+    return paths.length > 0 ? [...paths.map(readdressText), `restart ${one.service.units[0]}`] : [];
+  });
+  const recorded = context.records.find(({ node }) => node === context.node)?.extraVips ?? [];
+  const hasNewAddress = context.extraVips.some(
+    ({ ip, hostname }) => !recorded.some((one) => one.ip === ip && one.hostname === hostname),
+  );
+  if (
+    running.some(({ service }) => service.name === 'named') &&
+    (hasNewAddress || (await dnsCorrections(site, deadline)).size > 0)
+  )
+    plan.push('have named listen on the virtual addresses, send from them, and know their names');
+  return plan.length > 0 ? Finding.todo(...plan) : Finding.done('it names no single host');
+}
+
+/** Replaces servers in the configuration of the running services, and fits DNS to the virtual addresses that this node has now. */
+export async function readdressRunning(site: Site, exchange: Exchange, warn: Running['warn']): Promise<void> {
+  const deadline = Deadline.in(limitMs);
+  for (const { service } of runningConfigurations(site)) {
+    const [unit = ''] = service.units;
+    await readdressUnit(unit, site, exchange, deadline);
+    if (service.name !== 'named') continue;
+    await correctDnsConfiguration(site, deadline);
+    if ((await run('rndc', ['reconfig'], { deadline })).code !== 0) await restartUnit(unit, deadline);
+    for (const failure of await updateOwnRecords(site, deadline)) warn(`DNS was not updated: ${failure}`);
+  }
+}
