@@ -32,7 +32,6 @@ export const extended: readonly string[] = [
   'conformance/vip-addresses',
   'cluster/size',
   'cluster/places',
-  'cluster/old-address',
   'cluster/extra-vips',
   'cluster/own-services',
   'cluster/drill-failures',

@@ -7,11 +7,15 @@ import { bootQemuNode, ensureQemuImage } from '../compute-node/qemu';
 import { type LabNode, secondNetwork } from '../lab';
 import { network } from '../lab/network';
 import { waitFor } from '../lab/processes';
+import { generousMs } from './client';
 import { problemsOf } from './findings';
-import { defineImage, image, provision } from './netboot';
+import { addOwnResources, liveIn } from './lived-in';
+import { image } from './netboot';
 import { Site } from './site';
+import { firstSurvey, type Survey, survey } from './survey';
 
-// A site in production adopts xcatha, and gives it up again. After each step its compute nodes boot, with no manual step in between.
+// A site in production adopts xcatha, and gives it up again. After each step its compute nodes boot, and all that it has made by hand is
+// still there, with no manual step in between.
 // With LAB_XCAT and LAB_QEMU=1, one of them is a virtual machine.
 const withQemu = Boolean(process.env.LAB_QEMU);
 setFileTimeout(withQemu ? 3_600_000 : 1_200_000);
@@ -24,6 +28,7 @@ const computeNodes = [
 ] as const;
 const qemuNode = { name: 'cn4', ip: '10.88.0.14', mac: '52:54:00:00:00:14', netboot: 'pxe', groups: 'all,compute' };
 
+const limit = { timeoutMs: 300_000 };
 const virtualAddresses = [network.vip, secondNetwork.vip];
 const ownAddresses = ({ address }: LabNode) => [address, address.replace('10.88.', '10.89.')];
 
@@ -38,6 +43,7 @@ WantedBy=multi-user.target
 
 let site: Site;
 let active: LabNode;
+let before: Survey;
 const networks: ComputeNodes[] = [];
 const jobs: string[] = [];
 
@@ -59,9 +65,10 @@ test("a site in production, under its first host's own addresses", async (t) => 
     await site.xcat(active, 'chdef', '-t', 'node', name, ...attributes);
   }
   await site.xcat(active, 'chtab', 'node=cn1', 'nodehm.conserver=mn1');
-  await defineImage(site, active);
+  await liveIn(site, active, all.map(({ name }) => name).join(','));
   if (withQemu) await installQemuImage(t);
-  await provision(site, active, all.map(({ name }) => name).join(','));
+  await addOwnResources(active);
+  before = await firstSurvey(t, site, active, active.address);
 
   for (const node of site.lab.nodes)
     await node.writeFile(`/etc/systemd/system/${scheduler.unit}.service`, schedulerUnit);
@@ -73,6 +80,9 @@ test("a site in production, under its first host's own addresses", async (t) => 
 });
 
 test('after the set-up', async (t) => {
+  const plan = await active.run([...site.setupCommand, '--dry-run'], limit);
+  t.match(plan, /keep the configuration of named: .*\/etc\/bind/);
+  t.match(plan, /secondary name servers .* 10\.88\.0\.100/);
   for (const node of site.lab.nodes) await site.setUp(node.name);
   await clusterServes(t);
   for (const node of site.lab.nodes) t.strictSame(await problemsOf(node), [], `check on ${node.name}`);
@@ -80,8 +90,19 @@ test('after the set-up', async (t) => {
 
 test('after a move', async (t) => {
   const to = site.other(active);
-  await to.run(['xcatha-failover', '--activate'], { timeoutMs: 300_000 });
+  await to.run(['xcatha-failover', '--activate'], limit);
   await clusterServes(t, to);
+});
+
+test('after adding an address', async (t) => {
+  const third = (node: LabNode) => node.address.replace('10.88.', '10.90.');
+  for (const node of site.lab.nodes) await node.run(['ip', 'address', 'add', `${third(node)}/24`, 'dev', 'eth1']);
+  const attributes = ['net=10.90.0.0', 'mask=255.255.255.0', `tftpserver=${third(active)}`];
+  await site.xcat(active, 'mkdef', '-t', 'network', '-o', 'third', ...attributes);
+  await active.run([...site.setupCommand, '--extra-vip', '10.90.0.100/24,eth1,xcatmn-c'], limit);
+  await waitIdle(site);
+  t.equal(await site.client.resolve(`xcatmn-c.${site.lab.domain}`, generousMs), '10.90.0.100', 'its name is in DNS');
+  await nothingIsLost(t, site.lab.vip);
 });
 
 test('after a power cut', async (t) => {
@@ -98,6 +119,7 @@ test('after the removal', async (t) => {
   t.strictSame(site.holders(), [], 'the virtual address is gone');
   await nodesBoot(t, ownAddresses(active));
   await consoleServerIs(t, [active.name, active.address]);
+  await nothingIsLost(t, active.address);
   await schedulerRuns(t);
   await qemuNodeBoots(t);
 });
@@ -108,8 +130,14 @@ async function clusterServes(t: Test, node?: LabNode): Promise<void> {
   await waitIdle(site);
   await nodesBoot(t, virtualAddresses);
   await consoleServerIs(t, [site.lab.vipHostname, site.lab.vip]);
+  await nothingIsLost(t, site.lab.vip);
   await schedulerRuns(t);
   await qemuNodeBoots(t);
+}
+
+async function nothingIsLost(t: Test, address: string): Promise<void> {
+  t.strictSame(await survey(site, active, address), before, 'the site serves and holds what it did');
+  await t.resolves(site.xcat(active, 'makedns', 'cn1'), 'makedns reaches the name server that the zones name');
 }
 
 /** Each node boots from the address in its own network, and DHCP tells it of no address but these. */
@@ -182,4 +210,5 @@ async function installQemuImage(t: Test): Promise<void> {
   await active.run(['cp', '/shared/qemu/kernel', '/shared/qemu/initrd-stateless.gz', image.directory]);
   await active.run(['cp', '/shared/qemu/pxelinux.0', '/shared/qemu/ldlinux.c32', '/tftpboot']);
   await site.xcat(active, 'chdef', '-t', 'node', qemuNode.name, 'addkcmdline=quiet console=ttyS0');
+  await site.xcat(active, 'nodeset', qemuNode.name, `osimage=${image.name}`);
 }

@@ -3,8 +3,9 @@ import { ComputeNodes } from '../compute-node';
 import type { LabNode } from '../lab';
 import { waitFor } from '../lab/processes';
 import { check, problemsOf } from './findings';
-import { defineImage, provision } from './netboot';
+import { addOwnResources, liveIn } from './lived-in';
 import { Site } from './site';
+import { firstSurvey, type Survey, survey } from './survey';
 
 // The first route of docs/guide/adopting.md: the address and name that xCAT has always had become the virtual ones.
 setFileTimeout(1_200_000);
@@ -13,6 +14,7 @@ let site: Site;
 let nodes: ComputeNodes;
 let first: LabNode;
 let before: string;
+let served: Survey;
 
 /** What compute nodes use and trust. */
 const state = (node: LabNode) =>
@@ -30,11 +32,12 @@ test("the old address is the host's first one, and its new address the second", 
   await site.xcat(first, 'chdef', '-t', 'site', `master=${vip}`, `nameservers=${vip}`);
   await site.xcat(first, 'xcatconfig', '-c');
   await site.xcat(first, 'chdef', 'cn1', 'netboot=pxe', `conserver=${vipHostname}`);
-  await defineImage(site, first);
-  await provision(site, first, 'cn1');
+  await liveIn(site, first);
   await first.run(['hostname', first.name]);
   await first.run(['systemctl', 'start', 'pacemaker'], { timeoutMs: 120_000 });
   await site.lab.cluster.waitQuorate();
+  await addOwnResources(first);
+  served = await firstSurvey(t, site, first, vip);
   before = await state(first);
   await boots(t);
 });
@@ -45,8 +48,9 @@ test('the set-up takes the address over, and has nothing to change for the nodes
   const record = JSON.parse(await first.readFile(`${site.directory}/.xcatha/nodes/mn1.json`));
   t.same(record.addresses, [{ nic: 'eth0', ip: first.address, prefix: 24 }]);
   await site.setUp('mn2');
-  await site.waitActive();
+  const active = await site.waitActive();
   await first.run(['crm_resource', '--wait', '--timeout=240s'], { timeoutMs: 300_000 });
+  t.strictSame(await survey(site, active, site.lab.vip), served, 'the site serves and holds what it did');
 });
 
 test('the other host serves them under the same address, name and certificate', async (t) => {
@@ -54,6 +58,7 @@ test('the other host serves them under the same address, name and certificate', 
   await site.waitServed();
   await active.run(['crm_resource', '--wait', '--timeout=240s'], { timeoutMs: 300_000 });
   t.equal(await state(active), before);
+  t.strictSame(await survey(site, active, site.lab.vip), served, 'the site serves and holds what it did');
   await boots(t);
   for (const node of site.lab.nodes) t.same(await problemsOf(node), [], node.name);
   const ids = ['tables-address', 'boot-files', 'certificates-name', 'policy-trust'];
