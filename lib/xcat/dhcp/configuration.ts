@@ -1,6 +1,4 @@
-import { writeConfigFiles } from '../../host/files/config-files';
-import { jsonValue } from '../../host/files/json';
-import { readLocalFile } from '../../host/files/localfile';
+import { readConfigFiles, withoutComments, writeConfigFiles } from '../../host/files/config-files';
 import { type HeldAddress, heldAddresses } from '../../host/network/addresses';
 import { isIPv4, prefixLength, sameNetwork } from '../../host/network/ipaddress';
 import { virtualAddressIn } from '../../host/network/virtual-address';
@@ -46,7 +44,7 @@ export function withVirtualAddresses(text: string, virtual: readonly Address[], 
     if (identifier) faults.push(`has no server identifier for ${subnet.ip}/${subnet.prefix}`);
     return identifier?.ip;
   };
-  return { text: (text.trimStart().startsWith('{') ? identifyKea : identifyIsc)(corrected, identify), faults };
+  return { text: (/"subnet"\s*:/.test(text) ? identifyKea : identifyIsc)(corrected, identify), faults };
 }
 
 function identifyIsc(text: string, identify: Identify): string {
@@ -62,26 +60,53 @@ function identifyIsc(text: string, identify: Identify): string {
   return [global, ...identified].join('');
 }
 
+/** An object in Kea's configuration. The numbers are positions in the text. */
 interface KeaScope {
-  'option-data'?: { readonly name?: string; readonly code?: number; readonly data?: string }[];
-  readonly subnet?: string;
-  readonly subnet4?: KeaScope[];
+  readonly parent: KeaScope | undefined;
+  subnet?: Address & { readonly end: number };
+  /** Just inside its list option-data. */
+  optionsAt?: number;
+  hasIdentifier?: boolean;
 }
 
+const keaIdentifier = 'dhcp-server-identifier';
+
+/** Edits the text, because Kea's files may have comments and includes, which are not JSON. */
 function identifyKea(text: string, identify: Identify): string {
-  const name = 'dhcp-server-identifier';
-  const hasIdentifier = (scope: KeaScope) => scope['option-data']?.some((one) => one.name === name || one.code === 54);
-  const configuration = jsonValue(text) as { readonly Dhcp4?: KeaScope } | undefined;
-  if (!configuration?.Dhcp4 || hasIdentifier(configuration.Dhcp4)) return text;
-  let isChanged = false;
-  for (const scope of configuration.Dhcp4.subnet4 ?? []) {
-    const [ip = '', prefix] = scope.subnet?.split('/') ?? [];
-    const data = hasIdentifier(scope) ? undefined : identify({ ip, prefix: Number(prefix) });
-    if (data === undefined) continue;
-    scope['option-data'] = [...(scope['option-data'] ?? []), { name, data }];
-    isChanged = true;
+  const plain = withoutComments(text);
+  const hasIdentifier = (scope: KeaScope | undefined): boolean =>
+    scope !== undefined && (scope.hasIdentifier ?? hasIdentifier(scope.parent));
+  const insertions = keaScopes(plain).flatMap((scope) => {
+    const { subnet, optionsAt } = scope;
+    const data = subnet && !hasIdentifier(scope) ? identify(subnet) : undefined;
+    if (!subnet || data === undefined) return [];
+    const option = `{ "name": "${keaIdentifier}", "data": "${data}" }`;
+    if (optionsAt === undefined) return [{ at: subnet.end, added: `, "option-data": [ ${option} ]` }];
+    return [
+      { at: optionsAt, added: plain.slice(optionsAt).trimStart().startsWith(']') ? ` ${option} ` : ` ${option},` },
+    ];
+  });
+  return insertions.reduceRight((edited, { at, added }) => edited.slice(0, at) + added + edited.slice(at), text);
+}
+
+/** The objects that are IPv4 subnets, in a text without comments. */
+function keaScopes(plain: string): KeaScope[] {
+  const subnets: KeaScope[] = [];
+  let scope: KeaScope | undefined;
+  for (const { 0: token, 1: key, 2: value = '', index } of plain.matchAll(
+    /"([\w-]+)"\s*:\s*("(?:[^"\\]|\\.)*"|\d+|\[)|"(?:[^"\\]|\\.)*"|[{}]/g,
+  )) {
+    if (token === '{') scope = { parent: scope };
+    if (token === '}') scope = scope?.parent;
+    if (!scope) continue;
+    const end = index + token.length;
+    const [, ip, prefix] = (key === 'subnet' && /^"([\d.]+)\/(\d+)"$/.exec(value)) || [];
+    if (ip !== undefined) subnets.push(Object.assign(scope, { subnet: { ip, prefix: Number(prefix), end } }));
+    if (key === 'option-data') scope.optionsAt = end;
+    const isIdentifier = (key === 'name' && value === `"${keaIdentifier}"`) || (key === 'code' && value === '54');
+    if (isIdentifier && scope.parent) scope.parent.hasIdentifier = true;
   }
-  return isChanged ? `${JSON.stringify(configuration, null, 3)}\n` : text;
+  return subnets;
 }
 
 /** What the unit of a DHCP server runs before it starts or reloads. Returns what it has corrected. @throws Failure as runOk; system errors. */
@@ -90,8 +115,8 @@ export async function correctDhcpConfiguration(backend: string | undefined): Pro
   if (virtual.length === 0) return [];
   const held = await heldAddresses(Deadline.in(10_000));
   const done: string[] = [];
-  for (const file of backend === 'kea' ? files.kea : files.isc) {
-    const { text, faults } = withVirtualAddresses(readLocalFile(file, 'latin1') ?? '', virtual, held);
+  for (const [file, found] of readConfigFiles(...(backend === 'kea' ? files.kea : files.isc))) {
+    const { text, faults } = withVirtualAddresses(found, virtual, held);
     if (faults.length === 0) continue;
     await writeConfigFiles(new Map([[file, text]]));
     done.push(`corrected ${file}, which ${faults.join(' and ')}`);

@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import { withoutComments } from '../../host/files/config-files';
 import { jsonValue } from '../../host/files/json';
 import { readLocalFile } from '../../host/files/localfile';
 import { talk } from '../../host/network/talk';
@@ -33,9 +34,11 @@ export const kea = {
   madeByUnit: { 'kea-dhcp4-server': '/var/lib/kea' },
   accounts: ['_kea', 'kea'],
 
-  /** The units beside the IPv4 server that have something to do: xCAT writes plain JSON, the packages' examples are full of comments. */
+  /** The units beside the IPv4 server that have something to do. xCAT writes plain JSON; the packages' examples have comments, and no real data. */
   beside(): string[] {
-    const configured = parts.slice(1).filter(({ file }) => typeof jsonValue(readLocalFile(file)) === 'object');
+    const hasData = /"ddns-domains"\s*:\s*\[\s*\{|"subnet"\s*:\s*"(?!2001:db8:)/;
+    const isConfigured = (text = '') => typeof jsonValue(text) === 'object' || hasData.test(withoutComments(text));
+    const configured = parts.slice(1).filter(({ file }) => isConfigured(readLocalFile(file)));
     return configured.flatMap(({ unit }) => installedUnit(unitNames(unit)) ?? []);
   },
 

@@ -49,14 +49,26 @@ test("an administrator's own identifier stays, unless it is a comment", async (t
 
 test('Kea: the same, as an option of the subnet; reservations keep their addresses', async (t) => {
   const kea = (server: string, ...more: object[]) => {
-    const options = [{ name: 'log-servers', data: server }, ...more];
+    const options = [...more, { name: 'log-servers', data: server }];
     const reservations = [{ 'ip-address': '10.0.0.1', 'next-server': server }];
     const subnet4 = [{ subnet: '10.0.0.0/24', 'next-server': server, 'option-data': options, reservations }];
     return `${JSON.stringify({ Dhcp4: { subnet4 } }, null, 3)}\n`;
   };
   const { text } = withVirtualAddresses(kea('10.0.0.1'), virtual, held);
-  t.equal(text, kea('10.0.0.100', { name: 'dhcp-server-identifier', data: '10.0.0.100' }));
+  t.strictSame(JSON.parse(text), JSON.parse(kea('10.0.0.100', { name: 'dhcp-server-identifier', data: '10.0.0.100' })));
   t.same(withVirtualAddresses(text, virtual, held), { text, faults: [] });
+});
+
+test('Kea: a file with comments and includes keeps them, and an identifier of the site counts for all below it', async (t) => {
+  const option = '{ "name": "dhcp-server-identifier", "data": "10.0.0.100" }';
+  const kea = (first: string, second: string) => `// ours
+{ "Dhcp4": { <?include "/etc/kea/classes.json"?>
+  "subnet4": [
+    { "subnet": "10.0.0.0/24"${first} }, # { "subnet": "10.4.0.0/24" },
+    { "option-data": [${second}], "pools": [ { "option-data": [] } ], "subnet": "10.3.0.0/24" } ],
+  "shared-networks": [ { "subnet4": [ { "subnet": "10.1.0.0/24" } ], "option-data": [ { "code": 54 } ] } ] } }
+`;
+  t.equal(withVirtualAddresses(kea('', ''), virtual, held).text, kea(`, "option-data": [ ${option} ]`, ` ${option} `));
 });
 
 test('a file that is empty or cut short, or an IPv6 address, changes nothing', async (t) => {
