@@ -192,7 +192,7 @@ export function addTrust({ priority, name }: TrustRule, deadline: Deadline): Pro
 }
 
 /** Runs a command that changes a table. @throws Failure `xcat-change`. */
-export async function runChange([command = '', ...args]: readonly string[], deadline: Deadline): Promise<void> {
+async function runChange([command = '', ...args]: readonly string[], deadline: Deadline): Promise<void> {
   const answer = await xcat(command, args, { deadline, timeoutMs: deadline.remaining() });
   if (answer.code !== 0) throw new Failure('xcat-change', `xCAT refused a change: ${failureText(answer)}`);
 }

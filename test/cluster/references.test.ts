@@ -102,6 +102,39 @@ test('a set-up on the running pair that is killed can be rolled back, or resumed
   t.match(await site.setUp('mn1'), /^nothing to do/m);
 });
 
+test('edits that are made while a large table is corrected are kept', async (t) => {
+  const rows = Array.from({ length: 600 }, (_item, index) => `"b${index}",,,,"log=${own} id=${index}",,,,`);
+  const head = (await xcat('tabdump bootparams')).trimEnd();
+  await node.writeFile('/root/bootparams.csv', [head, ...rows, `"off",,,,"log=${own}",,,"kept","1"`, ''].join('\n'));
+  await xcat('tabrestore /root/bootparams.csv');
+  // After each reading of the table a row is added. After the first two, a cell that is to be corrected is edited too.
+  const tabdump = `#!/bin/sh
+    /opt/xcat/sbin/tabdump "$@" || exit
+    test "$1" = bootparams || exit 0
+    echo >> /root/readings; count=$(wc -l < /root/readings)
+    chtab node=added$count bootparams.comments=new
+    test $count -gt 2 || chtab node=b1 "bootparams.addkcmdline=log=${own} edit=$count"`;
+  await node.writeFile('/usr/local/sbin/tabdump', tabdump, 0o755);
+  await site.setUp('mn1');
+  await node.run(['rm', '/usr/local/sbin/tabdump']);
+  const table = await xcat('tabdump bootparams');
+  t.equal(table.match(/^"added/gm)?.length, (await node.readFile('/root/readings')).length);
+  t.match(table, `"b1",,,,"log=${vip} edit=2"`);
+  t.equal(table.match(new RegExp(`"log=${vip} id=`, 'g'))?.length, rows.length - 1);
+  t.match(table, `"off",,,,"log=${own}",,,"kept","1"`);
+});
+
+test('a corrected cell keeps its text outside ASCII, which tabdump prints as question marks', async (t) => {
+  const sql = (statement: string) => node.run(['sqlite3', '-cmd', '.timeout 60000', '/etc/xcat/vm.sqlite', statement]);
+  await xcat('chtab node=vm1 vm.memory=1024');
+  await sql("UPDATE vm SET storage = 'nfs://mn1/install/Küche?a=机房', comments = 'größer'");
+  const tabdump = `#!/bin/sh\n/opt/xcat/sbin/tabdump "$@" | tr '\\200-\\377' '?'\n`;
+  await node.writeFile('/usr/local/sbin/tabdump', tabdump, 0o755);
+  await site.setUp('mn1');
+  await node.run(['rm', '/usr/local/sbin/tabdump']);
+  t.equal(await sql('SELECT storage, comments FROM vm'), `nfs://${vip}/install/Küche?a=机房|größer\n`);
+});
+
 test("the removal puts the host's address back", async (t) => {
   await node.run(['crm_resource', '--wait', '--timeout=120s'], limit);
   t.match(await node.run(['xcatha-setup', 'remove'], limit), /xdsh all .*10\\\.88\\\.0\\\.100/);

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { databaseFor } from '../../database/engines';
 import { isBelow } from '../../host/files/paths';
 import { heldAddresses } from '../../host/network/addresses';
@@ -44,6 +45,10 @@ import { useLocalhost } from './database';
 const lookMs = 600_000;
 const makeMs = 3600_000;
 const unitMs = 15_000;
+/** xcatd may answer from its cache for this long after a table has changed (docs/xcat.md, section 6). */
+const cacheMs = 6000;
+/** How often the tables are read and corrected while others edit the same attributes. */
+const maxRounds = 5;
 
 /** What names an address that compute nodes must not use. */
 interface References {
@@ -86,14 +91,16 @@ export const attributes: Step<AttributesMemo> = {
   },
 
   async run(work) {
-    const { context, memo, note, warn } = work;
-    const found = await hostReferences(context);
-    const { addressing, tables, changes, files } = found;
-    if (context.mode === 'join') {
-      const words = wordsToReplace(files, addressing.exchange);
-      await note({ attempts: [...(memo?.attempts ?? []), { changes, words }] });
-    }
-    await correct(found, work);
+    const { context, note, warn } = work;
+    const found = await correct(async () => {
+      const references = await hostReferences(context);
+      if (context.mode === 'join') {
+        const words = wordsToReplace(references.files, references.addressing.exchange);
+        await note({ attempts: [...attemptsIn(context), { changes: references.changes, words }] });
+      }
+      return references;
+    }, work);
+    const { addressing, tables, changes } = found;
     if (context.mode === 'join') await updateConsoles(changesIn(context), work);
     if (changes.some(({ attribute, object, found }) => attribute === 'xcatmaster' && !found && object !== 'all'))
       warn(
@@ -123,9 +130,12 @@ export const attributes: Step<AttributesMemo> = {
 };
 
 /** What this run has set out to change, also before it was interrupted. */
-function changesIn({ journal }: SetupContext): WrongAttribute[] {
-  const memo = journal.entry('attributes')?.memo as AttributesMemo | undefined;
-  return memo?.attempts.flatMap(({ changes }) => changes) ?? [];
+function changesIn(context: SetupContext): WrongAttribute[] {
+  return attemptsIn(context).flatMap(({ changes }) => changes);
+}
+
+function attemptsIn({ journal }: SetupContext): AttributesMemo['attempts'] {
+  return (journal.entry('attributes')?.memo as AttributesMemo | undefined)?.attempts ?? [];
 }
 
 /** @throws Failure `xcat-table`; Error. */
@@ -163,16 +173,27 @@ function planOf(found: References): string[] {
   ];
 }
 
-/** The site table changes last, so that a resumed run prints the commands for running nodes again. */
-async function correct(found: References, work: Running): Promise<void> {
-  const commands = nodeCommands(found);
+/**
+ * Corrects what `find` returns, and asks again if somebody has edited one of those attributes meanwhile. Returns its first answer. The site
+ * table changes last, so that a resumed run prints the commands for running nodes again.
+ */
+async function correct(find: () => Promise<References>, work: Running): Promise<References> {
+  const first = await find();
+  const commands = nodeCommands(first);
   if (commands.length > 0) {
     work.say('running nodes keep the old address until they boot; when xCAT is up, update them with:');
     for (const command of commands) work.say(`  ${command}`);
     work.say('repeat that for nodes outside the group all, and remount what has changed in /etc/fstab');
   }
-  await exchangeInFiles(found.files, found.addressing.exchange, work);
-  await applyChanges(found.changes, work);
+  for (let round = 1, found = first; ; round++, found = await find()) {
+    await exchangeInFiles(found.files, found.addressing.exchange, work);
+    const [edited] = await applyChanges(found.changes, work);
+    if (edited === undefined) return first;
+    if (round === maxRounds)
+      throw new Error(
+        `another program keeps changing ${edited.table}.${edited.attribute}: stop it, and run this again`,
+      );
+  }
 }
 
 /** None unless a node can have been given an address that is replaced. */
@@ -207,6 +228,7 @@ async function updateConsoles(
   { progress, warn }: Pick<Running, 'progress' | 'warn'>,
 ): Promise<void> {
   if (!affectsConserver(changes)) return;
+  await sleep(cacheMs);
   progress('makeconservercf');
   await remakeConserverEntries(Deadline.in(makeMs)).catch((error: unknown) =>
     warn(`${messageOf(error)}; fix that and run makeconservercf`),
@@ -242,16 +264,21 @@ export const ownXcat: RemovalStep = {
     await useLocalhost(context, progress);
     progress('starting xcatd');
     await startXcatd(database);
-    const tables = await readServerTables(Deadline.in(lookMs));
-    const addressing = await ownAddressing(context, tables);
-    if (addressing === undefined) throw new Error(noOwnAddress(context));
-    const host = { node: context.node, addresses: await heldAddresses(Deadline.in(unitMs)) };
-    const ofDhcp = withoutVirtualAddresses(tables, [context, ...context.extraVips], host, forwardsPackets());
-    await correct(await referencesIn(tables, addressing, ofDhcp, context), work);
+    await correct(() => virtualReferences(context), work);
     // It was started under the cluster's settings; systemd controls it from now on.
     await releaseUnits(databaseFor(database).runningUnits(), Deadline.in(unitMs));
   },
 };
+
+/** @throws Failure `xcat-table`; Error. */
+async function virtualReferences(context: RemovalContext): Promise<References> {
+  const tables = await readServerTables(Deadline.in(lookMs));
+  const addressing = await ownAddressing(context, tables);
+  if (addressing === undefined) throw new Error(noOwnAddress(context));
+  const host = { node: context.node, addresses: await heldAddresses(Deadline.in(unitMs)) };
+  const ofDhcp = withoutVirtualAddresses(tables, [context, ...context.extraVips], host, forwardsPackets());
+  return referencesIn(tables, addressing, ofDhcp, context);
+}
 
 export async function ownAddressing(context: RemovalContext, tables: TableRows): Promise<Addressing | undefined> {
   const { ip, extraVips, journal } = context;

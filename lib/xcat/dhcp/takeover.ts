@@ -1,8 +1,7 @@
 import type { ActionContext } from '../../ocf/agent';
 import { readTable } from '../client';
-import { commandText } from '../references/change';
+import { applyChanges } from '../references/change';
 import type { RoleState } from '../rolestate/rolestate';
-import { changeCommand, runChange } from '../tables';
 import { wrongInterfaces } from './attributes';
 import { activePlacement } from './placement';
 
@@ -26,9 +25,11 @@ export async function adoptInterfaces(
   if (!regeneratesDhcp && now === (await roleState.read('interfaces'))) return;
   const read = (table: string) => readTable(table, deadline);
   const tables = { site: await read('site'), networks: await read('networks'), noderes: await read('noderes') };
+  // One at a time, to keep their order.
   for (const wrong of wrongInterfaces(tables, placement)) {
-    log.info(`${commandText(wrong)} (was ${wrong.found || 'empty'})`);
-    await runChange(changeCommand(wrong), deadline);
+    const edited = await applyChanges([wrong], { progress: (text) => log.info(text) }, deadline);
+    // The next start tries again.
+    if (edited.length > 0) return;
   }
   await roleState.write('interfaces', now);
 }

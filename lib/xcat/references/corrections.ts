@@ -1,6 +1,6 @@
 import { redact } from '../../host/programs/redact';
 import type { Deadline } from '../../ocf/deadline';
-import { type Row, readTable } from '../client';
+import { isEnabled, type Row, readTable } from '../client';
 import { missingMaster, type WrongAttribute, wrongServers, wrongSiteAttributes, wrongTftpServers } from '../tables';
 import type { Addressing } from './addressing';
 import { missingServers, nodesOf, strandedNodes } from './defaults';
@@ -41,7 +41,7 @@ export function corrections(tables: TableRows, addressing: Addressing, first: Wr
     ],
     (now) => extraNetworkServers(now, addressing),
     (now) => masterOfAll(now, addressing),
-    (now) => missingServers(nodesOf(now, addressing), addressing),
+    (now) => missingServers(now, addressing),
   ];
   const changes = new Map<string, WrongAttribute>();
   let now = tables;
@@ -52,9 +52,10 @@ export function corrections(tables: TableRows, addressing: Addressing, first: Wr
   }
   const before = new Map(serverTables.map((table) => [table, rowsByKey(tables, table)]));
   return [...changes.values()]
-    .map((change) => {
-      const [row, column] = cellOf(change);
-      return { ...change, found: before.get(change.table)?.get(row)?.[column] ?? '' };
+    .flatMap((change) => {
+      const [name, column] = cellOf(change);
+      const row = before.get(change.table)?.get(name) ?? {};
+      return isEnabled(row) ? { ...change, found: row[column] ?? '' } : [];
     })
     .filter(({ found, wanted }) => found !== wanted)
     .sort((one, other) => serverTables.indexOf(one.table) - serverTables.indexOf(other.table));

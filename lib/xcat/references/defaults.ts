@@ -1,4 +1,5 @@
 import { isIPv4, sameNetwork } from '../../host/network/ipaddress';
+import { isEnabled } from '../client';
 import type { WrongAttribute } from '../tables';
 import type { Addressing } from './addressing';
 import { enabledRows, type TableRows } from './rows';
@@ -49,7 +50,8 @@ const defaults: Readonly<Record<string, (node: Node) => boolean>> = {
  * Gives such nodes the virtual address of their network. An xcatmaster goes to the node's largest group that it suits entirely, so that
  * new nodes inherit it.
  */
-export function missingServers(nodes: readonly Node[], addressing: Addressing): WrongAttribute[] {
+export function missingServers(tables: TableRows, addressing: Addressing): WrongAttribute[] {
+  const nodes = nodesOf(tables, addressing);
   if (!nodes.some(usesDefault)) return [];
   const servers = new Map(nodes.map((node) => [node, networkOf(node, addressing)?.server]));
   const groups = new Map<string, { readonly size: number; readonly server: string | undefined }>();
@@ -60,6 +62,7 @@ export function missingServers(nodes: readonly Node[], addressing: Addressing): 
       groups.set(group, { size: known.size + 1, server: known.server === suits ? suits : undefined });
     }
   }
+  for (const row of tables.noderes ?? []) if (!isEnabled(row)) groups.delete(row.node ?? '');
   const size = (group: string) => groups.get(group)?.size ?? 0;
   const changes = new Map<string, WrongAttribute>();
   for (const [node, wanted] of servers) {
