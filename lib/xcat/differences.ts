@@ -3,6 +3,7 @@ import { literalPattern, pseudoPathsIn } from '../host/storage/submounts';
 import type { Row } from './client';
 import type { FileOwners, NamedInterfaces, NodeRecord, OwnAddress } from './data/manifest';
 import { nicOf, type Part, partsOf } from './dhcp/interfaces';
+import { hostNaming } from './references/host-naming';
 
 type AccountsOfNode = Required<Pick<NodeRecord, 'node' | 'accounts'>>;
 
@@ -111,20 +112,24 @@ function isRemote(name: string): boolean {
 
 /**
  * The interfaces that xCAT's tables name and a node has not: there the DHCP server does not start, or serves nobody, and named listens
- * only to the host itself. The advice is the form with a part for each node. `hostname`: the management node's own name, which is every
- * node's while it has the role.
+ * only to the host itself. The advice is the form with a part for each node. `hostname` and `ip`: the virtual ones, which stand for
+ * every node.
  */
 export function interfaceDifferences(
   { dhcp, dns = '', networks }: NamedInterfaces,
   nodes: readonly AddressesOfNode[],
   hostname: string | undefined,
+  ip = '',
 ): Difference[] {
+  const { isVirtual, isHost } = hostNaming({}, [{ ip, hostname }], new Map());
+  const isFor = ({ whose }: Part, host: AddressesOfNode) =>
+    whose === undefined || isVirtual(whose) || isHost(host, whose);
   const ofNetworks = [{ whose: undefined, names: networks }];
   const differences = [
     dhcp === ''
-      ? lackingInterfaces('networks.mgtifname', 'dhcpinterfaces', ofNetworks, nodes, hostname)
-      : lackingInterfaces('site.dhcpinterfaces', 'dhcpinterfaces', partsOf(dhcp), nodes, hostname),
-    lackingInterfaces('site.dnsinterfaces', 'dnsinterfaces', partsOf(dns), nodes, hostname),
+      ? lackingInterfaces('networks.mgtifname', 'dhcpinterfaces', ofNetworks, nodes, isFor)
+      : lackingInterfaces('site.dhcpinterfaces', 'dhcpinterfaces', partsOf(dhcp), nodes, isFor),
+    lackingInterfaces('site.dnsinterfaces', 'dnsinterfaces', partsOf(dns), nodes, isFor),
   ];
   return differences.filter((one) => one !== undefined);
 }
@@ -135,22 +140,25 @@ function lackingInterfaces(
   attribute: string,
   parts: readonly Part[],
   nodes: readonly AddressesOfNode[],
-  hostname: string | undefined,
+  isFor: (part: Part, host: AddressesOfNode) => boolean,
 ): Difference | undefined {
-  const short = (name: string) => name.split('.')[0]?.toLowerCase();
-  const isFor = ({ whose }: Part, node: string) =>
-    whose === undefined || [node, hostname ?? node].some((name) => short(name) === short(whose));
-  const namesFor = (node: string) => parts.filter((part) => isFor(part, node)).flatMap(({ names }) => names);
+  const namesFor = (host: AddressesOfNode) => {
+    const own = parts.filter((part) => isFor(part, host));
+    // makedns takes only the first.
+    return (attribute === 'dnsinterfaces' ? own.slice(0, 1) : own).flatMap(({ names }) => names);
+  };
   const lacking = nodes.flatMap(({ node, addresses }) =>
-    namesFor(node)
-      .filter((name) => !isRemote(name) && !has(addresses, name))
+    namesFor({ node, addresses })
+      .filter((name) => !isRemote(name) && name !== 'lo' && !has(addresses, name))
       .map((name) => ({ node, name: nicOf(name) })),
   );
   if (lacking.length === 0) return undefined;
-  const forOthers = parts.filter((part) => !nodes.some(({ node }) => isFor(part, node)));
+  const forOthers = parts.filter((part) => !nodes.some((host) => isFor(part, host)));
   const value = [
     ...nodes.map(({ node, addresses }) => {
-      const names = namesFor(node).map((name) => (has(addresses, name) ? name : counterpart(name, addresses, nodes)));
+      const names = namesFor({ node, addresses }).map((name) =>
+        has(addresses, name) ? name : counterpart(name, addresses, nodes),
+      );
       return `${node}|${names.join(',')}`;
     }),
     ...forOthers.map(({ whose, names }) => `${whose}|${names.join(',')}`),

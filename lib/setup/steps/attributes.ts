@@ -12,7 +12,7 @@ import { attachedSet } from '../../xcat/data/attached';
 import { cfglocFile } from '../../xcat/data/cfgloc';
 import { withoutVirtualAddresses, wrongGateways, wrongInterfaces } from '../../xcat/dhcp/attributes';
 import { forwardsPackets, readPlacement } from '../../xcat/dhcp/placement';
-import { type Addressing, singleHostAddressing } from '../../xcat/references/addressing';
+import { type Addressing, type Pair, singleHostAddressing } from '../../xcat/references/addressing';
 import {
   bootPlaces,
   exchangeInFiles,
@@ -24,6 +24,7 @@ import {
 import { applyChanges, changeLines, undoChanges } from '../../xcat/references/change';
 import { corrections, readServerTables, uncorrectable } from '../../xcat/references/corrections';
 import { missingNetworks } from '../../xcat/references/extra-networks';
+import { oneHostAdvice, oneHostSettings } from '../../xcat/references/one-host';
 import type { TableRows } from '../../xcat/references/rows';
 import { runningNodeCommands } from '../../xcat/references/running-nodes';
 import { conserver, remakeConserverEntries } from '../../xcat/services/consoles';
@@ -58,6 +59,8 @@ interface References {
   readonly files: readonly string[];
   /** The paths that move with the management node. */
   readonly shared: readonly string[];
+  /** What holds on one host only, and is not corrected. */
+  readonly oneHost?: readonly string[];
 }
 
 /** What each attempt has changed on a running pair. The first node changes only its copy of the data, and notes nothing. */
@@ -87,7 +90,9 @@ export const attributes: Step<AttributesMemo> = {
     const changes = [...changesIn(context), ...found.changes];
     const commands = context.mode === 'join' && affectsConserver(changes) ? ['makeconservercf'] : [];
     const plan = [...planOf(found), ...commands];
-    return plan.length === 0 ? Finding.done(`all are set to ${ip}`) : Finding.todo(...plan);
+    const notes = found.oneHost?.map((setting) => `not changed: ${setting}`) ?? [];
+    if (plan.length > 0) return Finding.todo(...plan, ...notes);
+    return Finding.done([`all are set to ${ip}`, ...notes].join('; '));
   },
 
   async run(work) {
@@ -111,6 +116,9 @@ export const attributes: Step<AttributesMemo> = {
     const [left, ...more] = uncorrectable(tables, addressing);
     const others = more.length > 0 ? ` (and ${more.length} more)` : '';
     if (left) warn(`${left}${others}, in a network without a virtual address: add one with --extra-vip`);
+    for (const setting of found.oneHost ?? []) warn(`${setting}: ${oneHostAdvice}`);
+    if (context.mode === 'join' && changes.some(({ attribute }) => attribute === 'dnsinterfaces'))
+      warn('site.dnsinterfaces has changed: compare listen-on in named.conf with it');
     for (const path of unsharedExports(found))
       warn(`nodes now mount ${path} from the virtual address: share it with --share, or mount it on both hosts`);
   },
@@ -148,8 +156,9 @@ async function hostReferences(context: SetupContext): Promise<References> {
   const virtual = [{ ...address, hostname }, ...extraVips] as const;
   const addressing = await addressingHere({ virtual, nodes, records, clusterAddresses }, tables, deadline);
   const placement = await readPlacement(context, virtual, deadline, context.mode === 'create' ? nodes : []);
-  const ofDhcp = [...wrongInterfaces(tables, placement), ...wrongGateways(tables, placement)];
-  return referencesIn(tables, addressing, ofDhcp, context);
+  const ofDhcp = [...wrongInterfaces(tables, placement, addressing.resolved), ...wrongGateways(tables, placement)];
+  const oneHost = oneHostSettings(tables, placement, addressing.resolved);
+  return { ...(await referencesIn(tables, addressing, ofDhcp, context)), oneHost };
 }
 
 async function referencesIn(
@@ -276,14 +285,22 @@ async function virtualReferences(context: RemovalContext): Promise<References> {
   const addressing = await ownAddressing(context, tables);
   if (addressing === undefined) throw new Error(noOwnAddress(context));
   const host = { node: context.node, addresses: await heldAddresses(Deadline.in(unitMs)) };
-  const ofDhcp = withoutVirtualAddresses(tables, [context, ...context.extraVips], host, forwardsPackets());
+  const ofDhcp = withoutVirtualAddresses(
+    tables,
+    virtualAddresses(context),
+    host,
+    forwardsPackets(),
+    addressing.resolved,
+  );
   return referencesIn(tables, addressing, ofDhcp, context);
 }
 
 export async function ownAddressing(context: RemovalContext, tables: TableRows): Promise<Addressing | undefined> {
-  const { ip, extraVips, journal } = context;
-  const virtual = [{ ip, hostname: journal.options.hostname }, ...extraVips] as const;
-  return singleHostAddressing(await pairHere(virtual, tables, Deadline.in(lookMs)));
+  return singleHostAddressing(await pairHere(virtualAddresses(context), tables, Deadline.in(lookMs)));
+}
+
+function virtualAddresses({ ip, extraVips, journal }: RemovalContext): Pair['virtual'] {
+  return [{ ip, hostname: journal.options.hostname }, ...extraVips];
 }
 
 function noOwnAddress({ node, ip }: RemovalContext): string {

@@ -38,6 +38,7 @@ export const policy: Step<{ readonly directory: string }> = {
     await trustNames(namesOf(context), progress);
     const deadline = Deadline.in(limitMs);
     const origin = await readOrigin(directory, deadline);
+    // Only earlier releases read them, on a node that joins.
     const interfaces = namedInterfaces(await readTable('site', deadline), await readTable('networks', deadline));
     if (origin) await writeOrigin(directory, { ...origin, interfaces }, deadline);
     // For the first management node, which need not be this node.

@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { unitProcesses } from '../../host/programs/unitprocesses';
 import { onStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
-import { readTable } from '../../xcat/client';
 import { cfglocFile } from '../../xcat/data/cfgloc';
 import { configurationDirectory } from '../../xcat/data/layout';
 import { storageLimitMs } from '../../xcat/data/manifest';
@@ -28,8 +27,8 @@ export function cfglocText(directory: string | undefined, deadline: Deadline): P
 /** The tables that name the management node, as xcatd gives them. @throws Error where it does not run here; Failure as readTable. */
 export async function tableFacts(deadline: Deadline) {
   requireXcatd();
-  const [tables, policy] = await Promise.all([readServerTables(deadline), readTable('policy', deadline)]);
-  return { ...tables, site: tables.site ?? [], networks: tables.networks ?? [], policy };
+  const tables = await readServerTables(deadline);
+  return { ...tables, site: tables.site ?? [], networks: tables.networks ?? [], policy: tables.policy ?? [] };
 }
 
 export type Tables = Awaited<ReturnType<typeof tableFacts>>;

@@ -3,8 +3,8 @@ import type { Accounts } from '../../host/accounts';
 import { namesOfAddress, ownNameOf, strayAddress } from '../../host/names/nameservice';
 import type { AttachMode } from '../../host/storage/attachment';
 import { standardPaths } from '../../xcat/data/layout';
-import type { Manifest, NodeRecord, Origin, OwnAddress } from '../../xcat/data/manifest';
-import { accountDifferences, interfaceDifferences } from '../../xcat/differences';
+import type { Manifest, NodeRecord, Origin } from '../../xcat/data/manifest';
+import { accountDifferences } from '../../xcat/differences';
 import type { Versions } from '../facts/versions';
 import { type Finding, problem, warning } from '../finding';
 import type { Request } from '../request';
@@ -211,39 +211,22 @@ export function clockProblems(records: readonly NodeRecord[], now: number): Find
   });
 }
 
-/**
- * What the shared data needs to be the same on all nodes, and is not on this one. The management node still runs, except for
- * DNS; xCAT's tables can only be changed while xcatd runs.
- */
+/** The accounts that own shared files, and have other numbers on this node. */
 export function differenceWarnings(context: {
   origin: Origin | undefined;
   records: readonly NodeRecord[];
   node: string;
   accounts: Accounts;
-  ownAddresses: readonly OwnAddress[];
   directory: string;
-  hostname: string;
 }): Finding[] {
-  const { origin, records, node, accounts, ownAddresses, directory, hostname } = context;
+  const { origin, records, node, accounts, directory } = context;
   if (!origin) return [];
   // The node that the data was taken from comes first: its names for the owners count.
   const others = records
     .filter((record) => record.node !== node)
     .sort((one, other) => Number(other.node === origin.node) - Number(one.node === origin.node));
   const accountsOf = others.flatMap((record) => (record.accounts ? [{ ...record, accounts: record.accounts }] : []));
-  const addressesOf = others.flatMap((record) =>
-    record.addresses ? [{ ...record, addresses: record.addresses }] : [],
+  return accountDifferences(origin.owners, [...accountsOf, { node, accounts }], directory).map((one) =>
+    warning(one.text, one.advice),
   );
-  const interfaces = interfaceDifferences(
-    origin.interfaces,
-    [...addressesOf, { node, addresses: ownAddresses }],
-    hostname,
-    // The first start corrects the interfaces of DHCP.
-  ).filter(({ source }) => source === 'site.dnsinterfaces');
-  return [
-    ...accountDifferences(origin.owners, [...accountsOf, { node, accounts }], directory).map((one) =>
-      warning(one.text, one.advice),
-    ),
-    ...interfaces.map((one) => warning(one.text, `once the management node is up, run there: ${one.advice}`)),
-  ];
 }

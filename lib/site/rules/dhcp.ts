@@ -40,17 +40,23 @@ function networkFindings(look: Look): Finding[] {
   return [...withoutAddress, ...gateways];
 }
 
-/** Interfaces that makedhcp or xcatprobe would not find. */
-export function interfaceFindings(look: Look): Finding[] {
+/** Interfaces that makedhcp, makedns or xcatprobe would not find. `reported`: attributes to leave out, such as site.dnsinterfaces. */
+export function interfaceFindings(look: Look, reported: readonly (string | undefined)[]): Finding[] {
   const placement = known(look.placement);
-  return (placement ? wrongInterfaces(known(look.tables), placement) : []).map((wrong) => {
-    const value = `${wrong.table}.${wrong.attribute} is ${wrong.found || 'not set'}`;
-    const evidence =
-      wrong.attribute === 'dhcpinterfaces'
-        ? `${value}: makedhcp -n would miss a network on at least one node`
-        : `${value} for ${wrong.object}: xcatprobe xcatmn fails its network check`;
-    return warning(evidence, command(wrong));
-  });
+  const found = placement ? wrongInterfaces(known(look.tables), placement, seen(look.addressing)?.resolved) : [];
+  return found
+    .filter(({ attribute }) => !reported.includes(`site.${attribute}`))
+    .map((wrong) => {
+      const value = `${wrong.table}.${wrong.attribute} is ${wrong.found || 'not set'}`;
+      const evidence = {
+        dhcpinterfaces: `${value}: makedhcp -n would miss a network on at least one node`,
+        dnsinterfaces: `${value}: makedns -n would not make named listen on the same networks on every node`,
+      }[wrong.attribute];
+      return warning(
+        evidence ?? `${value} for ${wrong.object}: xcatprobe xcatmn fails its network check`,
+        command(wrong),
+      );
+    });
 }
 
 function command(wrong: WrongAttribute): string {

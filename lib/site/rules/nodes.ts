@@ -87,9 +87,10 @@ export const nodeChecks: readonly Check[] = [
     const own = known(look.addresses).filter((address) => address.ip !== ip);
     const nodes = ofAllNodes(look, ({ addresses }) => addresses && { addresses }, { addresses: own });
     const named = namedInterfaces(site, networks);
-    const different = interfaceDifferences(named, nodes, hostname);
+    const different = interfaceDifferences(named, nodes, hostname, ip);
+    const sources = different.map(({ source }) => source);
     // A name that a node lacks is the cause of whatever else is wrong with DHCP.
-    const rest = different.some(({ source }) => source === 'site.dhcpinterfaces') ? [] : interfaceFindings(look);
+    const rest = sources.includes('site.dhcpinterfaces') ? [] : interfaceFindings(look, sources);
     if (different.length + rest.length === 0) return ok(named.dhcp || named.networks.join(', ') || 'none is named');
     // Of the networks' interfaces only Kea makes use.
     const judge = ({ source }: Difference) => (source === 'networks.mgtifname' ? warning : problem);

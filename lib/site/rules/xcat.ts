@@ -3,6 +3,7 @@ import { redact } from '../../host/programs/redact';
 import { engineOf } from '../../xcat/data/cfgloc';
 import { commandText } from '../../xcat/references/change';
 import { corrections, uncorrectable } from '../../xcat/references/corrections';
+import { oneHostAdvice, oneHostSettings } from '../../xcat/references/one-host';
 import { untrusted, type WrongAttribute } from '../../xcat/tables';
 import { known, NotApplicable, seen } from '../fact';
 import type { Tables } from '../facts/xcat';
@@ -34,7 +35,7 @@ export const xcatChecks: readonly Check[] = [
     );
   }),
   check('tables-address', "xCAT's tables name the virtual address, and no address of one node alone", (look) =>
-    together(attributesFinding(look), uncorrectableFinding(look)),
+    together(attributesFinding(look), uncorrectableFinding(look), oneHostFinding(look)),
   ),
   check('boot-files', 'no boot or installation file names a single host', (look) => {
     requireActive(look);
@@ -85,6 +86,12 @@ function uncorrectableFinding(look: Look): Finding | undefined {
     `${firstFew(found)}, in a network without a virtual address`,
     'add one: run xcatha-setup on this node again, with --extra-vip',
   );
+}
+
+function oneHostFinding(look: Look): Finding | undefined {
+  const placement = seen(look.placement);
+  const found = placement ? oneHostSettings(theTables(look), placement, known(look.addressing).resolved) : [];
+  return found.length === 0 ? undefined : warning(firstFew(found), oneHostAdvice);
 }
 
 function firstFew(items: readonly string[]): string {

@@ -162,12 +162,12 @@ function ownerFindings(look: StandbyLook): Finding[] {
 function tableInterfaceFindings(look: StandbyLook): Finding[] {
   const { interfaces, addresses } = known(look.needs);
   if (!interfaces) return [];
-  const { hostname } = theSettings(look);
+  const { hostname, ip } = theSettings(look);
   const { node } = theCluster(look);
   const active = { node: look.exchanged.activeNode, addresses };
   const own = { node, addresses: known(look.addresses).filter(({ nic }) => !look.linksDown.includes(nic)) };
-  const anyway = interfaceDifferences(interfaces, [active, { node, addresses }], hostname).map(({ text }) => text);
-  return interfaceDifferences(interfaces, [active, own], hostname)
+  const anyway = interfaceDifferences(interfaces, [active, { node, addresses }], hostname, ip).map(({ text }) => text);
+  return interfaceDifferences(interfaces, [active, own], hostname, ip)
     .filter(({ text }) => text.includes(`on ${node}`) && !anyway.includes(text))
     .map(({ text, advice }) => problem(text, `bring it up with its address, or name another one: ${advice}`));
 }

@@ -9,9 +9,9 @@ import type { Deadline } from '../../ocf/deadline';
 import { readNodeRecord } from '../data/manifest';
 import { claimantFor } from '../data/owner';
 import type { DhcpBackend } from '../distribution';
+import type { Host } from '../references/host-naming';
 import { chooseDhcp } from '../services/dhcpd';
 import { hostnamesOf, vipState, virtualAddressesHere } from '../vip/state';
-import type { Host } from './interfaces';
 
 /** The interfaces of the cluster's nodes, as xCAT sees them while this node is active. */
 export interface Placement {

@@ -1,8 +1,10 @@
+import { readHosts } from '../../host/names/hosts-file';
 import type { ActionContext } from '../../ocf/agent';
 import { readTable } from '../client';
+import { resolvedNames } from '../references/addressing';
 import { applyChanges } from '../references/change';
 import type { RoleState } from '../rolestate/rolestate';
-import { wrongInterfaces } from './attributes';
+import { hasPartsByName, wrongInterfaces } from './attributes';
 import { activePlacement } from './placement';
 
 /**
@@ -25,8 +27,11 @@ export async function adoptInterfaces(
   if (!regeneratesDhcp && now === (await roleState.read('interfaces'))) return;
   const read = (table: string) => readTable(table, deadline);
   const tables = { site: await read('site'), networks: await read('networks'), noderes: await read('noderes') };
+  const changes = hasPartsByName(tables)
+    ? wrongInterfaces({ ...tables, nodelist: await read('nodelist') }, placement, resolvedNames(readHosts()))
+    : wrongInterfaces(tables, placement);
   // One at a time, to keep their order.
-  for (const wrong of wrongInterfaces(tables, placement)) {
+  for (const wrong of changes) {
     const edited = await applyChanges([wrong], { progress: (text) => log.info(text) }, deadline);
     // The next start tries again.
     if (edited.length > 0) return;

@@ -4,6 +4,7 @@ import { namesOfAddress } from '../../host/names/nameservice';
 import { isIPv4, sameNetwork } from '../../host/network/ipaddress';
 import { type VirtualAddress, virtualAddressIn } from '../../host/network/virtual-address';
 import type { Exchange } from './exchange';
+import type { Resolved } from './host-naming';
 
 interface Network {
   /** This host's own address in it. */
@@ -23,8 +24,7 @@ export interface Addressing {
   readonly stranded: readonly string[];
   /** This host's networks, each with its virtual address if it has one. None after a removal: xCAT's default is right then. */
   readonly networks: readonly (Network & { readonly server: string | undefined })[];
-  /** The IPv4 addresses in /etc/hosts, by lower-case name. */
-  readonly resolved: ReadonlyMap<string, string>;
+  readonly resolved: Resolved;
 }
 
 /** What is known of the pair, on one of its hosts. */
@@ -83,7 +83,7 @@ export function singleHostAddressing(pair: Pair): Addressing | undefined {
   const master = exchange.get(virtual[0].ip);
   if (master === undefined) return undefined;
   const retired = virtual.slice(1).map(({ ip }) => ip);
-  return { master, extraVips: [], retired, exchange, stranded: [], networks: [], resolved: new Map() };
+  return { master, extraVips: [], retired, exchange, stranded: [], networks: [], resolved: resolvedNames(pair.hosts) };
 }
 
 function namesOf({ ip, hostname }: VirtualAddress, pair: Pair): string[] {
@@ -100,7 +100,8 @@ function spellings(names: readonly string[], { domain }: Pair): string[] {
     });
 }
 
-function resolvedNames(hosts: string): Map<string, string> {
+/** `hosts`: the text of /etc/hosts. */
+export function resolvedNames(hosts: string): Resolved {
   const lines = textLines(hosts.toLowerCase()).flatMap((line) => parseHostsLine(line) ?? []);
   const entries = lines.flatMap(({ address, names }) =>
     isIPv4(address) ? names.map((name) => [name, address] as const) : [],

@@ -13,7 +13,7 @@ const requestsAtOnce = 4;
 
 /** All tables that the functions below need. @throws as readTable. */
 export async function readServerTables(deadline: Deadline): Promise<TableRows> {
-  const names = [...serverTables, 'nodelist', 'hosts'];
+  const names = [...serverTables, 'nodelist', 'hosts', 'policy', 'servicenode'];
   const rows = new Map<string, Row[]>();
   const queue = names.values();
   const readQueue = async () => {

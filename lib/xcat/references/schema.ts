@@ -9,8 +9,8 @@ export interface Columns {
 }
 
 /**
- * Not among them: what describes a physical host (hosts, nics.nicips, ipmi, vm.host, nodehm.termserver), settings that are given per host
- * (site.dhcpinterfaces, policy), and cfgmgt.cfgserver, whose server is identified by its certificate.
+ * Not among them: what describes a physical host, the interfaces that are given per host (dhcp/attributes.ts), and what one-host.ts
+ * reports. docs/addresses.md has the reasons.
  */
 export const columns: Readonly<Record<string, Columns>> = {
   site: { key: 'key' },
@@ -38,10 +38,23 @@ export const columns: Readonly<Record<string, Columns>> = {
   nics: { key: 'node', texts: ['nicextraparams'] },
   routes: { key: 'routename', lists: ['gateway'] },
   vm: { key: 'node', texts: ['storage', 'cfgstore'] },
+  vmmaster: { key: 'name', texts: ['storage'] },
 };
 
 /** The same for the site table, whose attributes are rows. */
-export const siteColumns = { lists: ['master', 'nameservers', 'ntpservers', 'logservers'], texts: ['installloc'] };
+export const siteColumns = {
+  lists: [
+    'master',
+    'internalmaster',
+    'nameservers',
+    'ntpservers',
+    'logservers',
+    'ddnsserver',
+    'sharedtftp',
+    'nimprime',
+  ],
+  texts: ['installloc', 'tftpflags', 'ubuntu_apt_mirror'],
+};
 
 /** The tables that can name the management node. */
 export const serverTables = Object.keys(columns);

@@ -120,3 +120,11 @@ test('without site.dhcpinterfaces the networks count', async (t) => {
   const [found] = interfaceDifferences(said('', ['eth0']), [mn1, mn2], undefined);
   t.match(found, { text: /^networks\.mgtifname names eth0/, advice: /dhcpinterfaces=mn1\|eth0;mn2\|ens3/ });
 });
+
+test('a part may be for an address, and makedns takes only the first that is for its host', async (t) => {
+  const lacking = (dns: string) =>
+    interfaceDifferences({ ...said('!remote!'), dns }, [mn1, mn2], 'xcatmn', '10.0.0.100').map(({ text }) => text);
+  t.same(lacking('10.0.0.100|eth0'), ['site.dnsinterfaces names eth0, which has no address on mn2']);
+  t.same(lacking('mn1|eth0;10.0.0.2|ens9'), ['site.dnsinterfaces names ens9, which has no address on mn2']);
+  t.same(lacking('10.0.0.1|lo,eth0;10.0.0.2|ens3;bond0'), []);
+});

@@ -107,4 +107,10 @@ export const nodesDefects: readonly Defect[] = [
     evidence: /^site\.dhcpinterfaces is mn2\|eth0: makedhcp -n would miss/,
     look: site({ dhcpinterfaces: 'mn2|eth0' }),
   },
+  {
+    id: 'nodes-interfaces',
+    state: 'warning',
+    evidence: /^site\.dnsinterfaces is mn1\|eth0: makedns -n would not/,
+    look: site({ dnsinterfaces: 'mn1|eth0' }),
+  },
 ];

@@ -22,6 +22,12 @@ export const xcatDefects: readonly Defect[] = [
     look: site({ nameservers: '10.88.0.1' }),
   },
   { id: 'tables-address', state: 'problem', evidence: /eth0:0/, look: site({ dhcpinterfaces: 'eth0:0' }) },
+  {
+    id: 'tables-address',
+    state: 'warning',
+    evidence: /^site\.dnsupdaters names mn1 but not mn2$/,
+    look: site({ dnsupdaters: '10.88.0.1' }),
+  },
   { id: 'site-domain', state: 'warning', evidence: /not set/, look: site({ domain: '' }) },
   {
     id: 'tables-address',

@@ -5,6 +5,7 @@ import { type Placement, probedInterface } from '../../../../lib/xcat/dhcp/place
 import type { WrongAttribute } from '../../../../lib/xcat/tables';
 
 const vip = '10.0.0.100';
+const resolved = new Map(Object.entries({ 'mn1-b': '10.1.0.1', 'xcatmn-b': '10.1.0.100' }));
 
 /** The interfaces of each host, in the order of the networks 10.0.0.0 and 10.1.0.0; none for a host that is not set up. */
 function pair(mn1: string, mn2: string, changes: Partial<Placement> = {}): Placement {
@@ -144,4 +145,75 @@ test('a removal leaves nothing that depends on the virtual address', async (t) =
     withoutVirtualAddresses(tables({ dhcpinterfaces: 'eth0' }), [{ ip: vip }], pair('eth0', '').hosts[0], true),
     [],
   );
+});
+
+const dnsFor = (dnsinterfaces: string, placement: Placement, noderes: Row[] = []) =>
+  wrongInterfaces(tables({ dnsinterfaces }, {}, {}, noderes), placement, resolved).find(
+    ({ attribute }) => attribute === 'dnsinterfaces',
+  )?.wanted;
+
+test('a value of site.dnsinterfaces that means the same on both hosts stays', async (t) => {
+  const values = [
+    '',
+    'eth0',
+    'eth0,eth1',
+    'xcatmn|eth0',
+    `${vip}|eth0;eth1`,
+    'mn1|eth0;mn2|eth0,eth1',
+    'mn1|eth0;eth0',
+    'eth0;mn1|eth1',
+  ];
+  // makedns recognises neither a list nor a group, on either host.
+  for (const value of [...values, 'sn1|eth0', 'mn1.xl.test,sn1|eth0', 'mgmt|eth0'])
+    t.equal(dnsFor(value, pair('eth0 eth1', 'eth0 eth1')), undefined, value);
+});
+
+test('any other value of site.dnsinterfaces is corrected, and then stays', async (t) => {
+  const cases = [
+    ['mn1|eth0', '', `${vip}|eth0`],
+    ['MN1.xl.test|eth0;sn1|bond0', 'eth0 eth1', `${vip}|eth0;sn1|bond0`],
+    ['10.1.0.1|eth0', 'eth0 eth1', `${vip}|eth0`],
+    ['mn1-b|eth0', 'eth0 eth1', `${vip}|eth0`],
+    ['mn2|eth0', 'eth0 eth1', `${vip}|eth0`],
+    ['mn1|lo', 'eth0 eth1', `${vip}|lo`],
+    ['mn1|eth0;eth0,eth1', 'eth0 eth1', `${vip}|eth0;eth0,eth1`],
+    ['mn1|eth0;eth0,eth1', '', `${vip}|eth0;eth0,eth1`],
+    ['mn1|eth0', 'eth1 eth0', '10.0.0.1|eth0;10.0.0.2|eth1'],
+    ['eth0', 'ens3 ens4', '10.0.0.1|eth0;10.0.0.2|ens3'],
+    [`${vip}|eth0,eth1`, 'ens3 ens4', '10.0.0.1|eth0,eth1;10.0.0.2|ens3,ens4'],
+    // mn2 has replaced a host of another name and address.
+    ['10.0.0.1|eth0;10.0.0.9|em1', 'ens3 ens4', '10.0.0.1|eth0;10.0.0.2|ens3;10.0.0.9|em1'],
+    ['mn0|eth0;mn1|eth0', 'eth0 eth1', `${vip}|eth0;mn0|eth0`],
+  ] as const;
+  for (const [value, mn2, wanted] of cases) {
+    t.equal(dnsFor(value, pair('eth0 eth1', mn2)), wanted, `"${value}" with "${mn2}"`);
+    t.equal(dnsFor(wanted, pair('eth0 eth1', mn2)), undefined);
+  }
+  t.equal(dnsFor('eth0', pair('eth0', 'ens3'), hierarchy), '10.0.0.1|eth0;10.0.0.2|ens3;eth0');
+});
+
+test('site.dhcpinterfaces can name a host by a group, or by the name of any of its addresses', async (t) => {
+  const wantedFor = (dhcpinterfaces: string, ...members: string[]) => {
+    const nodelist = members.map((node) => ({ node, groups: 'all,__mgmtnode' }));
+    const found = wrongInterfaces(
+      { ...tables({ dhcpinterfaces }), nodelist },
+      pair('eth0 eth1', 'eth0 eth1'),
+      resolved,
+    );
+    return found.find(({ attribute }) => attribute === 'dhcpinterfaces')?.wanted;
+  };
+  t.equal(wantedFor('mn1-b|eth1'), 'eth1');
+  t.equal(wantedFor('__mgmtnode|eth1', 'mn1'), `${vip}|eth1;__mgmtnode|eth1`);
+  t.equal(wantedFor(`${vip}|eth1;__mgmtnode|eth1`, 'mn1'), undefined);
+  t.equal(wantedFor('__mgmtnode|eth1', 'mn1', 'mn2'), undefined);
+  t.equal(wantedFor('__mgmtnode|eth1', 'xcatmn'), undefined);
+});
+
+test('a removal gives the interfaces of any virtual address or name to the remaining host', async (t) => {
+  const adopted = tables({ dhcpinterfaces: 'xcatmn,sn1|eth0', dnsinterfaces: 'xcatmn-b|eth1;sn1|bond0' });
+  const virtual = [{ ip: vip, hostname: 'xcatmn' }, { ip: '10.1.0.100' }] as const;
+  t.same(texts(withoutVirtualAddresses(adopted, virtual, pair('eth0', '').hosts[0], true, resolved)), [
+    'dhcpinterfaces=10.0.0.1,sn1|eth0',
+    'dnsinterfaces=10.0.0.1|eth1;sn1|bond0',
+  ]);
 });

@@ -181,3 +181,33 @@ test('a further address is entered for its network, and a removal takes it out',
     ),
   );
 });
+
+test('the rarer servers of the site table, and the storage of master images', async (t) => {
+  const values = {
+    sharedtftp: 'mn1',
+    ddnsserver: '10.88.0.1',
+    tftpflags: '-l --address 10.88.0.1:69 -s /tftpboot',
+    ubuntu_apt_mirror: 'http://mn2/install/mirror',
+  };
+  const rows = Object.entries(values).map(([key, value]) => ({ key, value }));
+  t.same(corrected({ site: [...site, ...rows], vmmaster: [{ name: 'gold', storage: 'nfs://mn1/install/vms' }] }), [
+    `site  ddnsserver=${vip}`,
+    `site  sharedtftp=${vip}`,
+    `site  tftpflags=-l --address ${vip}:69 -s /tftpboot`,
+    `site  ubuntu_apt_mirror=http://${vip}/install/mirror`,
+    `vmmaster gold storage=nfs://${vip}/install/vms`,
+  ]);
+});
+
+test('a disabled row is not changed, and no node is made to depend on one', async (t) => {
+  const tables = {
+    ...nodes('cn1 all 10.88.0.11'),
+    site: [...site, { key: 'ntpservers', value: 'mn1', disable: '1' }],
+    networks: [...networks, { netname: 'old', net: '10.70.0.0', mask: '/24', dhcpserver: 'mn1', disable: '1' }],
+    noderes: [
+      { node: 'all', disable: '1' },
+      { node: 'cn1', netboot: 'pxe' },
+    ],
+  };
+  t.same(corrected(tables), [`noderes cn1 xcatmaster=${vip}`]);
+});

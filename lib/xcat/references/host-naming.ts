@@ -1,0 +1,48 @@
+import type { VirtualAddress } from '../../host/network/virtual-address';
+import type { OwnAddress } from '../data/manifest';
+import { enabledRows, type TableRows } from './rows';
+
+// xCAT takes a name for its own if it resolves to an address of the host. The host name does not matter (docs/xcat.md, section 5).
+
+/** A node of the cluster. It has no addresses until it is set up. */
+export interface Host {
+  readonly node: string;
+  readonly addresses: readonly OwnAddress[];
+}
+
+/** The IPv4 addresses in /etc/hosts, by lower-case name. */
+export type Resolved = ReadonlyMap<string, string>;
+
+/** Whom a name or address in a table stands for. */
+export interface HostNaming {
+  /** Whichever host is active. */
+  readonly isVirtual: (name: string) => boolean;
+  readonly isHost: (host: Host, name: string) => boolean;
+  /** The host, or a group of a node that is the host. */
+  readonly includesHost: (host: Host, name: string) => boolean;
+}
+
+export function hostNaming(tables: TableRows, virtual: readonly VirtualAddress[], resolved: Resolved): HostNaming {
+  const addressOf = (name: string) => resolved.get(name.toLowerCase()) ?? name;
+  const isVirtual = (name: string) =>
+    virtual.some(({ ip, hostname = ip }) => addressOf(name) === ip || shortName(name) === shortName(hostname));
+  const isHost = ({ node, addresses }: Host, name: string) =>
+    shortName(name) === shortName(node) ||
+    (!isVirtual(name) && [addressOf(node), ...addresses.map(({ ip }) => ip)].includes(addressOf(name)));
+  const groups = new Map<Host, string[]>();
+  const groupsOf = (host: Host) => {
+    const known =
+      groups.get(host) ??
+      enabledRows(tables, 'nodelist')
+        .filter(({ node = '' }) => isHost(host, node) || isVirtual(node))
+        .flatMap((row) => row.groups?.split(',') ?? []);
+    groups.set(host, known);
+    return known;
+  };
+  return { isVirtual, isHost, includesHost: (host, name) => isHost(host, name) || groupsOf(host).includes(name) };
+}
+
+/** A host name in lower case and without its domain. An address stays whole. */
+export function shortName(name: string): string {
+  return /^[\d.]+$/.test(name) ? name : name.toLowerCase().replace(/\.[\w.-]*$/, '');
+}
