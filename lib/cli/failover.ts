@@ -36,8 +36,8 @@ Examples:
 If Pacemaker is running, it moves the group, and the move constraint is cleared once the services are up on the target node. Without
 Pacemaker, the resources are started in order or stopped in reverse order, with the parameters of the set-up.
 
-Exit codes: 0 done, or nothing to do; 1 the move or the drill failed (the message names the active node); 2 refused,
-nothing was changed.`;
+Exit codes: 0 done, or nothing to do; 1 the move or the drill failed, a resource failed to stop, or a node was fenced (the message names
+the active node); 2 refused, nothing was changed.`;
 
 /** The program xcatha-failover. Returns its exit code. */
 export function runFailover(args: readonly string[]): Promise<number> {

@@ -21,6 +21,7 @@ import {
   requireNoOtherMove,
   requireOnlyMove,
 } from './constraint';
+import { incidents, newFailures, requireCleanMove } from './incidents';
 import { requireServicesOn } from './missing-services';
 import type { Direction, FailoverOptions, FailoverPlan, FailoverWork } from './plan';
 import { requireRoomForTakeover } from './room';
@@ -70,6 +71,7 @@ export async function byCluster(
     const now = await move(found, own, targets, work);
     const findings = now.units.length > 0 ? unitFindings({ cib: found.cib, situation: now }) : [];
     for (const finding of findings) work.show.warn(findingText(finding));
+    requireCleanMove(situation, now);
     return standingText(node, now);
   };
   const from =
@@ -172,11 +174,10 @@ export async function moveFailure(
   own: OwnConstraint,
   targets: readonly string[],
 ): Promise<Failure> {
-  const isOld = ({ call, node }: Situation['failures'][number]) =>
-    before.situation.failures.some((old) => old.call === call && old.node === node);
-  const why = now.failures
-    .filter((one) => now.resources.some(({ id }) => id === one.resource) && !isOld(one))
+  const why = newFailures(before.situation, now)
+    .filter(({ resource, task }) => task !== 'stop' && now.resources.some(({ id }) => id === resource))
     .map(failedText);
+  why.push(...incidents(before.situation, now));
   const critical = unitStates(before.cib, now).filter((unit) => unit.critical);
   why.push(
     ...critical.flatMap(({ failures }) => failures.filter(({ node }) => targets.includes(node)).map(failedText)),

@@ -11,6 +11,7 @@ import { roleStateIn } from '../../xcat/rolestate/rolestate';
 import { readSavedSite } from '../../xcat/rolestate/saved-site';
 import { moveFailure, settled } from '../bycluster';
 import { ask, clear, clearConstraint, type OwnConstraint, requireOnlyMove } from '../constraint';
+import { requireCleanMove } from '../incidents';
 import type { FailoverWork } from '../plan';
 import { waitForRequests } from '../requests';
 import { startGuard } from './guard';
@@ -81,7 +82,7 @@ export class Drill {
     const away = moveTo(standby);
     await ask(away);
     // The constraint stays meanwhile: without it, a preference for the other node could end the stay.
-    if ((await this.step('move', () => this.arrive(away))) && !stop.aborted) {
+    if ((await this.step('move', () => this.arrive(away, found.situation))) && !stop.aborted) {
       await this.step('prove', () => this.proveOn(standby));
     }
     const isCleared = await this.step('clear', () => clear(away));
@@ -110,10 +111,11 @@ export class Drill {
     return result === 'passed';
   }
 
-  private async arrive(own: OwnConstraint): Promise<void> {
+  private async arrive(own: OwnConstraint, before: Situation): Promise<void> {
     await requireOnlyMove(own);
     const now = await settled(this.work.stop);
     if (now.activeNode !== own.node) throw await moveFailure(this.plan.found, now, own, [own.node]);
+    requireCleanMove(before, now);
   }
 
   private async moveBack(): Promise<void> {
@@ -132,8 +134,9 @@ export class Drill {
     if (stop.aborted) throw new Error('interrupted');
     if (obstacle) throw new Error(findingText(obstacle));
     const back = moveTo(home);
+    const before = await clusterSituation();
     await ask(back);
-    await this.arrive(back).finally(() => clear(back));
+    await this.arrive(back, before).finally(() => clear(back));
   }
 
   private async proveOn(node: string): Promise<void> {

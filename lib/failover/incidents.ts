@@ -1,0 +1,31 @@
+import { type FailedAction, failedText, type Situation } from '../cluster/state/situation';
+import { Failure } from '../ocf/failure';
+
+// What has gone wrong during a move, from the state of the cluster before and after it.
+
+export function newFailures(before: Situation, now: Situation): FailedAction[] {
+  return now.failures.filter(
+    ({ call, node }) => !before.failures.some((old) => old.call === call && old.node === node),
+  );
+}
+
+/** Failed stops and fencing, in words. Fencing erases a node's failed actions, so it may be the only trace of a failed stop. */
+export function incidents(before: Situation, now: Situation): string[] {
+  const stops = newFailures(before, now).filter(({ task }) => task === 'stop');
+  const fencing = now.fencing.filter(
+    ({ target, at, status }) =>
+      !before.fencing.some((old) => old.target === target && old.at === at && old.status === status),
+  );
+  const fencingTexts = fencing.map(({ target, status }) =>
+    status === 'success' ? `${target} was fenced` : `the cluster tried to fence ${target}`,
+  );
+  return [...new Set([...stops.map((stop) => `failed ${failedText(stop)}`), ...fencingTexts])];
+}
+
+/** For a move that has reached its target. @throws Failure `failover-failed`. */
+export function requireCleanMove(before: Situation, now: Situation): void {
+  const found = incidents(before, now);
+  if (found.length === 0) return;
+  const text = `${now.activeNode} is the management node, but the move was not clean: ${found.join('; ')}`;
+  throw new Failure('failover-failed', `${text}; see xcatha-setup status`);
+}

@@ -1,0 +1,33 @@
+import { test } from 'tap';
+import type { Situation } from '../../../lib/cluster/state/situation';
+import { incidents, requireCleanMove } from '../../../lib/failover/incidents';
+import { clusterOf } from '../check/samples';
+
+const fenced = (at: string, status = 'success') =>
+  `<fence_event action="reboot" target="mn1" status="${status}" delegate="mn2" completed="2026-12-01 ${at}Z"/>`;
+const failed = (task: string, call: number) =>
+  `<failure op_key="xcat-unit-web_${task}_0" node="mn1" exitstatus="error" exitcode="1" call="${call}" task="${task}"/>`;
+
+async function situation(events: string, failures = ''): Promise<Situation> {
+  const more = `</resources><failures>${failures}</failures><fence_history>${events}</fence_history>`;
+  return (await clusterOf({ mon: (text) => text.replace('</resources>', more) })).situation;
+}
+
+test('a move that reaches its target has failed if a node was fenced or a stop failed on the way', async (t) => {
+  const before = await situation(fenced('04:00:00'));
+  const afterFencing = await situation(fenced('05:00:00') + fenced('04:00:00'));
+  t.throws(() => requireCleanMove(before, afterFencing), {
+    id: 'failover-failed',
+    message: /^mn2 is the management node, but the move was not clean: mn1 was fenced;/,
+  });
+  t.strictSame(incidents(before, await situation(fenced('05:00:00', 'failed'), failed('stop', 9))), [
+    'failed stop of xcat-unit-web on mn1: error',
+    'the cluster tried to fence mn1',
+  ]);
+});
+
+test('earlier incidents and failed monitors do not count', async (t) => {
+  const before = await situation(fenced('04:00:00'), failed('stop', 9));
+  const now = await situation(fenced('04:00:00'), failed('stop', 9) + failed('monitor', 12));
+  t.doesNotThrow(() => requireCleanMove(before, now));
+});
