@@ -7,7 +7,7 @@ import type { FailoverWork } from './plan';
 
 // The site's own units in a failover without Pacemaker: they start after the management node, and stop before it.
 
-/** Those that are not running, or for a stop those that are, in the order in which to act on them. */
+/** Those that are not running, or for a stop all that are installed, since a socket may outlive its service; in the order to act in. */
 export async function unitsToChange(
   action: 'start' | 'stop',
   units: readonly SiteUnit[],
@@ -17,8 +17,8 @@ export async function unitsToChange(
     units.map(({ name }) => name),
     deadline,
   );
-  const found = units.filter((_unit, at) => local[at]?.running === (action === 'stop'));
-  return action === 'start' ? found : found.toReversed();
+  if (action === 'start') return units.filter((_unit, at) => !local[at]?.running);
+  return units.filter((_unit, at) => local[at]?.installed || local[at]?.running).toReversed();
 }
 
 /** Starts all of them. @throws Failure `unit-start` for the first critical one that failed; the management node stays up. */

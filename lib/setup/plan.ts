@@ -15,6 +15,7 @@ import { serviceData } from './steps/service-data';
 import { ownFiles, ownServices, ownUnits, services } from './steps/services';
 import { shares } from './steps/shares';
 import { removeSsh, ssh } from './steps/ssh';
+import { ownUnitLinks } from './steps/unit-links';
 import { units } from './steps/units';
 
 /**
@@ -57,6 +58,7 @@ export const removalPlan: readonly RemovalStep[] = [
   ownXcat,
   ownFiles,
   ownServices,
+  ownUnitLinks,
   ownUnits,
   removeSsh,
   removeDrbd,

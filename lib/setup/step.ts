@@ -213,6 +213,11 @@ export function isActiveHere({ activeOn, node }: SetupContext): boolean {
   return activeOn === node;
 }
 
+/** Whether this host was the site's management node before the set-up, and another one keeps xCAT now. */
+export function isSuperseded({ journal, takesData }: RemovalContext): boolean {
+  return !takesData && journal.pastMemo('data') !== undefined;
+}
+
 /** Whether no set-up has been completed on this host yet. Unlike `isNew`, that holds throughout an interrupted run. */
 export function isNewHost({ journal }: Pick<SetupContext, 'journal'>): boolean {
   return journal.pastMemo('join') === undefined;

@@ -54,6 +54,7 @@ import { fileOwners, type StorageFacts, storageFacts } from './facts/shared';
 import { readOwnTable, siteSettings } from './facts/site-table';
 import { siteUnitFacts } from './facts/site-units';
 import { toolFacts } from './facts/tools';
+import { registeredStarterFacts } from './facts/unit-starters';
 import { versionsHere } from './facts/versions';
 import { certificateFacts, cfglocText, requireXcatd, tableFacts } from './facts/xcat';
 import type { Finding } from './finding';
@@ -206,6 +207,9 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
       async (_, directory) => directory !== undefined && known(await siteTable()).externalDns === true,
     ),
     siteUnits: fact(async () => siteUnitFacts(seen(await cluster())?.cib, deadline)),
+    starters: fact(async () =>
+      registeredStarterFacts((await settings())?.database ?? 'sqlite', seen(await cluster())?.cib, deadline),
+    ),
     services: fact(host.serviceFacts),
     roleServices: ofXcat(async (_, directory) => roleServiceFacts(seen(await cluster()), directory, deadline)),
     flushing: fact(flushingFacts),

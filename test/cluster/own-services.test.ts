@@ -12,7 +12,8 @@ let mn1: LabNode;
 let mn2: LabNode;
 const spool = '/var/spool/jobd';
 const key = '/etc/jobd.key';
-const own = ['--share', spool, '--share', key, '--unit', 'jobd'];
+const own = ['--share', spool, '--share', key, '--unit', 'jobd', '--unit', 'web'];
+const unitFiles = '/etc/systemd/system';
 const log = '/var/log/xcat/cluster.log';
 const patient = { timeoutMs: 600_000 };
 
@@ -20,6 +21,8 @@ const sh = (node: LabNode, script: string) => node.run(['sh', '-ec', script], pa
 const setUp = (node: LabNode, ...words: string[]) => node.exec([...site.setupCommand, ...words], patient);
 const state = async (node: LabNode, question: string, unit: string) =>
   (await node.exec(['systemctl', question, unit])).stdout.trim();
+const states = (node: LabNode, unit: string) =>
+  Promise.all([state(node, 'is-enabled', unit), state(node, 'is-active', unit)]);
 const idle = (node: LabNode) => node.run(['crm_resource', '--wait'], patient);
 const xcatdPid = (node: LabNode) => node.run(['systemctl', 'show', '--value', '-p', 'MainPID', 'xcatd']);
 const lines = async (node: LabNode, file: string) => (await node.run(['cat', file])).trim().split('\n');
@@ -39,8 +42,19 @@ async function activate(node: LabNode): Promise<string> {
 
 async function addUnit(node: LabNode, name: string, service: string): Promise<void> {
   const text = `[Service]\n${service}\n[Install]\nWantedBy=multi-user.target\n`;
-  await node.writeFile(`/etc/systemd/system/${name}.service`, text, 0o644);
+  await node.writeFile(`${unitFiles}/${name}.service`, text, 0o644);
   await node.run(['systemctl', 'daemon-reload']);
+}
+
+/** A service that is started by its socket alone, and a client that connects to the virtual address three times a second. */
+async function addWebService(node: LabNode): Promise<void> {
+  const server = `#!/usr/bin/perl\nopen my $s, '+<&=3' or die; while (accept my $c, $s) { close $c }\n`;
+  const client = `while sleep 0.33; do timeout 1 cat </dev/tcp/${site.lab.vip}/8088; done`;
+  await node.writeFile('/usr/local/bin/web', server, 0o755);
+  await node.writeFile(`${unitFiles}/web.socket`, '[Socket]\nListenStream=8088\n[Install]\nWantedBy=sockets.target\n');
+  await addUnit(node, 'web', 'ExecStart=/usr/local/bin/web\n[Unit]\nRequires=web.socket');
+  await node.run(['systemctl', 'enable', '--now', 'web.socket']);
+  await node.run(['systemd-run', '--property=StandardError=null', 'bash', '-c', client]);
 }
 
 async function finding(node: LabNode, id: string): Promise<object> {
@@ -57,6 +71,7 @@ test('a site runs a service of its own, and bad options change nothing', async (
     await sh(node, `groupadd -g 450 jobd; useradd -u ${450 + index} -g jobd jobd`);
     await addUnit(node, 'jobd', `User=jobd\nExecStart=/bin/sh -c '${script}'\nExecStop=/bin/sh -c '${linger}'`);
     await node.run(['systemctl', 'enable', 'jobd']);
+    await addWebService(node);
   }
   await sh(mn1, `install -d -o jobd ${spool}; echo started > ${key}; chown jobd ${key}; chmod 400 ${key}`);
   await sh(
@@ -64,12 +79,14 @@ test('a site runs a service of its own, and bad options change nothing', async (
     'systemctl start jobd; mkdir -p /srv/disk /srv/busy; mount -t tmpfs none /srv/disk; ln -s /etc /srv/link',
   );
   await sh(mn1, 'systemd-run --unit=stranger -p WorkingDirectory=/srv/busy sleep infinity');
+  await sh(mn1, 'systemd-run --unit=nightly --on-active=1d true');
   for (const [option, value, why] of [
     ['--share', '/srv/disk', /is a mount point/],
     ['--share', '/srv/link', /leads to \/etc/],
     ['--share', '/srv/typo', /does not exist/],
     ['--share', '/srv/busy', /uses \/srv\/busy.*add --unit stranger/],
     ['--unit', 'typo', /not installed/],
+    ['--unit', 'nightly', /nightly can be started outside the cluster by nightly.timer/],
     ['--unit', 'bind9', /managed by xcatha/],
   ] as const) {
     t.match(await setUp(mn1, ...own, option, value), { code: 2, stderr: why }, `${option} ${value}`);
@@ -97,8 +114,17 @@ test('the second node needs the same uid, and no options', async (t) => {
     t.match(await finding(node, 'site-units'), { state: 'ok' });
     t.match(await setUp(node, ...own), { code: 0, stdout: /^nothing to do/ });
   }
-  t.equal(await state(mn1, 'is-active', 'jobd'), 'inactive');
+  for (const unit of ['jobd', 'web', 'web.socket']) {
+    t.strictSame([await state(mn1, 'is-active', unit), await state(mn2, 'is-active', unit)], ['inactive', 'active']);
+  }
   t.match(await mn1.exec(['xcatha-setup', 'status']), { code: 0, stdout: /site units +jobd +Started on mn2/ });
+});
+
+test('a socket that is enabled again is reported, and the set-up repairs that', async (t) => {
+  await mn1.run(['systemctl', 'enable', '--now', 'web.socket']);
+  t.match(await finding(mn1, 'site-units'), { state: 'problem', evidence: /^web can be started .* by web.socket/ });
+  await mustSetUp(mn1);
+  t.strictSame(await states(mn1, 'web.socket'), ['disabled', 'inactive']);
 });
 
 test('a run that is killed while the units are stopped can be rolled back, or continued', async (t) => {
@@ -209,13 +235,10 @@ test('a removal copies the paths back, and the units go on where the data is', a
   t.strictSame((await lines(mn2, `${spool}/events`)).slice(0, events.length), events);
   t.equal(await mn2.run(['stat', '-c', '%U %a %s', key]), 'jobd 400 8\n');
   t.match(await mn2.readFile(log), /moved/);
-  for (const unit of ['jobd', 'report']) {
-    t.strictSame([await state(mn2, 'is-enabled', unit), await state(mn2, 'is-active', unit)], ['enabled', 'active']);
-  }
-  t.strictSame(
-    [await state(mn1, 'is-enabled', 'jobd'), await state(mn1, 'is-active', 'jobd')],
-    ['disabled', 'inactive'],
-  );
+  for (const unit of ['jobd', 'report', 'web.socket']) t.strictSame(await states(mn2, unit), ['enabled', 'active']);
+  t.strictSame(await states(mn2, 'web'), ['disabled', 'active']);
+  for (const unit of ['jobd', 'web', 'web.socket']) t.strictSame(await states(mn1, unit), ['disabled', 'inactive']);
+  for (const node of [mn1, mn2]) t.equal(await node.run(['find', unitFiles, '-name', 'web.*.d']), '');
   t.notMatch(await mn2.run(['cibadmin', '--query', '--scope', 'configuration']), /xcat-unit/);
   await site.lab.down();
 });

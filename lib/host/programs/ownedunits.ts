@@ -116,6 +116,7 @@ function dropInFile(unit: string): string {
   return join(dropInDirectory(unit), dropInName);
 }
 
-async function reloadUnits(deadline: Deadline): Promise<void> {
+/** @throws Failure as runOk. */
+export async function reloadUnits(deadline: Deadline): Promise<void> {
   await runOk('systemctl', ['daemon-reload'], { deadline, timeoutMs: 30_000 });
 }

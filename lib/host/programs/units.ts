@@ -10,7 +10,7 @@ import { unitError } from './unitlog';
 import { unitEnded, unitProcesses } from './unitprocesses';
 
 /** Where systemd looks for unit files, generated ones (System V scripts) included. */
-const unitDirectories = [
+export const unitDirectories = [
   '/etc/systemd/system',
   '/run/systemd/system',
   '/usr/local/lib/systemd/system',
@@ -19,6 +19,21 @@ const unitDirectories = [
   '/run/systemd/generator',
   '/run/systemd/generator.late',
 ];
+
+/** Whether it names a unit that starts a service on demand. */
+export function isTrigger(unit: string): boolean {
+  return /\.(socket|timer|path)$/.test(unit);
+}
+
+/** The name for systemd. In xcatha, services are named without their suffix, and triggers with it. */
+export function unitName(unit: string): string {
+  return isTrigger(unit) ? unit : `${unit}.service`;
+}
+
+/** The reverse of unitName. */
+export function shortName(unit: string): string {
+  return unit.replace(/\.service$/, '');
+}
 
 /** What is wrong with a text as the name of a service unit. */
 export function unitProblem(text: string): string | undefined {
@@ -63,7 +78,7 @@ function systemctl(words: readonly string[], deadline: Deadline, timeoutMs = 500
 /** Starts a unit and waits until systemd reports it started. @throws Failure `unit-start`, with the error in its log. */
 export async function startUnit(unit: string, deadline: Deadline, verb: 'start' | 'restart' = 'start'): Promise<void> {
   const began = Date.now();
-  const result = await systemctl([verb, `${unit}.service`], deadline, deadline.remaining());
+  const result = await systemctl([verb, unitName(unit)], deadline, deadline.remaining());
   if (result.code === 0) return;
   const words = result.timedOut ? 'it did not come up in time' : await unitError(unit, began, deadline);
   throw new Failure('unit-start', `unit ${unit} does not start: ${words || failureCause(result)}`);
@@ -127,12 +142,14 @@ export function isChanging(state: string, since: number, now: number): boolean {
 }
 
 /**
- * Stops a unit: asks, then kills, then proves that no process of it is left. `hurry` is sent to the main process in between,
+ * Stops a unit and its sockets: asks, then kills, then proves that no process of it is left. `hurry` is sent to the main process in between,
  * where the program has a signal for "end at once" that is gentler than SIGKILL.
  * @throws Failure `unit-stop` when processes remain.
  */
 export async function stopUnit(unit: string, deadline: Deadline, politeMs: number, hurry?: string): Promise<void> {
-  const ask = () => askToStop(unit, deadline, politeMs);
+  // The sockets first: a client's connection would cancel the stop, or start the service again.
+  const [sockets] = await Promise.all([socketsOf(unit, deadline), jobMode(deadline)]);
+  const ask = () => askToStop([...sockets, unitName(unit)], deadline, politeMs);
   // A unit in auto-restart has no process but would be started again: so systemd is told to stop it even when nothing runs.
   const { code, timedOut } = await ask();
   if (hurry && !unitEnded(unit)) {
@@ -145,9 +162,14 @@ export async function stopUnit(unit: string, deadline: Deadline, politeMs: numbe
   if (code !== 0 && code !== notLoaded && !timedOut) await ask();
 }
 
-/** Has systemd stop a unit. A shutdown that begins in the same moment holds the job back: a second request releases it. */
-async function askToStop(unit: string, deadline: Deadline, timeoutMs: number): Promise<CommandResult> {
-  const stop = (mode: readonly string[]) => systemctl(['stop', ...mode, `${unit}.service`], deadline, timeoutMs);
+async function socketsOf(unit: string, deadline: Deadline): Promise<string[]> {
+  const { stdout } = await systemctl(['show', '--property=TriggeredBy', unitName(unit)], deadline);
+  return stdout.match(/[\w:.@-]+\.socket(?!\S)/g) ?? [];
+}
+
+/** Has systemd stop units. A shutdown that begins in the same moment holds the job back: a second request releases it. */
+async function askToStop(names: readonly string[], deadline: Deadline, timeoutMs: number): Promise<CommandResult> {
+  const stop = (mode: readonly string[]) => systemctl(['stop', ...mode, ...names], deadline, timeoutMs);
   const first = await jobMode(deadline);
   if (first.length > 0) return stop(first);
   const timer = setInterval(async () => {
@@ -210,12 +232,13 @@ export async function disableAtBoot(units: readonly string[], deadline: Deadline
   const wanted = units.filter((unit) => links.has(`${unit}.service`));
   const areEnabled = await Promise.all(wanted.map((unit) => isEnabledAtBoot(unit, deadline)));
   const enabled = wanted.filter((_unit, index) => areEnabled[index]);
-  // In one call: systemd reads its units anew after each.
-  if (enabled.length > 0) {
-    const names = enabled.map((unit) => `${unit}.service`);
-    await runOk('systemctl', ['disable', ...names], { deadline, timeoutMs: 60_000 });
-  }
+  await disableUnits(enabled, deadline);
   return enabled;
+}
+
+/** In one call, because systemd reloads after each. @throws Failure as runOk. */
+export async function disableUnits(units: readonly string[], deadline: Deadline): Promise<void> {
+  if (units.length > 0) await runOk('systemctl', ['disable', ...units.map(unitName)], { deadline, timeoutMs: 60_000 });
 }
 
 /** The units that a link starts at boot. A look that starts no program: to ask systemd of all units would cost a takeover 0.2 s. */
@@ -232,12 +255,14 @@ function bootLinks(): ReadonlySet<string> {
 /** Lets units start at boot again, where they are still installed. @throws Failure as runOk. */
 export async function enableAtBoot(units: readonly string[], deadline: Deadline): Promise<void> {
   for (const unit of units.filter((each) => installedUnit([each, each.replace(/@.*/, '@')]) !== undefined)) {
+    // Enabling it once more could add links that it did not have, and enable the units of its Also=.
+    if (await isEnabledAtBoot(unit, deadline)) continue;
     await runOk('systemctl', ['enable', `${unit}.service`], { deadline, timeoutMs: 30_000 });
   }
 }
 
 /** Whether a unit (or the System V script behind it) starts at boot. */
 export async function isEnabledAtBoot(unit: string, deadline: Deadline): Promise<boolean> {
-  const answer = await systemctl(['is-enabled', `${unit}.service`], deadline, 10_000);
+  const answer = await systemctl(['is-enabled', unitName(unit)], deadline, 10_000);
   return answer.code === 0 && /^(enabled|enabled-runtime)/m.test(answer.stdout);
 }

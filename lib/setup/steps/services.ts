@@ -60,6 +60,7 @@ import { startedForOldSetup } from '../oldtables';
 import {
   Finding,
   isActiveHere,
+  isSuperseded,
   type RemovalContext,
   type RemovalStep,
   type Running,
@@ -68,7 +69,8 @@ import {
 } from '../step';
 import { ownAddressing } from './attributes';
 import type { DataMemo } from './data';
-import type { UnitsMemo } from './units';
+import { wasSocketActivated } from './unit-links';
+import { managedUnitProblems, type UnitsMemo } from './units';
 
 const limitMs = 60_000;
 /** For one unit, and for all that is configured anew, when the set-up is removed: with 10,000 nodes xCAT needs most of an hour. */
@@ -100,6 +102,8 @@ export const services: Step<ServicesMemo> = {
     isActiveHere(context) ? 'services do not start at boot' : 'services are stopped and do not start at boot',
 
   async check(context) {
+    const problems = await managedUnitProblems(context);
+    if (problems.length > 0) return Finding.impossible(...problems);
     const running = runningHere(context);
     const enabled = await enabledAmong(bootUnits(context.database));
     const keeps = isToKeep(context);
@@ -330,11 +334,6 @@ function runs(unit: string): boolean {
   return unit === nfs.units()[0] ? listeningPorts().has('tcp', nfsPort) : unitProcesses(unit).length > 0;
 }
 
-/** Whether this host was the site's management node before the set-up, and another one keeps xCAT now. */
-function isSuperseded({ journal, takesData }: RemovalContext): boolean {
-  return !takesData && journal.pastMemo<DataMemo>('data') !== undefined;
-}
-
 /** `unitsBefore` without the `withheld` ones, which would now serve the site a second time, from old data. */
 function unitsToRestore(
   context: RemovalContext,
@@ -362,7 +361,8 @@ export function unitsBefore(context: RemovalContext): Required<Omit<ServicesMemo
   }
   // The site's own units start last. Where the data goes, they go on as they did in the cluster.
   const kept = takesData ? (knownProgress(set)?.units ?? []) : [];
-  for (const site of [{ enabled: kept, running: kept }, ...journal.pastMemos<UnitsMemo>('units')]) {
+  const atBoot = kept.filter((unit) => !wasSocketActivated(unit, journal));
+  for (const site of [{ enabled: atBoot, running: kept }, ...journal.pastMemos<UnitsMemo>('units')]) {
     for (const unit of site.enabled) enabled.add(unit);
     for (const unit of site.running) running.add(unit);
   }

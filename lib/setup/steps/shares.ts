@@ -124,15 +124,16 @@ function localAmong(directory: string, paths: readonly string[]): Attachment[] {
 /** All units of the site, since they may write at any time, and the resources whose services have files open in the paths. */
 async function toPause(context: SetupContext, local: readonly Attachment[]): Promise<Paused> {
   if (local.length === 0) return { units: [], resources: [] };
-  const running = await runningSiteUnits(context);
-  const registered = registeredUnits(await queryCib()).filter(({ name }) => running.includes(name));
+  const registered = registeredUnits(await queryCib());
+  const running = await runningSiteUnits({ units: registered });
+  const added = context.units.filter(({ name }) => !registered.some((unit) => unit.name === name));
   const writers = writersOf(local.map(({ path }) => path));
   const writes = (units: readonly string[]) => writers.some(({ unit = '' }) => units.includes(unit));
   const unitsOf = (resource: string) => startedServices.recall(resource)?.services.flatMap(({ units }) => units) ?? [];
   return {
-    units: running.filter((unit) => !registered.some(({ name }) => name === unit)),
+    units: await runningSiteUnits({ units: added }),
     resources: [
-      ...registered.map(({ id }) => id),
+      ...registered.filter(({ name }) => running.includes(name)).map(({ id }) => id),
       ...startedServices.resources().filter((resource) => writes(unitsOf(resource))),
       ...(writes(databaseFor(context.database).runningUnits()) ? [db.name] : []),
     ],

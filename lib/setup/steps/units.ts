@@ -1,7 +1,22 @@
-import { disableAtBoot, enableAtBoot, startUnit, stopUnit } from '../../host/programs/units';
+import { rmSync } from 'node:fs';
+import { reloadUnits } from '../../host/programs/ownedunits';
+import { isTied, type Tie, tieSocket, untieSocket } from '../../host/programs/tied-sockets';
+import { type Link, restoreLinks } from '../../host/programs/unit-links';
+import { readLocalUnits, type Starters, startersOf } from '../../host/programs/unit-starters';
+import {
+  disableUnits,
+  enableAtBoot,
+  isTrigger,
+  shortName,
+  startUnit,
+  stopUnit,
+  unitName,
+} from '../../host/programs/units';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
-import { localUnits } from '../../site/facts/site-units';
+import { starterFacts } from '../../site/facts/unit-starters';
+import { findingText, listText } from '../../site/finding';
+import { foreignStarters, managedUnitStarters } from '../../site/rules/unit-starters';
 import { Finding, isActiveHere, type SetupContext, type Step } from '../step';
 
 const lookMs = 60_000;
@@ -9,14 +24,22 @@ const lookMs = 60_000;
 const politeMs = 100_000;
 const unitMs = 120_000;
 
-/** The site's units as they were before a run. */
+/** The site's units and their sockets as they were before a run. Services are named without their suffix. */
 export interface UnitsMemo {
   readonly enabled: readonly string[];
   /** Those that ran and were stopped. */
   readonly running: readonly string[];
+  /** Those of them that the step "data" has stopped, and that its undo starts. Earlier releases noted none of these three. */
+  readonly stoppedForCopy?: readonly string[];
+  /** The links that were removed. */
+  readonly links?: readonly Link[];
+  readonly ties?: readonly Tie[];
 }
 
-/** From now on the cluster alone starts the site's units. On the active node they keep running, and the cluster adopts them. */
+/**
+ * From now on the cluster alone starts the site's units, and their sockets start and stop with them. On the active node they keep running,
+ * and the cluster adopts them.
+ */
 export const units: Step<UnitsMemo> = {
   id: 'units',
   name: "the site's units",
@@ -24,48 +47,110 @@ export const units: Step<UnitsMemo> = {
   applies: ({ units: all }) => all.length > 0,
 
   async check(context) {
-    const { enabled, running: now } = await toChange(context);
+    // systemd may still know links that the interrupted run has removed.
+    if (context.journal.entry('units')?.state === 'begun') return Finding.todo('finish disabling them');
+    const { starters, running } = await survey(context);
+    const problems = starters.flatMap(foreignStarters).map((finding) => findingText(finding));
+    if (problems.length > 0) return Finding.impossible(...problems);
     // On the first node, the step "data" stops them.
-    const running = context.manifest || context.journal.isDone('data') ? now : [];
-    if (enabled.length + running.length === 0) return Finding.done('not enabled at boot');
-    return Finding.todo(
-      ...running.toReversed().map((unit) => `systemctl stop ${unit}`),
-      ...enabled.map((unit) => `systemctl disable ${unit}`),
-    );
+    const isStoppedHere = context.manifest || context.journal.isDone('data');
+    const toStop = isActiveHere(context) ? [] : running;
+    const plan = [
+      ...(isStoppedHere ? toStop.toReversed().map((unit) => `systemctl stop ${unit}`) : []),
+      ...starters.flatMap(disablingPlan),
+    ];
+    const stopped = [...toStop, ...stoppedForCopy(context)];
+    if (plan.length === 0 && stopped.length > 0) plan.push(`leave ${listText(stopped)} stopped`);
+    return plan.length > 0 ? Finding.todo(...plan) : Finding.done('nothing else starts them');
   },
 
   async run({ context, memo, note, progress }) {
-    const { enabled, running } = await toChange(context);
-    const union = (before: readonly string[] = [], now: readonly string[]) => [...new Set([...before, ...now])];
-    await note({ enabled: union(memo?.enabled, enabled), running: union(memo?.running, running) });
-    await stopUnits(running, progress);
-    await disableAtBoot(enabled, Deadline.in(lookMs));
+    const { starters, running } = await survey(context);
+    const toStop = isActiveHere(context) ? [] : running;
+    const links = starters.flatMap((one) => one.links);
+    const ties = union(
+      memo?.ties,
+      starters.flatMap(tiesOf).filter((tie) => !isTied(tie)),
+    );
+    await note({
+      enabled: union(memo?.enabled, starters.flatMap(({ enabled }) => enabled).map(shortName)),
+      running: union(memo?.running, [...stoppedForCopy(context), ...toStop]),
+      stoppedForCopy: stoppedForCopy(context),
+      links: union(memo?.links, links),
+      ties,
+    });
+    await stopUnits(toStop, progress);
+    for (const tie of ties) await tieSocket(tie);
+    // systemctl disable would also disable the units of Also=, and remove a unit file that is itself a link.
+    for (const { path } of links) rmSync(path, { force: true });
+    const scripts = starters.filter(({ isEnabledScript }) => isEnabledScript).map(({ name }) => name);
+    await disableUnits(scripts, Deadline.in(lookMs));
+    await reloadUnits(Deadline.in(lookMs));
+    await requireNoStarters(context);
   },
 
-  async undo({ memo: { enabled, running }, warn }) {
-    await enableAtBoot(enabled, Deadline.in(lookMs));
-    await startUnits(running, warn);
+  async undo({ memo, warn }) {
+    for (const tie of memo.ties ?? []) untieSocket(tie);
+    restoreLinks(memo.links ?? []);
+    await reloadUnits(Deadline.in(lookMs));
+    await enableAtBoot(memo.enabled, Deadline.in(lookMs));
+    const stopped = memo.running.filter((unit) => !memo.stoppedForCopy?.includes(unit));
+    await startUnits(stopped, warn);
   },
 };
 
-async function toChange(context: SetupContext): Promise<UnitsMemo> {
-  const local = await localUnits(
-    context.units.map(({ name }) => name),
-    Deadline.in(lookMs),
-  );
-  return {
-    enabled: local.filter(({ enabled }) => enabled).map(({ name }) => name),
-    running: isActiveHere(context) ? [] : local.filter(({ running }) => running).map(({ name }) => name),
-  };
+/** What can start the site's units, and which of them and their sockets run now, in start order. */
+async function survey(context: Pick<SetupContext, 'units'>): Promise<{ starters: Starters[]; running: string[] }> {
+  const names = context.units.map(({ name }) => name);
+  const local = await readLocalUnits(names, Deadline.in(lookMs));
+  const starters = startersOf(local, names);
+  const running = names.flatMap((name) => [
+    ...(starters.find((one) => one.name === name)?.activeTriggers ?? []),
+    ...(local.units.get(unitName(name))?.isActive ? [name] : []),
+  ]);
+  return { starters, running };
 }
 
-/** The site's units that run on this node now, in start order. */
-export async function runningSiteUnits(context: SetupContext): Promise<string[]> {
-  const local = await localUnits(
-    context.units.map(({ name }) => name),
-    Deadline.in(lookMs),
-  );
-  return local.filter(({ running }) => running).map(({ name }) => name);
+function tiesOf({ name, sockets }: Starters): Tie[] {
+  return sockets.map((socket) => ({ socket, service: unitName(name) }));
+}
+
+function disablingPlan(starters: Starters): string[] {
+  const { name, enabled, links } = starters;
+  const removal = links.length > 0 ? ` (removes only ${listText(links.map(({ path }) => path))})` : '';
+  const disabled = enabled.map(shortName).join(' ') || name;
+  return [
+    ...(enabled.length + links.length > 0 ? [`systemctl disable ${disabled}${removal}`] : []),
+    ...tiesOf(starters).map(({ socket }) => `add drop-ins that start and stop ${socket} with ${name}`),
+  ];
+}
+
+/** What the step "data" has stopped of the site's units. Noted here too, so that a removal can tell it from xCAT's services. */
+function stoppedForCopy({ journal, units: all }: SetupContext): string[] {
+  const stopped = (journal.entry('data')?.memo as Pick<UnitsMemo, 'running'> | undefined)?.running ?? [];
+  return stopped.filter((unit) => isTrigger(unit) || all.some(({ name }) => name === unit));
+}
+
+async function requireNoStarters(context: SetupContext): Promise<void> {
+  for (const { name, enabled, sockets, others } of (await survey(context)).starters) {
+    const left = [...enabled.map((unit) => `${unit}, which is still enabled`), ...sockets, ...others];
+    if (left.length > 0) throw new Error(`${name} can still be started outside the cluster by ${listText(left)}`);
+  }
+}
+
+function union<T>(before: readonly T[] = [], now: readonly T[]): T[] {
+  return [...new Map([...before, ...now].map((one) => [JSON.stringify(one), one])).values()];
+}
+
+/** What could start the units of xcat-services and xcat-db outside the cluster, one sentence each. */
+export async function managedUnitProblems({ database, units: all }: SetupContext): Promise<string[]> {
+  const { managed } = await starterFacts(database, all, Deadline.in(lookMs));
+  return managed.flatMap(managedUnitStarters).map((finding) => findingText(finding));
+}
+
+/** The site's units that run on this node now, and their sockets, in start order. */
+export async function runningSiteUnits(context: Pick<SetupContext, 'units'>): Promise<string[]> {
+  return context.units.length > 0 ? (await survey(context)).running : [];
 }
 
 /** Stops units, the last first. @throws Failure `unit-stop`. */

@@ -7,6 +7,7 @@ import { type Check, check, isActive, theSettings, theStorage } from '../site';
 import { dhcpFinding, keaDdnsFinding } from './dhcp';
 import { nfsCheck } from './nfs';
 import { siteUnitsCheck } from './site-units';
+import { managedUnitStarters } from './unit-starters';
 
 /** The services of the management node: the cluster's alone to start and stop. */
 export const serviceChecks: readonly Check[] = [
@@ -14,10 +15,14 @@ export const serviceChecks: readonly Check[] = [
     if (look.role === 'plain') throw new NotApplicable('this node is not set up');
     const units = known(look.units);
     const enabled = units.filter((unit) => unit.enabled).map(({ unit }) => unit);
-    if (enabled.length === 0) return ok(units.map(({ unit }) => unit).join(', '));
-    return problem(
-      `enabled at boot: ${listText(enabled)}`,
-      `often by an upgrade; they would run beside the management node: systemctl disable ${enabled.join(' ')}`,
+    return together(
+      enabled.length === 0
+        ? ok(units.map(({ unit }) => unit).join(', '))
+        : problem(
+            `enabled at boot: ${listText(enabled)}`,
+            `often by an upgrade; they would run beside the management node: systemctl disable ${enabled.join(' ')}`,
+          ),
+      ...known(look.starters).managed.flatMap(managedUnitStarters),
     );
   }),
   check('services-running', 'the managed services run on the active node only', (look) => {

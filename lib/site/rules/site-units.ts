@@ -6,14 +6,16 @@ import { type UnitState, unitStates } from '../../cluster/state/site-units';
 import { failedText, isInTransition } from '../../cluster/state/situation';
 import { type Cib, primitives } from '../../host/cluster/cib';
 import { loggerUnits } from '../../host/programs/loggers';
+import type { Starters } from '../../host/programs/unit-starters';
 import type { DatabaseEngine } from '../../xcat/data/layout';
 import { catalogue, serviceNames, unitsOf } from '../../xcat/services/catalogue';
 import { known, NotApplicable } from '../fact';
 import type { Cluster } from '../facts/cluster';
 import type { LocalUnit } from '../facts/site-units';
-import { type Finding, ok, problem, together, warning } from '../finding';
+import { type Finding, listText, ok, problem, together, warning } from '../finding';
 import { type Check, check, isActive, registeredCluster, theSettings } from '../site';
 import { missingBonds } from './registration';
+import { foreignStarters } from './unit-starters';
 
 // The site's own services, which run with the management node (--unit).
 
@@ -64,6 +66,17 @@ function localFinding({ name, installed, enabled, running }: LocalUnit, isActive
   return ok(name);
 }
 
+function starterFindings(starters: Starters, isActiveNode: boolean): Finding[] {
+  const { name, links, isEnabledScript, sockets, activeTriggers } = starters;
+  const triggers = [...new Set([...sockets, ...(isActiveNode ? [] : activeTriggers)])];
+  const causes = [...triggers, ...links.map(({ path }) => path), ...(isEnabledScript ? ['its runlevel links'] : [])];
+  const repairable = problem(
+    `${name} can be started outside the cluster by ${listText(causes)}`,
+    'it could run on the passive node, or fail to stop and get a node fenced: run xcatha-setup here again',
+  );
+  return [...(causes.length > 0 ? [repairable] : []), ...foreignStarters(starters)];
+}
+
 function constraintFinding(cib: Cib, { id }: UnitState): Finding | undefined {
   const missing = [
     ...missingBonds(cib, id, groupId).filter((bond) => bond === 'no order'),
@@ -87,6 +100,7 @@ export const siteUnitsCheck: Check = check(
     const isActiveNode = isActive(look);
     return together(
       ...known(look.siteUnits).map((unit) => localFinding(unit, isActiveNode)),
+      ...known(look.starters).site.flatMap((starters) => starterFindings(starters, isActiveNode)),
       ...states.map((state) => constraintFinding(cluster.cib, state)),
       ...unitFindings(cluster),
     );

@@ -172,6 +172,7 @@ export async function goodLook(changes: Partial<Look> = {}, edits: Edits = {}): 
     },
     units: { known: [{ unit: 'xcatd', enabled: false, running: true }] },
     siteUnits: { known: [] },
+    starters: { known: { managed: [], site: [] } },
     services: { known: [{ name: 'xcatd', units: ['xcatd'], problem: undefined }] },
     roleServices: { known: { running: [{ name: 'named', unit: 'named' }], missing: [] } },
     time: { known: { service: 'chrony', synchronised: true } },

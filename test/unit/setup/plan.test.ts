@@ -40,6 +40,7 @@ test('a removal goes backwards; the data set is left last', async (t) => {
       'own-xcat',
       'own-files',
       'own-services',
+      'unit-links',
       'own-units',
       'remove-ssh',
       'remove-drbd',

@@ -1,4 +1,6 @@
+import type { Starters } from '../../../../lib/host/programs/unit-starters';
 import { known } from '../../../../lib/site/fact';
+import type { StarterFacts } from '../../../../lib/site/facts/unit-starters';
 import { type Defect, provisioning, tables } from './edits';
 
 const unitId = 'xcat-unit-slurmctld';
@@ -23,12 +25,29 @@ function withUnit(local: object, { role = 'Started', constraints = unitOrder + u
   };
 }
 
+/** What can start a unit beside the cluster. */
+function startedBy(kind: keyof StarterFacts, name: string, found: Partial<Starters>) {
+  const none = { enabled: [], links: [], isEnabledScript: false, sockets: [], activeTriggers: [], others: [] };
+  return { starters: { known: { managed: [], site: [], [kind]: [{ name, ...none, ...found }] } } };
+}
+
+function withStarters(found: Partial<Starters>) {
+  const defect = withUnit({});
+  return { ...defect, look: () => ({ ...defect.look(), ...startedBy('site', 'slurmctld', found) }) };
+}
+
 export const servicesDefects: readonly Defect[] = [
   {
     id: 'services-at-boot',
     state: 'problem',
     evidence: /xcatd/,
     look: () => ({ units: { known: [{ unit: 'xcatd', enabled: true, running: true }] } }),
+  },
+  {
+    id: 'services-at-boot',
+    state: 'problem',
+    evidence: /^mariadb can be started outside the cluster by mariadb.socket$/,
+    look: () => startedBy('managed', 'mariadb', { sockets: ['mariadb.socket'] }),
   },
   {
     id: 'services-running',
@@ -58,6 +77,15 @@ export const servicesDefects: readonly Defect[] = [
   { ...withUnit({ installed: false }), state: 'problem', evidence: /^slurmctld is not installed/, on: 'passive' },
   { ...withUnit({ enabled: true }), state: 'problem', evidence: /^slurmctld is enabled at boot$/ },
   { ...withUnit({ running: true }), state: 'problem', evidence: /^slurmctld runs outside/, on: 'passive' },
+  { ...withStarters({ sockets: ['jobs.socket'] }), state: 'problem', evidence: /^slurmctld can be .* by jobs.socket$/ },
+  { ...withStarters({ others: ['jobs.timer'] }), state: 'problem', evidence: /by jobs.timer$/ },
+  { ...withStarters({ isEnabledScript: true }), state: 'problem', evidence: /by its runlevel links$/ },
+  {
+    ...withStarters({ activeTriggers: ['jobs.socket'] }),
+    state: 'problem',
+    evidence: /by jobs.socket$/,
+    on: 'passive',
+  },
   { ...withUnit({}, { constraints: unitOrder }), state: 'problem', evidence: /^no colocation of xcat-unit-slurmctld/ },
   {
     ...withUnit({}, { role: 'Stopped', failures: unitFailure }),

@@ -1,0 +1,40 @@
+import { existsSync, mkdirSync, rmdirSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { attempt } from '../../ocf/failure';
+import { removeFile, replaceFile } from '../files/atomicfile';
+
+// Two drop-ins make a socket start and stop with its service. From the moment that systemd is asked to stop the service, the socket
+// activates nothing, so clients cannot cancel the stop. Changes take effect when systemd reloads.
+
+/** Both names have their suffix. */
+export interface Tie {
+  readonly socket: string;
+  readonly service: string;
+}
+
+function dropIns({ socket, service }: Tie): [file: string, setting: string][] {
+  return [
+    [`/etc/systemd/system/${service}.d/xcatha-${socket}.conf`, `Wants=${socket}`],
+    [`/etc/systemd/system/${socket}.d/xcatha-${service}.conf`, `PartOf=${service}`],
+  ];
+}
+
+export function isTied(tie: Tie): boolean {
+  return dropIns(tie).every(([file]) => existsSync(file));
+}
+
+/** Throws system errors. */
+export async function tieSocket(tie: Tie): Promise<void> {
+  for (const [file, setting] of dropIns(tie)) {
+    mkdirSync(dirname(file), { recursive: true, mode: 0o755 });
+    await replaceFile(file, `# Written by xcatha-setup: the socket runs only with its service.\n[Unit]\n${setting}\n`);
+  }
+}
+
+/** Throws system errors. */
+export function untieSocket(tie: Tie): void {
+  for (const [file] of dropIns(tie)) {
+    removeFile(file);
+    attempt(() => rmdirSync(dirname(file)), 'ENOENT', 'ENOTEMPTY');
+  }
+}

@@ -1,0 +1,50 @@
+import { existsSync, mkdirSync, readlinkSync, symlinkSync } from 'node:fs';
+import { basename, dirname, join, resolve } from 'node:path';
+import { attempt } from '../../ocf/failure';
+import { namesIn } from '../files/localfile';
+import { unitDirectories } from './units';
+
+// The symbolic links that enable units.
+
+export interface Link {
+  readonly path: string;
+  readonly target: string;
+}
+
+export interface UnitLink extends Link {
+  /** The unit that it enables, or the alias that it defines. */
+  readonly name: string;
+  /** The unit in whose directory `.wants`, `.requires` or `.upholds` it is; undefined for an alias. */
+  readonly wantedBy: string | undefined;
+  /** It is where `systemctl enable` puts links. The others belong to packages and generators. */
+  readonly isConfigured: boolean;
+}
+
+const configuredDirectories = ['/etc/systemd/system', '/run/systemd/system'];
+
+/** All links in the unit directories, except masks and the links that they hide. Throws system errors. */
+export function unitLinks(): UnitLink[] {
+  const links = unitDirectories.flatMap((directory) =>
+    namesIn(directory).flatMap((entry) => {
+      const wantedBy = /^(.+)\.(wants|requires|upholds)$/.exec(entry)?.[1];
+      const place = join(directory, entry);
+      const paths = wantedBy === undefined ? [place] : namesIn(place).map((name) => join(place, name));
+      const isConfigured = configuredDirectories.includes(directory);
+      return paths.flatMap((path) => {
+        const target = attempt(() => readlinkSync(path), 'EINVAL', 'ENOENT');
+        return target === undefined ? [] : [{ path, target, name: basename(path), wantedBy, isConfigured }];
+      });
+    }),
+  );
+  const masks = links.filter(({ target }) => target === '/dev/null');
+  return links.filter(({ name, wantedBy }) => !masks.some((mask) => mask.name === name && mask.wantedBy === wantedBy));
+}
+
+/** Creates links again, unless their unit file is gone or something has taken their place. Throws system errors. */
+export function restoreLinks(links: readonly Link[]): void {
+  for (const { path, target } of links) {
+    if (!existsSync(resolve(dirname(path), target))) continue;
+    mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
+    attempt(() => symlinkSync(target, path), 'EEXIST');
+  }
+}

@@ -1,0 +1,131 @@
+import type { Deadline } from '../../ocf/deadline';
+import { bootTarget, declaresStart, type GraphUnit, loadUnitGraph, templateName, type UnitGraph } from './unit-graph';
+import { type Link, type UnitLink, unitLinks } from './unit-links';
+import { unitName } from './units';
+
+// What can start a service behind the cluster's back, at boot or on demand.
+
+export interface Starters {
+  /** The service, without its suffix. */
+  readonly name: string;
+  /** Which of the service and its `sockets` are enabled at boot. */
+  readonly enabled: readonly string[];
+  /** The links that enable them, aliases included. */
+  readonly links: readonly Link[];
+  /** The service is a System V script that starts at boot. */
+  readonly isEnabledScript: boolean;
+  /** The sockets that activate it, and that can listen while it is stopped. */
+  readonly sockets: readonly string[];
+  /** The socket, timer and path units that activate it and are active now, whether they stop with it or not. */
+  readonly activeTriggers: readonly string[];
+  /** What could still start it if it were disabled and its `sockets` ran only with it; in words. */
+  readonly others: readonly string[];
+}
+
+/** The units of this node. */
+export interface LocalUnits extends UnitGraph {
+  readonly links: readonly UnitLink[];
+}
+
+/** Asks systemd, also about these services. @throws Failure as runOk; system errors. */
+export async function readLocalUnits(services: readonly string[], deadline: Deadline): Promise<LocalUnits> {
+  return { ...(await loadUnitGraph(services.map(unitName), deadline)), links: unitLinks() };
+}
+
+/** The starters of those `services` that are installed. They, and the `controlled` services, are left to the cluster. */
+export function startersOf(
+  local: LocalUnits,
+  services: readonly string[],
+  controlled: readonly string[] = [],
+): Starters[] {
+  const members = [...services, ...controlled].flatMap((name) => local.units.get(unitName(name)) ?? []);
+  return services.flatMap((name) => {
+    const service = local.units.get(unitName(name));
+    return service?.isLoaded ? [{ name, ...startersOfService(local, service, members) }] : [];
+  });
+}
+
+function startersOfService(
+  local: LocalUnits,
+  service: GraphUnit,
+  members: readonly GraphUnit[],
+): Omit<Starters, 'name'> {
+  const independent = independentUnits(local, service, members);
+  const activates = ({ triggers, accepts }: GraphUnit) => triggers.includes(service.id) && !accepts;
+  const sockets = [...independent.keys()].filter((unit) => unit.id.endsWith('.socket') && activates(unit));
+  const own = [service, ...sockets];
+  const links = own.flatMap((unit) => linksTo(unit, local).filter(({ isConfigured }) => isConfigured));
+  const isEnabledScript = service.isSysV && linksTo(service, local).some((link) => isRunlevelLink(link, service));
+
+  const others = [...independent]
+    .filter(([unit]) => !own.includes(unit))
+    .flatMap(([unit, origin]) => {
+      const through = origin === unit.id ? '' : ` (started by ${origin})`;
+      return own.flatMap((target) => lastingDependency(unit, target, local) ?? []).map((text) => text + through);
+    });
+  const upholders = members.filter(({ upholds }) => upholds.includes(service.id)).map(({ id }) => id);
+  return {
+    enabled: own.filter((unit) => unit.isEnabled || (unit === service && isEnabledScript)).map(({ id }) => id),
+    links: links.map(({ path, target }) => ({ path, target })),
+    isEnabledScript,
+    sockets: sockets.map(({ id }) => id),
+    activeTriggers: [...new Set(local.units.values())]
+      .filter((unit) => unit.isActive && activates(unit))
+      .map(({ id }) => id),
+    others: [...new Set([...others, ...upholders, ...busActivation(service, local)])],
+  };
+}
+
+/**
+ * The units that can be active while the cluster keeps `service` stopped, each with the unit that is at the origin of that. They are
+ * started by a boot or by D-Bus, or they are active now or get started by a member, and do not stop with the service.
+ */
+function independentUnits(
+  { units, busServices }: UnitGraph,
+  service: GraphUnit,
+  members: readonly GraphUnit[],
+): Map<GraphUnit, string> {
+  const named = (names: readonly string[]) => names.flatMap((name) => units.get(name) ?? []);
+  const reach = (roots: readonly GraphUnit[], barred: readonly GraphUnit[]): Map<GraphUnit, string> => {
+    const found = new Map(roots.filter((unit) => !barred.includes(unit)).map((unit) => [unit, unit.id]));
+    // The iteration includes the entries that it adds.
+    for (const [unit, origin] of found) {
+      for (const next of named(unit.starts)) if (!found.has(next) && !barred.includes(next)) found.set(next, origin);
+    }
+    return found;
+  };
+  const running = [...[...units.values()].filter(({ isActive }) => isActive), ...reach(members, []).keys()];
+  const outlasting = running.filter(({ stopsWith }) => !stopsWith.includes(service.id));
+  const activated = named([bootTarget, ...busServices.flatMap(({ unit }) => unit ?? [])]);
+  return reach([...activated, ...outlasting], members);
+}
+
+/** How `unit` starts `target`, in words; undefined if it does not, or no longer once `target` is disabled. */
+function lastingDependency(unit: GraphUnit, target: GraphUnit, local: LocalUnits): string | undefined {
+  if (!unit.isLoaded) return undefined;
+  const links = linksTo(target, local).filter(({ wantedBy = '' }) => unit.names.includes(wantedBy));
+  const packaged = links.find((link) => !link.isConfigured && !isRunlevelLink(link, target));
+  if (packaged) return `the link ${packaged.path}`;
+  const runsInstances = unit.accepts && templateName(unit.id) === templateName(target.id);
+  const isLasting = links.length === 0 || unit.triggers.includes(target.id) || declaresStart(unit, target);
+  return runsInstances || (unit.starts.includes(target.id) && isLasting) ? unit.id : undefined;
+}
+
+/** Activation through an alias ends when the service is disabled. */
+function busActivation(service: GraphUnit, local: LocalUnits): string[] {
+  const aliases = linksTo(service, local).filter(({ wantedBy, isConfigured }) => isConfigured && !wantedBy);
+  const lasting = service.names.filter((name) => !aliases.some((alias) => alias.name === name));
+  return local.busServices
+    .filter(({ name, unit }) => (unit ? lasting.includes(unit) : name !== '' && name === service.busName))
+    .map(({ file }) => `D-Bus, through ${file}`);
+}
+
+/** Without the link by which systemd finds a unit file that is outside its directories. */
+function linksTo({ id, names }: GraphUnit, { links }: LocalUnits): UnitLink[] {
+  return links.filter(({ name, wantedBy }) => names.includes(name) && (wantedBy !== undefined || name !== id));
+}
+
+/** systemd generates these from the runlevel links of a System V script. */
+function isRunlevelLink({ path, wantedBy }: UnitLink, { isSysV }: GraphUnit): boolean {
+  return isSysV && wantedBy !== undefined && path.startsWith('/run/systemd/generator.late/');
+}

@@ -1,0 +1,39 @@
+import { registeredUnits } from '../../cluster/state/site-units';
+import { databaseFor } from '../../database/engines';
+import type { Cib } from '../../host/cluster/cib';
+import { readLocalUnits, type Starters, startersOf } from '../../host/programs/unit-starters';
+import type { Deadline } from '../../ocf/deadline';
+import type { DatabaseEngine } from '../../xcat/data/layout';
+import { unitsOf } from '../../xcat/services/catalogue';
+import { bootUnits } from '../local-services';
+
+/** What can start the units that the cluster controls on this node. */
+export interface StarterFacts {
+  /** Of the units of xcat-services and xcat-db. */
+  readonly managed: readonly Starters[];
+  /** Of the site's own units. */
+  readonly site: readonly Starters[];
+}
+
+/** @throws Failure as runOk; system errors. */
+export async function starterFacts(
+  database: DatabaseEngine,
+  siteUnits: readonly { readonly name: string }[],
+  deadline: Deadline,
+): Promise<StarterFacts> {
+  const site = siteUnits.map(({ name }) => name);
+  const all = new Set([...bootUnits(database), ...databaseFor(database).runningUnits()]);
+  // An NFS server may run on a passive node: the shared data is not exported there.
+  const managed = [...all].filter((unit) => !unitsOf('nfs').includes(unit));
+  const local = await readLocalUnits([...managed, ...site], deadline);
+  return { managed: startersOf(local, managed, site), site: startersOf(local, site) };
+}
+
+/** The same with the units that were registered with --unit. */
+export function registeredStarterFacts(
+  database: DatabaseEngine,
+  cib: Cib | undefined,
+  deadline: Deadline,
+): Promise<StarterFacts> {
+  return starterFacts(database, cib ? registeredUnits(cib) : [], deadline);
+}
