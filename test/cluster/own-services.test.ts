@@ -99,6 +99,30 @@ test('a site runs a service of its own, and bad options change nothing', async (
   t.equal(await mn1.run(['ls', '-A', site.directory]), '');
 });
 
+test('units are disabled however they were enabled, and a rollback restores each link', async (t) => {
+  const header =
+    '### BEGIN INIT INFO\n# Provides: script\n# Default-Start: 2 3 4 5\n# Default-Stop: 0\n### END INIT INFO';
+  const sleeps = 'ExecStart=/bin/sleep infinity';
+  await mn1.writeFile('/etc/init.d/script', `#!/bin/sh\n${header}\n`, 0o755);
+  await addUnit(mn1, 'linked', `${sleeps}\n[Install]\nAlias=nick.service\nAlso=queue@b.service`);
+  for (const name of ['queue@', 'runtime']) await addUnit(mn1, name, sleeps);
+  await sh(mn1, `mv ${unitFiles}/linked.service /opt; update-rc.d script defaults`);
+  await sh(mn1, 'systemctl enable /opt/linked.service queue@a; systemctl enable --runtime runtime');
+  const links = () => sh(mn1, `find ${unitFiles} /run/systemd/system/*.wants /etc/rc?.d -printf '%p %l\\n' | sort`);
+  const before = await links();
+  const expected = { script: 'disabled', linked: 'linked', 'queue@a': 'disabled', runtime: 'disabled' };
+  const words = [...site.setupCommand, ...own, ...Object.keys(expected).flatMap((name) => ['--unit', name])];
+  const ended = `grep -qE 'only the cluster.*(Passed|Failed)' /run/output || ! kill -0 $!`;
+  const script = `"$@" >/run/output 2>&1 & until ${ended}; do sleep 0.1; done; kill -9 $!; cat /run/output`;
+  t.match(await mn1.run(['sh', '-c', script, 'sh', ...words], patient), /only the cluster.*Passed/);
+  for (const [unit, wanted] of Object.entries({ ...expected, 'queue@b': 'enabled' })) {
+    t.equal(await state(mn1, 'is-enabled', unit), wanted, unit);
+  }
+  await mn1.run(['xcatha-setup', 'rollback'], patient);
+  t.equal(await links(), before);
+  t.strictSame(await states(mn1, 'web.socket'), ['enabled', 'active']);
+});
+
 test('the second node needs the same uid, and no options', async (t) => {
   await mustSetUp(mn1, ...own);
   t.match(await setUp(mn2), { code: 2, stderr: /\/var\/spool\/jobd: user 450.*on mn2: usermod -u 450 jobd/ });

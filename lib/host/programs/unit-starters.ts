@@ -1,3 +1,4 @@
+import { basename } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
 import { bootTarget, declaresStart, type GraphUnit, loadUnitGraph, templateName, type UnitGraph } from './unit-graph';
 import { type Link, type UnitLink, unitLinks } from './unit-links';
@@ -120,9 +121,14 @@ function busActivation(service: GraphUnit, local: LocalUnits): string[] {
     .map(({ file }) => `D-Bus, through ${file}`);
 }
 
-/** Without the link by which systemd finds a unit file that is outside its directories. */
+/**
+ * Of a unit file outside systemd's directories, the link by which systemd finds it is left out. Its aliases are not among its names, so
+ * they are found by their target.
+ */
 function linksTo({ id, names }: GraphUnit, { links }: LocalUnits): UnitLink[] {
-  return links.filter(({ name, wantedBy }) => names.includes(name) && (wantedBy !== undefined || name !== id));
+  return links.filter(({ name, target, wantedBy }) =>
+    name === id ? wantedBy !== undefined : names.includes(name) || basename(target) === id,
+  );
 }
 
 /** systemd generates these from the runlevel links of a System V script. */

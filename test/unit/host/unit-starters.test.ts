@@ -1,5 +1,5 @@
 import { mkdirSync, symlinkSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { type Test, test } from 'tap';
 import { readLocalUnits, type Starters, startersOf } from '../../../lib/host/programs/unit-starters';
 import { stopUnit } from '../../../lib/host/programs/units';
@@ -51,7 +51,7 @@ async function startersOfWeb(t: Test, host: Host): Promise<Starters | undefined>
   machine(t, { files, programs: { systemctl: show(units) } });
   for (const path of [...links, ...masks]) {
     mkdirSync(dirname(path), { recursive: true });
-    symlinkSync(masks.includes(path) ? '/dev/null' : '/opt/web.service', path);
+    symlinkSync(masks.includes(path) ? '/dev/null' : `/opt/${basename(path).replace('nick', 'web')}`, path);
   }
   return startersOf(await readLocalUnits(['web', ...controlled], Deadline.in(60_000)), ['web'], controlled)[0];
 }
@@ -140,8 +140,8 @@ test('a socket that stops with the service needs no change', async (t) => {
   t.strictSame([found?.sockets, found?.activeTriggers], [[], ['a.socket']]);
 });
 
-test("the links to remove include its socket's and runtime ones, but not the link to its unit file", async (t) => {
-  const removed = [bootLink, '/run/systemd/system/default.target.wants/a.socket'];
+test("the links to remove include aliases and its socket's, but not the link to its unit file", async (t) => {
+  const removed = [bootLink, '/etc/systemd/system/nick.service', '/run/systemd/system/default.target.wants/a.socket'];
   const units = { ...boots('web.service a.socket'), 'a.socket': { Triggers: 'web.service' } };
   const found = await startersOfWeb(t, { units, links: [...removed, '/etc/systemd/system/web.service'] });
   t.strictSame([found?.links.map(({ path }) => path), found?.others], [removed, []]);
