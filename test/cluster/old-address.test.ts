@@ -5,7 +5,7 @@ import { waitFor } from '../lab/processes';
 import { check, problemsOf } from './findings';
 import { addOwnResources, liveIn } from './lived-in';
 import { Site } from './site';
-import { firstSurvey, type Survey, survey } from './survey';
+import { firstSurvey, type Survey, secondaryLearns, survey } from './survey';
 
 // The first route of docs/guide/adopting.md: the address and name that xCAT has always had become the virtual ones.
 setFileTimeout(1_200_000);
@@ -15,6 +15,8 @@ let nodes: ComputeNodes;
 let first: LabNode;
 let before: string;
 let served: Survey;
+
+const publicAddress = ({ address }: LabNode) => address.replace('10.88.0.', '10.77.0.');
 
 /** What compute nodes use and trust. */
 const state = (node: LabNode) =>
@@ -32,6 +34,11 @@ test("the old address is the host's first one, and its new address the second", 
   await site.xcat(first, 'chdef', '-t', 'site', `master=${vip}`, `nameservers=${vip}`);
   await site.xcat(first, 'xcatconfig', '-c');
   await site.xcat(first, 'chdef', 'cn1', 'netboot=pxe', `conserver=${vipHostname}`);
+  for (const node of site.lab.nodes) {
+    const input = `link add public type bridge\naddress add ${publicAddress(node)}/24 dev public\nlink set public up\n`;
+    await node.run(['ip', '-batch', '-'], { input });
+  }
+  await site.xcat(first, 'chdef', '-t', 'site', 'dnsinterfaces=mn1|eth0');
   await liveIn(site, first);
   await first.run(['hostname', first.name]);
   await first.run(['systemctl', 'start', 'pacemaker'], { timeoutMs: 120_000 });
@@ -67,6 +74,15 @@ test('the other host serves them under the same address, name and certificate', 
     results.map((one) => one.state),
     ids.map(() => 'ok'),
   );
+});
+
+test("after an administrator's makedns -n there, DNS stays off the public interface, and the secondary learns", async (t) => {
+  const active = site.lab.node('mn2');
+  await site.xcat(active, 'makedns', '-n');
+  const listeners = await active.run(['ss', '--no-header', '--listening', '--udp', '--numeric', 'sport = :53']);
+  t.match(listeners, `${site.lab.vip}:53`);
+  t.notMatch(listeners, `${publicAddress(active)}:53`);
+  t.match(await secondaryLearns(site, active, site.lab.vip), /^learns/);
   await nodes.close();
   await site.lab.down();
 });

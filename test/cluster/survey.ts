@@ -59,7 +59,7 @@ async function leases(site: Site): Promise<string> {
 let records = 0;
 
 /** Runs a secondary of xCAT's zone outside, and adds a record. Without a NOTIFY that it accepts, it would learn that after three hours. */
-async function secondaryLearns(site: Site, node: LabNode, primary: string): Promise<string> {
+export async function secondaryLearns(site: Site, node: LabNode, primary: string): Promise<string> {
   const { outside, domain } = site.lab;
   const configuration = `options { directory "/tmp"; pid-file "/tmp/named.pid"; recursion no; notify no; };
 controls { };

@@ -106,11 +106,11 @@ async function secondaries(database: Database): Promise<string[]> {
   return (await Promise.all(nodes.map(resolve))).flatMap((address) => address ?? []);
 }
 
-/** The addresses on the interfaces of the first entry that is for this host, or for all. */
+/** The addresses on the interfaces of the first entry that is for this host, or for all. Groups and lists never match. */
 async function listenAddresses(value: string): Promise<string[]> {
   for (const entry of value.split(';').filter(Boolean)) {
     const [list = '', hosts] = entry.split('|').reverse();
-    if (hosts !== undefined && !(await isAnyHere(hosts.split(',')))) continue;
+    if (hosts !== undefined && !(await isAnyHere([hosts]))) continue;
     const named = localAddresses().filter((one) => list.split(',').includes(one.interface));
     return ['127.0.0.1', ...named.map(({ address }) => address)];
   }
