@@ -1,6 +1,8 @@
 import type { Row } from '../database/database';
-import { siteValue } from '../database/site';
-import { type HostEntry, removeHosts, writeHosts } from '../services/hosts-file';
+import { siteValues } from '../database/site';
+import { type Interface, withInterfaces, withoutInterfaces } from '../services/hosts-edit';
+import { readHostsLines, writeHostsLines } from '../services/hosts-file';
+import { networkOf } from '../system/ipv4';
 import { work } from '../system/pause';
 import type { Context } from './command';
 import { expandNoderange, InvalidNoderange } from './noderange';
@@ -8,23 +10,65 @@ import { expandNoderange, InvalidNoderange } from './noderange';
 /** How long the real one is busy with each node (ms). */
 const PER_NODE = 1.9;
 
-/** `makehosts [noderange] [-d]`: lines in /etc/hosts for the nodes that have an address in table hosts. */
+type Named = Omit<Interface, 'domain'>;
+
+/** `makehosts [noderange] [-a] [-d] [-l] [-m] [-n] [-o]`: lines in /etc/hosts for the addresses in the tables hosts and nics. */
 export async function makeHosts({ args, database, output }: Context): Promise<void> {
   const range = args.find((arg) => !arg.startsWith('-'));
-  const domain = await siteValue(database, 'domain');
+  const has = (letter: string) => args.some((arg) => /^-[a-z]+$/.test(arg) && arg.includes(letter));
+  if (has('d') && range === undefined) return;
   try {
     const chosen = range === undefined ? undefined : new Set(await expandNoderange(database, range));
-    const rows = (await database.rows('hosts')).filter((row) => row.ip && (chosen?.has(row.node ?? '') ?? true));
-    work(PER_NODE * rows.length);
-    if (args.includes('-d')) removeHosts(new Set(rows.map((row) => row.node ?? '')));
-    else writeHosts(rows.map((row) => entryOf(row, domain)));
+    const rowsOf = async (table: string) =>
+      (await database.rows(table)).filter((row) => chosen?.has(row.node ?? '') ?? true);
+    const own =
+      has('m') && chosen ? (await rowsOf('mac')).flatMap(linkLocal) : (await rowsOf('hosts')).flatMap(ofHostsRow);
+    const named = [...own, ...(await rowsOf('nics')).flatMap(ofNicsRow)];
+    const [site, networks] = [await siteValues(database), await database.rows('networks')];
+    const domainOf = (address: string) =>
+      networks.find(({ net, mask }) => mask && networkOf(address, mask) === net)?.domain || (site.get('domain') ?? '');
+    const interfaces = named.map((one) => ({ ...one, domain: domainOf(one.address) }));
+    work(PER_NODE * interfaces.length);
+    const lines = has('n') ? ['127.0.0.1 localhost'] : readHostsLines();
+    const longFirst = has('l') || /^(1|yes|enable)$/i.test(site.get('FQDNfirst') ?? '');
+    const form = { longFirst, aliasesFirst: has('o'), longAliases: has('a') };
+    writeHostsLines(has('d') ? withoutInterfaces(lines, interfaces) : withInterfaces(lines, interfaces, form));
   } catch (error) {
     if (!(error instanceof InvalidNoderange)) throw error;
     output.plainError(error.message);
   }
 }
 
-function entryOf({ node = '', ip = '', hostnames = '' }: Row, domain: string | undefined): HostEntry {
-  const long = domain && !node.includes('.') ? [`${node}.${domain}`] : [];
-  return { address: ip, names: [node, ...long, ...hostnames.split(/[\s,]+/).filter(Boolean)] };
+/** In otherinterfaces, a name that begins with a hyphen is a suffix of the node's. */
+function ofHostsRow({ node = '', ip, hostnames, otherinterfaces }: Row): Named[] {
+  const others = [...settingsOf(otherinterfaces)].map(([name, address]) => ({
+    address,
+    name: name.startsWith('-') ? node + name : name,
+  }));
+  return [...(ip ? [{ address: ip, name: node, aliases: hostnames }] : []), ...others];
+}
+
+function ofNicsRow({ node = '', nicips, nichostnameprefixes, nichostnamesuffixes, nicaliases }: Row): Named[] {
+  return [...settingsOf(nicips)].flatMap(([nic, addresses]) =>
+    addresses.split('|').map((address, index) => {
+      const [prefix = '', suffix = '', aliases] = [nichostnameprefixes, nichostnamesuffixes, nicaliases].map(
+        (column) => settingsOf(column).get(nic)?.split('|')[index],
+      );
+      return { address, name: prefix || suffix ? prefix + node + suffix : `${node}-${nic}`, aliases };
+    }),
+  );
+}
+
+/** `KEY!VALUE,KEY!VALUE`, or with colons. */
+function settingsOf(column: string | undefined): Map<string, string> {
+  const pairs = (column ?? '').split(',').map((one) => one.split(one.includes('!') ? '!' : ':'));
+  return new Map(pairs.flatMap(([key, value]) => (key && value ? [[key, value] as const] : [])));
+}
+
+/** The IPv6 link-local address that follows from the node's MAC (EUI-64). */
+function linkLocal({ node = '', mac }: Row): Named[] {
+  const [a = '', b, c, d, e, f] = mac?.toLowerCase().match(/[\da-f]{2}/g) ?? [];
+  if (f === undefined) return [];
+  const groups = [(Number.parseInt(a, 16) ^ 2).toString(16) + b, `${c}ff`, `fe${d}`, e + f];
+  return [{ address: `fe80::${groups.join(':')}`, name: node }];
 }
