@@ -24,3 +24,8 @@ export function parseHostsLine(line: string): HostsLine | undefined {
 export function namesInLine(line: string): string[] {
   return parseHostsLine(line.toLowerCase())?.names.slice() ?? [];
 }
+
+/** The resolver looks a name up in each family on its own. */
+export function familyOfEntry({ address }: HostsLine): 4 | 6 {
+  return address.includes(':') ? 6 : 4;
+}

@@ -30,13 +30,23 @@ export function withLineReplaced(text: string | undefined, owner: string, matche
   return lines.flatMap((candidate) => (matches.test(candidate) ? block(candidate) : candidate)).join('\n');
 }
 
-/** The text without the owner's blocks, as it was before; undefined when the file was not there before and holds nothing else. */
-export function withoutBlock(text: string | undefined, owner: string): string | undefined {
+/**
+ * The text without the owner's blocks, as it was before; undefined when the file was not there before and holds nothing else. Lines in a
+ * block that are `foreign` stay.
+ */
+export function withoutBlock(
+  text: string | undefined,
+  owner: string,
+  foreign?: (line: string) => boolean,
+): string | undefined {
   if (text === undefined) return undefined;
   let rest = text;
   const blocks = blocksIn(text, owner);
   for (const { from, to, lines, separator } of blocks.toReversed()) {
-    const original = lines.filter((line) => line.startsWith(replaced)).map((line) => line.slice(replaced.length));
+    const original = lines.flatMap((line) => {
+      if (line.startsWith(replaced)) return line.slice(replaced.length);
+      return foreign?.(line) && !isMadeFile(line) ? line : [];
+    });
     const lineEnd = text[to - 1] === separator ? separator : '';
     rest = rest.slice(0, from) + (original.length > 0 ? original.join(separator) + lineEnd : '') + rest.slice(to);
   }
@@ -46,6 +56,11 @@ export function withoutBlock(text: string | undefined, owner: string): string | 
 /** Whether there is a block of any owner in the text. */
 export function hasBlocks(text: string): boolean {
   return /^(\uFEFF|\xEF\xBB\xBF)?[ \t]*# BEGIN xcatha /m.test(text);
+}
+
+/** Whether a line begins or ends a block of any owner. */
+export function isMarker(line: string): boolean {
+  return /^[ \t]*# (BEGIN|END) xcatha /.test(line);
 }
 
 /** The lines in the owner's block, without our notes; none where there is no block. */

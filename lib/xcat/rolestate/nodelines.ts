@@ -1,10 +1,15 @@
-import { rmSync } from 'node:fs';
+import { rmSync, statSync } from 'node:fs';
 import { discardUnfinished, endOfLinks, readRecord, writeRecord } from '../../host/files/atomicfile';
 import { withFields } from '../../host/files/json';
 import { hostsFile, namesInLine, parseHostsLine } from '../../host/names/hosts-file';
-import { editNameFile, readNameFile, withBlockFirst, withoutBlock } from '../../host/names/textblock';
+import { among, withLinesAppended, withLinesPutBack, withoutLines } from '../../host/names/line-edits';
+import { editNameFile, isMarker, readNameFile, withBlockFirst, withoutBlock } from '../../host/names/textblock';
 import { writersOf } from '../../host/programs/writers';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
+import { looksGenerated, mayBeGenerated, namingOneOf } from './makehosts-lines';
+
+// Changes this host's /etc/hosts for the time that it is the management node, and changes it back. Every function throws system errors,
+// and an Error for a file beyond the size limit.
 
 /** Where /etc/hosts is kept as it was, while this node has lines of the management node's. */
 export const hostsRecord = '/var/lib/xcatha/hosts-before.json';
@@ -12,22 +17,37 @@ export const hostsRecord = '/var/lib/xcatha/hosts-before.json';
 const blockOwner = 'xcat-services';
 /** How long to wait for a program that is writing /etc/hosts, ms. */
 const writingMs = 5000;
+/** About 800,000 lines. The work on them has to fit into the time of a stop. */
+const sizeLimitMiB = 32;
 
-/** /etc/hosts as it was, the nodes whose lines makehosts may have changed since, and the lines that it made. */
+/** Written before the change that it describes, so that a crash in between loses nothing. Older releases have the first four fields only. */
 interface HostsRecord {
+  /** /etc/hosts as it was. */
   readonly lines: readonly string[];
+  /** The nodes whose lines makehosts may have changed since. */
   readonly nodes: readonly string[];
+  /** The lines that a start's makehosts has written. */
   readonly made?: readonly string[];
-  /** The lines just before makehosts, while it runs: what is there beyond them is its work, also when we are killed meanwhile. */
+  /** The lines just before that makehosts, while it runs: any difference is its work, also when we are killed meanwhile. */
   readonly making?: readonly string[];
+  /** The lines that a start has taken out. */
+  readonly hidden?: readonly string[];
+  /** The lines that a start has put into the block; any other one there is somebody else's. */
+  readonly restored?: readonly string[];
 }
 
-/** The text of /etc/hosts. Throws system errors. */
+/** The text of /etc/hosts. */
 export function wholeHostsText(): string {
+  requireSize(statSync(hostsFile, { throwIfNoEntry: false })?.size ?? 0);
   return readNameFile(hostsFile) ?? '';
 }
 
-/** The same once no program is writing it: makehosts empties the file first. Throws system errors. */
+function requireSize(bytes: number): void {
+  if (bytes > sizeLimitMiB * 1024 * 1024)
+    throw new Error(`${hostsFile} is larger than the limit of ${sizeLimitMiB} MiB: remove entries from it`);
+}
+
+/** The same once no program is writing it: makehosts empties the file first. */
 export async function finishedHostsText(deadline: Deadline): Promise<string> {
   let text = '';
   const isFinished = () => {
@@ -38,98 +58,133 @@ export async function finishedHostsText(deadline: Deadline): Promise<string> {
   return text;
 }
 
-/** The text without the restored lines. Throws system errors. */
-export function hostsText(): string {
-  return withoutBlock(wholeHostsText(), blockOwner) ?? '';
+/** The text without the restored lines. */
+export function hostsText(record = recordedHosts()): string {
+  return withoutRestored(wholeHostsText(), record) ?? '';
 }
 
-function hostsLines(): string[] {
-  return hostsText().split('\n');
+function withoutRestored(text: string | undefined, { restored }: Partial<HostsRecord> = {}): string | undefined {
+  const isRestored = restored && among(restored);
+  return withoutBlock(text, blockOwner, isRestored && ((line) => !isRestored(line)));
 }
 
 /**
- * makehosts writes the names of all nodes into /etc/hosts of the management node, also in place of lines that were there. They
- * belong to the role, not to this host: stop takes them out again. What was there before is kept on the disk, so that a crash
- * in between loses nothing; a record that is still there is of a term that ended in one, and its lines stay.
- * Throws system errors and what `makehosts` throws.
+ * Takes the `hidden` lines out of /etc/hosts until the stop, and puts in the `restored` ones in place of those restored earlier. A record
+ * that is still there is of a time as management node that ended in a crash, and its lines stay.
  */
-export async function makeNodeLines(nodes: readonly string[], makehosts: () => Promise<void>): Promise<void> {
-  await dropRestoredLines();
-  const now = hostsLines();
+export async function setRoleLines({
+  hidden = [],
+  restored = [],
+}: Pick<HostsRecord, 'hidden' | 'restored'>): Promise<void> {
   const earlier = recordedHosts();
-  const record = {
-    lines: earlier?.lines ?? now,
-    nodes: [...new Set([...(earlier?.nodes ?? []), ...nodes])],
-    made: madeLines(earlier),
-  };
-  await writeRecord(hostsRecord, { ...record, making: now });
-  await makehosts();
-  await writeRecord(hostsRecord, { ...record, made: madeLines({ ...record, making: now }) });
-}
-
-/**
- * Takes out what makehosts made on this node in an earlier time, such as before the set-up, and all lines of `nodes`, whose addresses have
- * changed since: they would win over the saved lines. For `makeNodeLines`, so that a stop gives them back. Throws system errors.
- */
-export function dropFormerNodeLines(nodes: readonly string[]): Promise<void> {
-  const namesNode = namingOneOf(nodes);
-  const isOther = (line: string) => !madeForm.test(line) && !namesNode(line);
-  return editNameFile(hostsFile, (text = '') => text.split('\n').filter(isOther).join('\n'));
-}
-
-/** Notes the nodes that xCAT knows now: their lines belong to the management node, whoever made them. Throws system errors. */
-export async function noteNodes(nodes: readonly string[]): Promise<void> {
-  const record = recordedHosts();
-  const all = [...new Set([...(record?.nodes ?? []), ...nodes])];
-  if (record && all.length > record.nodes.length) await writeRecord(hostsRecord, { ...record, nodes: all });
-}
-
-/** Whether /etc/hosts has got lines since the start of which only xCAT can say if they are nodes'. Throws system errors. */
-export function hasNewLines(): boolean {
-  const record = recordedHosts();
-  if (!record) return false;
-  const explained = new Set([...record.lines, ...madeLines(record)]);
-  const namesNode = namingOneOf(record.nodes);
-  const lines = hostsLines().filter((line) => !explained.has(line) && !madeForm.test(line));
-  return lines.some((line) => addressOf(line) !== '' && !namesNode(line));
-}
-
-/** The lines of /etc/hosts that makehosts made. */
-function madeLines({ made = [], making }: Partial<HostsRecord> = {}): string[] {
-  const before = new Set(making);
-  const since = making ? hostsLines().filter((line) => !before.has(line) && addressOf(line) !== '') : [];
-  return [...new Set([...made, ...since])];
-}
-
-/** Writes the saved lines into /etc/hosts, in place of those restored earlier. Throws system errors. */
-export async function restoreLines(lines: readonly string[]): Promise<void> {
-  if (lines.length === 0) return dropRestoredLines();
-  await editNameFile(hostsFile, (text) => withBlockFirst(text, blockOwner, lines));
-}
-
-/** Adds lines to /etc/hosts for good. Throws system errors. */
-export async function appendLines(lines: readonly string[]): Promise<void> {
-  if (lines.length === 0) return;
-  await editNameFile(hostsFile, (text = '') => {
-    const end = text === '' || text.endsWith('\n') ? '' : '\n';
-    return `${text}${end}${lines.join('\n')}\n`;
+  const now = hostsText(earlier);
+  requireSize(restored.reduce((bytes, line) => bytes + line.length + 1, withoutLines(now, hidden).length));
+  const record = earlier ? afterMakehosts(earlier) : { lines: now.split('\n'), nodes: [], hidden: [] };
+  await writeRecord(hostsRecord, { ...record, hidden: record.hidden && union(record.hidden, hidden), restored });
+  await editNameFile(hostsFile, (text) => {
+    const own = withoutRestored(text, earlier);
+    const rest = own && withoutLines(own, hidden);
+    return restored.length > 0 ? withBlockFirst(rest, blockOwner, restored) : rest;
   });
 }
 
-/** Removes all lines of the management node: the restored ones, and those of xCAT's nodes. Throws system errors. */
-export async function dropRoleLines(): Promise<void> {
-  discardUnfinished(hostsRecord);
+/** Runs makehosts after `setRoleLines`, and records which lines it writes and replaces, for the stop. Also throws what `makehosts` throws. */
+export async function makeNodeLines(nodes: readonly string[], makehosts: () => Promise<void>): Promise<void> {
+  const making = hostsText().split('\n');
+  const earlier = recordedHosts() ?? { lines: making, nodes: [] };
+  const record = { ...earlier, nodes: union(earlier.nodes, nodes), making };
+  await writeRecord(hostsRecord, record);
+  await makehosts();
+  await writeRecord(hostsRecord, afterMakehosts(record));
+}
+
+/** The record with what makehosts has done since `making`. */
+function afterMakehosts({ making, ...record }: HostsRecord): HostsRecord {
+  if (!making) return record;
+  const now = hostsText(record).split('\n');
+  const [wasThere, isThere] = [among(making), among(now)];
+  const made = union(
+    record.made ?? [],
+    now.filter((line) => !wasThere(line) && addressOf(line) !== ''),
+  );
+  return {
+    ...record,
+    made,
+    ...(record.hidden && {
+      hidden: union(
+        record.hidden,
+        making.filter((line) => !isThere(line)),
+      ),
+    }),
+  };
+}
+
+/** Notes the nodes that xCAT knows now: their lines belong to the management node, whoever made them. */
+export async function noteNodes(nodes: readonly string[]): Promise<void> {
   const record = recordedHosts();
-  if (record === undefined) return dropRestoredLines();
-  const made = madeLines(record);
-  // A power cut during makehosts leaves the file empty, or filled with zeros.
-  const text = /^\0*$/.test(wholeHostsText()) ? record.lines.join('\n') : hostsText();
-  await editNameFile(hostsFile, () => withoutNodeLines(text, record.nodes, record.lines, made));
+  const all = union(record?.nodes ?? [], nodes);
+  if (record && all.length > record.nodes.length) await writeRecord(hostsRecord, { ...record, nodes: all });
+}
+
+export function notedNodes(): readonly string[] {
+  return recordedHosts()?.nodes ?? [];
+}
+
+/** Whether /etc/hosts has got lines since the start of which only xCAT can say if they are nodes'. */
+export function hasNewLines(): boolean {
+  const record = recordedHosts();
+  if (!record) return false;
+  const isExplained = among(record.lines.concat(afterMakehosts(record).made ?? []));
+  const lines = hostsText(record)
+    .split('\n')
+    .filter((line) => !isExplained(line) && !looksGenerated(line));
+  const namesNode = namingOneOf(record.nodes);
+  return lines.some((line) => addressOf(line) !== '' && !namesNode(line));
+}
+
+/** Removes and appends lines, without a record. */
+export function editForGood(removed: readonly string[], added: readonly string[]): Promise<void> {
+  return editNameFile(hostsFile, (text = '') => withLinesAppended(withoutLines(text, removed), added));
+}
+
+/**
+ * Removes the lines of the management node: the restored ones, and those of xCAT's nodes. `saved` are the lines that the next node is known
+ * to get; after a crash that is unknown. Of the others, only those go that makehosts can write again.
+ */
+export async function dropRoleLines(saved?: readonly string[]): Promise<void> {
+  discardUnfinished(hostsRecord);
+  const recorded = recordedHosts();
+  if (recorded === undefined) return editNameFile(hostsFile, withoutRestored);
+  const { lines, nodes, made, hidden } = afterMakehosts(recorded);
+  const text = repairedText(recorded) ?? hostsText(recorded);
+  await editNameFile(hostsFile, () =>
+    withoutNodeLines(text, nodes, lines, made, { hidden, isSafe: safetyOf(saved, nodes) }),
+  );
   rmSync(hostsRecord, { force: true });
 }
 
-function dropRestoredLines(): Promise<void> {
-  return editNameFile(hostsFile, (text) => withoutBlock(text, blockOwner));
+/**
+ * A power cut during makehosts leaves the file empty or cut short, perhaps filled up with zeros. Returns the text from before the start
+ * then, with the new lines that are left; undefined if the file is whole.
+ */
+function repairedText({ lines, restored = [], made = [] }: HostsRecord): string | undefined {
+  const text = wholeHostsText();
+  const left = text.split('\n');
+  const end = left.pop() ?? '';
+  const known = lines.concat(restored, made);
+  const isCut =
+    end === '' ? text === '' : end.endsWith('\0') || known.some((line) => line !== end && line.startsWith(end));
+  if (!isCut) return undefined;
+  const isKnown = among(known);
+  return withLinesAppended(
+    lines.join('\n'),
+    left.filter((line) => !isKnown(line) && !isMarker(line)),
+  );
+}
+
+function safetyOf(saved: readonly string[] | undefined, nodes: readonly string[]): (line: string) => boolean {
+  const [isSaved, namesNode] = [among(saved ?? []), namingOneOf(nodes)];
+  return (line) => isSaved(line) || (mayBeGenerated(line) && (saved === undefined || namesNode(line)));
 }
 
 function recordedHosts(): HostsRecord | undefined {
@@ -137,55 +192,38 @@ function recordedHosts(): HostsRecord | undefined {
   return readRecord(hostsRecord, whole, `take the lines of xCAT's nodes out of ${hostsFile} by hand, then delete it`);
 }
 
-/**
- * A line as makehosts writes it, with a blank at its end: the short name, then the long one. After a crash nobody knows which nodes
- * were defined, and made there by hand, since the last start.
- */
-const madeForm = /^\S+ (\S+) \1\.\S+ \r?$/;
+interface Reversal {
+  /** The lines that a start has taken out. Where that is unknown, any line of a node may be one. */
+  readonly hidden?: readonly string[] | undefined;
+  /** Whether a line can go without being lost. */
+  readonly isSafe?: (line: string) => boolean;
+}
 
 /**
- * The hosts text without the lines that name one of `nodes`, are among `made` or have the form of these, and with those lines of `before` again in
- * whose place they stood. What others have added or taken away meanwhile stays so.
+ * The hosts text without the lines that name one of `nodes`, are among `made` or have the form of these, and with those lines of `before`
+ * again in whose place they stood. What others have added or taken away meanwhile stays so.
  */
 export function withoutNodeLines(
   text: string,
   nodes: readonly string[],
   before: readonly string[],
   made: readonly string[] = [],
+  { hidden, isSafe = () => true }: Reversal = {},
 ): string {
-  const namesNode = namingOneOf(nodes);
-  const original = new Set(before.map(withoutCr));
-  const ofMakehosts = new Set(made.map(withoutCr));
-  const isNodeLine = (line: string) => ofMakehosts.has(withoutCr(line)) || madeForm.test(line) || namesNode(line);
-  const going = new Set(text.split('\n').filter((line) => isNodeLine(line) && !original.has(withoutCr(line))));
-  const takenAddresses = new Set([...going].map(addressOf));
-  const wasReplaced = (line: string) => isNodeLine(line) || takenAddresses.has(addressOf(line));
-
-  let rest = text.split('\n').filter((line) => !going.has(line));
-  const result: string[] = [];
-  for (const line of before) {
-    const bare = withoutCr(line);
-    const at = rest.findIndex((other) => withoutCr(other) === bare);
-    if (at >= 0) result.push(...rest.slice(0, at + 1));
-    else if (wasReplaced(line)) result.push(line);
-    rest = rest.slice(at + 1);
-  }
-  // makehosts ends the file with a newline, whether it had one or not.
-  if (rest.length === 1 && rest[0] === '' && before.length > 0) rest = [];
-  return [...result, ...rest].join('\n');
+  const [namesNode, isOriginal, isMade] = [namingOneOf(nodes), among(before), among(made)];
+  const isNodeLine = (line: string) => isMade(line) || ((looksGenerated(line) || namesNode(line)) && isSafe(line));
+  const going = text.split('\n').filter((line) => !isOriginal(line) && isNodeLine(line));
+  const isHidden = hidden ? among(hidden) : (line: string) => looksGenerated(line) || namesNode(line);
+  const taken = new Set(going.flatMap((line) => [addressOf(line), ...namesInLine(line)]));
+  const wasReplaced = (line: string) =>
+    isHidden(line) || [addressOf(line), ...namesInLine(line)].some((word) => taken.has(word));
+  return withLinesPutBack(withoutLines(text, going), before, wasReplaced);
 }
 
 function addressOf(line: string): string {
   return parseHostsLine(line)?.address ?? '';
 }
 
-/** Tells whether a line names one of these nodes, in any letter case. */
-function namingOneOf(nodes: readonly string[]): (line: string) => boolean {
-  const names = new Set(nodes.map((node) => node.toLowerCase()));
-  return (line) => namesInLine(line).some((name) => names.has(name));
-}
-
-/** A line is the same line after an editor has saved the file with other line ends. */
-function withoutCr(line: string): string {
-  return line.endsWith('\r') ? line.slice(0, -1) : line;
+function union(one: readonly string[], other: readonly string[]): string[] {
+  return [...new Set(one.concat(other))];
 }

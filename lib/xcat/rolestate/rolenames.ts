@@ -1,21 +1,39 @@
-import { hostname, networkInterfaces } from 'node:os';
+import { endOfLinks, replaceFile } from '../../host/files/atomicfile';
+import { freeName } from '../../host/files/paths';
 import { textLines } from '../../host/files/text-file';
-import { type HostsLine, namesInLine, parseHostsLine } from '../../host/names/hosts-file';
-import { staticHostname } from '../../host/names/static-hostname';
+import { familyOfEntry, type HostsLine, hostsFile, parseHostsLine } from '../../host/names/hosts-file';
+import { among, withoutLines } from '../../host/names/line-edits';
 import type { Deadline } from '../../ocf/deadline';
 import { definedNodes, make, type Site } from '../client';
-import { appendLines, dropFormerNodeLines, hostsText, makeNodeLines, restoreLines, wholeHostsText } from './nodelines';
+import { extendHistory, historyName, outdatedLines } from './hosts-history';
+import { namingOneOf } from './makehosts-lines';
+import {
+  editForGood,
+  hostsText,
+  makeNodeLines,
+  notedNodes,
+  noteNodes,
+  setRoleLines,
+  wholeHostsText,
+} from './nodelines';
+import { type OwnNames, ownNames, staysOnHost } from './own-names';
 import type { RoleState } from './rolestate';
 
 const savedName = 'hosts';
-/** Names saved by the set-up or an older xcatha, without the lines that makehosts makes. */
-const unmadeName = 'names';
+/** What the set-up has saved, for the first start. */
+const firstName = 'names';
+
+interface FirstNames {
+  readonly lines: readonly string[];
+  /** The lines are of the host on which the tables were in use, and include those of makehosts. */
+  readonly fitTables?: boolean;
+}
 
 /**
  * Restores the names in /etc/hosts: the lines that makehosts made, and those of an administrator. DNS and DHCP take all names from
  * there, and silently drop a missing one (docs/xcat.md, section 5). `makehosts` is run always, only where no complete list was saved, or
  * never. `settled`: they were restored here before, and this node has been the management node since.
- * @throws Failure `make-failed`, `storage-*`; system errors.
+ * @throws Failure `make-failed`, `storage-*`; Error for too large a file; system errors.
  */
 export async function restoreNames(
   site: Site,
@@ -25,123 +43,109 @@ export async function restoreNames(
   deadline: Deadline,
 ): Promise<void> {
   const own = ownNames(site);
-  const complete = asLines(await roleState?.read(savedName));
-  const saved = settled ? linesToSave(wholeHostsText(), own) : (complete ?? (await unmadeLines(roleState)));
-  if (makehosts === 'always' || (makehosts === 'auto' && complete === undefined)) {
-    await makeNodeLines(await definedNodes(deadline), () => make(['makehosts'], deadline));
-  } else if (settled || complete === undefined) {
-    await makeNodeLines([], async () => undefined);
+  const { lines, isComplete, nodes } = await readSavedNames(roleState);
+  const saved = settled ? linesToSave(wholeHostsText(), own) : lines;
+  const text = hostsText();
+  const outdated =
+    roleState && isComplete && !settled ? await outdatedLines(linesToSave(text, own), saved, roleState) : [];
+  if (makehosts === 'always' || (makehosts === 'auto' && !isComplete)) {
+    await setRoleLines({ hidden: outdated });
+    await makeNodeLines(nodes ?? (await definedNodes(deadline)), () => make(['makehosts'], deadline));
+    await setRoleLines({ restored: linesToAdd(hostsText(), saved, own) });
   } else {
-    const moved = await movedNodes(linesToSave(hostsText(), own), complete, deadline);
-    await makeNodeLines(moved, () => dropFormerNodeLines(moved));
+    await setRoleLines({ hidden: outdated, restored: linesToAdd(withoutLines(text, outdated), saved, own) });
+    if (nodes) await noteNodes(nodes);
   }
-  await restoreLines(linesToAdd(hostsText(), saved, own));
-  if (roleState) await saveNames(site, roleState);
+  if (roleState) await save(wholeHostsText(), own, roleState, true);
 }
 
 /**
- * Nodes whose address in this host's /etc/hosts (`here`) differs from the saved one, left by an earlier makehosts in one of its many forms.
- * Of all other names an administrator's line counts, so xCAT is asked, where there is such a difference.
+ * The saved lines, and whether those of the nodes are among them; with the nodes, if xCAT had to be asked. On a site that has its nodes
+ * in /etc/hosts, makehosts would change the form of their lines, and bring back those that `makehosts -d` has removed.
  */
-async function movedNodes(here: readonly string[], saved: readonly string[], deadline: Deadline): Promise<string[]> {
-  const pairsIn = (lines: readonly string[]) =>
-    lines.flatMap((line) => {
-      const { address = '', names = [] } = parseHostsLine(line.toLowerCase()) ?? {};
-      return names.map((name) => ({ name, pair: `${address} ${name}` }));
-    });
-  const [names, pairs] = [new Set<string>(), new Set<string>()];
-  for (const { name, pair } of pairsIn(saved)) {
-    names.add(name);
-    pairs.add(pair);
-  }
-  const different = pairsIn(here).filter(({ name, pair }) => names.has(name) && !pairs.has(pair));
-  if (different.length === 0) return [];
-  const moved = new Set(different.map(({ name }) => name));
-  return (await definedNodes(deadline)).filter((node) => moved.has(node.toLowerCase()));
+async function readSavedNames(
+  roleState: RoleState | undefined,
+): Promise<{ readonly lines: readonly string[]; readonly isComplete: boolean; readonly nodes?: readonly string[] }> {
+  const saved = asLines(await roleState?.read(savedName));
+  if (saved) return { lines: saved, isComplete: true };
+  const first = (await roleState?.read(firstName)) as Partial<FirstNames> | undefined;
+  const lines = asLines(first?.lines) ?? [];
+  if (!roleState || !first?.fitTables) return { lines, isComplete: false };
+  const nodes = await definedNodes(roleState.deadline);
+  return { lines, isComplete: lines.some(namingOneOf(nodes)), nodes };
 }
 
-/** Saves the present names for the next node. @throws Failure `storage-*`; system errors. */
-export async function saveNames(site: Site, roleState: RoleState, text = wholeHostsText()): Promise<void> {
+/** Saves the present names for the next node, and returns the saved lines. @throws as restoreNames. */
+export async function saveNames(site: Site, roleState: RoleState, text?: string): Promise<string[]> {
+  return save(text ?? wholeHostsText(), ownNames(site), roleState, false);
+}
+
+async function save(text: string, own: OwnNames, roleState: RoleState, isStart: boolean): Promise<string[]> {
   // A makehosts that was killed has emptied the file.
-  if (text === '') return;
+  if (text === '') return [];
+  const before = asLines(await roleState.read(savedName));
   // Restored lines come first in the file: sorted, they are the same text on each node.
-  await roleState.write(savedName, linesToSave(text, ownNames(site)).sort());
+  const after = linesToSave(text, own).sort();
+  // The history first: it must have a line before the list loses it.
+  await extendHistory({ before: before ?? [], after, isStart }, notedNodes(), own, roleState);
+  if (before?.length !== after.length || after.some((line, at) => line !== before[at]))
+    await roleState.write(savedName, after);
+  return after;
 }
 
 /** Saves the names of a host with xCAT that has not been the cluster's management node yet. @throws as saveNames. */
-export async function saveFirstNames(site: Site, roleState: RoleState): Promise<void> {
-  await roleState.write(unmadeName, { lines: linesToSave(wholeHostsText(), ownNames(site)) });
+export async function saveFirstNames(site: Site, roleState: RoleState, fitTables = false): Promise<void> {
+  await roleState.write(firstName, {
+    lines: linesToSave(wholeHostsText(), ownNames(site)),
+    fitTables,
+  } satisfies FirstNames);
 }
 
 /** Removes the saved names. @throws Failure `storage-*`. */
 export async function dropNames(roleState: RoleState): Promise<void> {
-  for (const name of [savedName, unmadeName]) await roleState.remove(name);
+  for (const name of [savedName, firstName, historyName]) await roleState.remove(name);
 }
 
 /**
- * Writes all names permanently on a node that goes on with xCAT on its own disk: those of makehosts, and the saved ones.
- * @throws Failure `make-failed`, `storage-*`; system errors.
+ * Writes the management node's names permanently on a node that goes on with xCAT on its own disk. If outdated lines have to go, returns
+ * where the former file is kept. @throws as restoreNames.
  */
-export async function keepNames(site: Site, roleState: RoleState): Promise<void> {
-  await make(['makehosts'], roleState.deadline);
-  const saved = asLines(await roleState.read(savedName)) ?? (await unmadeLines(roleState));
-  await appendLines(linesToAdd(wholeHostsText(), saved, ownNames(site)));
-}
-
-async function unmadeLines(roleState: RoleState | undefined): Promise<string[]> {
-  const unmade = (await roleState?.read(unmadeName)) as { readonly lines?: unknown } | undefined;
-  return asLines(unmade?.lines) ?? [];
+export async function keepNames(site: Site, roleState: RoleState): Promise<string | undefined> {
+  const own = ownNames(site);
+  const { lines, isComplete } = await readSavedNames(roleState);
+  const text = wholeHostsText();
+  const outdated = isComplete ? await outdatedLines(linesToSave(text, own), lines, roleState) : [];
+  const copy = outdated.length > 0 ? freeName(`${endOfLinks(hostsFile)}.xcatha-before`) : undefined;
+  if (copy) await replaceFile(copy, Buffer.from(text, 'latin1'));
+  if (!isComplete) await make(['makehosts'], roleState.deadline);
+  await editForGood(outdated, linesToAdd(withoutLines(wholeHostsText(), outdated), lines, own));
+  return copy;
 }
 
 function asLines(value: unknown): string[] | undefined {
   return Array.isArray(value) ? value.map(String) : undefined;
 }
 
-/** The addresses on this node's interfaces, its own name, and the management node's, with the domain and without. */
-function ownNames({ master, domain }: Site): OwnNames {
-  const addresses = Object.values(networkInterfaces()).flatMap((nic) => nic?.map(({ address }) => address) ?? []);
-  const hostNames = [hostname(), staticHostname() ?? ''].filter(Boolean);
-  const names = hostNames.flatMap((name) => {
-    const short = name.split('.')[0] ?? name;
-    return [name, short, ...(domain ? [`${short}.${domain}`] : [])];
-  });
-  return { addresses: new Set([...addresses, master]), names: new Set(names.map((name) => name.toLowerCase())) };
-}
-
-/** What a host is known by: its own addresses and names (in lower case), among them those of the management node that it is just now. */
-export interface OwnNames {
-  readonly addresses: ReadonlySet<string>;
-  readonly names: ReadonlySet<string>;
-}
-
-/** Loopback, the unspecified address, link-local and multicast: every host has its own lines for these. */
-const everyHosts = /^(127\.|0\.0\.0\.0$|169\.254\.|255\.|22[4-9]\.|23\d\.|::1?$|fe[89ab0]|ff)/i;
-
 /** What of a hosts text the management node takes with it: all entries that speak neither of this host nor of what every host has. */
 export function linesToSave(text: string, own: OwnNames): string[] {
   return textLines(text).filter((line) => {
     const entry = parseHostsLine(line);
-    return entry !== undefined && !isElsewhere(entry, own);
+    return entry !== undefined && !staysOnHost(entry, own);
   });
 }
 
-/** The saved lines that a hosts text lacks. A name that the text has already stays what it is there. */
+/** The saved lines that a hosts text lacks. A name for which the text has a line of its own stays what it is there. */
 export function linesToAdd(text: string, saved: readonly string[], own: OwnNames): string[] {
-  const known = new Set(text.split('\n').flatMap(namesInLine));
+  const here = text.split('\n');
+  const [isHere, isSaved] = [among(here), among(saved)];
+  const keyOf = (entry: HostsLine, name: string) => `${familyOfEntry(entry)} ${name.toLowerCase()}`;
+  const ownEntries = here.flatMap((line) => (isSaved(line) ? [] : (parseHostsLine(line) ?? [])));
+  const known = new Set(ownEntries.flatMap((entry) => entry.names.map((name) => keyOf(entry, name))));
   return saved.flatMap((line) => {
-    const entry = parseHostsLine(line);
-    if (!entry || isElsewhere(entry, own)) return [];
-    const lacking = entry.names.filter((name) => !known.has(name.toLowerCase()));
+    const entry = isHere(line) ? undefined : parseHostsLine(line);
+    if (!entry || staysOnHost(entry, own)) return [];
+    const lacking = entry.names.filter((name) => !known.has(keyOf(entry, name)));
     if (lacking.length === entry.names.length) return [line];
     return lacking.length > 0 ? [`${entry.address} ${lacking.join(' ')}`] : [];
   });
-}
-
-/** Letters, digits, hyphens and dots: what a name server takes (RFC 1123). makedns fails of any other name in /etc/hosts. */
-const hostName = /^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/i;
-
-/** An entry that stays where it is: of this host, of what every host has, or with a name that is none. */
-function isElsewhere({ address, names }: HostsLine, own: OwnNames): boolean {
-  if (everyHosts.test(address) || own.addresses.has(address)) return true;
-  return names.some((name) => !hostName.test(name) || own.names.has(name.toLowerCase()));
 }

@@ -115,9 +115,9 @@ export async function finishStop(shutdown: Shutdown): Promise<void> {
   const { deadline, log, instance } = context;
   const warn = (error: unknown) => log.warning(`not everything was cleaned up: ${messageOf(error)}`);
   const { knowledge: attached = [], idle = [] } = state ?? {};
+  // xcatd lets a running makehosts finish.
+  const savedLines = roleState && state?.settled ? await saveNames(state.site, roleState).catch(warn) : undefined;
   if (roleState) {
-    // xcatd lets a running makehosts finish.
-    if (state?.settled) await saveNames(state.site, roleState).catch(warn);
     await saveServiceFiles([...serviceNamesOf(active), ...idle], roleState).catch(warn);
     await saveServiceDirectories(active, attached, roleState).catch(warn);
   }
@@ -134,7 +134,7 @@ export async function finishStop(shutdown: Shutdown): Promise<void> {
   if (xcatd.length > 0) {
     forgetSite();
     await removeFlushHook().catch(warn);
-    await dropRoleLines().catch(warn);
+    await dropRoleLines(savedLines ?? undefined).catch(warn);
     await restoreOwnRootKeys(log).catch(warn);
   }
   lastRecorded.forget(instance);

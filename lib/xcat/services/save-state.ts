@@ -47,9 +47,14 @@ export async function saveChanges(): Promise<number> {
   const known = settledResource();
   const roleState = known && (await openRoleState(known.node, deadline));
   if (!known || !roleState) return 0;
-  await saveHostsFile(known.site, roleState);
+  await saveHostsFile(known.site, roleState).finally(() => saveOtherChanges(known.site, roleState));
+  return 0;
+}
+
+async function saveOtherChanges({ master }: Site, roleState: RoleState): Promise<void> {
+  const { deadline } = roleState;
   const site = await readSite(deadline).catch(() => undefined);
-  if (site) await saveSite({ ...site, master: known.site.master }, roleState);
+  if (site) await saveSite({ ...site, master }, roleState);
   await saveConfigurationFiles(roleState);
   if (serviceNamesHere().includes('ntp')) await saveTimeConfig(roleState);
   await saveConsoleServer(roleState);
@@ -58,7 +63,6 @@ export async function saveChanges(): Promise<number> {
   // Last: xcatconfig writes a new key before it has compute nodes let it in.
   await saveRootKeys(roleState);
   await saveComingRootKeys(roleState);
-  return 0;
 }
 
 /**
@@ -73,8 +77,7 @@ export async function saveCommandResult(say: (line: string) => void): Promise<nu
     if (!known) return 0;
     const roleState = await openRoleState(known.node, Deadline.in(saveLimitMs));
     if (!roleState) throw new Error('this node no longer owns the shared data');
-    await saveHostsFile(known.site, roleState);
-    await saveConfigurationFiles(roleState);
+    await saveHostsFile(known.site, roleState).finally(() => saveConfigurationFiles(roleState));
     // This node needs its own entries when it boots again.
     await runOk('sync', [hostsFile], { deadline: roleState.deadline, timeoutMs: saveLimitMs });
     return 0;
@@ -94,7 +97,7 @@ function serviceNamesHere(): ServiceName[] {
   return running.all().flatMap(({ services, idle = [] }) => [...serviceNamesOf(services), ...idle]);
 }
 
-function saveHostsFile(site: Site, roleState: RoleState): Promise<void> {
+function saveHostsFile(site: Site, roleState: RoleState): Promise<unknown> {
   const { deadline } = roleState;
   return inTurn(savingLock, deadline, async () => saveNames(site, roleState, await finishedHostsText(deadline)));
 }
@@ -107,9 +110,10 @@ function saveConfigurationFiles(roleState: RoleState): Promise<void> {
 export async function saveBeforeStop(site: Site, roleState: RoleState | undefined, log: Log): Promise<void> {
   try {
     if (!roleState) throw new Error('the shared directory does not respond, or this node no longer owns it');
-    await saveNames(site, roleState);
-    await saveRootKeys(roleState);
-    await saveConsoleServer(roleState);
+    await saveNames(site, roleState).finally(async () => {
+      await saveRootKeys(roleState);
+      await saveConsoleServer(roleState);
+    });
     if (hasNewLines()) await noteNodes(await definedNodes(roleState.deadline.within(nodesLimitMs)));
   } catch (error) {
     log.warning(`the state of the management node was not saved for the next node: ${messageOf(error)}`);

@@ -60,3 +60,20 @@ test('node lines go in any letter case, and after the file was saved with CRLF',
   const now = crlf(`${own}10.1.0.12 cn2-ib\n10.0.0.13 cn3 cn3.cluster \n`);
   t.equal(withoutNodeLines(now, ['cn1', 'cn2'], own.split('\n'), ['10.1.0.12 cn2-ib']), crlf(own));
 });
+
+test('a line that was taken out comes back in its place; one that was deleted does not', async (t) => {
+  const [hidden = '', deleted = ''] = made.split('\n');
+  const own = `10.0.0.9 printer\n\n${hidden}\n${deleted}\n10.0.0.1 mn1\n`.split('\n');
+  const left = (text: string) => withoutNodeLines(text, ['cn1', 'cn2'], own, [], { hidden: [hidden] });
+  t.equal(left('10.0.0.9 printer\n\n10.0.0.1 mn1\n'), `10.0.0.9 printer\n\n${hidden}\n10.0.0.1 mn1\n`);
+  t.equal(left('10.0.0.9 printer\n10.0.0.1 mn1\n'), `10.0.0.9 printer\n${hidden}\n10.0.0.1 mn1\n`, 'no empty line');
+  t.equal(left('10.0.0.1 mn1\n10.0.0.9 printer\n'), `10.0.0.1 mn1\n10.0.0.9 printer\n${hidden}\n`, 'sorted');
+});
+
+// Work that grows with the square of the lines would take half an hour, which is beyond the limit of a test file.
+test("300,000 lines of nodes come back before as many of the site's own", async (t) => {
+  const numbers = Array.from({ length: 300_000 }, (_, index) => index);
+  const ofNodes = numbers.map((number) => `10.0.0.11 n${number} n${number}.cluster \n`).join('');
+  const own = numbers.map((number) => `10.0.0.9 desk${number}\n`).join('');
+  t.ok(without(own, [], ofNodes + own) === ofNodes + own);
+});

@@ -1,6 +1,7 @@
 import { test } from 'tap';
 import { parseHostsLine } from '../../../lib/host/names/hosts-file';
-import { linesToAdd, linesToSave, type OwnNames } from '../../../lib/xcat/rolestate/rolenames';
+import type { OwnNames } from '../../../lib/xcat/rolestate/own-names';
+import { linesToAdd, linesToSave } from '../../../lib/xcat/rolestate/rolenames';
 
 const own: OwnNames = {
   addresses: new Set(['127.0.0.1', '10.0.0.1', '10.0.0.100']),

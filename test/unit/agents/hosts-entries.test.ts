@@ -1,0 +1,258 @@
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { type Test, test } from 'tap';
+import { Deadline } from '../../../lib/ocf/deadline';
+import { unknownSite } from '../../../lib/xcat/client';
+import { dropRoleLines, noteNodes } from '../../../lib/xcat/rolestate/nodelines';
+import { keepNames, restoreNames, saveFirstNames, saveNames } from '../../../lib/xcat/rolestate/rolenames';
+import { roleStateIn } from '../../../lib/xcat/rolestate/rolestate';
+import {
+  type Interface,
+  type LineForm,
+  withInterfaces,
+  withoutInterfaces,
+} from '../../xcat-double/services/hosts-edit';
+import { machine } from './machine';
+
+const site = { ...unknownSite, master: '10.0.0.100', domain: 'cluster' };
+const base = '127.0.0.1 localhost\n10.0.0.2 left\n10.0.0.3 right\n';
+const cn1 = { address: '10.0.0.11', name: 'cn1', domain: 'cluster' };
+const cn9 = { address: '10.0.0.19', name: 'cn9', domain: 'cluster' };
+
+const read = () => readFileSync('/etc/hosts', 'latin1');
+const edited = (text: string, change: (lines: string[]) => string[]) =>
+  `${change(text.replace(/\n$/, '').split('\n')).join('\n')}\n`;
+const withNodes = (text: string, nodes: readonly Interface[], form?: LineForm) =>
+  edited(text, (lines) => withInterfaces(lines, nodes, form));
+const edit = (change: (text: string) => string) => writeFileSync('/etc/hosts', change(read()), 'latin1');
+const deleteNode = (node: Interface) => edit((text) => edited(text, (lines) => withoutInterfaces(lines, [node])));
+const entries = (text: string) => text.match(/^[\da-f].*$/gm)?.sort() ?? [];
+
+/** One machine plays the hosts left and right in turn, each with its own /etc/hosts. xCAT was on left, which is active. */
+async function pair(t: Test, left: string, right = base) {
+  const disks = { left, right };
+  const nodes = new Set(['cn1', 'cn9']);
+  const programs = {
+    tabdump: () => `#node\n${[...nodes].map((node) => `"${node}"\n`).join('')}`,
+    makehosts: () => {
+      edit((text) =>
+        withNodes(
+          text,
+          [cn1, cn9].filter(({ name }) => nodes.has(name)),
+        ),
+      );
+      return '';
+    },
+  };
+  const host = machine(t, { files: { '/etc/hosts': left, '/etc/hostname': 'left\n' }, programs });
+  const roleState = roleStateIn('/shared', Deadline.in(600_000));
+  let active: keyof typeof disks = 'left';
+  const start = () => restoreNames(site, 'auto', false, roleState, roleState.deadline);
+  const save = () => saveNames(site, roleState);
+  const stop = async () => dropRoleLines(await save());
+  /** After a power cut there is only what was saved before, and the clean-up at boot. */
+  const move = async (end: 'stop' | 'power cut' = 'stop') => {
+    await (end === 'stop' ? stop() : dropRoleLines());
+    disks[active] = read();
+    active = active === 'left' ? 'right' : 'left';
+    writeFileSync('/etc/hostname', `${active}\n`);
+    edit(() => disks[active]);
+    await start();
+  };
+  const remove = () => stop().then(() => keepNames(site, roleState));
+  await saveFirstNames(site, roleState, true);
+  await start();
+  return { host, disks, nodes, roleState, start, save, stop, move, remove };
+}
+
+const forms: Readonly<Record<string, readonly [Interface, LineForm?]>> = {
+  default: [cn9],
+  '-l': [cn9, { longFirst: true }],
+  '-o': [cn9, { aliasesFirst: true }],
+  aliases: [{ ...cn9, aliases: 'login,gate' }],
+  '-l -a with aliases': [
+    { ...cn9, aliases: 'login' },
+    { longFirst: true, longAliases: true },
+  ],
+  '-o with aliases': [{ ...cn9, aliases: 'login gate' }, { aliasesFirst: true }],
+  'an alias in another domain': [{ ...cn9, aliases: 'www.example.org' }],
+  'no domain': [{ ...cn9, domain: '' }],
+  '-l with no domain': [{ ...cn9, domain: '' }, { longFirst: true }],
+  'a nic with aliases': [{ address: '10.1.0.19', name: 'ib-cn9', domain: 'fast', aliases: 'mpi9' }],
+  '-m': [{ ...cn9, address: 'fe80::5054:00ff:fe00:0019' }],
+};
+
+for (const [name, [node, form]] of Object.entries(forms)) {
+  const production = withNodes(base, [cn1, node], form);
+
+  test(`${name}: the line moves as it is, until its node is removed`, async (t) => {
+    const { move, nodes, remove } = await pair(t, production);
+    t.strictSame(entries(read()), entries(production), 'after the adoption');
+    await move();
+    t.strictSame(entries(read()), entries(production), 'on the other host');
+    deleteNode(node);
+    nodes.delete('cn9');
+    const expected = entries(read());
+    await move();
+    t.strictSame(entries(read()), expected, 'on the host whose own file has the line');
+    await remove();
+    t.strictSame(entries(read()), expected, 'after remove');
+  });
+
+  test(`${name}: a removed node does not come from the other host's copy of the file after a power cut`, async (t) => {
+    const { move, save, nodes } = await pair(t, production, production);
+    deleteNode(node);
+    nodes.delete('cn9');
+    await save();
+    for (const end of ['power cut', 'stop'] as const) {
+      await move(end);
+      t.strictSame(entries(read()), entries(withNodes(base, [cn1], form)), end);
+    }
+  });
+}
+
+test('a changed address, alias or form replaces the former line', async (t) => {
+  const nic = { address: '10.1.0.19', name: 'cn9-ib0', domain: 'fast', aliases: 'mpi9' };
+  const { move } = await pair(t, withNodes(base, [cn1, { ...cn9, aliases: 'old' }, nic]));
+  await move();
+  edit((text) =>
+    withNodes(text, [cn1, { ...cn9, aliases: 'new' }, { ...nic, address: '10.1.0.29' }], { longFirst: true }),
+  );
+  const expected = entries(read());
+  await move();
+  t.strictSame(entries(read()), expected);
+});
+
+test("a node's line that was written by hand goes with the node, and stays in the host's own file", async (t) => {
+  const own = `${base}10.0.0.19\tcn9 # rack 3\n`;
+  const { move, stop, host, remove, start } = await pair(t, own);
+  await move();
+  deleteNode(cn9);
+  await move();
+  t.notMatch(read(), 'cn9');
+  await stop();
+  t.equal(read(), own);
+  await start();
+  await remove();
+  t.has(host.files(), { '/etc/hosts': base, '/etc/hosts.xcatha-before': own });
+});
+
+test('a node that a release without the history has removed stays away', async (t) => {
+  const { stop, start, roleState } = await pair(t, withNodes(base, [cn1, { ...cn9, aliases: 'login' }]));
+  await stop();
+  await roleState.write('hosts', ['10.0.0.11 cn1 cn1.cluster ']);
+  await start();
+  t.notMatch(read(), 'cn9');
+});
+
+test("after makehosts -n on one host, the other one keeps its own lines, and both hosts' names", async (t) => {
+  const hosts = ['left', 'right'].map((name, index) => ({ name, address: `10.0.0.${index + 2}`, domain: 'cluster' }));
+  const own = `${withNodes(base, hosts)}10.0.0.9 nas.cluster nas\n10.0.0.8\tpdu pdu.cluster power\n`;
+  const { move } = await pair(t, withNodes(own, [cn1, cn9]), withNodes(own, [cn9]));
+  edit(() => withNodes('127.0.0.1 localhost\n', [cn1]));
+  await move();
+  t.strictSame(entries(read()), entries(withNodes(own, [cn1])));
+});
+
+test('each host keeps its own address for a name', async (t) => {
+  const [left, right] = ['10.7.1.1 nas nas.cluster store', '10.7.2.1 nas nas.cluster store'];
+  const { move } = await pair(t, `${withNodes(base, [cn1])}${left}\n`, `${base}${right}\n`);
+  for (const line of [right, left, right]) {
+    await move();
+    t.strictSame(read().match(/^.* nas .*$/gm), [line]);
+  }
+});
+
+test('a further address of a name moves too', async (t) => {
+  const own = `${withNodes(base, [cn1])}10.0.0.9 nas\n`;
+  const further = '10.1.0.9 nas\nfd00::9 nas\n';
+  const { move } = await pair(t, own + further, `${own}fd00::11 cn1\n`);
+  await move();
+  t.strictSame(entries(read()), entries(`${own}${further}fd00::11 cn1\n`));
+});
+
+test('a line that was copied from a node and edited on the passive host counts', async (t) => {
+  const { move, disks } = await pair(t, withNodes(base, [cn1]));
+  await move();
+  disks.left += '10.0.0.70 printer printer.cluster \n';
+  await move();
+  t.match(read(), '10.0.0.70 printer printer.cluster ');
+});
+
+for (const end of ['stop', 'power cut'] as const) {
+  test(`${end}: what was written by hand and is not saved stays on its host`, async (t) => {
+    const { move, save, disks } = await pair(t, withNodes(base, [cn1]));
+    await move();
+    await noteNodes(['cn1', 'cn9']);
+    const inBlock = '# cn1 is on loan\n10.0.0.80 my_printer\n';
+    edit((text) => text.replace('# END', `${inBlock}# END`));
+    appendFileSync('/etc/hosts', '127.0.0.1 cn9\n');
+    await save();
+    const late = end === 'stop' ? '' : '10.0.0.19\tcn9\n';
+    appendFileSync('/etc/hosts', late);
+    await move(end);
+    t.equal(disks.right, `${inBlock}${base}127.0.0.1 cn9\n${late}`);
+  });
+}
+
+test("a power cut while makehosts rewrites the file costs none of the host's own lines", async (t) => {
+  const own = `${base}10.0.0.80 my_printer\n`;
+  const { move, disks } = await pair(t, withNodes(base, [cn1, { ...cn9, aliases: 'login' }]), own);
+  for (const [end, zeros] of [
+    ['cn9 cn9.clu', ''],
+    ['10.0.0.3 right\n', '\0\0\0'],
+  ] as const) {
+    await move();
+    edit((text) => text.slice(0, text.indexOf(end) + end.length) + zeros);
+    await move('power cut');
+    t.equal(disks.right, own);
+  }
+});
+
+test('after a power cut, a last line without a newline stays', async (t) => {
+  const { move, disks } = await pair(t, withNodes(base, [cn1]));
+  appendFileSync('/etc/hosts', '10.0.0.80 my_printer');
+  await move('power cut');
+  t.equal(disks.left, `${withNodes(base, [cn1])}10.0.0.80 my_printer`);
+});
+
+test('makehosts runs at the first start of a site that has no lines of nodes', async (t) => {
+  await pair(t, base);
+  t.equal(read(), withNodes(base, [cn1, cn9]));
+});
+
+test('makehosts runs at the first start on tables from elsewhere', async (t) => {
+  const { stop, start, roleState } = await pair(t, withNodes(base, [cn1]));
+  await stop();
+  await roleState.remove('hosts');
+  await saveFirstNames(site, roleState, false);
+  await start();
+  t.equal(read(), withNodes(base, [cn1, cn9]));
+});
+
+test("100,000 nodes followed by as many lines of the site's own", async (t) => {
+  const numbers = Array.from({ length: 100_000 }, (_, index) => index);
+  const address = (net: number, number: number) => `10.${net + (number >> 16)}.${(number >> 8) & 255}.${number & 255}`;
+  const made = numbers.map((number) => `${address(16, number)} n${number} n${number}.cluster \n`).join('');
+  const own = numbers.map((number) => `${address(32, number)}\tdesk${number}\n`).join('');
+  const production = withNodes(base, [cn1]) + made + own;
+  const { move, disks } = await pair(t, production);
+  await move();
+  t.equal(entries(read()).length, 200_004);
+  edit((text) => text.replace(/^.* n\d+ .*\n/gm, ''));
+  await move('stop');
+  t.equal(entries(read()).length, 100_004);
+  await dropRoleLines();
+  t.ok(read() === production && disks.right === base, 'both hosts have their own files again');
+});
+
+test('a file beyond the limit is refused; it and the saved entries stay as they are', async (t) => {
+  const { move, save, roleState } = await pair(t, withNodes(base, [cn1]));
+  await move();
+  const saved = await roleState.read('hosts');
+  appendFileSync('/etc/hosts', `10.0.0.19 cn9 cn9.cluster \n#${'-'.repeat(32 * 1024 * 1024)}\n`);
+  const text = read();
+  for (const work of [save, dropRoleLines])
+    await t.rejects(() => work(), /\/etc\/hosts is larger than the limit of 32 MiB/);
+  t.ok(read() === text);
+  t.strictSame(await roleState.read('hosts'), saved);
+});
