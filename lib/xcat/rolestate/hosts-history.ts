@@ -19,22 +19,27 @@ const mostLines = 1_000_000;
 interface History {
   readonly lines: readonly string[];
   /** The hosts that have been the management node. The saved list lacks a host's own lines, although nobody has removed them. */
-  readonly hosts: Readonly<
-    Record<string, { readonly addresses: readonly string[]; readonly names: readonly string[] }>
-  >;
+  readonly hosts: Readonly<Record<string, Host>>;
+}
+
+interface Host {
+  readonly addresses: readonly string[];
+  readonly names: readonly string[];
+  /** A start has added the lines of its own file that are older than the history. */
+  readonly isChecked: boolean;
 }
 
 /** A change of the saved list. */
 interface Change {
   readonly before: readonly string[];
   readonly after: readonly string[];
-  /** A start removes nothing: a line that it leaves out gives way to this host's own entry for the name. */
-  readonly isStart: boolean;
+  /** If a start has restored the list: what `outdatedLines` has found. */
+  readonly outdated?: readonly string[] | undefined;
 }
 
 /** Adds the lines that makehosts may have written, or that name one of `nodes`. @throws Failure `storage-*`. */
 export async function extendHistory(
-  { before, after, isStart }: Change,
+  { before, after, outdated }: Change,
   nodes: readonly string[],
   own: OwnNames,
   roleState: RoleState,
@@ -43,10 +48,12 @@ export async function extendHistory(
   const lines = new Set(history.lines);
   const namesNode = namingOneOf(nodes);
   // An older release saves the list without a history.
-  for (const line of before.concat(after))
+  for (const line of before.concat(after, outdated ?? []))
     if (!lines.has(line) && (mayBeGenerated(line) || namesNode(line))) lines.add(line);
-  if (isStart) for (const line of filterByPairs(before, lostPairs(before, after))) lines.delete(line);
-  const host = { addresses: [...own.addresses].sort(), names: [...own.names].sort() };
+  // A start removes nothing: a line that it leaves out gives way to this host's own entry for the name.
+  if (outdated) for (const line of filterByPairs(before, lostPairs(before, after))) lines.delete(line);
+  const isChecked = outdated !== undefined || history.hosts[thisHost()]?.isChecked === true;
+  const host = { addresses: [...own.addresses].sort(), names: [...own.names].sort(), isChecked };
   await roleState.write(historyName, {
     lines: [...lines].slice(-mostLines),
     hosts: { ...history.hosts, [thisHost()]: host },
@@ -76,7 +83,7 @@ export async function outdatedLines(
   });
   const former = new Set(history.lines);
   // A host's first start may find lines that are older than the history. Later ones are by hand: makehosts needs xcatd.
-  const isFirstStart = !Object.hasOwn(history.hosts, thisHost());
+  const isFirstStart = !history.hosts[thisHost()]?.isChecked;
   const outdated = new Set(candidates.filter((line) => former.has(line) || (isFirstStart && looksGenerated(line))));
   const others = candidates.filter((line) => !outdated.has(line));
   if (others.length === 0) return [...outdated];

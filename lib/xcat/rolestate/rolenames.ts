@@ -56,7 +56,7 @@ export async function restoreNames(
     await setRoleLines({ hidden: outdated, restored: linesToAdd(withoutLines(text, outdated), saved, own) });
     if (nodes) await noteNodes(nodes);
   }
-  if (roleState) await save(wholeHostsText(), own, roleState, true);
+  if (roleState) await save(wholeHostsText(), own, roleState, settled ? undefined : outdated);
 }
 
 /**
@@ -77,17 +77,22 @@ async function readSavedNames(
 
 /** Saves the present names for the next node, and returns the saved lines. @throws as restoreNames. */
 export async function saveNames(site: Site, roleState: RoleState, text?: string): Promise<string[]> {
-  return save(text ?? wholeHostsText(), ownNames(site), roleState, false);
+  return save(text ?? wholeHostsText(), ownNames(site), roleState);
 }
 
-async function save(text: string, own: OwnNames, roleState: RoleState, isStart: boolean): Promise<string[]> {
+async function save(
+  text: string,
+  own: OwnNames,
+  roleState: RoleState,
+  outdated?: readonly string[],
+): Promise<string[]> {
   // A makehosts that was killed has emptied the file.
   if (text === '') return [];
   const before = asLines(await roleState.read(savedName));
   // Restored lines come first in the file: sorted, they are the same text on each node.
   const after = linesToSave(text, own).sort();
   // The history first: it must have a line before the list loses it.
-  await extendHistory({ before: before ?? [], after, isStart }, notedNodes(), own, roleState);
+  await extendHistory({ before: before ?? [], after, outdated }, notedNodes(), own, roleState);
   if (before?.length !== after.length || after.some((line, at) => line !== before[at]))
     await roleState.write(savedName, after);
   return after;
@@ -95,10 +100,10 @@ async function save(text: string, own: OwnNames, roleState: RoleState, isStart: 
 
 /** Saves the names of a host with xCAT that has not been the cluster's management node yet. @throws as saveNames. */
 export async function saveFirstNames(site: Site, roleState: RoleState, fitTables = false): Promise<void> {
-  await roleState.write(firstName, {
-    lines: linesToSave(wholeHostsText(), ownNames(site)),
-    fitTables,
-  } satisfies FirstNames);
+  const own = ownNames(site);
+  // The other host may start first, and must know which lines are this one's.
+  await extendHistory({ before: [], after: [] }, [], own, roleState);
+  await roleState.write(firstName, { lines: linesToSave(wholeHostsText(), own), fitTables } satisfies FirstNames);
 }
 
 /** Removes the saved names. @throws Failure `storage-*`. */

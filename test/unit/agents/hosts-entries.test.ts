@@ -144,6 +144,17 @@ test('a node that a release without the history has removed stays away', async (
   t.notMatch(read(), 'cn9');
 });
 
+test('lines of nodes that were removed before there was a history stay away at every start', async (t) => {
+  const own = withNodes(base, [cn1]);
+  const { move, save, roleState } = await pair(t, own, withNodes(own, [cn9], { longFirst: true }));
+  for (const time of ['first', 'after an upgrade while the host was active', 'later']) {
+    await move();
+    t.notMatch(read(), 'cn9', time);
+    if (time === 'first') await roleState.remove('hosts-history').then(save);
+    await move();
+  }
+});
+
 test("after makehosts -n on one host, the other one keeps its own lines, and both hosts' names", async (t) => {
   const hosts = ['left', 'right'].map((name, index) => ({ name, address: `10.0.0.${index + 2}`, domain: 'cluster' }));
   const own = `${withNodes(base, hosts)}10.0.0.9 nas.cluster nas\n10.0.0.8\tpdu pdu.cluster power\n`;
