@@ -47,7 +47,7 @@ function survey(top: string, now: number): Replacement {
     files += 1;
     bytes += stat.isFile() ? stat.size : 0;
     if (files > mostFiles || bytes > mostBytes) return { size: 'much', isGrowing };
-    if (stat.isDirectory()) waiting.push(...below(path));
+    if (stat.isDirectory()) for (const entry of below(path)) waiting.push(entry);
   }
   return { size: files > 1 ? 'little' : 'nothing', isGrowing };
 }

@@ -57,12 +57,13 @@ export async function findBootFiles(
     }
   };
   const options = ['--recursive', '--with-filename', '--null', '-I', '--devices=skip'];
-  const words = ['--ignore-case', '--word-regexp', '--fixed-strings', '--file=-'];
-  const input = [...exchange.keys()].join('\n');
+  const words = ['--ignore-case', '--word-regexp', '--fixed-strings', `--regexp=${[...exchange.keys()].join('\n')}`];
+  // With a link for each node, the places do not fit on one command line.
+  const input = places.join('\0');
   const limits = { deadline, timeoutMs: deadline.remaining() };
-  const result = await run('grep', [...options, ...words, '--', ...places], { ...limits, input, onOutput });
-  // nodeset removes and recreates files at any time.
-  const errors = result.stderr.split('\n').filter((line) => line !== '' && !line.endsWith('No such file or directory'));
+  const result = await run('xargs', ['--null', 'grep', ...options, ...words, '--'], { ...limits, input, onOutput });
+  // nodeset removes and recreates files at any time. xargs reports a grep that it cannot start, or that is killed.
+  const errors = result.stderr.split('\n').filter((line) => !/^$|^grep: .*No such file or directory$/.test(line));
   if (result.code === undefined || errors.length > 0)
     throw new Error(`cannot search the boot files: ${failureText({ ...result, command: 'grep', stdout: '' })}`);
   // A host's file, under any of its names, may have nothing but the host's own address.
@@ -86,7 +87,7 @@ export function wordsToReplace(paths: readonly string[], exchange: Exchange): Re
     const text = read(names) ?? '';
     const words = originalWords(text, exchanged(text, names, exchange), addresses).join(' ');
     files[words] ??= [];
-    files[words].push(...names);
+    for (const name of names) files[words].push(name);
   }
   return { addresses, files };
 }

@@ -1,4 +1,13 @@
-import { chmodSync, linkSync, readFileSync, readlinkSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  linkSync,
+  mkdirSync,
+  readFileSync,
+  readlinkSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join, relative } from 'node:path';
 import { type Test, test } from 'tap';
 import { Deadline } from '../../../../lib/ocf/deadline';
@@ -87,4 +96,18 @@ test('an undo restores the servers, and never the former state of a node', async
   for (const _attempt of [1, 2]) await restoreInFiles(words, work);
   t.equal(text('tftp/pxelinux.cfg/cn1'), pxe);
   t.equal(text('tftp/0A58000C'), '#boot\n');
+});
+
+test('more files than fit on a command line are searched', async (t) => {
+  const { path } = site(t);
+  // 6 MiB is the most that Linux takes. A long path gets there with few files.
+  const deep = path(`tftp/${`${'d'.repeat(250)}/`.repeat(14)}`);
+  mkdirSync(deep, { recursive: true });
+  const links = Array.from({ length: 2000 }, (_, index) => join(deep, (0x0a580000 + index).toString(16)));
+  for (const link of links) linkSync(path('tftp/petitboot/cn2'), link);
+  t.equal((await findBootFiles(links, exchange, Deadline.in(60_000))).length, links.length);
+  t.same(
+    await findBootFiles([path('tftp/xcat/gone'), path('install/autoinst/cn3')], exchange, Deadline.in(60_000)),
+    [],
+  );
 });
