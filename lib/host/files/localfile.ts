@@ -1,9 +1,26 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { attempt } from '../../ocf/failure';
 
-/** The text of a local file, or undefined when it is not there. Throws other system errors. */
+/** The most that is read into memory at once: half of the longest string that Node can hold. */
+const wholeFileMiB = 256;
+
+/** @throws Error that names `what` if it is too large to be read whole. */
+export function requireSize(what: string, bytes: number, limitMiB = wholeFileMiB): void {
+  if (bytes > limitMiB * 1024 * 1024) throw new Error(`${what} is larger than the limit of ${limitMiB} MiB`);
+}
+
+/** The content of a local file, or undefined when it is not there. Throws other system errors, and as requireSize. */
+export function readLocalBytes(path: string): Buffer | undefined {
+  const read = () => {
+    requireSize(path, statSync(path).size);
+    return readFileSync(path);
+  };
+  return attempt(read, 'ENOENT', 'ENOTDIR');
+}
+
+/** The same as text. */
 export function readLocalFile(path: string, encoding: BufferEncoding = 'utf8'): string | undefined {
-  return attempt(() => readFileSync(path, encoding), 'ENOENT', 'ENOTDIR');
+  return readLocalBytes(path)?.toString(encoding);
 }
 
 /** The names in a local directory; none where it is not there. */

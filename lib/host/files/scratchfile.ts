@@ -2,6 +2,7 @@ import { closeSync, fstatSync, ftruncateSync, mkdirSync, openSync, readSync, unl
 import { dirname, join } from 'node:path';
 import { attempt, errnoOf } from '../../ocf/failure';
 import { runStateDirectory } from '../runstate';
+import { requireSize } from './localfile';
 
 /**
  * A nameless file in memory, open for reading and writing, with `text` to be read. The caller closes it. Where the run state
@@ -17,7 +18,9 @@ function filledFile(path: string, text: string): number {
   const file = openNew(path);
   unlinkSync(path);
   try {
-    writeSync(file, text === '' ? ' ' : text, 0);
+    const bytes = Buffer.from(text === '' ? ' ' : text);
+    // Where there is room for a part, only the next write fails.
+    for (let at = 0; at < bytes.length; ) at += writeSync(file, bytes, at, bytes.length - at, at);
     if (text === '') ftruncateSync(file);
     return file;
   } catch (error) {
@@ -39,10 +42,11 @@ function openNew(path: string): number {
   }
 }
 
-/** All that is in an open file, whatever its position. Throws system errors. */
+/** All that is in an open file, whatever its position. Throws system errors, and as requireSize. */
 export function contentOf(file: number): string {
   const { size } = fstatSync(file);
   if (size === 0) return '';
+  requireSize('the answer from the storage', size);
   const buffer = Buffer.alloc(size);
   return buffer.toString('utf8', 0, readSync(file, buffer, 0, buffer.length, 0));
 }

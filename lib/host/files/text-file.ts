@@ -1,14 +1,15 @@
-import { closeSync, constants, openSync, readFileSync, readSync, type Stats, statSync } from 'node:fs';
-import { attempt, errnoOf, messageOf } from '../../ocf/failure';
+import { closeSync, constants, openSync, readSync, type Stats, statSync } from 'node:fs';
+import { errnoOf, messageOf } from '../../ocf/failure';
+import { readLocalBytes } from './localfile';
 
 // The one reader for text files that people edit, with any editor on any system. The parser of each format builds on it.
 
 /** The largest configuration or secret file that is accepted. */
 export const sizeLimit = { bytes: 1024 * 1024, text: '1 MiB' } as const;
 
-/** The text of a file of the system, such as /etc/exports; undefined when it does not exist. Throws other system errors. */
+/** The text of a file of the system, such as /etc/exports; undefined when it does not exist. Throws as readLocalBytes. */
 export function readTextFile(path: string): string | undefined {
-  const bytes = attempt(() => readFileSync(path), 'ENOENT', 'ENOTDIR');
+  const bytes = readLocalBytes(path);
   return bytes && decodeText(bytes);
 }
 

@@ -1,6 +1,7 @@
 import { rmSync, statSync } from 'node:fs';
 import { discardUnfinished, endOfLinks, readRecord, writeRecord } from '../../host/files/atomicfile';
 import { withFields } from '../../host/files/json';
+import { requireSize } from '../../host/files/localfile';
 import { hostsFile, namesInLine, parseHostsLine } from '../../host/names/hosts-file';
 import { among, withLinesAppended, withLinesPutBack, withoutLines } from '../../host/names/line-edits';
 import { editNameFile, isMarker, readNameFile, withBlockFirst, withoutBlock } from '../../host/names/textblock';
@@ -38,13 +39,8 @@ interface HostsRecord {
 
 /** The text of /etc/hosts. */
 export function wholeHostsText(): string {
-  requireSize(statSync(hostsFile, { throwIfNoEntry: false })?.size ?? 0);
+  requireSize(hostsFile, statSync(hostsFile, { throwIfNoEntry: false })?.size ?? 0, sizeLimitMiB);
   return readNameFile(hostsFile) ?? '';
-}
-
-function requireSize(bytes: number): void {
-  if (bytes > sizeLimitMiB * 1024 * 1024)
-    throw new Error(`${hostsFile} is larger than the limit of ${sizeLimitMiB} MiB: remove entries from it`);
 }
 
 /** The same once no program is writing it: makehosts empties the file first. */
@@ -78,7 +74,8 @@ export async function setRoleLines({
 }: Pick<HostsRecord, 'hidden' | 'restored'>): Promise<void> {
   const earlier = recordedHosts();
   const now = hostsText(earlier);
-  requireSize(restored.reduce((bytes, line) => bytes + line.length + 1, withoutLines(now, hidden).length));
+  const size = restored.reduce((bytes, line) => bytes + line.length + 1, withoutLines(now, hidden).length);
+  requireSize(`${hostsFile} with the saved entries`, size, sizeLimitMiB);
   const record = earlier ? afterMakehosts(earlier) : { lines: now.split('\n'), nodes: [], hidden: [] };
   await writeRecord(hostsRecord, { ...record, hidden: record.hidden && union(record.hidden, hidden), restored });
   await editNameFile(hostsFile, (text) => {

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { jsonValue } from '../../host/files/json';
+import { requireSize } from '../../host/files/localfile';
 import { onStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure, messageOf } from '../../ocf/failure';
@@ -19,7 +20,7 @@ export interface RoleState {
   readonly deadline: Deadline;
   /** The value of that name, undefined when there is none (or none that can be read). @throws Failure `storage-*`. */
   read(name: string): Promise<unknown>;
-  /** Writes a value, whole, unless it is the one that is there. @throws Failure `storage-*`. */
+  /** Writes a value, whole, unless it is the one that is there. @throws Failure `storage-*`; Error for too large a one. */
   write(name: string, value: unknown): Promise<void>;
   /** Takes a value away. @throws Failure `storage-*`. */
   remove(name: string): Promise<void>;
@@ -41,6 +42,9 @@ export function roleStateDirectory(directory: string): string {
   return join(recordsDirectory(directory), 'luggage');
 }
 
+/** A large value gets more time, or storage that is merely slow would count as hung. */
+const slowestBytesPerMs = 1000;
+
 /** The role state on a shared directory that the caller owns. */
 export function roleStateIn(directory: string, deadline: Deadline): RoleState {
   const pathOf = (name: string) => join(roleStateDirectory(directory), `${name}.json`);
@@ -52,7 +56,11 @@ export function roleStateIn(directory: string, deadline: Deadline): RoleState {
     async write(name, value) {
       const text = `${JSON.stringify(value)}\n`;
       if (text === (await textOf(name))) return;
-      await onStorage(directory, { op: 'write', path: pathOf(name), text }, deadline, storageLimitMs);
+      const bytes = Buffer.byteLength(text);
+      // What could not be read again must not replace the value that is there.
+      requireSize(pathOf(name), bytes);
+      const limitMs = storageLimitMs + Math.floor(bytes / slowestBytesPerMs);
+      await onStorage(directory, { op: 'write', path: pathOf(name), text }, deadline, limitMs);
     },
     async remove(name) {
       await onStorage(directory, { op: 'remove', path: pathOf(name) }, deadline, storageLimitMs);
