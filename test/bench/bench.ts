@@ -7,6 +7,7 @@ import { Site, type SiteChoices } from '../cluster/site';
 import { projectRoot } from '../lab/paths';
 import { describeCommit, describeHardware, describeSoftware } from './environment';
 import { measureFlushing } from './flushing';
+import { measureLargeHostsFile } from './hosts-file';
 import { measureMonitors, monitorReport } from './monitors';
 import { plot } from './plot';
 import { type Report, type Takeover, takeoverReport } from './results';
@@ -22,7 +23,7 @@ import { type Extent, measureTakeovers } from './takeovers';
 async function bench(environment: NodeJS.ProcessEnv): Promise<number> {
   const engine = oneOf<EngineName>('DATABASE', environment.DATABASE || 'sqlite', engineNames);
   // The group of stock agents has no database server.
-  const possible = engine === 'sqlite' ? ['monitors', 'takeover', 'storm', 'flush'] : ['monitors'];
+  const possible = engine === 'sqlite' ? ['monitors', 'takeover', 'hosts', 'storm', 'flush'] : ['monitors'];
   const parts = environment.PART ? [oneOf('PART', environment.PART, possible)] : possible;
   const counts = new Set((environment.NODES || '1').split(',').map((count) => natural('NODES', count)));
   const extent = {
@@ -62,7 +63,7 @@ async function bench(environment: NodeJS.ProcessEnv): Promise<number> {
     reports.push(report);
   };
 
-  if (parts.includes('monitors') || parts.includes('takeover')) {
+  if (['monitors', 'takeover', 'hosts'].some((part) => parts.includes(part))) {
     await onPair(
       async () => undefined,
       async (site) => {
@@ -70,6 +71,7 @@ async function bench(environment: NodeJS.ProcessEnv): Promise<number> {
           say('measuring monitors');
           note(monitorReport(await measureMonitors(site, extent.rounds)));
         }
+        if (parts.includes('hosts')) note(await measureLargeHostsFile(site, extent.rounds, say));
         if (parts.includes('takeover')) reports.push(await compareTakeovers(site, extent, say));
       },
     );

@@ -106,6 +106,15 @@ function growth(takeovers: readonly Takeover[], fewest: number, most: number): R
   return section(`Growth up to ${computeNodes(most)}`, [computeNodes(fewest), computeNodes(most)], rows);
 }
 
+/** The highest ratio of our time with many nodes in /etc/hosts to our time with one. */
+const hostsFileBudget = 2;
+
+/** Planned moves with one node in /etc/hosts, and with `count`: the seconds until all has started. */
+export function hostsFileReport(withOne: number[], withMany: number[], count: number): Report {
+  const rows = [row('planned move', 'started', withOne, withMany, hostsFileBudget)];
+  return section(`${computeNodes(count)} in /etc/hosts`, [computeNodes(1), computeNodes(count)], rows);
+}
+
 /** Not judged: the difference is corosync's, whatever the agents are. */
 function byToken(takeovers: readonly Takeover[], nodes: number): Report {
   const rows = (['lab', 'default'] as const).map((token) => {

@@ -65,7 +65,7 @@ async function defineNodes(site: Site, count: number): Promise<KnownName> {
 }
 
 /** One takeover, as the cluster and a client see it. The other node is there again afterwards. */
-async function takeOver(
+export async function takeOver(
   site: Site,
   side: Side,
   event: Event,
