@@ -3,7 +3,7 @@ import { ownNameOf } from '../lib/host/names/nameservice';
 import { interfaceProblem } from '../lib/host/network/interfaces';
 import { canonicalIp, familyOf, ipProblem, netmaskProblem, prefixLength } from '../lib/host/network/ipaddress';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
-import { Failure } from '../lib/ocf/failure';
+import { attempt, Failure } from '../lib/ocf/failure';
 import type { KnownValues, ParameterTable, ParameterValues } from '../lib/ocf/parameters';
 import { ReturnCode } from '../lib/ocf/returncodes';
 import { addressConflict, addressProblem, expectedNic, nameDrift } from '../lib/xcat/vip/monitor';
@@ -161,7 +161,8 @@ async function stop(values: KnownValues<typeof parameters>, context: ActionConte
     const text = 'parameter ip is missing or invalid, and nothing was started here';
     throw new Failure('bad-parameter', text, ReturnCode.configured);
   }
-  const hostname = state?.hostname ?? (values.set_hostname ? (values.hostname ?? ownNameOf(ip)) : undefined);
+  const hostname =
+    state?.hostname ?? (values.set_hostname ? (values.hostname ?? attempt(() => ownNameOf(ip))) : undefined);
   // The last seconds are reserved for the address.
   const early = { ...context, deadline: context.deadline.keeping(5000) };
   vipState.leave(context.instance);

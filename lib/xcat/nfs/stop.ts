@@ -6,7 +6,7 @@ import { run } from '../../host/programs/run';
 import { startUnit } from '../../host/programs/units';
 import type { ActionContext } from '../../ocf/agent';
 import type { Deadline } from '../../ocf/deadline';
-import { messageOf } from '../../ocf/failure';
+import { attempt, messageOf } from '../../ocf/failure';
 import type { RoleState } from '../rolestate/rolestate';
 import { type Chosen, serviceNamesOf } from '../services/chosen';
 import { exportsBelongToRole, hasExportsMark, nfsRuns, roleExportsNow, rolePlaces, roleUsesNfs } from '../services/nfs';
@@ -45,7 +45,9 @@ export async function handOverNfs(
   await holdNfsClients(virtualIps(), context);
   if (roleState && state && servesNfs(state)) await inTurnToSave(deadline, () => saveClients(roleState)).catch(warn);
   const wasStarted = state !== undefined && serviceNamesOf(state.services).includes('nfs');
-  const servesOwn = !exportsBelongToRole() && (wasStarted ? state.nfsRanBefore : await nfsRuns(deadline));
+  // On exports that cannot be read, the server stays stopped.
+  const servesOwn =
+    attempt(exportsBelongToRole) === false && (wasStarted ? state.nfsRanBefore : await nfsRuns(deadline));
   if (servesOwn) await pauseNfs(deadline).catch(warn);
   const own = servesOwn ? presentClients() : noClients;
   await stopServer(units, deadline);

@@ -1,7 +1,7 @@
 import type { OwnedUnit } from '../../host/programs/ownedunits';
 import type { ActionContext } from '../../ocf/agent';
 import type { Deadline } from '../../ocf/deadline';
-import { Failure } from '../../ocf/failure';
+import { attempt, Failure } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import { wordsOf } from '../../ocf/parameters';
 import { ReturnCode } from '../../ocf/returncodes';
@@ -149,7 +149,8 @@ export function withChosenDhcp(services: readonly Chosen[], site: Site, log: Log
  * resource runs by now.
  */
 export function servicesToStop(asked: AskedServices, started: readonly Chosen[], others: readonly Chosen[]): Chosen[] {
-  const meant = asked.areRequired ? asked.names : asked.names.filter(isPresent);
+  // Exports that cannot be read must not fail a stop.
+  const meant = asked.areRequired ? asked.names : asked.names.filter((name) => attempt(() => isPresent(name)));
   const names = new Set([...started.map(({ name }) => name), ...meant]);
   return [...names].flatMap((name) => {
     if (others.some((other) => other.name === name)) return [];

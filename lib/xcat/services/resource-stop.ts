@@ -2,7 +2,7 @@ import { releaseUnits } from '../../host/programs/ownedunits';
 import { unitProcesses } from '../../host/programs/unitprocesses';
 import { stopTrigger } from '../../host/programs/units';
 import type { ActionContext } from '../../ocf/agent';
-import { Failure, messageOf } from '../../ocf/failure';
+import { attempt, Failure, messageOf } from '../../ocf/failure';
 import { attachedSet, sharedStorageAnswers } from '../data/attached';
 import { isSetUp } from '../data/manifest';
 import { handOverNfs, saveExportsBeforeStop } from '../nfs/stop';
@@ -128,7 +128,10 @@ export async function finishStop(shutdown: Shutdown): Promise<void> {
   // Where xcatha-setup has run, the cluster keeps the units: a reload of systemd would slow down each takeover.
   if (!isSetUp()) {
     const services = [...xcatd, ...others];
-    const units = new Set([...services.flatMap((one) => one.units), ...ownedUnitNames(services)]);
+    const units = new Set([
+      ...services.flatMap((one) => one.units),
+      ...(attempt(() => ownedUnitNames(services)) ?? []),
+    ]);
     await releaseUnits([...units], deadline, storageAnswers).catch(warn);
   }
   if (xcatd.length > 0) {

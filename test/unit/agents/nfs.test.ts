@@ -1,4 +1,4 @@
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-services';
@@ -223,4 +223,18 @@ test('with except=nfs the node gets its own lines back, and clients are not held
   t.strictSame(steps(), ['block virtual address', 'open virtual address']);
   t.strictSame(await network('stop', 'xcatd,consoles,nfs'), well);
   t.strictSame([exported(), steps()], [['/install ro'], []]);
+});
+
+test('files beyond the size limit do not make a stop fail, and are left as they are', async (t) => {
+  const { mn1, network } = await node(t);
+  t.strictSame(await network('start'), well);
+  const [paths, size] = [['/etc/exports', '/etc/hosts', '/etc/resolv.conf', '/etc/nsswitch.conf'], 2 ** 28 + 1];
+  for (const path of paths) truncateSync(path, size);
+  for (const stop of ['the stop', 'a second stop']) {
+    t.strictSame(await network('stop'), well, stop);
+    t.strictSame(await mn1.run(vip, 'stop', { ip: address.ip }), well, stop);
+  }
+  t.strictSame(mn1.systemd.running(), []);
+  t.match(mn1.log(), '/etc/exports is larger than the limit of 256 MiB');
+  for (const path of paths) t.equal(statSync(path).size, size);
 });
