@@ -77,7 +77,11 @@ export async function setRoleLines({
   const size = restored.reduce((bytes, line) => bytes + line.length + 1, withoutLines(now, hidden).length);
   requireSize(`${hostsFile} with the saved entries`, size, sizeLimitMiB);
   const record = earlier ? afterMakehosts(earlier) : { lines: now.split('\n'), nodes: [], hidden: [] };
-  await writeRecord(hostsRecord, { ...record, hidden: record.hidden && union(record.hidden, hidden), restored });
+  await writeRecord(hostsRecord, {
+    ...record,
+    hidden: record.hidden && union(record.hidden, hidden),
+    restored: union(earlier?.restored ?? [], restored),
+  });
   await editNameFile(hostsFile, (text) => {
     const own = withoutRestored(text, earlier);
     const rest = own && withoutLines(own, hidden);

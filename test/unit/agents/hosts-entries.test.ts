@@ -226,6 +226,16 @@ test('after a power cut, a last line without a newline stays', async (t) => {
   t.equal(disks.left, `${withNodes(base, [cn1])}10.0.0.80 my_printer`);
 });
 
+test('a repeated start that fails leaves nothing of the other host behind', async (t) => {
+  const { move, stop, host, roleState } = await pair(t, `${withNodes(base, [cn1])}10.0.0.9 nas\n`);
+  await move();
+  host.refuse('write /etc/hosts');
+  await t.rejects(restoreNames(site, 'always', true, roleState, roleState.deadline), /i\/o error/);
+  host.refuse(undefined);
+  await stop();
+  t.equal(read(), base);
+});
+
 test('makehosts runs at the first start of a site that has no lines of nodes', async (t) => {
   await pair(t, base);
   t.equal(read(), withNodes(base, [cn1, cn9]));
@@ -262,8 +272,7 @@ test('a file beyond the limit is refused; it and the saved entries stay as they 
   const saved = await roleState.read('hosts');
   appendFileSync('/etc/hosts', `10.0.0.19 cn9 cn9.cluster \n#${'-'.repeat(32 * 1024 * 1024)}\n`);
   const text = read();
-  for (const work of [save, dropRoleLines])
-    await t.rejects(() => work(), /\/etc\/hosts is larger than the limit of 32 MiB/);
+  for (const work of [save, dropRoleLines]) await t.rejects(work(), /\/etc\/hosts is larger than the limit of 32 MiB/);
   t.ok(read() === text);
   t.strictSame(await roleState.read('hosts'), saved);
 });
