@@ -33,7 +33,8 @@ export async function proofOfRest(
     flushReportsOf(owner.node, directory, deadline),
     lastFenced(owner.node, deadline),
   ]);
-  if (current && current.boot !== owner.boot) return 'it has rebooted';
+  // The record may be a stale copy, which does not show a claim since the reboot.
+  if (current && current.boot !== owner.boot && !(await reportsHanging(owner.node, deadline))) return 'it has rebooted';
   const hasFlushed = [current, stored].some((one) => one?.boot === owner.boot && one.upTo > (owner.since ?? 0));
   if (hasFlushed) return 'it has flushed its writes';
   // The history has whole seconds.

@@ -17,6 +17,8 @@ export interface OwnerRecord {
   readonly state: 'held' | 'released';
   /** The cluster has it held, as a resource. Of any other owner, such as a set-up, it knows nothing, and can vouch for nothing. */
   readonly byCluster?: true;
+  /** Claimed by xcatha-setup, or by an agent that it runs; earlier releases did not say. */
+  readonly bySetup?: true;
 }
 
 export function recordPath(directory: string): string {

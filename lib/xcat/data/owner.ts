@@ -13,7 +13,7 @@ import { type OwnerRecord, recordPath, signPath } from './owner-record';
 
 export type { OwnerRecord };
 
-export type Claimant = Pick<OwnerRecord, 'node' | 'boot' | 'byCluster'>;
+export type Claimant = Pick<OwnerRecord, 'node' | 'boot' | 'byCluster' | 'bySetup'>;
 
 export function claimant(node: string): Claimant {
   return { node, boot: bootId() };
@@ -220,10 +220,10 @@ function nextNumber(): string {
   return `${uptimeSeconds().toFixed(2).padStart(14, '0')}\n`;
 }
 
-/** Gives the data free, if it is this node's. Returns false where there is no record, as on storage that is not mounted. @throws Failure `storage-*`. */
+/** Releases the data. Returns false where this node does not hold it, as on storage that is not mounted. @throws Failure `storage-*`. */
 export async function releaseOwnership(directory: string, me: Claimant, deadline: Deadline): Promise<boolean> {
   const record = await readOwner(directory, deadline);
-  if (record?.node !== me.node || record.state === 'released') return record !== undefined;
+  if (record?.node !== me.node || record.state === 'released') return false;
   const path = recordPath(directory);
   const text = JSON.stringify({ ...record, state: 'released' });
   try {

@@ -3,7 +3,8 @@ import { uptimeSeconds } from '../../host/clock';
 import { withdrawFencingRequest } from '../../host/fencing/terminate';
 import { withFields } from '../../host/files/json';
 import { attributeOf, deleteAttribute, setAttribute } from '../../host/node-attributes';
-import { run } from '../../host/programs/run';
+import { pacemakerRuns } from '../../host/pacemaker';
+import { run, runOk } from '../../host/programs/run';
 import { startInBackground } from '../../host/programs/self';
 import { bootId, recall, remember } from '../../host/runstate';
 import { mountOf, readMounts } from '../../host/storage/mounts';
@@ -20,6 +21,9 @@ import { readShared, storageLimitMs } from './manifest';
 //
 // A report is a fact that stays true: "in this boot, all that was attached before this uptime is written". It goes into a node attribute,
 // which needs no storage, and into a file on the shared directory, which needs no Pacemaker on this node.
+//
+// A stop that releases the record reports too, in the attribute alone: a snapshot or a replica of the storage may bring back a copy of the
+// record that is still held. Such a copy does not show later claims, so the next start on this node withdraws the report.
 
 /** That a node has flushed a shared directory. */
 export interface FlushReport {
@@ -46,7 +50,7 @@ const storingMs = 30_000;
 const pauseMs = 1000;
 
 /** The name of an attribute or of a value in the run state, for one shared directory. */
-function nameFor(what: 'stopped' | 'flushed', directory: string): string {
+function nameFor(what: 'stopped' | 'flushed' | 'reported', directory: string): string {
   return `xcatha-${what}${directory.replace(/[^\w.]/g, '-')}`;
 }
 
@@ -59,7 +63,30 @@ function flushedUpTo(directory: string): number {
 }
 
 function ownReport(directory: string): string {
-  return `${bootId()}/${flushedUpTo(directory)}`;
+  return `${bootId()}/${reportedUpTo(directory)}`;
+}
+
+/** The last release or flush, unless this node has claimed the directory since. Earlier releases remembered only the flush. */
+function reportedUpTo(directory: string): number {
+  return Number(recall(nameFor('reported', directory)) ?? flushedUpTo(directory));
+}
+
+/** After a stop that has released the owner record. Never throws. */
+export async function reportRelease(directory: string, log: Log): Promise<void> {
+  try {
+    remember(nameFor('reported', directory), uptimeSeconds());
+    await announceWrites(directory);
+  } catch (error) {
+    log.warning(`the release of ${directory} could not be reported to the cluster: ${messageOf(error)}`);
+  }
+}
+
+/** Before this node claims the directory again. @throws Failure as runOk: with the report in place, it must not write. */
+export async function withdrawReport(directory: string, deadline: Deadline): Promise<void> {
+  if (reportedUpTo(directory) === 0) return;
+  const words = ['--name', nameFor('flushed', directory), '--update', `${bootId()}/0`, '--private'];
+  if (pacemakerRuns()) await runOk('attrd_updater', words, { deadline, timeoutMs: syncLimitMs });
+  remember(nameFor('reported', directory), 0);
 }
 
 function pendingStop(directory: string): UnreleasedStop | undefined {
@@ -102,6 +129,7 @@ export async function awaitOwnWrites(directory: string, node: string): Promise<v
   const isLatest = () => pendingStop(directory)?.at === stop.at;
   while (isLatest() && !(await flush(directory, stop))) await Deadline.in(pauseMs).sleep(pauseMs);
   if (!isLatest()) return;
+  remember(nameFor('reported', directory), stop.at);
   remember(nameFor('flushed', directory), stop.at);
   await Promise.all([announceWrites(directory), deleteAttribute(hangingAttribute), withdrawFencingRequest()]);
   await waitUntil(() => storeReport(directory, node).catch(() => false), Deadline.in(storingMs), pauseMs);

@@ -9,7 +9,7 @@ import type { Log } from '../../ocf/log';
 import type { AttachedSet } from './attached';
 import type { DatabaseEngine } from './layout';
 import { claimantFor, releaseOwnership, requireOwnership } from './owner';
-import { hasPendingWrites, notePendingWrites } from './pendingwrites';
+import { hasPendingWrites, notePendingWrites, reportRelease } from './pendingwrites';
 import { drawOnReserve } from './reserve';
 
 // The steps of xcat-shareddata's stop.
@@ -64,7 +64,9 @@ export async function release(
     if (!(hasPendingWrites(directory) && isInCluster())) {
       // The next node may have an earlier release, which does not know the reserve.
       if (known) await drawOnReserve(directory, database, deadline, log);
-      if ((await releaseOwnership(directory, claimantFor(node), deadline)) || !known) return;
+      const isReleased = await releaseOwnership(directory, claimantFor(node), deadline);
+      if (isReleased && isInCluster()) await reportRelease(directory, log);
+      if (isReleased || !known) return;
     }
   } catch (error) {
     log.warning(`the owner record could not be released: ${messageOf(error)}`);

@@ -2,7 +2,7 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-shareddata';
 import { announceWrites, awaitOwnWrites } from '../../../lib/xcat/data/pendingwrites';
-import { machine, type Program } from './machine';
+import { type Machine, machine, type Program } from './machine';
 
 const manifest = { layout: 1, set: 'our-set', database: 'sqlite', xcatVersion: '2.17', paths: [] };
 const data = {
@@ -99,6 +99,9 @@ const doubts: Readonly<Record<string, Peer>> = {
   'has stopped Pacemaker, which erases its attributes': {},
   'says that its storage hangs': { attributes: { 'xcatha-pending-writes': '1' } },
   'has restarted Pacemaker and flushed nothing': { attributes: { 'xcatha-flushed-shared': 'b1/0' } },
+  'has rebooted, but its storage has hung since': {
+    attributes: { 'xcatha-flushed-shared': 'b2/0', 'xcatha-pending-writes': '1' },
+  },
   'has flushed only before its claim': { attributes: { 'xcatha-flushed-shared': 'b1/50' } },
   'has left a report from an earlier boot': { storedReport: 'b0/9000' },
   'was fenced only before its claim': { history: [{ secondsAgo: claimAgeSeconds + 60 }] },
@@ -182,4 +185,65 @@ test('a stop releases the directory that was attached, whatever the parameter sa
   await mn1.run(agent, 'start', parameters);
   t.match(await mn1.run(agent, 'stop', { ...parameters, directory: '/elsewhere' }), { code: 0 });
   t.match(JSON.parse(readFileSync(record, 'utf8')), { state: 'released' });
+});
+
+/** What a node has last told the cluster, after it has held the data from uptime 100 to 200 and `then` has happened. */
+async function reportAfter(t: Test, then: (node: Machine) => unknown, beforeStop = () => {}): Promise<string> {
+  let report = 'this-boot/0';
+  await t.test('the former owner', async (t) => {
+    const attrd_updater: Program = ([, name, , value = '']) => {
+      if (name === 'xcatha-flushed-shared') report = value;
+      return undefined;
+    };
+    const node = machine(t, { files: data, programs: { attrd_updater, sync: () => undefined } });
+    node.systemd.begin('/usr/sbin/pacemakerd', 4_900_000);
+    writeFileSync('/proc/uptime', '100.00 0\n');
+    await node.run(agent, 'start', parameters);
+    writeFileSync('/proc/uptime', '200.00 0\n');
+    beforeStop();
+    t.match(await node.run(agent, 'stop', parameters), { code: 0 });
+    writeFileSync('/proc/uptime', '300.00 0\n');
+    await then(node);
+  });
+  return report;
+}
+
+/** Another node finds the record of that claim, as in a snapshot of the storage. */
+function takeOverStale(t: Test, report: string) {
+  return takeOver(t, { owner: { ...held, boot: 'this-boot' }, attributes: { 'xcatha-flushed-shared': report } });
+}
+
+const unfenced = { code: 0, requested: false, owner: 'mn1' };
+const probe = (node: Machine) => node.run(agent, 'monitor', { ...parameters, CRM_meta_interval: '0' });
+
+test('a stale record has no node fenced that has stopped cleanly', async (t) => {
+  t.match(await takeOverStale(t, await reportAfter(t, () => {})), unfenced);
+});
+
+test('nor after Pacemaker has been restarted there', async (t) => {
+  t.match(await takeOverStale(t, await reportAfter(t, probe)), unfenced);
+});
+
+test('nor one that has found another stale record at its stop', async (t) => {
+  const putBack = () => writeFileSync(record, JSON.stringify(held));
+  t.match(await takeOverStale(t, await reportAfter(t, () => awaitOwnWrites('/shared', 'mn1'), putBack)), unfenced);
+});
+
+test('a clean stop proves nothing once the node has claimed the data again', async (t) => {
+  const report = await reportAfter(t, async (node) => {
+    await node.run(agent, 'start', parameters);
+    rmSync(record);
+    await node.run(agent, 'stop', parameters);
+    await probe(node);
+  });
+  t.match(await takeOverStale(t, report), { code: 1, requested: true, owner: 'mn2' });
+});
+
+test('a node that cannot withdraw its report does not claim the data', async (t) => {
+  await reportAfter(t, async (node) => {
+    node.refuse('attrd_updater --name xcatha-flushed-shared --update this-boot/0 --private');
+    const { code } = await node.run(agent, 'start', parameters);
+    node.refuse(undefined);
+    t.strictSame([code, JSON.parse(readFileSync(record, 'utf8')).state], [1, 'released']);
+  });
 });
