@@ -1,13 +1,17 @@
 import { deflateSync, inflateSync } from 'node:zlib';
 import type { Deadline } from '../../ocf/deadline';
 import { attempt } from '../../ocf/failure';
-import { type Fields, jsonValue, withFields } from '../files/json';
+import { jsonValue } from '../files/json';
+import { hasShape, type Shape } from '../files/shape';
 import { run, runOk } from '../programs/run';
 
 // Messages between the nodes, for which a passive node needs no shared directory. Private node attributes stay out of the CIB, so a change
-// causes no transition. Pacemaker logs each new value, and the group haclient can read them.
+// causes no transition. Pacemaker logs each new value, and every member of the group haclient can read and write them, whatever the
+// ACLs say. So they hold no secret, and a reader checks every field.
 
 const limitMs = 15_000;
+/** The size limit of an uncompressed record, in bytes. */
+const maxOutputLength = 16 * 1024 * 1024;
 /** An attribute cannot be empty. */
 const none = '-';
 
@@ -33,12 +37,12 @@ export function publishRecord(name: string, record: object, deadline: Deadline):
   return publishAttribute(name, deflateSync(JSON.stringify(record)).toString('base64url'), deadline);
 }
 
-/** The records of all nodes. One that lacks a field, as another release's may, is left out. */
-export async function readRecords<T>(name: string, fields: Fields<T>, deadline: Deadline): Promise<Map<string, T>> {
+/** The records of all nodes. One that has another shape, as another release's may, is left out. */
+export async function readRecords<T>(name: string, shape: Shape<T>, deadline: Deadline): Promise<Map<string, T>> {
   const records = [...(await readAttribute(name, deadline))].flatMap(([node, text]) => {
-    const json = attempt(() => inflateSync(Buffer.from(text, 'base64url')).toString());
-    const record = withFields<T>(jsonValue(json), fields);
-    return record ? [[node, record] as const] : [];
+    const json = attempt(() => inflateSync(Buffer.from(text, 'base64url'), { maxOutputLength }).toString());
+    const record = jsonValue(json);
+    return hasShape(record, shape) ? [[node, record] as const] : [];
   });
   return new Map(records);
 }

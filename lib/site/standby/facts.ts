@@ -1,4 +1,5 @@
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { neededPrimitives } from '../../cluster/state/dependencies';
 import { filesystemResources } from '../../cluster/state/storage';
 import { valuesOf } from '../../host/cluster/cib';
@@ -84,7 +85,7 @@ async function programFaults({ services }: Needs, deadline: Deadline) {
     const starters = units.flatMap(startCommands).flatMap((command) => /^[@+!:]*(\/\S+)/.exec(command)?.[1] ?? []);
     return [...new Set([...programs, ...starters])].map((program) => ({ service: name, program }));
   });
-  const daemons = [...new Set(services.flatMap(({ programs }) => programs))].filter(isExecutable);
+  const daemons = [...new Set(services.flatMap(({ programs }) => programs))].filter(isExecutable).filter(isOfRoot);
   // ldd names each file only if it gets more than one.
   const { stdout } = await run('ldd', ['/bin/true', ...daemons], { deadline, timeoutMs: limitMs });
   return wanted.flatMap(({ service, program }) => {
@@ -94,6 +95,12 @@ async function programFaults({ services }: Needs, deadline: Deadline) {
     const missing = libraries?.match(/\S+(?= => not found)/g);
     return missing ? [{ service, fault: `${program} lacks ${[...new Set(missing)].join(', ')}` }] : [];
   });
+}
+
+/** Whether only root can have put a file there. ldd is not safe on other programs, and any member of haclient can name one. */
+function isOfRoot(path: string): boolean {
+  const stats = attempt(() => statSync(path));
+  return stats?.uid === 0 && (stats.mode & constants.S_IWOTH) === 0 && (path === '/' || isOfRoot(dirname(path)));
 }
 
 function isExecutable(path: string): boolean {

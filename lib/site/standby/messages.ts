@@ -1,9 +1,21 @@
 import { publishAttribute, publishRecord, readAttribute, readRecords } from '../../host/cluster/private-attributes';
+import {
+  anyText,
+  anything,
+  fields,
+  line,
+  listOf,
+  number,
+  oneOf,
+  optional,
+  type Shape,
+  word,
+} from '../../host/files/shape';
 import { isIPv4 } from '../../host/network/ipaddress';
 import type { Port } from '../../host/network/sockets';
 import type { Deadline } from '../../ocf/deadline';
 import { readinessAttributes } from '../../xcat/comparison/readiness-attributes';
-import type { Finding } from '../finding';
+import { type Finding, severities } from '../finding';
 
 // What the nodes send each other for the readiness test. Every run of the timer reads some of it, so this file loads little.
 
@@ -32,17 +44,29 @@ export interface Verdict {
   readonly blocked: readonly ServicePort[];
 }
 
+export const portFields = { protocol: oneOf(['tcp', 'udp']), port: number };
+
+const verdictShape = fields<Verdict>({
+  boot: line,
+  uptime: number,
+  at: number,
+  activeAt: optional(number),
+  unansweredSince: optional(number),
+  demands: listOf(line),
+  reasons: listOf(
+    fields<Finding>({
+      id: optional(word),
+      severity: oneOf(severities),
+      evidence: anyText,
+      remedy: anything as Shape<Finding['remedy']>,
+    }),
+  ),
+  remarks: listOf(anyText),
+  blocked: listOf(fields({ ...portFields, service: word })),
+});
+
 export function readVerdicts(deadline: Deadline): Promise<Map<string, Verdict>> {
-  const fields = {
-    boot: 'string',
-    uptime: 'number',
-    at: 'number',
-    demands: 'list',
-    reasons: 'list',
-    remarks: 'list',
-    blocked: 'list',
-  } as const;
-  return readRecords<Verdict>(readinessAttributes.verdict, fields, deadline);
+  return readRecords(readinessAttributes.verdict, verdictShape, deadline);
 }
 
 /** @throws Failure as runOk. */

@@ -4,6 +4,7 @@ import { hasClusters } from '../../database/postgresql';
 import { type Accounts, localAccounts } from '../../host/accounts';
 import { publishRecord, readRecords } from '../../host/cluster/private-attributes';
 import { readLocalFile } from '../../host/files/localfile';
+import { fields, line, listOf, matching, optional, word } from '../../host/files/shape';
 import { heldAddresses } from '../../host/network/addresses';
 import { isSamePort, type ListeningSocket, listeningSockets, type Port } from '../../host/network/sockets';
 import { unitProcesses } from '../../host/programs/unitprocesses';
@@ -14,6 +15,13 @@ import { readinessAttributes } from '../../xcat/comparison/readiness-attributes'
 import { parseConnection, readCfgloc } from '../../xcat/data/cfgloc';
 import type { DatabaseEngine } from '../../xcat/data/layout';
 import type { FileOwners, NamedInterfaces, OwnAddress } from '../../xcat/data/manifest';
+import {
+  accountsShape,
+  addressShape,
+  interfacesShape,
+  ownersFields,
+  versionsFields,
+} from '../../xcat/data/record-shapes';
 import { namedInterfaces } from '../../xcat/differences';
 import { modulesInUse } from '../../xcat/perl-modules';
 import { catalogue, type ServiceName } from '../../xcat/services/catalogue';
@@ -24,7 +32,7 @@ import { fileOwners, storageFacts } from '../facts/shared';
 import { type Versions, versionsHere } from '../facts/versions';
 import { databaseContext } from '../local-services';
 import { cached } from './cache';
-import { readDemands, type ServicePort } from './messages';
+import { portFields, readDemands, type ServicePort } from './messages';
 
 /** A service or database server, as it runs on the active node. */
 export interface NeededService {
@@ -55,9 +63,29 @@ export interface Needs {
   readonly owners?: (FileOwners & { readonly accounts: Accounts }) | undefined;
 }
 
+/** These names reach perl, ldd, systemctl and the C library on the passive node, as root. */
+const needsShape = fields<Needs>({
+  services: listOf(
+    fields({
+      name: word,
+      units: listOf(word),
+      sockets: listOf(fields({ ...portFields, address: line })),
+      programs: listOf(matching(/^\/[^\p{Cc}]+$/u)),
+      users: listOf(line),
+      groups: listOf(line),
+    }),
+  ),
+  localService: optional(word),
+  versions: fields<Versions>(versionsFields),
+  addresses: listOf(addressShape),
+  modules: optional(listOf(matching(/^\w+(::\w+)*$/))),
+  locales: optional(listOf(word)),
+  interfaces: optional(interfacesShape),
+  owners: optional(fields({ ...ownersFields, accounts: accountsShape })),
+});
+
 export async function readNeeds(node: string, deadline: Deadline): Promise<Needs | undefined> {
-  const fields = { services: 'list', versions: 'object', addresses: 'list' } as const;
-  return (await readRecords<Needs>(readinessAttributes.needs, fields, deadline)).get(node);
+  return (await readRecords(readinessAttributes.needs, needsShape, deadline)).get(node);
 }
 
 /** On the active node. Pacemaker passes on and logs the attribute only if it has changed. @throws Failure as runOk. */
@@ -65,17 +93,17 @@ export async function publishNeeds(settings: Settings, deadline: Deadline): Prom
   const { database, directory } = settings;
   const accounts = localAccounts();
   const virtual = [settings, ...settings.extraVips].map(({ ip }) => ip);
-  const optional = <T>(part: Promise<T>) => part.catch(() => undefined);
+  const ifKnown = <T>(part: Promise<T>) => part.catch(() => undefined);
   // After a demand for a test, nothing is taken from an earlier run.
   const key = (await readDemands(deadline)).join();
   const limit = () => deadline.within(20_000);
-  const owners = await optional(
+  const owners = await ifKnown(
     cached('owners', async () => fileOwners(directory, await storageFacts(directory, limit()), limit()), { key }),
   );
   const hasServiceNodes = async () => (await serviceNodes(limit())).length > 0;
   const isLocal =
     database !== 'sqlite' &&
-    (await optional(cached('service-nodes', hasServiceNodes, { key, maxSeconds: 600 }))) === false;
+    (await ifKnown(cached('service-nodes', hasServiceNodes, { key, maxSeconds: 600 }))) === false;
   const needs: Needs = {
     services: await neededServices(database, accounts, deadline),
     localService: isLocal ? database : undefined,
@@ -83,9 +111,9 @@ export async function publishNeeds(settings: Settings, deadline: Deadline): Prom
     addresses: (await heldAddresses(deadline)).flatMap(({ nic, ip, prefix }) =>
       virtual.includes(ip) ? [] : [{ nic, ip, prefix }],
     ),
-    modules: await optional(cached('modules-in-use', () => modulesInUse(database, deadline), { key })),
-    locales: database === 'postgresql' ? await optional(databaseLocales(limit())) : [],
-    interfaces: await optional(cached('interfaces', () => interfacesInTables(limit()), { key, maxSeconds: 600 })),
+    modules: await ifKnown(cached('modules-in-use', () => modulesInUse(database, deadline), { key })),
+    locales: database === 'postgresql' ? await ifKnown(databaseLocales(limit())) : [],
+    interfaces: await ifKnown(cached('interfaces', () => interfacesInTables(limit()), { key, maxSeconds: 600 })),
     owners: owners && {
       users: owners.users,
       groups: owners.groups,

@@ -6,6 +6,7 @@ import {
   readRecords,
   withdrawAttribute,
 } from '../../host/cluster/private-attributes';
+import { anyText, fields, line, listOf, mapOf, number, word } from '../../host/files/shape';
 import type { Deadline } from '../../ocf/deadline';
 import { type Digests, type Values, valuesOf } from './measure';
 import type { Scope } from './scope';
@@ -31,6 +32,18 @@ export interface Report {
   /** Keyed digests for each other node, by its public key. */
   readonly digests: Readonly<Record<string, Digests>>;
 }
+
+const values = mapOf(line);
+
+/** The names of users become arguments of getent. */
+const reportShape = fields<Report>({
+  at: number,
+  key: line,
+  scope: fields({ sources: listOf(anyText), users: listOf(word), following: listOf(anyText) }),
+  version: number,
+  forwarding: values,
+  digests: mapOf(fields({ synclists: values, plugins: values, credentials: values })),
+});
 
 export interface NodeReport extends Report {
   readonly node: string;
@@ -70,16 +83,8 @@ export function areComparable(own: Report, other: Report): boolean {
 
 /** The reports of all nodes that have one, this node's included; none where Pacemaker does not run. */
 export async function readReports(deadline: Deadline): Promise<NodeReport[]> {
-  const fields = {
-    at: 'number',
-    key: 'string',
-    scope: 'object',
-    version: 'number',
-    forwarding: 'object',
-    digests: 'object',
-  } as const;
   const [reports, times] = await Promise.all([
-    readRecords<Report>(reportAttribute, fields, deadline),
+    readRecords(reportAttribute, reportShape, deadline),
     readAttribute(timeAttribute, deadline),
   ]);
   return [...reports].map(([node, report]) => ({

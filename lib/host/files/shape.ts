@@ -1,0 +1,76 @@
+import { familyOf } from '../network/ipaddress';
+import { absolutePathProblem } from './paths';
+
+// Checks JSON that comes from another node, field by field. Unknown fields pass, since a later release may add some.
+
+/** Returns the place of the first invalid value, such as `.peer.ip`, or '' for the value itself; undefined if all is valid. */
+export type Shape<T> = ((value: unknown) => string | undefined) & { readonly type?: T };
+
+export function hasShape<T>(value: unknown, shape: Shape<T>): value is T {
+  return shape(value) === undefined;
+}
+
+/** @throws Error that names the invalid field, but not its value. */
+export function requireShape<T>(value: unknown, shape: Shape<T>, what: string): T {
+  const place = shape(value);
+  if (place === undefined) return value as T;
+  throw new Error(place === '' ? `${what} is invalid` : `${what} has an invalid field ${place.replace(/^\./, '')}`);
+}
+
+function satisfying<T>(isValid: (value: unknown) => boolean): Shape<T> {
+  return (value) => (isValid(value) ? undefined : '');
+}
+
+function textThat(isValid: (text: string) => boolean): Shape<string> {
+  return satisfying((value) => typeof value === 'string' && isValid(value));
+}
+
+export function matching(pattern: RegExp): Shape<string> {
+  return textThat((text) => pattern.test(text));
+}
+
+export function oneOf<const T>(values: readonly T[]): Shape<T> {
+  return satisfying((value) => values.includes(value as T));
+}
+
+export const anything = satisfying<unknown>(() => true);
+export const flag = oneOf([true, false]);
+export const number = satisfying<number>(Number.isFinite);
+export const anyText = textThat(() => true);
+/** Text without control characters other than tabs. */
+export const line = matching(/^[\t\P{Cc}]*$/u);
+/** A name that no program takes for an option or a path. */
+export const word = matching(/^\w[\w.@:+-]*$/);
+export const hostName = matching(/^\w[\w.-]{0,252}$/);
+export const address = textThat((text) => familyOf(text) !== undefined);
+export const plainPath = textThat((text) => absolutePathProblem(text) === undefined);
+
+export function optional<T>(shape: Shape<T>): Shape<T | undefined> {
+  return (value) => (value === undefined ? undefined : shape(value));
+}
+
+export function listOf<T>(shape: Shape<T>): Shape<T[]> {
+  return (value) => (Array.isArray(value) ? firstInvalid(value.map((item, at) => [`[${at}]`, shape(item)])) : '');
+}
+
+/** An object with any keys. */
+export function mapOf<T>(shape: Shape<T>): Shape<Record<string, T>> {
+  return (value) => (isObject(value) ? firstInvalid(Object.values(value).map((item) => ['.*', shape(item)])) : '');
+}
+
+/** An object with these fields. The compiler asks for all fields of T, also the optional ones. */
+export function fields<T>(shapes: { readonly [K in keyof Required<T>]: Shape<T[K] | Absent<T, K>> }): Shape<T> {
+  const named = Object.entries<Shape<unknown>>(shapes);
+  return (value) =>
+    isObject(value) ? firstInvalid(named.map(([name, shape]) => [`.${name}`, shape(value[name])])) : '';
+}
+
+type Absent<T, K extends keyof T> = Record<never, never> extends Pick<T, K> ? undefined : never;
+
+function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+function firstInvalid(results: readonly (readonly [step: string, place: string | undefined])[]): string | undefined {
+  return results.find(([, place]) => place !== undefined)?.join('');
+}
