@@ -1,4 +1,5 @@
 import { setTimeout as setFileTimeout, test } from 'tap';
+import { propertySetXml } from '../../lib/cluster/change/property-set';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { problemsOf } from './findings';
@@ -72,10 +73,25 @@ test('a pair with --device outlives its hosts, and its disk', async (t) => {
     t.match(await mn2.run(['xcatha-setup'], limit), /^nothing to do/);
     const key = '/etc/ssh/xcatha/ssh_host_1_key';
     t.equal(await mn2.readFile(key), await mn1.readFile(key), 'it has the ssh host key of the virtual address');
-    t.notMatch(await mn2.run(['crm_mon', '-1A']), 'xcatha-relay');
+    t.notMatch(await mn2.run(['cibadmin', '--query']), 'xcatha-relay');
     await verify(t, mn1, mn2);
     t.equal(await invocations(site, mn1), started);
     t.equal(await configuration(mn1), configured);
+  });
+
+  await t.test('a user whose ACL is read-only cannot send a request', async (t) => {
+    const role = '<acl_role id="r"><acl_permission id="r-all" kind="read" xpath="/cib"/></acl_role>';
+    const acls = `<acls>${role}<acl_target id="watcher"><role id="r"/></acl_target></acls>`;
+    await mn2.run(['useradd', '--groups', 'haclient', 'watcher']);
+    await mn2.run(['cibadmin', '--modify', '--allow-create', '--scope', 'configuration', '--xml-text', acls]);
+    await mn2.run(['crm_attribute', '--name', 'enable-acl', '--update', 'true']);
+    const cibadmin = (...words: string[]) =>
+      mn2.exec(['runuser', '-u', 'watcher', '--', '/usr/sbin/cibadmin', ...words]);
+    t.match(await cibadmin('--query'), { code: 0, stdout: 'g-xcat' });
+    const request = propertySetXml('xcatha-relay-mn2', { message: 'request' });
+    const refused = await cibadmin('--modify', '--allow-create', '--scope', 'crm_config', '--xml-text', request);
+    t.match(refused.stderr, /Permission denied/);
+    t.notMatch(await configuration(mn2), 'xcatha-relay');
   });
 
   await t.test('it takes over after a power cut', (t) => takeOver(t, site, mn1, mn2));

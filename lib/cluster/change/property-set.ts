@@ -20,6 +20,12 @@ export async function createPropertySet(
   await runToolOk('cibadmin', ['--create', '--scope', 'crm_config', '--xml-pipe'], access, { input });
 }
 
+/** Creates the set, or changes these values of it. @throws Failure `cluster-refused`. */
+export async function putPropertySet(id: string, values: Readonly<Record<string, string>>): Promise<void> {
+  const input = propertySetXml(id, values);
+  await runToolOk('cibadmin', ['--modify', '--allow-create', '--scope', 'crm_config', '--xml-pipe'], {}, { input });
+}
+
 /** Succeeds where there is no such set. @throws Failure `cluster-refused`. */
 export async function deletePropertySet(id: string, access: ClusterAccess = {}): Promise<void> {
   await runToolOk('cibadmin', ['--delete', '--xml-text', `<cluster_property_set id="${id}"/>`], access);

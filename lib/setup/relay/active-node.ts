@@ -1,5 +1,6 @@
 import { shareddata } from '../../cluster/configuration/resources';
 import { isStarted } from '../../cluster/state/situation';
+import { requireShape } from '../../host/files/shape';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { answersTo, seen } from '../../site/fact';
@@ -8,7 +9,7 @@ import { isMountedElsewhere, siteQuestions } from '../../site/site';
 import { isSetUp } from '../../xcat/data/manifest';
 import { Refusal } from '../refusal';
 import { ask, NoAnswer } from './channel';
-import type { RelayedView, Requests } from './protocol';
+import { type RelayedView, type Requests, viewShape } from './protocol';
 
 const lookMs = 60_000;
 
@@ -35,7 +36,8 @@ export async function relayedView(request: Request): Promise<RelayedView | undef
   const look = await answersTo({ cluster, settings, storage, role });
   if (!seen(look.storage) || !isMountedElsewhere(look)) return undefined;
   try {
-    return (await askActiveNode(here.node, 'look', {})) as RelayedView;
+    const view = await askActiveNode(here.node, 'look', {});
+    return requireShape(view, viewShape, "the active node's answer");
   } catch (error) {
     // A disk can be replaced without it.
     if (request.drbd !== undefined && isSetUp()) return undefined;

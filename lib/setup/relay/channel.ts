@@ -1,18 +1,17 @@
-import { createCipheriv, createDecipheriv, createECDH, createHash, type ECDH, randomBytes } from 'node:crypto';
-import { deflateSync, inflateSync } from 'node:zlib';
+import { deletePropertySet, putPropertySet } from '../../cluster/change/property-set';
+import { readAttribute } from '../../host/cluster/private-attributes';
 import { corosyncNodes } from '../../host/corosync';
-import { deleteAttribute } from '../../host/node-attributes';
-import { run, runOk } from '../../host/programs/run';
+import { anyText, anything, fields, optional, requireShape } from '../../host/files/shape';
+import { run } from '../../host/programs/run';
 import { Deadline } from '../../ocf/deadline';
 import { attempt, messageOf } from '../../ocf/failure';
+import { decrypt, encrypterFor, messageText, newKeys, pack, partsOf, unpack } from './sealing';
 
-// A set-up asks the active node through a transient attribute of its own node, which the active node replaces by the answer. The
-// attribute is read from the CIB, so only those who may change the cluster can ask or answer. Pacemaker logs it, and an answer may hold
-// ssh host keys: it is encrypted for a key that exists only in the asking process.
+// A set-up asks the active node through a property set of its own in the CIB's configuration, where the active node replaces the request
+// by the answer. Pacemaker applies the writer's own ACLs there. It does not for node attributes: pacemaker-attrd accepts an update from
+// every member of haclient, and writes it to the CIB as the user who first used the attribute's name.
 
-const attribute = 'xcatha-relay';
-const curve = 'prime256v1';
-const cipher = 'aes-256-gcm';
+const prefix = 'xcatha-relay';
 const toolMs = 15_000;
 const pollMs = 2000;
 /** The active node looks for requests every 30 s. */
@@ -21,87 +20,99 @@ const answerMs = 75_000;
 const lingerMs = 20_000;
 const longestMs = 80_000;
 
+const answerShape = fields({ value: anything, error: optional(anyText) });
+
+type Handler = (node: string, request: unknown) => Promise<unknown>;
+
 /** The active node has not answered in time. */
 export class NoAnswer extends Error {}
 
 /** Sends a request from this node, and returns the answer. @throws NoAnswer; Error with what has failed on the active node. */
 export async function ask(node: string, request: object): Promise<unknown> {
-  const keys = createECDH(curve);
+  const keys = newKeys();
+  const message = messageText('request', [keys.getPublicKey(), pack(request)]);
   const deadline = Deadline.in(answerMs);
   try {
-    await write(node, 'request', keys.generateKeys(), pack(request));
+    await write(node, message);
     while (!deadline.passed()) {
       await deadline.sleep(pollMs);
-      const parts = await read(node, 'answer');
-      // The late answer to a killed run was encrypted for another key, and may have replaced this request.
-      const answer = parts && attempt(() => decrypt(keys, parts) as { value?: unknown; error?: string });
-      if (parts && !answer) await write(node, 'request', keys.getPublicKey(), pack(request));
-      if (answer?.error !== undefined) throw new Error(`on the active node: ${answer.error}`);
-      if (answer) return answer.value;
+      const found = await read(node);
+      if (found === message) continue;
+      const answer = attempt(() => decrypt(keys, partsOf(found, 'answer') ?? []));
+      if (answer !== undefined) return valueIn(answer);
+      // The late answer to a killed run, or its removal, has replaced this request.
+      await write(node, message);
     }
     throw new NoAnswer(`no answer from the active node within ${answerMs / 1000} s`);
   } finally {
-    await deleteAttribute(attribute);
+    await remove(node);
   }
 }
 
-/** Answers the requests of all nodes, and returns at once where there is none. @throws Failure as runOk. */
-export async function serve(handle: (node: string, request: unknown) => Promise<unknown>): Promise<void> {
+function valueIn(answer: unknown): unknown {
+  const { value, error } = requireShape(answer, answerShape, "the active node's answer");
+  if (error !== undefined) throw new Error(`on the active node: ${error}`);
+  return value;
+}
+
+/** Answers the requests of all nodes, and returns at once where there is none. @throws Failure `cluster-refused`. */
+export async function serve(handle: Handler): Promise<void> {
   const whole = Deadline.in(longestMs);
+  const answered = new Set<string>();
   let linger = Deadline.in(0);
+  await refuseEarlierReleases(whole);
   do {
     for (const node of corosyncNodes().flatMap(({ name }) => name ?? [])) {
-      const [key, request] = (await read(node, 'request')) ?? [];
-      if (!key || !request) continue;
-      const answer = await handle(node, unpack(request)).then(
-        (value) => ({ value }),
-        (error: unknown) => ({ error: messageOf(error) }),
-      );
-      await write(node, 'answer', ...encrypt(key, answer));
-      linger = whole.within(lingerMs);
+      const found = await read(node);
+      const answer = await answerTo(found, (request) => handle(node, unpack(request)));
+      if (answer !== undefined) {
+        await write(node, answer);
+        answered.add(node);
+        linger = whole.within(lingerMs);
+      } else if (found !== '' && !answered.has(node)) {
+        // A killed set-up has not collected its answer.
+        await remove(node);
+      }
     }
     await linger.sleep(pollMs);
   } while (!linger.passed());
 }
 
-type Kind = 'request' | 'answer';
-
-async function write(node: string, kind: Kind, ...parts: readonly Buffer[]): Promise<void> {
-  const value = [kind, ...parts.map((part) => part.toString('base64url'))].join('.');
-  const words = ['--node', node, '--name', attribute, '--update', value, '--delay', '0'];
-  await runOk('attrd_updater', words, { timeoutMs: toolMs });
+/** Undefined unless the message is a request with a valid key. */
+async function answerTo(message: string, work: (request: Buffer) => Promise<unknown>): Promise<string | undefined> {
+  const [key, request] = partsOf(message, 'request') ?? [];
+  const encrypt = key && attempt(() => encrypterFor(key));
+  if (!encrypt || !request) return undefined;
+  try {
+    return messageText('answer', encrypt({ value: await work(request) }));
+  } catch (error) {
+    return messageText('answer', encrypt({ error: messageOf(error) }));
+  }
 }
 
-/** Undefined unless the node's attribute is of this kind. */
-async function read(node: string, kind: Kind): Promise<Buffer[] | undefined> {
-  const words = ['--node', node, '--name', attribute, '--lifetime', 'reboot', '--query', '--quiet'];
-  const [found, ...parts] = (await run('crm_attribute', words, { timeoutMs: toolMs })).stdout.trim().split('.');
-  return found === kind ? parts.map((part) => Buffer.from(part, 'base64url')) : undefined;
+/** They ask through a node attribute, and would advise the wrong thing after a timeout. Their requests are never unpacked. */
+async function refuseEarlierReleases(deadline: Deadline): Promise<void> {
+  for (const [node, message] of await readAttribute(prefix, deadline)) {
+    const refusal = new Error(`its xcatha is newer: install the same release on ${node}, and run the command again`);
+    const answer = await answerTo(message, () => Promise.reject(refusal));
+    if (answer === undefined) continue;
+    const words = [`--node=${node}`, '--name', prefix, '--update', answer, '--delay', '0'];
+    await run('attrd_updater', words, { deadline, timeoutMs: toolMs });
+  }
 }
 
-function pack(value: object): Buffer {
-  return deflateSync(JSON.stringify(value));
+async function write(node: string, message: string): Promise<void> {
+  await putPropertySet(`${prefix}-${node}`, { message });
 }
 
-function unpack(bytes: Buffer): unknown {
-  return JSON.parse(inflateSync(bytes).toString());
+/** Never throws: the active node removes what is left. */
+async function remove(node: string): Promise<void> {
+  await deletePropertySet(`${prefix}-${node}`).catch(() => undefined);
 }
 
-function sharedKey(own: ECDH, other: Buffer): Buffer {
-  return createHash('sha256').update(own.computeSecret(other)).digest();
-}
-
-function encrypt(receiver: Buffer, value: object): Buffer[] {
-  const keys = createECDH(curve);
-  const [sender, nonce] = [keys.generateKeys(), randomBytes(12)];
-  const stream = createCipheriv(cipher, sharedKey(keys, receiver), nonce);
-  const text = Buffer.concat([stream.update(pack(value)), stream.final()]);
-  return [sender, nonce, text, stream.getAuthTag()];
-}
-
-/** Throws for what was not encrypted for these keys. */
-function decrypt(keys: ECDH, parts: readonly Buffer[]): unknown {
-  const [sender, nonce, text, tag] = parts as [Buffer, Buffer, Buffer, Buffer];
-  const stream = createDecipheriv(cipher, sharedKey(keys, sender), nonce).setAuthTag(tag);
-  return unpack(Buffer.concat([stream.update(text), stream.final()]));
+/** Empty where the node has no message. */
+async function read(node: string): Promise<string> {
+  const words = ['--type', 'crm_config', '--name', `${prefix}-${node}-message`, '--query', '--quiet'];
+  const { code, stdout } = await run('crm_attribute', words, { timeoutMs: toolMs });
+  return code === 0 ? stdout.trim() : '';
 }

@@ -1,8 +1,32 @@
 import type { DrbdHost } from '../../host/drbd/resource-file';
+import {
+  address,
+  anyText,
+  fields,
+  flag,
+  hostName,
+  line,
+  listOf,
+  mapOf,
+  matching,
+  number,
+  oneOf,
+  optional,
+  plainPath,
+  type Shape,
+} from '../../host/files/shape';
 import type { StorageFacts } from '../../site/facts/shared';
 import type { Site } from '../../xcat/client';
-import type { DatabaseEngine } from '../../xcat/data/layout';
-import type { NodeRecord } from '../../xcat/data/manifest';
+import { type DatabaseEngine, databaseEngines } from '../../xcat/data/layout';
+import type { Manifest, NodeRecord, Origin } from '../../xcat/data/manifest';
+import type { OwnerRecord } from '../../xcat/data/owner-record';
+import {
+  accountsShape,
+  addressShape,
+  interfacesShape,
+  ownersFields,
+  versionsFields,
+} from '../../xcat/data/record-shapes';
 import type { HostKeys } from '../../xcat/vip/ssh';
 
 // The two nodes may run different releases: add requests and fields, but change none.
@@ -30,3 +54,106 @@ export interface Requests {
   /** Make DRBD replicate to another peer. */
   replicate: { readonly survivor: string; readonly peer: DrbdHost };
 }
+
+const database = oneOf(databaseEngines);
+const dataSet = matching(/^[\w-]+$/);
+
+const recordShape = fields<NodeRecord>({
+  ...versionsFields,
+  node: hostName,
+  set: dataSet,
+  directory: plainPath,
+  ip: address,
+  prefix: number,
+  nic: line,
+  hostname: hostName,
+  extraVips: optional(
+    listOf(fields({ ip: address, prefix: optional(number), nic: optional(line), hostname: optional(hostName) })),
+  ),
+  database,
+  attach: oneOf(['symlink', 'bind']),
+  after: optional(line),
+  filesystem: optional(fields({ device: line, type: line, options: optional(line) })),
+  nodes: optional(listOf(hostName)),
+  prefer: optional(hostName),
+  ping: optional(listOf(line)),
+  tuneCluster: optional(flag),
+  units: optional(listOf(fields({ name: line, critical: flag }))),
+  accounts: optional(accountsShape),
+  addresses: optional(listOf(addressShape)),
+  joined: optional(number),
+});
+
+export const requestShapes: { readonly [Name in keyof Requests]: Shape<Requests[Name]> } = {
+  look: fields({}),
+  record: fields({ record: optional(recordShape) }),
+  forget: fields({ nodes: listOf(hostName) }),
+  admit: fields({ database, ip: address }),
+  replicate: fields({ survivor: hostName, peer: fields({ node: hostName, ip: address }) }),
+};
+
+const storageShape = fields<StorageFacts>({
+  kind: oneOf(['directory', 'other', 'absent']),
+  real: line,
+  writable: flag,
+  mode: number,
+  type: line,
+  ownFileSystem: optional(line),
+  freeBytes: number,
+  freeInodes: optional(number),
+  manifest: optional(
+    fields<Manifest>({
+      layout: oneOf([1]),
+      set: dataSet,
+      database,
+      xcatVersion: line,
+      paths: listOf(plainPath),
+      unfinishedOn: optional(hostName),
+    }),
+  ),
+  unfinishedOn: optional(hostName),
+  origin: optional(
+    fields<Origin>({
+      node: hostName,
+      nodes: optional(number),
+      owners: fields(ownersFields),
+      interfaces: interfacesShape,
+    }),
+  ),
+  owner: optional(
+    fields<OwnerRecord>({
+      node: hostName,
+      boot: line,
+      claim: line,
+      since: optional(number),
+      state: oneOf(['held', 'released']),
+      byCluster: optional(oneOf([true])),
+      bySetup: optional(oneOf([true])),
+    }),
+  ),
+  records: listOf(recordShape),
+});
+
+/** The other requests have no answer. The keys and the resource file are whole files, which only their sender can vouch for. */
+export const viewShape = fields<RelayedView>({
+  storage: storageShape,
+  kinds: mapOf(line),
+  site: fields<Site>({
+    master: line,
+    domain: optional(line),
+    dhcpBackend: optional(line),
+    externalDns: optional(flag),
+    externalDhcp: optional(flag),
+    xcatdPort: number,
+    installPort: number,
+    httpPort: optional(number),
+    installDirectory: optional(line),
+    tftpDirectory: optional(line),
+    configDirectory: optional(line),
+    bindConfig: optional(line),
+    zoneDirectories: optional(listOf(line)),
+    tftpFlags: optional(line),
+  }),
+  hostKeys: optional(fields({ keys: listOf(anyText), certificates: listOf(anyText) })),
+  drbdFile: optional(anyText),
+});

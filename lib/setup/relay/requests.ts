@@ -1,22 +1,24 @@
-import { queryCib } from '../../host/cluster/access';
+import { queryCib, thisNode } from '../../host/cluster/access';
 import { clusterNodes } from '../../host/cluster/cib';
+import { corosyncNodes } from '../../host/corosync';
 import { drbdadm } from '../../host/drbd/control';
 import { resourceFile, withPeer } from '../../host/drbd/resource-file';
 import { replaceFile } from '../../host/files/atomicfile';
 import { readLocalFile } from '../../host/files/localfile';
+import { anything, fields, matching, requireShape } from '../../host/files/shape';
 import { onStorage } from '../../host/storage/storage';
 import { openSyslog } from '../../host/syslog';
 import { Deadline } from '../../ocf/deadline';
 import { storageFacts } from '../../site/facts/shared';
 import { attachedSet } from '../../xcat/data/attached';
-import { storageLimitMs } from '../../xcat/data/manifest';
+import { type Manifest, readManifest, storageLimitMs } from '../../xcat/data/manifest';
 import { roleStateIn } from '../../xcat/rolestate/rolestate';
 import { readSavedSite } from '../../xcat/rolestate/saved-site';
 import { savedHostKeys } from '../../xcat/vip/ssh';
 import { forgetNodes, putNodeRecord } from '../node-records';
 import { admitClients } from '../steps/database';
 import { trustNames } from '../steps/policy';
-import type { RelayedView, Requests } from './protocol';
+import { type RelayedView, type Requests, requestShapes } from './protocol';
 
 // What the active node does for the set-up of another node.
 
@@ -30,13 +32,26 @@ interface Asker {
 
 const handlers: { [Name in keyof Requests]: (asker: Asker, details: Requests[Name]) => Promise<unknown> } = {
   look: ({ directory }) => viewOf(directory),
-  record: ({ node, directory }, { record }) => putNodeRecord(directory, node, record),
-  forget: ({ directory }, { nodes }) => forgetNodes(directory, nodes),
-  async admit(_asker, { database, ip }) {
+  async record({ node, directory }, { record }) {
+    if (record && record.node !== node) throw new Error(`${node} cannot write the record of ${record.node}`);
+    if (record && record.set !== (await manifestIn(directory))?.set)
+      throw new Error(`${directory} does not hold data set ${record.set}`);
+    await putNodeRecord(directory, node, record);
+  },
+  async forget({ directory }, { nodes }) {
+    const known = clusterNodes(await queryCib());
+    const member = nodes.find((node) => known.includes(node) && corosyncNodes().some(({ name }) => name === node));
+    if (member !== undefined) throw new Error(`${member} is still a node of the cluster`);
+    await forgetNodes(directory, nodes);
+  },
+  async admit({ directory }, { database, ip }) {
+    if (database !== (await manifestIn(directory))?.database) throw new Error(`xCAT does not run on ${database}`);
     await admitClients(database, ip);
     await trustNames(clusterNodes(await queryCib()));
   },
-  async replicate(_asker, { survivor, peer }) {
+  async replicate({ node }, { survivor, peer }) {
+    if (peer.node !== node || survivor === node || survivor !== (await thisNode()))
+      throw new Error(`${node} can only make itself the DRBD peer of the active node`);
     await replaceFile(resourceFile, withPeer(readLocalFile(resourceFile) ?? '', survivor, peer));
     await drbdadm('adjust');
   },
@@ -44,12 +59,25 @@ const handlers: { [Name in keyof Requests]: (asker: Asker, details: Requests[Nam
 
 /** @throws what goes wrong; the asking node reports it. */
 export async function handleRequest(node: string, request: unknown): Promise<unknown> {
-  const { name, details } = request as { readonly name: keyof Requests; readonly details: never };
+  const envelope = fields({ name: matching(/^[a-z-]{1,40}$/), details: anything });
+  const { name, details } = requireShape(request, envelope, 'the request');
   const directory = attachedSet()?.directory;
   if (directory === undefined) throw new Error('the management node has stopped there');
-  if (!Object.hasOwn(handlers, name)) throw new Error(`its xcatha does not know the request "${name}": upgrade it`);
+  if (!isKnown(name)) throw new Error(`its xcatha does not know the request "${name}": upgrade it`);
   openSyslog('xcatha-setup')(`request from the set-up of ${node}: ${name}`);
-  return handlers[name]({ node, directory }, details);
+  return perform({ node, directory }, name, details);
+}
+
+function isKnown(name: string): name is keyof Requests {
+  return Object.hasOwn(handlers, name);
+}
+
+function perform<Name extends keyof Requests>(asker: Asker, name: Name, details: unknown): Promise<unknown> {
+  return handlers[name](asker, requireShape(details, requestShapes[name], `the request "${name}"`));
+}
+
+function manifestIn(directory: string): Promise<Manifest | undefined> {
+  return readManifest(directory, Deadline.in(limitMs));
 }
 
 async function viewOf(directory: string): Promise<RelayedView> {
