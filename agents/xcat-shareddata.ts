@@ -107,6 +107,7 @@ function ownerTimeoutProblem(text: string): string | undefined {
 async function start(values: Values, context: ActionContext): Promise<void> {
   const steps = await import('../lib/xcat/data/start.js');
   const { databaseFor, serverKinds } = await import('../lib/database/engines.js');
+  const { withdrawReport } = await import('../lib/xcat/data/pendingwrites.js');
   const { database } = values;
   const { deadline, log } = context;
   if (values.owner_timeout < shortOwnerTimeoutMs) {
@@ -120,8 +121,9 @@ async function start(values: Values, context: ActionContext): Promise<void> {
   const manifest = await steps.requireSet(directory, database, context);
   const selection = await steps.selectPaths(directory, manifest, configured, deadline);
   for (const attachment of selection.attachments) checkAttachable(attachment, values.attach);
+  await withdrawReport(directory, deadline);
+  const me = { ...claimantFor(context.node), ...(context.isTrial && { bySetup: true as const }) };
   // Some time is reserved for attaching.
-  const me = claimantFor(context.node);
   await takeOwnership(directory, me, values.owner_timeout, deadline.keeping(10_000), log, database);
   const serverAccount = database === 'sqlite' ? undefined : serverKinds[database].account;
   await steps.prepareRoom(directory, database, serverAccount, context);
@@ -165,6 +167,7 @@ async function monitor(values: Values, context: ActionContext): Promise<Outcome>
     }
     return { code: ReturnCode.notRunning };
   }
+  if (context.isProbe) await (await import('../lib/xcat/data/start.js')).refuseAdoption(set.directory, context);
   const me = claimantFor(context.node);
   // A child works on the storage while the paths are checked here. Problems with the paths are reported first.
   const renewal = renewOwnership(set.directory, me, context.deadline);

@@ -3,7 +3,7 @@ import type { Options } from '../setup/options';
 import { removalSteps } from '../setup/plan';
 import { lossesOf, prepareRemoval } from '../setup/removal';
 import { checkPlan, performRemoval } from '../setup/runner';
-import { closeFinishedRun, rollBack, unfinishedSteps } from '../setup/setup';
+import { closeFinishedRun, requireUndoable, rollBack, unfinishedSteps } from '../setup/setup';
 import type { RemovalContext } from '../setup/step';
 import type { Reporter } from '../site/reporter';
 import { addSubcommand } from './command';
@@ -21,6 +21,7 @@ export function addRemoveCommands(program: Command): void {
     const run = (flags: Options) =>
       changeNode(async (stop) => {
         await closeFinishedRun();
+        await requireUndoable();
         await work({ ...program.opts<Options>(), ...flags }, stop);
       });
     addSubcommand(program, name, about).action((flags: Options) => guarded(() => run(flags)));

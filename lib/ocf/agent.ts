@@ -36,6 +36,8 @@ export interface ActionContext {
   readonly instance: string;
   /** This node's name in the cluster, undefined when the cluster did not say. */
   readonly node: string | undefined;
+  /** A set-up runs the action to try it out, and not the cluster or an administrator. */
+  readonly isTrial?: boolean;
   /** A monitor without an interval: "is it active here?", asked before the first start and after a node joins. */
   readonly isProbe: boolean;
   /** 0 or 10. */

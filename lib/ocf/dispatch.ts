@@ -182,6 +182,8 @@ export function readEnvironment(action: string, env: NodeJS.ProcessEnv) {
   return {
     instance: env.OCF_RESOURCE_INSTANCE || undefined,
     node: env.OCF_RESKEY_CRM_meta_on_node || undefined,
+    /** No parameter or meta attribute can set this variable. */
+    isTrial: env.XCATHA_TRIAL === '1',
     isProbe: action === 'monitor' && interval === 0,
     /** How often the cluster asks, in ms; 0 for an action that does not recur. */
     interval,

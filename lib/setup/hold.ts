@@ -33,7 +33,7 @@ export class Hold {
     node: string,
     private readonly log: Log,
   ) {
-    this.me = claimant(node);
+    this.me = { ...claimant(node), bySetup: true };
   }
 
   /** Takes the directory, unless it is held already. @throws Failure `owned`, `storage-*`. */

@@ -12,6 +12,7 @@ import {
   type SetupContext,
   type Step,
 } from './step';
+import { isDataUsed, rollbackProblem } from './used-data';
 
 /** A step and what it found before anything was done. */
 export interface Checked<AStep> {
@@ -41,7 +42,8 @@ export function hasWork(checked: readonly Checked<unknown>[]): boolean {
 }
 
 /**
- * Runs the steps of a set-up that have something to do. When one fails, all steps of this run are rolled back.
+ * Runs the steps of a set-up that have something to do. When one fails, all steps of this run are rolled back, unless a management
+ * node has used its data.
  * @throws SetupFailure when a step failed; Interrupted when `stop` was raised, with the steps done so far left standing; Error when
  * all is done but the journal cannot say so.
  */
@@ -77,17 +79,19 @@ export async function performSteps<Context extends DiskContext>(
     await step.run?.({ ...running, context, memo, note: (noted) => journal.note(step.id, noted) });
     await journal.finish(step.id);
   };
+  // The steps claim the data again, and the owner record then no longer shows who has had it.
+  if (await isDataUsed(journal)) await journal.noteDataUsed();
   await runInOrder(checked, context, reporter, stop, perform, async (step, error) => {
     if (!step) return interrupted();
-    if (!mayUndo)
-      return new Error(
-        `failed at ${step.title(context)}: ${messageOf(error)}; fix that and run the same command again`,
-      );
+    const failure = `failed at ${step.title(context)}: ${messageOf(error)}`;
+    if (!mayUndo) return new Error(`${failure}; fix that and run the same command again`);
     await hold.pause();
+    const obstacle = await rollbackProblem(journal);
+    if (obstacle !== undefined) return new Error(`${failure}; not rolled back: ${obstacle}`);
     // One that cannot be taken back alone is continued by the next run.
     const undone = stop.aborted ? [step].filter(({ undo }) => undo) : steps;
     const leftovers = await undoSteps(undone, journal, reporter);
-    if (!stop.aborted) return new SetupFailure(`failed at ${step.title(context)}: ${messageOf(error)}`, leftovers);
+    if (!stop.aborted) return new SetupFailure(failure, leftovers);
     for (const leftover of leftovers) reporter.warn(leftover);
     return interrupted();
   });

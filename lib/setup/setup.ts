@@ -21,6 +21,7 @@ import { restorePlan, restoreWarnings } from './restore/plan';
 import { type Checked, checkPlan, performAlone, undoSteps } from './runner';
 import type { SetupContext, Step } from './step';
 import { unenteredWarning } from './steps/extra-vips';
+import { rollbackProblem } from './used-data';
 
 export { installWords } from '../xcat/installation';
 
@@ -189,10 +190,18 @@ export async function closeFinishedRun(): Promise<void> {
   if (cib && registeredParameters(cib)) await journal.complete();
 }
 
-/** Rolls back an interrupted run. Returns whether there was one. @throws SetupFailure. */
+/** @throws Refusal where an interrupted run must not be rolled back. */
+export async function requireUndoable(): Promise<void> {
+  const journal = journalHere();
+  const problem = journal?.unfinished ? await rollbackProblem(journal) : undefined;
+  if (problem !== undefined) throw new Refusal([problem]);
+}
+
+/** Rolls back an interrupted run. Returns whether there was one. @throws Refusal; SetupFailure. */
 export async function rollBack(reporter: Reporter): Promise<boolean> {
   const journal = journalHere();
   if (!journal?.unfinished) return false;
+  await requireUndoable();
   const leftovers = await undoSteps(planOf(journal.options), journal, reporter);
   if (leftovers.length > 0) throw new SetupFailure('the rollback is incomplete', leftovers);
   return true;

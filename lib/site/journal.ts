@@ -54,6 +54,8 @@ interface JournalText {
   /** The id of the data set that this run makes or joins. */
   readonly set: string;
   readonly state: 'running' | 'complete';
+  /** A management node was started on the data set while this run was interrupted. */
+  readonly isDataUsed?: true;
   /** What this run did. */
   readonly entries: readonly JournalEntry[];
   /** What earlier, completed runs did: rolling this one back leaves it alone. */
@@ -113,6 +115,10 @@ export class Journal {
     return this.text.state === 'running' && this.text.entries.length > 0;
   }
 
+  get isDataUsed(): boolean {
+    return this.text.isDataUsed === true;
+  }
+
   get entries(): readonly JournalEntry[] {
     return this.text.entries;
   }
@@ -143,6 +149,11 @@ export class Journal {
   /** Notes what the undo of a begun step needs. Throws system errors. */
   async note(step: StepId, memo: unknown): Promise<void> {
     await this.put({ step, state: this.entry(step)?.state ?? 'begun', memo });
+  }
+
+  /** Throws system errors. */
+  async noteDataUsed(): Promise<void> {
+    await this.write({ ...this.text, isDataUsed: true });
   }
 
   /** Enters that a step is done. Throws system errors. */

@@ -23,6 +23,7 @@ import { cleanupWithStorage, groupObstacles, nodeFinding, probeFinding, successo
 import { copyFinding, holders, isAvailable, outdatedSurvivor, replicationReport } from '../../site/rules/replication';
 import { groupFailures } from '../../site/rules/running';
 import { unitFindings } from '../../site/rules/site-units';
+import { startObstacles, unfinishedData } from '../../site/rules/unfinished-data';
 import { unlistedFinding, unlistedNodes } from '../../site/rules/unlisted-nodes';
 import { isGroupInTransition, isMountedElsewhere, siteQuestions } from '../../site/site';
 import { readLastBackup } from '../../xcat/data/last-backup';
@@ -270,11 +271,11 @@ function notesOf(cluster: Cluster, found: StatusFacts): Note[] {
   const next = activeNode === undefined ? undefined : successors(cluster, activeNode);
   const isStuck = next?.fit.length === 0;
   return [
-    ...groupObstacles(cluster),
+    ...startObstacles(cluster, found),
     ...unlistedNodes(cluster, found.corosync ?? '').map(unlistedFinding),
     ...fencingGaps(cluster, found),
     ...unitFindings(cluster),
-    ...(hasGivenUp ? [givenUp] : []),
+    ...(hasGivenUp && !unfinishedData(cluster, found) ? [givenUp] : []),
     ...(next ? [] : cluster.clusterNodes.flatMap((node) => probeFinding(cluster.cib, node) ?? [])),
     ...moveConstraints(cluster.cib).map((constraint) => moveNote(constraint, cluster)),
     ...(isStuck ? [{ ...next.why, evidence: `the management node cannot fail over: ${next.why.evidence}` }] : []),

@@ -14,6 +14,8 @@ const graceMs = 5000;
 export interface AgentSetting {
   /** This node's name in the cluster, where it is known. */
   readonly node: string | undefined;
+  /** Set by the set-up, whose agents alone may start the data set before it is finished. */
+  readonly isTrial?: true;
   /** By resource and name. */
   readonly parameters: Record<string, Record<string, string>>;
 }
@@ -36,7 +38,7 @@ export function agentCommand(definition: ResourceDefinition, action: string): st
 export async function runAgent(
   definition: ResourceDefinition,
   action: 'start' | 'stop' | 'monitor',
-  { node, parameters }: AgentSetting,
+  { node, isTrial, parameters }: AgentSetting,
 ): Promise<ReturnCode> {
   const advertised = definition.actions.find(({ name }) => name === action);
   const limitMs = (advertised?.timeout ?? 20) * 1000;
@@ -47,6 +49,7 @@ export async function runAgent(
     OCF_RESKEY_CRM_meta_timeout: String(limitMs),
     HA_LOGFACILITY: 'daemon',
     ...(node === undefined ? {} : { OCF_RESKEY_CRM_meta_on_node: node }),
+    ...(isTrial && { XCATHA_TRIAL: '1' }),
     ...Object.fromEntries(given.map(([name, value]) => [`OCF_RESKEY_${name}`, value])),
   };
   // As in the cluster, one at a time: whoever has started another one may have been killed.

@@ -4,9 +4,11 @@ import { standardPaths } from '../../xcat/data/layout';
 import { plan } from '../plan';
 import { Finding, type SetupContext, type Step } from '../step';
 import { needsActivation } from '../steps/activation';
-import { files, ownData, ownPart, restoreOf } from './files';
+import { isDataUsed, overwriteProblem } from '../used-data';
+import { ownData, ownPart, restoreOf } from './files';
 import { startGroup, stopGroup } from './group';
 import { csvDump, isSameServer, serverDump } from './tables';
+import { guardedFiles } from './withdrawal';
 
 const isNewPair = ({ registered }: SetupContext) => !registered;
 const isFromDump = (context: SetupContext) => restoreOf(context).backup === undefined;
@@ -15,15 +17,25 @@ function onlyIf(condition: (context: SetupContext) => boolean, step: Step): Step
   return { ...step, applies: (context) => condition(context) && (step.applies?.(context) ?? true) };
 }
 
+/** A step that replaces the tables must not do so once a management node has worked on them. */
+function unlessUsed(step: Step): Step {
+  const check = async (context: SetupContext): Promise<Finding> => {
+    const found = await step.check(context);
+    const overwrites = found.state === 'todo' && (await isDataUsed(context.journal));
+    return overwrites ? Finding.impossible(overwriteProblem(context.directory)) : found;
+  };
+  return { ...step, check };
+}
+
 /** What takes the place of a step of the set-up. */
 const variants: Partial<Record<StepId, (step: Step) => readonly Step[]>> = {
   // Until it is stopped, the group itself may hold the address.
   'vip-free': (step) => [onlyIf(isNewPair, step), stopGroup],
-  data: () => [ownData, files],
+  data: () => [ownData, guardedFiles],
   shares: () => [],
   // No other node is active.
   admission: () => [],
-  links: (step) => [serverDump, step, csvDump],
+  links: (step) => [unlessUsed(serverDump), step, unlessUsed(csvDump)],
   // A backup's tables name the virtual addresses already, and come back unchanged.
   attributes: (step) => [onlyIf(isFromDump, step)],
   database: (step) => [{ ...step, check: async (context) => withAccess(await step.check(context), context) }],

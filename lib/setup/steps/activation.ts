@@ -113,7 +113,11 @@ export function settingNow(context: SetupContext): AgentSetting {
     shareList,
   });
   const { name } = xcatVip;
-  return { node, parameters: { ...parameters, [name]: { ...parameters[name], set_nameserver: 'false' } } };
+  return {
+    node,
+    isTrial: true,
+    parameters: { ...parameters, [name]: { ...parameters[name], set_nameserver: 'false' } },
+  };
 }
 
 /** Whatever xCAT is told from now on is written into the copy: this node's own xCAT stays as it was. */

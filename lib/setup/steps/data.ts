@@ -238,7 +238,7 @@ async function originOf({ context, stop }: Work<DataMemo>): Promise<Origin> {
 }
 
 /** Whether this node has made the data that is there: a set-up on another node at the same time may have been first. */
-async function isOurs({ directory, node, moved }: DataMemo): Promise<boolean> {
+export async function isOurs({ directory, node, moved }: Omit<DataMemo, 'running'>): Promise<boolean> {
   const owner = await readOwner(directory, Deadline.in(smallMs));
   return owner ? owner.node === node : moved.length > 0;
 }

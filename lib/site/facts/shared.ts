@@ -8,7 +8,7 @@ import {
   type Manifest,
   type NodeRecord,
   type Origin,
-  readManifest,
+  readAnyManifest,
   readNodeRecord,
   readOrigin,
   storageLimitMs,
@@ -29,12 +29,15 @@ export async function storageFacts(directory: string, deadline: Deadline) {
   const facts = await directoryFacts(directory, deadline);
   const isThere = facts.kind === 'directory';
   const free = isThere ? await freeRoom(directory, deadline) : { bytes: 0, inodes: undefined };
-  const manifest = isThere ? await readManifest(directory, deadline) : undefined;
+  const found = isThere ? await readAnyManifest(directory, deadline) : undefined;
+  const { unfinishedOn } = found ?? {};
+  const manifest = unfinishedOn === undefined ? found : undefined;
   return {
     ...facts,
     freeBytes: free.bytes,
     freeInodes: free.inodes,
     manifest,
+    ...(unfinishedOn !== undefined && { unfinishedOn }),
     origin: manifest && (await readOrigin(directory, deadline)),
     owner: isThere ? await readOwner(directory, deadline) : undefined,
     records: manifest ? await nodeRecords(directory, deadline) : [],

@@ -7,8 +7,9 @@ import { missingNodeNames } from '../../host/corosync';
 import { known, NotApplicable, seen } from '../fact';
 import { type Finding, listText, ok, problem, together, warning } from '../finding';
 import { type Check, check, theCluster } from '../site';
-import { failCountFinding, groupObstacles, nodeFinding, probeFinding, quorumFinding } from './readiness';
+import { failCountFinding, nodeFinding, probeFinding, quorumFinding } from './readiness';
 import { releaseFinding } from './release';
+import { startObstacles } from './unfinished-data';
 import { unlistedFinding, unlistedNodes } from './unlisted-nodes';
 
 /** Corosync and Pacemaker. */
@@ -69,7 +70,7 @@ export const clusterChecks: readonly Check[] = [
       ok('by corosync.conf'),
   ),
   check('cluster-in-charge', 'the cluster has quorum, and may start and move the group', (look) =>
-    together(ok('quorate, and nothing is stopped or unmanaged'), ...groupObstacles(theCluster(look))),
+    together(ok('quorate, and nothing is stopped or unmanaged'), ...startObstacles(theCluster(look), look)),
   ),
   check('cluster-conflicts', 'no cluster property or resource keeps the group from being registered', (look) => {
     const { cib, clusterNodes } = theCluster(look);

@@ -50,18 +50,15 @@ export function copiedBackPath(directory: string): string {
   return join(recordsDirectory(directory), 'manifest-taken-home.json');
 }
 
-/**
- * The manifest of a shared directory, or undefined when it has none. One that is not finished counts for nobody but the agents that
- * the set-up runs on the `node` that makes it. @throws Failure `storage-*`, `bad-manifest`.
- */
-export async function readManifest(
-  directory: string,
-  deadline: Deadline,
-  node?: string,
-): Promise<Manifest | undefined> {
-  const manifest = await readAsManifest(directory, manifestPath(directory), deadline);
-  const { unfinishedOn } = manifest ?? {};
-  return unfinishedOn === undefined || unfinishedOn === node ? manifest : undefined;
+/** The manifest of a shared directory, or undefined when it has no finished data set. @throws Failure `storage-*`, `bad-manifest`. */
+export async function readManifest(directory: string, deadline: Deadline): Promise<Manifest | undefined> {
+  const manifest = await readAnyManifest(directory, deadline);
+  return manifest?.unfinishedOn === undefined ? manifest : undefined;
+}
+
+/** The same, also for a data set that is not finished. @throws as readManifest. */
+export function readAnyManifest(directory: string, deadline: Deadline): Promise<Manifest | undefined> {
+  return readAsManifest(directory, manifestPath(directory), deadline);
 }
 
 /** The manifest of the set that was last copied back from a shared directory. @throws as readManifest. */

@@ -10,23 +10,20 @@ import { Failure, messageOf } from '../../ocf/failure';
 import { endXcatdOnOwnData } from '../services/stop';
 import { attachedBy, rememberAttached } from './attached';
 import { configurationDirectory, type DatabaseEngine, standardPaths } from './layout';
-import { addToManifest, localSet, type Manifest, readManifest, storageLimitMs } from './manifest';
+import { addToManifest, localSet, type Manifest, readAnyManifest, storageLimitMs } from './manifest';
 import { maintainReserve, measureRoom, needsRootBlocks, shareRootBlocks } from './reserve';
 import { detachPaths } from './stop';
 
 // The steps of xcat-shareddata's start.
 
-/** @throws Failure when the directory is not there, or holds no set, another set or another database. */
-export async function requireSet(
-  directory: string,
-  database: string,
-  { deadline, node }: ActionContext,
-): Promise<Manifest> {
-  const manifest = await readManifest(directory, deadline, node);
+/** @throws Failure when the directory is not there, or holds no finished set, another set or another database. */
+export async function requireSet(directory: string, database: string, context: ActionContext): Promise<Manifest> {
+  const manifest = await readAnyManifest(directory, context.deadline);
   if (!manifest) {
     const advice = 'is it mounted? If the data is lost, run xcatha-setup restore';
     throw new Failure('no-manifest', `${directory} holds no xCAT data set; ${advice}`);
   }
+  refuseUnfinished(manifest, context);
   const expected = localSet();
   if (expected !== undefined && expected !== manifest.set) {
     throw new Failure('wrong-set', `${directory} holds data set ${manifest.set}, this node was set up for ${expected}`);
@@ -36,6 +33,20 @@ export async function requireSet(
     throw new Failure('wrong-database', text);
   }
   return manifest;
+}
+
+/** For a probe that finds the data attached: Pacemaker would adopt what a killed set-up has left. @throws Failure `no-manifest`. */
+export async function refuseAdoption(directory: string, context: ActionContext): Promise<void> {
+  // The rest of the monitor judges the storage.
+  const manifest = await readAnyManifest(directory, context.deadline).catch(() => undefined);
+  if (manifest) refuseUnfinished(manifest, context);
+}
+
+/** Only the set-up that makes a data set may use it before it is finished. */
+function refuseUnfinished({ unfinishedOn }: Manifest, { node, isTrial }: ActionContext): void {
+  if (unfinishedOn === undefined || (isTrial && unfinishedOn === node)) return;
+  const advice = `continue the set-up or restore on ${unfinishedOn}, or run xcatha-setup rollback there`;
+  throw new Failure('no-manifest', `the data set is unfinished: ${advice}`);
 }
 
 /** The paths that a start attaches, and the configured ones that it leaves local. */

@@ -1,7 +1,8 @@
 import fs from 'node:fs';
-import { test } from 'tap';
+import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-shareddata';
 import { type Machine, machine } from './machine';
+import { onTrial } from './trial';
 
 const manifest = { layout: 1, set: 'our-set', database: 'sqlite', xcatVersion: '2.17', paths: [] };
 const files = {
@@ -85,13 +86,28 @@ test('data of another node is left alone', async (t) => {
   t.strictSame([mn1.changes(), dataOf(mn1), ownerIn(mn1)], [[], files, ['mn2', 'held']]);
 });
 
-test('a set that a set-up on another node has not finished is none; on that node the agents try it', async (t) => {
-  const on = (node: string) => {
+test('only the set-up that makes a data set can start it before it is finished', async (t) => {
+  const unfinishedOn = (t: Test, node: string) => {
     const unfinished = JSON.stringify({ ...manifest, unfinishedOn: node });
     return machine(t, { files: { ...files, '/shared/.xcatha/manifest.json': unfinished } });
   };
-  t.match(await on('mn2').run(agent, 'start', parameters), { code: 1, reason: /^\[no-manifest\]/ });
-  t.strictSame(await on('mn1').run(agent, 'start', parameters), well);
+  const refusal = (node: string) => ({ code: 1, reason: new RegExp(`^\\[no-manifest\\] .* on ${node}, .*rollback`) });
+
+  await t.test('on another node', async (t) => {
+    const mn1 = unfinishedOn(t, 'mn2');
+    t.match(await mn1.run(agent, 'start', parameters), refusal('mn2'));
+    t.equal(await onTrial(agent, 'start', parameters), 1);
+  });
+  await t.test('on this node', async (t) => {
+    const mn1 = unfinishedOn(t, 'mn1');
+    t.match(await mn1.run(agent, 'start', parameters), refusal('mn1'));
+    t.strictSame(mn1.changes(), []);
+    t.equal(await onTrial(agent, 'start', parameters), 0);
+    const probe = { ...parameters, CRM_meta_interval: '0' };
+    t.match(await mn1.run(agent, 'monitor', probe), refusal('mn1'), 'Pacemaker does not adopt it either');
+    t.strictSame(await mn1.run(agent, 'stop', parameters), well);
+    t.strictSame(await mn1.run(agent, 'monitor', probe), { code: 7, reason: '' });
+  });
 });
 
 const standardLinks = '/install /etc/xcat /root/.xcat /tftpboot';

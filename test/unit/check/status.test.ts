@@ -3,6 +3,7 @@ import { reportOf, type StatusReport, statusCode } from '../../../lib/check/stat
 import { describeStatus, statusAsJson } from '../../../lib/cli/status';
 import type { Terminal } from '../../../lib/cli/terminal';
 import { emptyLog } from '../../../lib/cluster/state/log';
+import { known } from '../../../lib/site/fact';
 import type { Look } from '../../../lib/site/site';
 import { parseSituation } from '../crm-mon';
 import { clusterOf, type Edits, goodLook, recorded } from './samples';
@@ -294,4 +295,24 @@ test('the readiness of the passive node, with its age, decides on the exit code'
       reasons: [{ id: reason.id, severity: 'problem', evidence: reason.evidence, advice: 'unmask it' }],
     },
   ]);
+});
+
+test('while a restore is unfinished, no node advises starting the group', async (t) => {
+  const edits: Edits = {
+    cib: (text) => text.replace('<group id="g-xcat">', `<group id="g-xcat">${stoppedByHand}`),
+    mon: (text) => text.replace(/(id="xcat-[^>]*) role="Started"([^>]*)>\s*<node [^>]*>/g, '$1 role="Stopped"$2>'),
+  };
+  const empty = { ...known((await goodLook()).storage), manifest: undefined };
+  const start = /resource (start|enable) g-xcat/;
+  const views: Readonly<Record<string, Partial<Look>>> = {
+    'the restoring node': { storage: { known: empty }, unfinished: { known: true } },
+    'the other node': { storage: { known: { ...empty, unfinishedOn: 'mn2' } } },
+    'the other node, before there is a manifest': { storage: { known: empty } },
+  };
+  for (const [what, view] of Object.entries(views)) {
+    const notes = notesOf(await report(view, edits)).join('\n');
+    t.notMatch(notes, start, what);
+    t.match(notes, /continue.*xcatha-setup rollback/, what);
+  }
+  t.match(notesOf(await report({}, edits)).join('\n'), start, 'with complete data it does');
 });

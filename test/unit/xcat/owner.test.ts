@@ -4,7 +4,7 @@ import { type Test, test } from 'tap';
 import { uptimeSeconds } from '../../../lib/host/clock';
 import { setSelfCommand } from '../../../lib/host/programs/self';
 import { Deadline } from '../../../lib/ocf/deadline';
-import { readManifest, writeManifest } from '../../../lib/xcat/data/manifest';
+import { readAnyManifest, readManifest, writeManifest } from '../../../lib/xcat/data/manifest';
 import {
   claimant,
   claimantFor,
@@ -208,8 +208,7 @@ test('the manifest is read as it was written; none, and one of another version, 
   t.strictSame(await readManifest(shared, deadline()), manifest);
   await writeManifest(shared, { ...manifest, unfinishedOn: 'mn1' }, deadline());
   t.equal(await readManifest(shared, deadline()), undefined, 'a set-up is still at work on it');
-  t.equal(await readManifest(shared, deadline(), 'mn2'), undefined);
-  t.match(await readManifest(shared, deadline(), 'mn1'), manifest, 'where its agents try it');
+  t.match(await readAnyManifest(shared, deadline()), manifest, 'where its agents try it');
   const file = join(shared, '.xcatha', 'manifest.json');
   for (const text of ['{"layout":2,"set":"a-set"}', 'no JSON', '{"layout":1}']) {
     writeFileSync(file, text);
