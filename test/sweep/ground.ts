@@ -12,6 +12,9 @@ export const limit = { timeoutMs: 300_000 };
 /** What a set-up is swept on: one of a site's nodes, and how it gets back to what it was, by other means than ours. */
 export interface Ground {
   readonly node: LabNode;
+  /** The command that is struck, and the one that takes it back. */
+  command(): Promise<readonly string[]>;
+  readonly undoCommand: readonly string[];
   /** Keeps what is there before any set-up of this node. */
   save(): Promise<void>;
   /** Puts everything back to what was saved, from whatever state. */
@@ -20,6 +23,10 @@ export interface Ground {
   picture(): Promise<string>;
   /** After a set-up that came to its end: waits until what it leads to is there. Throws when it does not come. */
   settle(): Promise<void>;
+  /** After a kill: has the cluster start the group, and returns what is wrong with the result. */
+  tryToStart?(): Promise<string[]>;
+  /** Whether the run was complete when it was struck, and was rightly left in place. */
+  isComplete?(): Promise<boolean>;
   /** Whether this refusal of a removal, now, is what it has to be. */
   mayRefuse(refusal: string): Promise<boolean>;
 }
@@ -27,6 +34,7 @@ export interface Ground {
 /** The node where the management node is made, from a host with xCAT. */
 export class FirstNode implements Ground {
   readonly node: LabNode;
+  readonly undoCommand: readonly string[] = ['xcatha-setup', 'remove'];
   readonly #units: readonly string[];
   readonly #directories: readonly string[];
   /** The services that run before. */
@@ -35,12 +43,17 @@ export class FirstNode implements Ground {
   constructor(
     protected readonly site: Site,
     name = 'mn1',
+    moreDirectories: readonly string[] = [],
   ) {
     const { server, paths } = site.engine;
     this.node = site.lab.node(name);
     this.#units = [...serviceUnits(site.names), ...(server ? [server.unit] : [])];
     const databases = paths.filter((path) => path.startsWith('/var/'));
-    this.#directories = ['/etc', '/install', '/root', '/tftpboot', ...databases];
+    this.#directories = ['/etc', '/install', '/root', '/tftpboot', ...databases, ...moreDirectories];
+  }
+
+  async command(): Promise<readonly string[]> {
+    return [...this.site.setupCommand, ...(await this.site.passwordWords(this.node))];
   }
 
   async save(): Promise<void> {

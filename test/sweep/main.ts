@@ -4,17 +4,18 @@ import { agentNode, runtimes } from '../conformance/agentnode';
 import { databaseNames, sweptDatabase } from './databases';
 import { FirstNode, type Ground } from './ground';
 import { isClean, resultLine, summary } from './report';
+import { RestoringNode } from './restoring-node';
 import { sweepAll } from './run';
 import { SecondNode, staysOnFirst } from './secondnode';
-import { aftermaths, SetupSweep } from './setupsweep';
+import { type Aftermath, aftermaths, restoreAftermaths, SetupSweep } from './setupsweep';
 import { type Extent, modes, whole } from './strikes';
 import type { Subject } from './subjects';
 import type { Result } from './sweep';
 
 /**
  * The whole sweep, hours long: every agent on every database, killed and failing at every point of start and stop, and the
- * set-up of both nodes at every point unlike the others. AGENT (`setup` and `setup-second` for that), DATABASE, RUNTIME, ACTION, MODE and AFTER choose from
- * it; POINT is a pattern of the strikes' names, as they
+ * set-up of both nodes and a restore at every point unlike the others. AGENT (`setup`, `setup-second` and `restore` for these),
+ * DATABASE, RUNTIME, ACTION, MODE and AFTER choose from it; POINT is a pattern of the strikes' names, as they
  * are told; PART (`2/4`) is one of so many parts, in a lab of its own. Exit code 1 unless every point was hit and ended clean.
  */
 async function main(): Promise<number> {
@@ -26,7 +27,7 @@ async function main(): Promise<number> {
     results.push(named);
     say(resultLine(named));
   };
-  const isSetup = agent === 'setup' || agent === 'setup-second';
+  const isSetup = ['setup', 'setup-second', 'restore'].includes(agent);
   if (!isSetup) await sweepAgents(agent, engines, tellOf);
   if (isSetup || agent === '') await sweepSetup(agent, engines, tellOf);
   for (const line of summary(results)) say(line);
@@ -36,25 +37,28 @@ async function main(): Promise<number> {
 type DatabaseName = (typeof databaseNames)[number];
 type Teller = (engine: DatabaseName) => (result: Result) => void;
 
-/** The set-up of the first node, then, with that one set up, of the second: struck and run again, and struck and removed. */
+/** The set-up of the first node, then, with that one set up, of the second, then a restore: struck and run again, and struck and removed. */
 async function sweepSetup(which: string, engines: readonly DatabaseName[], tellOf: Teller): Promise<void> {
   for (const engine of engines) {
     const choices = engine === 'sqlite' ? {} : ({ engine, movedBy: 'setup' } as const);
-    const site = await Site.fresh(labOf(which === 'setup-second' ? 'sweep-second' : 'sweep-setup'), say, {
+    const site = await Site.fresh(labOf(`sweep-${which.replace('setup-', '') || 'setup'}`), say, {
       ...choices,
       words: staysOnFirst,
     });
-    const sweepOn = async (ground: Ground) => {
+    const sweepOn = async (ground: Ground, ways: readonly Aftermath[] = aftermaths) => {
       const sweep = new SetupSweep(site, ground);
-      for (const after of chosen('AFTER', aftermaths)) {
+      for (const after of chosen('AFTER', restoreAftermaths).filter((one) => ways.includes(one))) {
         await sweep.run(chosen('MODE', modes), { ...extentAsked(), points: 'each' }, after, tellOf(engine));
       }
     };
     try {
-      if (which !== 'setup-second') await sweepOn(new FirstNode(site));
+      if (which === '' || which === 'setup') await sweepOn(new FirstNode(site));
       if (which === 'setup') continue;
       await site.setUp('mn1');
-      await sweepOn(new SecondNode(site));
+      if (which !== 'restore') await sweepOn(new SecondNode(site));
+      if (which === 'setup-second') continue;
+      await site.setUp('mn2');
+      await sweepOn(new RestoringNode(site), restoreAftermaths);
     } finally {
       await site.lab.down();
     }

@@ -12,8 +12,8 @@ const savedCib = `${saved}-cib.xml`;
  * to be told `staysOnFirst`.
  */
 export class SecondNode extends FirstNode {
-  constructor(site: Site) {
-    super(site, 'mn2');
+  constructor(site: Site, moreDirectories: readonly string[] = []) {
+    super(site, 'mn2', moreDirectories);
   }
 
   override async save(): Promise<void> {

@@ -2,13 +2,14 @@ import { setTimeout as setFileTimeout, type Test, test } from 'tap';
 import { Site } from '../cluster/site';
 import { FirstNode, type Ground } from './ground';
 import { resultLine, summary } from './report';
+import { RestoringNode } from './restoring-node';
 import { SecondNode, staysOnFirst } from './secondnode';
 import { type Aftermath, SetupSweep } from './setupsweep';
 import type { Extent } from './strikes';
 import type { Result } from './sweep';
 
 // The sweep of the set-up in minutes: a few points, spread over its whole length. The whole of it is `make sweep AGENT=setup`.
-setFileTimeout(1_800_000);
+setFileTimeout(2_400_000);
 
 const some: Extent = { points: 'each', atMost: 2, restartEvery: 1 };
 const at = (also: RegExp): Extent => ({ ...some, atMost: 0, also });
@@ -16,6 +17,8 @@ const at = (also: RegExp): Extent => ({ ...some, atMost: 0, also });
 const halfWay = at(/ before .* rmdir \S+\/incoming$|process killed right after .*, xcat-shareddata start$/);
 /** The cluster has the group, and the journal does not know. */
 const justRegistered = at(/process killed right after .*, cibadmin --patch/);
+/** The files of the backup are in place, and the run's own xcatd works on them. */
+const onTrial = at(/process killed right after .*, systemctl start .*xcatd/);
 
 let site: Site;
 
@@ -27,6 +30,11 @@ test('a set-up that is killed anywhere can be run again, or removed', async (t) 
 test('so can that of the second node, with which the group is registered', async (t) => {
   await site.setUp('mn1');
   await sweepOn(t, new SecondNode(site), justRegistered, 'removed');
+});
+
+test('so can a restore, whose data the cluster does not start meanwhile', async (t) => {
+  await site.setUp('mn2');
+  await sweepOn(t, new RestoringNode(site), onTrial, 'started');
   await site.lab.down();
 });
 

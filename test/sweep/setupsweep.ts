@@ -8,7 +8,9 @@ import { prepareTracer, recordPoints, type Struck, strike } from './tracer';
 
 /** What an administrator does after a set-up that was struck. */
 export const aftermaths = ['run again', 'removed'] as const;
-export type Aftermath = (typeof aftermaths)[number];
+/** A restore has a group that can also be started first. */
+export const restoreAftermaths = [...aftermaths, 'started'] as const;
+export type Aftermath = (typeof restoreAftermaths)[number];
 
 /** How often the set-up is run anew for a point that it did not reach. */
 const tries = 2;
@@ -16,7 +18,7 @@ const tries = 2;
 const mostComplaints = 8;
 
 /**
- * Sweeps the set-up of a site's node: struck at one point after another, and then either run again, which has to end as a
+ * Sweeps the set-up or restore of a site's node: struck at one point after another, and then either run again, which has to end as a
  * set-up does that nobody disturbs, or removed, after which the node has to be what it was before.
  */
 export class SetupSweep {
@@ -34,7 +36,7 @@ export class SetupSweep {
   /** Strikes at as many points as `extent` says, and tells of each. Where no aftermath is told, they take turns. */
   async run(modes: readonly Mode[], extent: Extent, after: Aftermath | undefined, tell: (result: Result) => void) {
     if (this.#points.length === 0) await this.#prepare();
-    const subject = `xcatha-setup on ${this.ground.node.name}`;
+    const subject = `xcatha-setup${this.#words[1] === 'restore' ? ' restore' : ''} on ${this.ground.node.name}`;
     let turn = 0;
     for (const mode of modes) {
       for (const blow of strikesAt(this.#points, mode, extent, new Set())) {
@@ -51,7 +53,7 @@ export class SetupSweep {
   async #prepare(): Promise<void> {
     const { ground } = this;
     await prepareTracer(ground.node);
-    this.#words = [...this.site.setupCommand, ...(await this.site.passwordWords(ground.node))];
+    this.#words = await ground.command();
     await ground.save();
     this.#before = await ground.picture();
     this.#points = await recordPoints(ground.node, (through) => this.#setUp(through));
@@ -70,6 +72,10 @@ export class SetupSweep {
     // A step that fails has been taken back when the run ends; what is done but not noted has not.
     const isDone = outcome?.code === 0 || /all steps finished, but the journal cannot be written/.test(answer ?? '');
     if (outcome && !isDone) return { reached, answer, complaints: await this.#differences(this.#before) };
+    if (then === 'started') {
+      const complaints = (await this.ground.tryToStart?.()) ?? [];
+      return { reached, answer, complaints: [...complaints, ...(await this.#setUpAgain())] };
+    }
     if (then === 'run again') return { reached, answer, complaints: await this.#setUpAgain() };
     const left = await this.#remove();
     const { kind, name } = blow.point;
@@ -90,17 +96,21 @@ export class SetupSweep {
 
   async #setUpAgain(): Promise<string[]> {
     const again = await this.#setUp([]);
-    if (again.code !== 0) return [`run again: ${again.code} ${again.stderr}`];
+    if (again.code !== 0 && !(await this.ground.isComplete?.())) return [`run again: ${again.code} ${again.stderr}`];
     await this.ground.settle();
     const complaints = await this.#differences(this.#after);
-    const once = await this.#setUp([]);
+    const once = await this.ground.node.exec(
+      [...this.site.setupCommand, ...(await this.site.passwordWords(this.ground.node))],
+      limit,
+    );
     return /^nothing to do: /m.test(once.stdout) ? complaints : [...complaints, `a third time: ${once.stdout}`];
   }
 
   async #remove(): Promise<string[]> {
-    const { code, stderr } = await this.ground.node.exec(['xcatha-setup', 'remove'], limit);
+    const { code, stderr } = await this.ground.node.exec(this.ground.undoCommand, limit);
+    if (code === 0 && (await this.ground.isComplete?.())) return [];
     if (code === 2 && (await this.ground.mayRefuse(stderr))) return [];
-    return code === 0 ? this.#differences(this.#before) : [`remove: ${code} ${stderr}`];
+    return code === 0 ? this.#differences(this.#before) : [`${this.ground.undoCommand[1]}: ${code} ${stderr}`];
   }
 
   async #setUp(through: readonly string[]): Promise<Outcome> {

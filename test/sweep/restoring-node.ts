@@ -1,0 +1,79 @@
+import { backups, tablesOf } from '../cluster/restore';
+import type { Site } from '../cluster/site';
+import { waitUntil } from '../lab/processes';
+import { limit } from './ground';
+import { SecondNode } from './secondnode';
+
+/** The second node of a pair that is set up, whose group is stopped and whose storage is empty. It restores a backup. */
+export class RestoringNode extends SecondNode {
+  override readonly undoCommand = ['xcatha-setup', 'rollback'];
+  #tables = '';
+
+  constructor(site: Site) {
+    super(site, ['/var/lib/xcatha']);
+  }
+
+  override async command(): Promise<readonly string[]> {
+    return ['xcatha-setup', 'restore', backups];
+  }
+
+  override async save(): Promise<void> {
+    const { site, node } = this;
+    const active = await site.waitActive('mn1');
+    const copy = `${site.directory}-backups`;
+    this.#tables = (await tablesOf(site, active)).join('\n');
+    await active.run(['xcatha-setup', 'backup', backups], limit);
+    await active.run(['cp', '-aT', backups, copy]);
+    await node.run(['mv', '-T', copy, backups]);
+    await node.run(['crm', '--wait', 'resource', 'stop', 'g-xcat'], limit);
+    await node.run(['find', site.directory, '-mindepth', '1', '-delete']);
+    await super.save();
+  }
+
+  /** A cleanup leaves its time in the configuration, and an option that is deleted leaves its empty set. */
+  override async picture(): Promise<string> {
+    const data = await this.node.run(['ls', this.site.directory]);
+    const own = (await super.picture()).split('\n').filter((line) => !/last-lrm-refresh|meta_attributes/.test(line));
+    return [...own, data].join('\n');
+  }
+
+  /** A run that was killed at its very end leaves the start to the administrator. */
+  override async settle(): Promise<void> {
+    await this.node.run(['crm_resource', '--resource', 'g-xcat', '--meta', '--delete-parameter', 'target-role']);
+    await super.settle();
+    const tables = await tablesOf(this.site, this.site.lab.node('mn1'));
+    if (tables.join('\n') !== this.#tables) throw new Error('the tables are not those of the backup');
+  }
+
+  async isComplete(): Promise<boolean> {
+    const journal = JSON.parse(await this.node.readFile('/var/lib/xcatha/journal.json'));
+    return journal.state === 'complete' && (await this.#isDataFinished());
+  }
+
+  /** The cluster probes again too, and so finds what the killed run has left attached. */
+  async tryToStart(): Promise<string[]> {
+    if (await this.#isDataFinished()) return [];
+    const { node, site } = this;
+    const complaints: string[] = [];
+    for (const one of site.lab.nodes) {
+      const { stdout } = await one.exec(['xcatha-setup', 'status'], limit);
+      if (/resource start/.test(stdout) || !/xcatha-setup rollback/.test(stdout))
+        complaints.push(`status on ${one.name}: ${stdout}`);
+    }
+    await node.run(['sh', '-ec', 'crm resource start g-xcat; crm_resource --refresh --resource g-xcat'], limit);
+    const isStarted = (text: string) => /xcat-(db|services|network)\s.*Started/.test(text);
+    const isRefused = (text: string) => /xcat-shareddata.start.* on mn2 .*\[no-manifest\]/.test(text);
+    let last = '';
+    const isSettled = async () => {
+      last = await node.run(['crm_mon', '-1rf']);
+      return isStarted(last) || isRefused(last);
+    };
+    await waitUntil(isSettled, limit.timeoutMs, 'this node has tried to start the group');
+    return isRefused(last) ? complaints : [...complaints, `the cluster runs the unfinished data set: ${last}`];
+  }
+
+  async #isDataFinished(): Promise<boolean> {
+    const { code, stdout } = await this.node.exec(['cat', `${this.site.directory}/.xcatha/manifest.json`]);
+    return code === 0 && !stdout.includes('unfinishedOn');
+  }
+}
