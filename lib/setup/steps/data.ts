@@ -214,10 +214,10 @@ function operands(from: string, to: string): string {
   return isFile(from) ? `${from} ${to}` : `${from}/ ${to}/`;
 }
 
-/** Where this node's own xCAT runs again, as after a reboot, what it is told is not in the copy. */
-function checkCopy({ node, attachments }: SetupContext): Finding {
+/** Where this node's own xCAT runs again, as after a reboot, what it is told is not in the copy. A restore does not use its tables. */
+function checkCopy({ node, attachments, options }: SetupContext): Finding {
   const runsOnOwnData = unitProcesses(xcatdUnit).length > 0 && notAttached(attachments).length > 0;
-  if (!runsOnOwnData) return Finding.done('copied by an earlier run');
+  if (!runsOnOwnData || options.restore) return Finding.done('copied by an earlier run');
   const advice = 'run xcatha-setup rollback, then start again';
   return Finding.impossible(`xCAT has been started on ${node} since its data was copied: ${advice}`);
 }

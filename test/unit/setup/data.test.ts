@@ -3,7 +3,10 @@ import { join } from 'node:path';
 import { outputJsonSync } from 'fs-extra';
 import { type Test, test } from 'tap';
 import { setSelfCommand } from '../../../lib/host/programs/self';
+import { startUnit } from '../../../lib/host/programs/units';
+import { Deadline } from '../../../lib/ocf/deadline';
 import { data } from '../../../lib/setup/steps/data';
+import { machine } from '../agents/machine';
 import { compiledProgram } from '../support';
 import { sampleContext } from './samples';
 
@@ -43,4 +46,14 @@ test('a node that joins is told at once what would keep the management node from
     problems: [/install is a link to .*elsewhere.*mount --bind/],
   });
   t.match(await found('own'), { state: 'done' });
+});
+
+test('an xcatd on the local data stops a continued set-up, but not a restore, whose tables come from elsewhere', async (t) => {
+  machine(t, { units: { xcatd: { processes: ['xcatd: SSL listener'] } } });
+  await startUnit('xcatd', Deadline.in(60_000));
+  const context = sampleContext('/var/lib/xcatha/journal.json');
+  await context.journal.finish('data');
+  t.match(await data.check(context), { state: 'impossible', problems: [/xCAT has been started on mn1/] });
+  const restore = { path: '/backups/one', shares: [], kept: [], records: [] };
+  t.match(await data.check({ ...context, options: { ...context.options, restore } }), { state: 'done' });
 });
