@@ -46,7 +46,7 @@ export const policy: Step<{ readonly directory: string }> = {
     const site = await readSite(deadline);
     await saveFirstSite(site, roleState);
     await noteFirstOwners(roleState);
-    await saveFirstNames(site, roleState);
+    await saveFirstNames(site, roleState, context.options.restore === undefined);
     await saveRootKeys(roleState);
   },
 

@@ -276,7 +276,12 @@ export const ownServices: RemovalStep = {
     await tryOrWarn('the configuration of makentp', keepTime());
     await tryOrWarn('NFS exports', keepExports(placesOf(context), roleState).then(restoreExports).then(applyExports));
     const site = await readSite(deadline);
-    await tryOrWarn('names in /etc/hosts', keepNames(site, roleState));
+    const keepHosts = async () => {
+      const copy = await keepNames(site, roleState);
+      if (copy)
+        say(`/etc/hosts no longer has the lines of removed or changed nodes; the previous file is saved as ${copy}`);
+    };
+    await tryOrWarn('names in /etc/hosts', keepHosts());
     const told = knownProgress(context.set)?.services;
     const asked = { names: (told ?? serviceNames).filter(isIndependent), areRequired: false };
     const chosen = await chooseServices(asked, roleState, deadline);
