@@ -1,9 +1,11 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { redact } from '../host/programs/redact';
-import { type CommandResult, failureCause, run, runOk } from '../host/programs/run';
+import { type CommandResult, failureCause, isInstalled, run, runOk } from '../host/programs/run';
 import { Deadline } from '../ocf/deadline';
 import { placesOf, type ServerEngine } from '../xcat/data/servers';
+import { mariadbDumpProblem, portableMariadbDump, postgresqlDumpProblem } from './dump-compatibility';
 import { runEither, runMariadb } from './mariadb';
 import { sql as mariadbSql } from './mariadbprovision';
 import { pgdgProgram, pgdgVersionOf, psqlProgram } from './postgresql-servers';
@@ -15,13 +17,25 @@ interface ServerDumps {
   dump(directory: string, stop: AbortSignal): Promise<void>;
   /** Loads them, replacing databases of the same names. Returns what was left out. @throws Error. */
   load(directory: string, stop: AbortSignal): Promise<string[]>;
+  /** Why the dump in a directory, by the server of version `saved`, cannot be loaded into the `installed` one. @throws Error. */
+  problem(directory: string, saved: string, installed: string): Promise<string | undefined>;
   /** The server's configuration files that move with the management node. */
   configuration(): Promise<string[]>;
 }
 
 export const serverDumps: Readonly<Record<ServerEngine, ServerDumps>> = {
-  postgresql: { dump: dumpPostgresql, load: loadPostgresql, configuration: postgresqlConfiguration },
-  mariadb: { dump: dumpMariadb, load: loadMariadb, configuration: async () => belowEtc('mariadb') },
+  postgresql: {
+    dump: dumpPostgresql,
+    load: loadPostgresql,
+    problem: (directory, ...versions) => postgresqlDumpProblem(join(directory, dumpName), ...versions),
+    configuration: postgresqlConfiguration,
+  },
+  mariadb: {
+    dump: dumpMariadb,
+    load: loadMariadb,
+    problem: (directory, ...versions) => mariadbDumpProblem(join(directory, dumpName), ...versions),
+    configuration: async () => belowEtc('mariadb'),
+  },
 };
 
 const dumpName = 'database.sql';
@@ -50,6 +64,7 @@ async function dumpPostgresql(directory: string, stop: AbortSignal): Promise<voi
 /** Every such dump tries to drop and create the role that loads it. Its next statement sets the attributes of a role that has stayed. */
 const expectedError = /current user cannot be dropped|role ".*" (already exists|cannot be dropped)/;
 
+/** Without ON_ERROR_STOP, a psql that does not know the dump's \restrict line reports it and continues. */
 async function loadPostgresql(directory: string, stop: AbortSignal): Promise<string[]> {
   const port = String((await xcatConnection(Deadline.in(queryMs))).port);
   const [program = '', ...args] = asPostgres(psqlProgram(), '-X', '-w', '-q', '-p', port, '-d', 'postgres');
@@ -98,9 +113,11 @@ async function mariadbAccounts(stop: AbortSignal): Promise<string> {
 }
 
 async function loadMariadb(directory: string, stop: AbortSignal): Promise<string[]> {
+  // A stream can be given to one program only.
+  const client = isInstalled('mariadb') ? 'mariadb' : 'mysql';
   const load = (name: string, ...flags: string[]) =>
-    runMariadb(['--batch', '--protocol=socket', ...flags], {
-      inputFile: join(directory, name),
+    run(client, ['--batch', '--protocol=socket', ...flags], {
+      input: Readable.from(portableMariadbDump(join(directory, name)), { objectMode: false }),
       timeoutMs: dumpMs,
       stop,
     });

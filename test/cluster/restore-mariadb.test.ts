@@ -8,6 +8,13 @@ setFileTimeout(1_500_000);
 const disk = '/shared/disk';
 const directory = '/srv/xcat';
 
+/** In place of the client: like those before 10.11.8, it does not know the command in the first line of a newer dump. */
+const olderClient = `#!/bin/sh
+case "$*" in *max-allowed-packet*) ;; *) exec /usr/bin/mariadb "$@" ;; esac
+touch /run/loaded
+sed 's/999999\\\\- enable/999999\\\\Z enable/' | /usr/bin/mariadb "$@"
+`;
+
 test('a pair on MariaDB and --device is restored', async (t) => {
   const words = ['--device', disk, '--fstype', 'ext4', '--mount-options', 'loop', '--prefer', 'mn2'];
   const site = await freshSite(t, 'backup-restore-mariadb', { engine: 'mariadb', movedBy: 'setup', directory, words });
@@ -46,7 +53,9 @@ test('a pair on MariaDB and --device is restored', async (t) => {
   const node = (await isMounted()) ? mn2 : mn1;
   t.match(await site.other(node).exec(elsewhere, limit), { code: 2, stderr: `mounted the storage on ${node.name}` });
   if (node === mn1) await type(mn1, `cp -aT /shared/backups ${backups}`);
+  await node.writeFile('/usr/local/bin/mariadb', olderClient, 0o755);
   for (const command of commands) await type(node, command);
+  await type(node, `rm /usr/local/bin/mariadb /run/loaded; grep 'enable the sandbox' ${backups}/*/database.sql`);
 
   const active = await site.waitActive('mn2');
   await assertRestored(t, site, active, before);

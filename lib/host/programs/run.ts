@@ -33,7 +33,7 @@ export interface RunOptions {
   /** Added to the plain environment that every command gets. */
   readonly env?: Readonly<Record<string, string>>;
   /** Text for the command's standard input; without one it reads nothing. */
-  readonly input?: string;
+  readonly input?: string | Readable;
   /** A file for its standard input, and a new one for its standard output. This process opens them: the command may run as another user. */
   readonly inputFile?: string;
   readonly outputFile?: string;

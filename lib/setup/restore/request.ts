@@ -3,13 +3,15 @@ import { shareddata } from '../../cluster/configuration/resources';
 import { readUnit } from '../../cluster/configuration/site-units';
 import { remedyText } from '../../cluster/remedy';
 import { registeredParameters } from '../../cluster/state/group';
+import { serverDumps } from '../../database/server-dumps';
 import { isBelow, trimSlash } from '../../host/files/paths';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { wordsOf } from '../../ocf/parameters';
-import { required } from '../../site/fact';
+import { type Fact, required } from '../../site/fact';
 import { type Cluster, requiredCluster } from '../../site/facts/cluster';
 import { localUnits } from '../../site/facts/site-units';
+import type { Versions } from '../../site/facts/versions';
 import { Journal } from '../../site/journal';
 import { restoreProblem, runningProblem } from '../../site/rules/restore';
 import { siteQuestions } from '../../site/site';
@@ -123,6 +125,7 @@ async function examine(source: Source, options: SetupOptions): Promise<Restore> 
   const problems = [
     ...(problem ? [problem] : []),
     ...(backup ? differences(backup, options) : []),
+    ...(backup?.database === database ? await dumpProblems(source, site.versions) : []),
     ...(registered && set === undefined
       ? [`${cluster.node} is not set up: run this on a node of ${groupId} that is`]
       : []),
@@ -138,6 +141,18 @@ async function examine(source: Source, options: SetupOptions): Promise<Restore> 
     if (!isBelow(path, restoredPaths(source)) && (await treeThere(directory, directory + path))) kept.push(path);
   const records = registered && set ? (backup?.records ?? []).map((record) => ({ ...record, set, directory })) : [];
   return { ...source, set, shares, kept, records };
+}
+
+/** Asked before the first change, which may be the formatting of a disk. @throws Error. */
+export async function dumpProblems(
+  { path, backup }: Source,
+  versions: () => Promise<Fact<Versions>>,
+): Promise<string[]> {
+  const saved = backup?.versions.databaseVersion;
+  if (!backup || backup.database === 'sqlite' || saved === undefined) return [];
+  const { databaseVersion: installed } = required(await versions());
+  const problem = installed && (await serverDumps[backup.database].problem(path, saved, installed));
+  return problem ? [`the database dump in ${path} cannot be loaded: ${problem}`] : [];
 }
 
 /** These options are in xCAT's tables and certificates, in cfgloc, and on the compute nodes. */
