@@ -1,9 +1,10 @@
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { readdirSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { attempt, messageOf } from '../../ocf/failure';
 import type { NodeRecord } from '../../xcat/data/manifest';
 import { type BackupIndex, backupsIn, isBackup, readIndex, verifyBackup } from '../backup/format';
 import { Refusal } from '../refusal';
+import { CsvScan } from './csv-scan';
 
 /** What a restore reads. */
 export interface Source {
@@ -67,31 +68,26 @@ export function dumpedTables(directory: string): Map<string, string> {
   return new Map(files.sort().map((name) => [basename(name, '.csv'), join(directory, name)]));
 }
 
-function openDump(path: string): Source {
+async function openDump(path: string): Promise<Source> {
   const tables = dumpedTables(path);
   if (tables.size === 0) throw new Refusal([`${path} holds neither a backup of xcatha-setup nor a dump of dumpxCATdb`]);
-  const problems = [
-    ...vitalTables.filter((table) => !existsSync(join(path, `${table}.csv`))).map((table) => `${table}.csv is missing`),
-    ...[...tables].flatMap(([table, file]) => {
-      const problem = csvProblem(readFileSync(file, 'utf8'), table);
-      return problem === undefined ? [] : [`${table}.csv ${problem}`];
-    }),
-  ];
+  const problems = vitalTables.filter((table) => !tables.has(table)).map((table) => `${table}.csv is missing`);
+  for (const [table, file] of tables) {
+    const problem = csvProblem(await CsvScan.ofFile(file), table);
+    if (problem !== undefined) problems.push(`${table}.csv ${problem}`);
+  }
   if (problems.length > 0) throw new Refusal(problems.map((problem) => `the dump ${path} cannot be used: ${problem}`));
   return { path };
 }
 
 /** A dump has no checksums, so only a file that tabdump cannot have written is recognised. */
-function csvProblem(text: string, table: string): string | undefined {
-  if (text === '') return 'is empty: the dump may have failed';
-  if (!/^#/.test(text) || text.includes('\0') || /^.*\r[^\n]/.test(text))
+function csvProblem({ head, hasNul, isCut, rows }: CsvScan, table: string): string | undefined {
+  if (head === '') return 'is empty: the dump may have failed';
+  if (!/^#/.test(head) || hasNul || /^.*\r[^\n]/.test(head))
     return 'does not begin with the # line of tabdump: if it was edited, save it as plain text without a byte order mark';
   // tabrestore ignores quotes there.
-  if (!/^#[\w"]+(,[\w"]+)*[^\S\n]*(\n|$)/.test(text))
+  if (!/^#[\w"]+(,[\w"]+)*[^\S\n]*(\n|$)/.test(head))
     return 'must have only the names of the columns in its first line, separated by commas';
-  const lines = text.replace(/"[^"]*"/g, '').split('\n');
-  const [columns, last] = [lines[0], lines.at(-1)].map((line = '') => line.split(',').length);
-  if (lines.some((line) => line.includes('"')) || (!text.endsWith('\n') && last !== columns))
-    return 'ends in the middle of a row';
-  return table !== 'nodelist' && vitalTables.includes(table) && !/\n./.test(text) ? 'has no rows' : undefined;
+  if (isCut) return 'ends in the middle of a row';
+  return table !== 'nodelist' && vitalTables.includes(table) && rows === 0 ? 'has no rows' : undefined;
 }

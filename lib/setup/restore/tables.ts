@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type AgentSetting, runAgent } from '../../cluster/change/agentrun';
 import { shareddata } from '../../cluster/configuration/resources';
@@ -11,12 +10,13 @@ import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { databaseClients } from '../../site/facts/database';
 import { stopServices } from '../../site/local-services';
-import { parseTable, readTable, xcat } from '../../xcat/client';
+import { xcat } from '../../xcat/client';
 import { cfglocFile, parseConnection } from '../../xcat/data/cfgloc';
 import type { DatabaseEngine } from '../../xcat/data/layout';
 import { tableNames } from '../../xcat/tables';
 import { Finding, type SetupContext, type Step } from '../step';
 import { links, settingNow } from '../steps/activation';
+import { CsvScan } from './csv-scan';
 import { restoreOf } from './files';
 import { dumpedTables, vitalTables } from './source';
 
@@ -106,7 +106,15 @@ async function restoreTable(table: string, file: string, stop: AbortSignal): Pro
   const deadline = Deadline.in(tableMs);
   const result = await xcat('tabrestore', [file], { deadline, timeoutMs: tableMs, stop });
   if (result.code !== 0) throw new Error(failureCause(result));
-  const rows = parseTable(readFileSync(file, 'utf8').replaceAll('\r\n', '\n')).length;
-  const arrived = rows === 0 ? 0 : (await readTable(table, deadline)).length;
-  if (arrived < rows) throw new Error(`it has ${arrived} of ${rows} rows`);
+  const { rows } = await CsvScan.ofFile(file);
+  if (rows === 0) return;
+  const arrived = new CsvScan();
+  const dump = await xcat('tabdump', [table], {
+    deadline,
+    timeoutMs: tableMs,
+    stop,
+    onOutput: (piece) => arrived.add(piece),
+  });
+  if (dump.code !== 0) throw new Error(`its rows cannot be counted: ${failureCause(dump)}`);
+  if (arrived.rows < rows) throw new Error(`it has ${arrived.rows} of ${rows} rows`);
 }
