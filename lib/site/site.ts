@@ -29,6 +29,8 @@ import { readCopiedBack, localSet as readLocalSet } from '../xcat/data/manifest'
 import { placesOf } from '../xcat/data/servers';
 import { runningDhcp } from '../xcat/dhcp/configuration';
 import { activePlacement } from '../xcat/dhcp/placement';
+import { missingFiles } from '../xcat/files/missing';
+import { readFileTables } from '../xcat/files/table-files';
 import { missingOfXcat } from '../xcat/installation';
 import { bootPlaces, findBootFiles } from '../xcat/references/boot-files';
 import { sshState } from '../xcat/vip/ssh';
@@ -270,6 +272,13 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
       const places = await usedPlaces(async (table) => rows[table] ?? readTable(table, deadline));
       const paths = attachments.map(({ path }) => path);
       return outsidePlaces(places, { directory, paths, isAttached: true, cib: seen(await cluster())?.cib }, deadline);
+    }),
+    /** The files that tables and boot files name, and that do not exist. */
+    missingFiles: ofSetup(async ({ directory }) => {
+      if ((await role()) !== 'active') return [];
+      const rows: Partial<Record<string, readonly Row[]>> = known(await tables());
+      const all = await readFileTables(async (table) => rows[table] ?? readTable(table, deadline));
+      return missingFiles(all, directory, deadline);
     }),
     certificates: ofData(async (_, directory) =>
       certificateFacts(directory, deadline, directory && seen(await siteTable())?.configDirectory),

@@ -63,7 +63,7 @@ function placesIn(table: PlaceTable, rows: readonly Row[]): NamedPlace[] {
 }
 
 /** A value is a list of paths and URLs. A path may have a prefix, as in `s:/root/partitions.sh` and `rpm:/root/driver.rpm`. */
-function pathsIn(name: string, value: string): string[] {
+export function pathsIn(name: string, value: string): string[] {
   // The operands of in.tftpd are its directories; the options here take a file.
   if (name === 'tftpflags')
     return value.replace(/(^|\s)(-m|--map-?file|-P|--pidfile)\s+\S+/g, ' ').match(/(?<!\S)\/\S+/g) ?? [];

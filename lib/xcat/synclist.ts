@@ -22,7 +22,8 @@ export function synclistSources(text: string, environment = ''): string[] {
   return [...new Set(absolute.flatMap(alternatives).map((path) => trimSlash(normalize(path))))];
 }
 
-function withVariables(path: string, environment: string): string {
+/** Replaces `$NAME` and `${NAME}` where `environment` defines them. */
+export function withVariables(path: string, environment: string): string {
   const values = new Map([...environment.matchAll(/(\w+)\s*=\s*([^,\s]*)/g)].map(([, name, value]) => [name, value]));
   return path.replace(/\$\{(\w+)\}|\$(\w+)/g, (text, braced, plain) => values.get(braced ?? plain) ?? text);
 }

@@ -1,13 +1,11 @@
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
-import { attempt, errnoOf } from '../../ocf/failure';
-import { isBelow, linkTarget } from './paths';
+import { join } from 'node:path';
+import { errnoOf } from '../../ocf/failure';
+import { matches, realPath } from './path-lookup';
 
 /** How much content one fingerprint reads. Files beyond that count by name, mode and size. */
 const contentBytes = 64 * 1024 * 1024;
-/** As many links as the kernel follows in one path. */
-const linkLimit = 40;
 
 /**
  * A digest of the names, modes and contents of all that a shell pattern matches, directories with all below them; undefined where it
@@ -42,43 +40,4 @@ export function fingerprint(pattern: string, skipped: readonly string[] = []): s
   };
   for (const path of matches(pattern, skipped)) add(path, path, '/');
   return visited.size === 0 ? undefined : hash.digest('hex');
-}
-
-/** The paths for an absolute pattern with `*`, `?` and `[...]`. Names without a wildcard need not exist. */
-function matches(pattern: string, skipped: readonly string[]): string[] {
-  let paths = ['/'];
-  for (const part of pattern.split('/').filter(Boolean)) {
-    const wildcard = wildcardOf(part);
-    paths = paths.flatMap((parent) => {
-      if (!wildcard) return [join(parent, part)];
-      const names = attempt(() => readdirSync(realPath(parent, '/', skipped) ?? '')) ?? [];
-      return names.filter((name) => wildcard.test(name)).map((name) => join(parent, name));
-    });
-  }
-  return paths.sort();
-}
-
-/** Undefined for a plain name. As in the shell, a wildcard does not match a leading dot. */
-function wildcardOf(part: string): RegExp | undefined {
-  if (!/[*?[]/.test(part)) return undefined;
-  const source = part.replace(/\[([!^]?)([^\]]+)\]|./g, (text, negated?: string, members?: string) => {
-    if (members !== undefined) return `[${negated ? '^' : ''}${members.replaceAll('\\', '\\\\')}]`;
-    return { '*': '.*', '?': '.' }[text] ?? text.replace(/\W/, '\\$&');
-  });
-  return attempt(() => new RegExp(`^${part.startsWith('.') ? '' : '(?!\\.)'}${source}$`, 's'));
-}
-
-/** Resolves links one name at a time, from a `directory` that has none; undefined as soon as the path enters `skipped`. */
-function realPath(path: string, directory: string, skipped: readonly string[], links = 0): string | undefined {
-  const names = path.split('/').filter(Boolean);
-  let place = path.startsWith('/') ? '/' : directory;
-  for (const [index, name] of names.entries()) {
-    place = resolve(place, name);
-    if (isBelow(place, skipped)) return undefined;
-    const target = linkTarget(place);
-    if (target === undefined) continue;
-    const rest = [target, ...names.slice(index + 1)].join('/');
-    return links < linkLimit ? realPath(rest, dirname(place), skipped, links + 1) : undefined;
-  }
-  return place;
 }

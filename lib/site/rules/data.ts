@@ -1,5 +1,6 @@
 import { isBelow } from '../../host/files/paths';
 import type { Manifest } from '../../xcat/data/manifest';
+import { missingAdvice, missingLines } from '../../xcat/files/missing';
 import { type Fact, known, NotApplicable, seen } from '../fact';
 import type { OutsidePlace } from '../facts/outside';
 import { type Finding, listText, ok, problem, together, warning } from '../finding';
@@ -94,6 +95,12 @@ export const dataChecks: readonly Check[] = [
     requireActive(look);
     if (!seen(look.tables)) throw new NotApplicable('the tables cannot be read, see xcatd-answers');
     return outsideFinding(known(look.outside), theSettings(look)) ?? ok('nothing leads elsewhere');
+  }),
+  check('data-missing', 'the files that images, tables and boot files name exist', (look) => {
+    requireActive(look);
+    if (!seen(look.tables)) throw new NotApplicable('the tables cannot be read, see xcatd-answers');
+    const lines = missingLines(known(look.missingFiles));
+    return lines.length === 0 ? ok('none is missing') : warning(lines.join('; '), missingAdvice);
   }),
 ];
 

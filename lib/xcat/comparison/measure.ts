@@ -46,7 +46,7 @@ export function forwarding(): Values {
 }
 
 /** Through the name service: the accounts may be in LDAP. */
-async function homeDirectories(users: readonly string[], deadline: Deadline): Promise<Map<string, string>> {
+export async function homeDirectories(users: readonly string[], deadline: Deadline): Promise<Map<string, string>> {
   if (users.length === 0) return new Map();
   const { stdout, timedOut } = await run('getent', ['passwd', ...users], { deadline, timeoutMs: 10_000 });
   if (timedOut) throw new Error('getent passwd does not answer');

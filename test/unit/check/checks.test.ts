@@ -29,6 +29,7 @@ const skippedOnPassive = [
     'drbd-replication',
     'drbd-settings',
     'data-outside',
+    'data-missing',
     'nodes-interfaces',
     'database-answers',
     'database-clients',

@@ -122,6 +122,7 @@ export async function goodLook(changes: Partial<Look> = {}, edits: Edits = {}): 
     copiedBack: { known: undefined },
     delegations: { why: 'the shared directory is not on NFSv4', applies: false },
     outside: { known: [] },
+    missingFiles: { known: [] },
     extraVips: { known: [] },
     atWork: undefined,
     unfinished: { known: false },

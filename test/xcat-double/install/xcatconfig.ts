@@ -10,7 +10,8 @@ import { fillFirstTables, type InstallationFacts } from './first-tables';
 import { makeHostKeys, makeRootKey } from './ssh-keys';
 
 const APACHE_CONFIGURATION = '/etc/apache2/conf-enabled';
-const FIRST_POSTSCRIPT = '/install/postscripts/xcatdsklspost';
+/** The one that runs the others, and those that a fresh postscripts table names. */
+const POSTSCRIPTS = ['xcatdsklspost', 'syslog', 'remoteshell', 'syncfiles', 'otherpkgs', 'servicenode'];
 
 const usage = `xCAT double: stands in for xCAT in tests.
 Usage: xcatconfig -i   first configuration of this management node
@@ -80,7 +81,8 @@ async function makeFiles(): Promise<void> {
   for (const directory of ['/etc/xcat', '/install/postscripts', '/tftpboot', '/var/log/consoles', '/var/log/xcat']) {
     mkdirSync(directory, { recursive: true, mode: 0o755 });
   }
-  if (!existsSync(FIRST_POSTSCRIPT)) writeFileSync(FIRST_POSTSCRIPT, '#!/bin/sh\n', { mode: 0o755 });
+  for (const script of POSTSCRIPTS.map((name) => `/install/postscripts/${name}`))
+    if (!existsSync(script)) writeFileSync(script, '#!/bin/sh\n', { mode: 0o755 });
   if (existsSync(APACHE_CONFIGURATION)) writeFileSync(`${APACHE_CONFIGURATION}/xcat.conf`, servedDirectories());
   await makeHostKeys();
   await makeRootKey();

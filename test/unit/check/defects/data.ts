@@ -109,4 +109,12 @@ export const dataDefects: readonly Defect[] = [
     evidence: /the site table leads to \/data\/install/,
     look: () => ({ outside: { known: [{ namedBy: 'the site table', path: '/data/install', isRemote: false }] } }),
   },
+  {
+    id: 'data-missing',
+    state: 'warning',
+    evidence: /\/root\/gpu\.tmpl \(linuximage\.template of gpu\)/,
+    look: () => ({
+      missingFiles: { known: [{ path: '/root/gpu.tmpl', namedBy: 'linuximage.template of gpu', count: 1 }] },
+    }),
+  },
 ];

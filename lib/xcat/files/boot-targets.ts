@@ -1,0 +1,61 @@
+import { existsSync } from 'node:fs';
+import { join, normalize } from 'node:path';
+import { isBelow } from '../../host/files/paths';
+import { failureCause, run } from '../../host/programs/run';
+import type { Deadline } from '../../ocf/deadline';
+
+/** Below the tftp directory: the scripts of pxelinux, xnba, grub2, petitboot and yaboot. */
+const scriptPlaces = ['pxelinux.cfg', 'xcat/xnba', 'boot/grub2', 'petitboot', 'etc'];
+
+/** Each match ends with the name of a kernel, an initrd or a root image. */
+const loading = String.raw`^\s*(kernel|linux(efi|16)?|initrd(efi|16)?|imgfetch(\s+-n\s+\S+)?)\s+\K\S+|\b(initrd|imgurl|image)=\K[^\s"]*/[^\s"]+`;
+
+/** A file that boot files load: the first of them, and how many there are. */
+export interface BootTarget {
+  readonly path: string;
+  readonly namedBy: string;
+  readonly count: number;
+}
+
+/** What the boot files load from the management node. @throws Error. */
+export async function bootTargets(
+  directories: { readonly install: string; readonly tftp: string },
+  deadline: Deadline,
+): Promise<BootTarget[]> {
+  const places = scriptPlaces.map((place) => join(directories.tftp, place)).filter((place) => existsSync(place));
+  if (places.length === 0) return [];
+  const targets = new Map<string, BootTarget>();
+  let rest = '';
+  const onOutput = (piece: string) => {
+    const lines = (rest + piece).split('\n');
+    rest = lines.pop() ?? '';
+    for (const line of lines) {
+      const [file = '', name = ''] = line.split('\0');
+      const path = servedPath(name, directories);
+      if (path === undefined) continue;
+      const { namedBy = file, count = 0 } = targets.get(path) ?? {};
+      targets.set(path, { path, namedBy, count: count + 1 });
+    }
+  };
+  const flags = ['--recursive', '--with-filename', '--null', '-I', '--only-matching', '--ignore-case', '--perl-regexp'];
+  // nodeset removes and recreates files at any time.
+  const args = [...flags, '--no-messages', '-e', loading, '--', ...places];
+  const result = await run('grep', args, { deadline, timeoutMs: deadline.remaining(), onOutput });
+  if (result.code === undefined || result.stderr !== '')
+    throw new Error(`cannot search the boot files: ${failureCause({ ...result, stdout: '' })}`);
+  return [...targets.values()];
+}
+
+/** Undefined for what xCAT does not serve, for a module of the boot loader, and for a name with a variable. */
+function servedPath(
+  name: string,
+  { install, tftp }: { readonly install: string; readonly tftp: string },
+): string | undefined {
+  const [, server, rest = ''] = /^(\w+:\/\/[^/]*)?(.*)$/s.exec(name) ?? [];
+  if (/^-|[$(,?]|\.c32$/.test(rest)) return undefined;
+  const path = normalize(`/${rest}`);
+  if (isBelow(path, [install, tftp])) return path;
+  if (isBelow(path, ['/tftpboot'])) return join(tftp, path.slice('/tftpboot'.length));
+  if (isBelow(path, ['/install'])) return join(install, path.slice('/install'.length));
+  return server === undefined ? join(tftp, path) : undefined;
+}

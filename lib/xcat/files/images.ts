@@ -1,0 +1,71 @@
+import { join, resolve } from 'node:path';
+import type { Row } from '../client';
+import { pathsIn } from '../places';
+import { enabledRows, type TableRows } from '../references/rows';
+import { siteDirectories } from './table-files';
+
+// The large files that xCAT's commands can make again.
+
+export interface Reproducible {
+  readonly path: string;
+  /** What it is, and which command makes it. */
+  readonly reason: string;
+}
+
+/** In an image's rootimgdir: the output of genimage and packimage. */
+const generated = [
+  ...['rootimg', 'kernel', 'initrd.gz', 'initrd-stateless.gz', 'initrd-statelite.gz'],
+  ...['gz', 'sfs', 'cpio.gz', 'cpio.xz', 'tar.gz', 'tar.xz'].map((suffix) => `rootimg.${suffix}`),
+];
+
+/** The enabled images, each with the columns of osimage and linuximage. */
+function linuxImages(tables: TableRows): Row[] {
+  const details = new Map(enabledRows(tables, 'linuximage').map((row) => [row.imagename, row]));
+  return enabledRows(tables, 'osimage').flatMap((row) =>
+    details.has(row.imagename) ? [{ ...row, ...details.get(row.imagename) }] : [],
+  );
+}
+
+function isDiskless({ provmethod }: Row): boolean {
+  return provmethod === 'netboot' || provmethod === 'statelite';
+}
+
+function imageDirectory({ rootimgdir, osvers = '', osarch = '', profile = '' }: Row, install: string): string {
+  return resolve('/', rootimgdir || join(install, 'netboot', osvers, osarch, profile));
+}
+
+/** Media and generated images, whether they exist or not. genimage cannot make an image that has no package list. */
+export function reproducibleFiles(tables: TableRows): Reproducible[] {
+  const { install, tftp } = siteDirectories(tables);
+  const media = (path: string) => ({ path: resolve(path), reason: 'installation media (copycds)' });
+  const ofImage = (image: Row): Reproducible[] => {
+    const { imagename = '', osvers, osarch, pkgdir = '', pkglist, provmethod } = image;
+    const [base] = pathsIn('pkgdir', pkgdir);
+    const ofMedia = base && osvers && osarch && resolve(base) === join(install, osvers, osarch) ? [media(base)] : [];
+    const copies = {
+      path: join(tftp, 'xcat/osimage', imagename),
+      reason: `kernel and initrd of ${imagename} (nodeset)`,
+    };
+    if (provmethod === 'install') return [...ofMedia, copies];
+    if (!isDiskless(image) || !pkglist) return ofMedia;
+    const reason = `image ${imagename} (genimage, packimage)`;
+    return [
+      ...ofMedia,
+      copies,
+      ...generated.map((name) => ({ path: join(imageDirectory(image, install), name), reason })),
+    ];
+  };
+  return [
+    ...enabledRows(tables, 'osdistro').flatMap(({ dirpaths = '' }) => pathsIn('dirpaths', dirpaths).map(media)),
+    ...linuxImages(tables).flatMap(ofImage),
+  ];
+}
+
+/** The kernel of each diskless image that a node or group is set to. */
+export function kernelsInUse(tables: TableRows): { readonly path: string; readonly namedBy: string }[] {
+  const { install } = siteDirectories(tables);
+  const used = new Set(enabledRows(tables, 'nodetype').map(({ provmethod }) => provmethod));
+  return linuxImages(tables)
+    .filter((image) => isDiskless(image) && used.has(image.imagename))
+    .map((image) => ({ path: join(imageDirectory(image, install), 'kernel'), namedBy: `image ${image.imagename}` }));
+}

@@ -1,0 +1,89 @@
+import { statSync } from 'node:fs';
+import { dirname, extname, join, resolve } from 'node:path';
+import { matches, realPath } from '../../host/files/path-lookup';
+import { decodeText, readSmallFile, textLines } from '../../host/files/text-file';
+import { attempt, messageOf } from '../../ocf/failure';
+import type { Row } from '../client';
+import type { TableRows } from '../references/rows';
+import { synclistSources, withVariables } from '../synclist';
+import { type FileKind, type NamedFile, siteDirectories, siteValues, tableFiles } from './table-files';
+
+/** For a node without an image, xCAT looks for these below /install/custom by the name of the node's profile. */
+const defaultKinds: Readonly<Record<string, FileKind>> = {
+  '.tmpl': 'template',
+  '.pkglist': 'list',
+  '.exlist': 'list',
+  '.synclist': 'synclist',
+};
+
+/**
+ * All files that xCAT needs: those in the tables, what they include, and the sources of synclists. Nothing in `skipped` is read.
+ * `unread` says which lists could not be followed, and why.
+ */
+export function namedFiles(
+  tables: TableRows,
+  skipped: readonly string[],
+): { readonly files: NamedFile[]; readonly unread: string[] } {
+  const { install } = siteDirectories(tables);
+  const site = { ...siteValues(tables), installdir: install };
+  const files: NamedFile[] = [];
+  const unread = new Set<string>();
+  const followed = new Set<string>();
+
+  /** At any depth, a relative include is below the directory `base` of the outermost file. */
+  const add = (file: NamedFile, base: string): void => {
+    files.push(file);
+    const { path, kind, environment = '' } = file;
+    const key = [path, kind, base, environment, file.isRequired].join('\0');
+    if (kind === 'plain' || kind === 'packages' || followed.has(key) || !isFile(path, skipped)) return;
+    followed.add(key);
+    let text: string;
+    try {
+      text = decodeText(readSmallFile(path).bytes);
+    } catch (error) {
+      unread.add(messageOf(error));
+      return;
+    }
+    const isSynclist = kind === 'synclist';
+    const variables = `XCATROOT=/opt/xcat,INSTALLDIR=${install},${environment}`;
+    const names = isSynclist ? synclistSources(text, environment) : includesIn(text, kind, variables, site);
+    const named = {
+      ...file,
+      kind: isSynclist ? 'plain' : kind,
+      namedBy: `${isSynclist ? 'source' : 'include'} in ${path}`,
+    } as const;
+    for (const name of names.map((one) => resolve(base, one))) {
+      const found = matches(name, skipped);
+      const isPattern = found[0] !== name;
+      for (const match of found.filter((one) => !isPattern || isSynclist || isFile(one, skipped)))
+        add({ ...named, path: match, isRequired: file.isRequired && !isPattern }, base);
+    }
+  };
+
+  const defaults = ['install', 'netboot']
+    .flatMap((method) => matches(join(install, 'custom', method, '*/*'), skipped))
+    .map(
+      (path): NamedFile => ({ path, namedBy: path, kind: defaultKinds[extname(path)] ?? 'plain', isRequired: false }),
+    );
+  for (const file of [...tableFiles(tables), ...defaults]) add(file, dirname(file.path));
+  return { files, unread: [...unread] };
+}
+
+function isFile(path: string, skipped: readonly string[]): boolean {
+  return attempt(() => statSync(realPath(path, '/', skipped) ?? '').isFile()) ?? false;
+}
+
+/** The names in `#INCLUDE:NAME#` and its variants. What depends on the node, or is unknown, becomes a wildcard. */
+function includesIn(text: string, kind: FileKind, variables: string, site: Row): string[] {
+  // Only lists have comments.
+  const lines = textLines(text).filter((line) => kind !== 'list' || !/^\s*#(?!INCLUDE:)/.test(line));
+  return lines.flatMap((line) => {
+    const expanded = line
+      .replace(/#TABLE:site:key=(\w+):value#/g, (_text, key: string) => site[key] ?? '*')
+      .replace(/#(?:ENV|XCATVAR):(\w+)#/g, (_text, name: string) => `\${${name}}`)
+      .replace(/#(?:TABLE|TABLEBLANKOKAY|COMMAND):[^#]+#/g, '*');
+    return [...expanded.matchAll(/#INCLUDE(?:_NOP|_PKGLIST|_PTRNLIST|_RMPKGLIST)?:([^#]+)#/g)].map(([, name = '']) =>
+      withVariables(name, variables).replace(/\$\{\w+\}|\$\w+/g, '*'),
+    );
+  });
+}

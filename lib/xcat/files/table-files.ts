@@ -1,0 +1,127 @@
+import { join, resolve } from 'node:path';
+import { type Row, siteOf } from '../client';
+import { pathsIn } from '../places';
+import { enabledRows, type TableRows } from '../references/rows';
+import { withVariables } from '../synclist';
+
+// The files and directories of the management node that xCAT's tables name.
+
+/** `list` and `template` can include other files. `packages` is a directory that may be a part of the installation media. */
+export type FileKind = 'plain' | 'list' | 'template' | 'synclist' | 'packages';
+
+export interface NamedFile {
+  readonly path: string;
+  /** For messages: `linuximage.pkglist of compute`. */
+  readonly namedBy: string;
+  readonly kind: FileKind;
+  /** False where xCAT works without it, creates it, or may mean another host's. */
+  readonly isRequired: boolean;
+  /** The variables of its image, as in osimage.environvar. */
+  readonly environment?: string;
+}
+
+interface Column {
+  readonly kind?: FileKind;
+  readonly isOptional?: true;
+  /** The paths in a value, if it is more than a list of them. Relative ones are below the install directory. */
+  readonly parse?: (value: string) => string[];
+}
+
+const optional: Column = { isOptional: true };
+const list: Column = { kind: 'list' };
+const template: Column = { kind: 'template' };
+
+/** `script argument,script`. A prescript may be limited to an action: `install:script|netboot:script`. */
+function scriptsIn(directory: string): Column {
+  const entries = (value: string) =>
+    value.startsWith('|') ? [] : value.split(directory === 'prescripts' ? /[,|]/ : ',');
+  const script = (entry: string) => /^\s*(?:[^\s:]+:)?([\w./+@-]+)(?:\s|$)/.exec(entry)?.[1] ?? [];
+  return {
+    parse: (value) =>
+      entries(value)
+        .flatMap(script)
+        .map((name) => join(directory, name)),
+  };
+}
+
+const postscripts = { postscripts: scriptsIn('postscripts'), postbootscripts: scriptsIn('postscripts') };
+const withArguments = (value: string) => pathsIn('', value).map((command) => command.replace(/\s.*/s, ''));
+/** `SERVER:/PATH`, up to the first directory with a variable. */
+const exported: Column = {
+  isOptional: true,
+  parse: (value) => /(?<=^|:\/?)(\/[^/$#|:]+(?=\/|$))+/.exec(value)?.slice(0, 1) ?? [],
+};
+
+/** By table, the columns with paths; of the site table, the keys. copycds sets otherpkgdir and rootimgdir without creating them. */
+const columns: Readonly<Record<string, Readonly<Record<string, Column>>>> = {
+  site: { namedincludes: {}, iscsidir: optional, masterimgdir: optional },
+  linuximage: {
+    ...{ template, partitionfile: template, pkglist: list, otherpkglist: list, exlist: list },
+    ...{ postinstall: { parse: withArguments }, driverupdatesrc: {}, kerneldir: {} },
+    ...{ pkgdir: { kind: 'packages' }, otherpkgdir: optional, rootimgdir: optional },
+  },
+  winimage: { template, partitionfile: {}, driverpath: optional },
+  osimage: { synclists: { kind: 'synclist' }, cfmdir: optional, ...postscripts },
+  osdistro: { dirpaths: { kind: 'packages' } },
+  osdistroupdate: { dirpath: {} },
+  kit: { kitdir: {} },
+  kitrepo: { kitrepodir: {} },
+  postscripts,
+  prescripts: { begin: scriptsIn('prescripts'), end: scriptsIn('prescripts') },
+  noderes: { tftpdir: optional },
+  nodehm: { cmdmapping: {} },
+  firmware: { cfgfile: {} },
+  iscsi: { file: optional },
+  litetree: { directory: exported },
+  statelite: { statemnt: exported },
+  notification: { filename: {} },
+  zone: { sshkeydir: {} },
+};
+
+/** As many requests to xcatd as a check makes at once. */
+const requestsAtOnce = 4;
+
+/** Reads all tables that this directory's functions need. @throws what `read` throws. */
+export async function readFileTables(read: (table: string) => Promise<readonly Row[]>): Promise<TableRows> {
+  const tables: Record<string, readonly Row[]> = {};
+  const queue = [...Object.keys(columns), 'nodetype', 'policy'].values();
+  const worker = async () => {
+    for (const table of queue) tables[table] = await read(table);
+  };
+  await Promise.all(Array.from({ length: requestsAtOnce }, worker));
+  return tables;
+}
+
+export function siteDirectories(tables: TableRows): { readonly install: string; readonly tftp: string } {
+  const { installDirectory = '/install', tftpDirectory = '/tftpboot' } = siteOf(tables.site ?? []);
+  return { install: installDirectory, tftp: tftpDirectory };
+}
+
+export function siteValues(tables: TableRows): Row {
+  return Object.fromEntries(enabledRows(tables, 'site').map(({ key = '', value = '' }) => [key, value]));
+}
+
+/** The paths in the tables. Those of disabled rows are not required. Of the rows that have the same value, only the first is named. */
+export function tableFiles(tables: TableRows): NamedFile[] {
+  const { install } = siteDirectories(tables);
+  const environments = new Map(tables.osimage?.map(({ imagename, environvar }) => [imagename, environvar]));
+  const files = new Map<string, NamedFile[]>();
+  for (const [table, ofTable] of Object.entries(columns)) {
+    const enabled = new Set(table === 'site' ? [siteValues(tables)] : enabledRows(tables, table));
+    for (const row of table === 'site' ? enabled : (tables[table] ?? [])) {
+      const owner = table === 'site' ? '' : ` of ${row.imagename ?? Object.values(row)[0]}`;
+      const environment = environments.get(row.imagename) ?? '';
+      for (const [name, { kind = 'plain', isOptional, parse }] of Object.entries(ofTable)) {
+        const value = withVariables(row[name] ?? '', environment);
+        const key = [table, name, value, row.imagename, enabled.has(row)].join('\0');
+        if (value === '' || files.has(key)) continue;
+        const named = (path: string): NamedFile => ({
+          ...{ path: resolve(install, path), namedBy: `${table}.${name}${owner}`, kind, environment },
+          isRequired: !isOptional && enabled.has(row) && !path.includes('$'),
+        });
+        files.set(key, (parse?.(value) ?? pathsIn(name, value)).map(named));
+      }
+    }
+  }
+  return [...files.values()].flat();
+}
