@@ -1,8 +1,10 @@
+import { fstatSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import { openSyslog } from '../host/syslog';
 import { messageOf } from '../ocf/failure';
 import { backUp } from '../setup/backup/backup';
+import { leftOutLines } from '../setup/backup/left-out';
 import { type OptionTexts, optionTable } from '../setup/options';
 import { Refusal } from '../setup/refusal';
 import { addSubcommand } from './command';
@@ -14,7 +16,8 @@ Examples:
   In /etc/cron.d on both nodes:
     0 3 * * * root /usr/sbin/xcatha-setup backup /var/backups/xcat --keep 14 >/dev/null
 
-Each backup is a new directory in the given one, and its path is printed. On the passive node the command does nothing.
+Each backup is a new directory in the given one, and its path is printed. What it leaves out, such as installation media and generated
+images, is listed with its size on standard error, unless the output goes to /dev/null. On the passive node the command does nothing.
 
 Exit codes: 0 the backup is complete, or another node is active; 1 no backup was made, also because no node is active; 2 refused.`;
 
@@ -53,6 +56,15 @@ async function run(directory: string, { withInstall = false, keep }: OptionTexts
     throw error;
   });
   if ('activeOn' in result) return running.say(`no backup on this node: ${result.activeOn} is active`);
+  for (const line of leftOutLines(result.leftOut)) {
+    log(line);
+    if (!isOutputDiscarded()) tell(line);
+  }
   log(`backup complete: ${result.path}`);
   print(`${result.path}\n`);
+}
+
+/** A nightly job that sends its output to /dev/null wants mail only for warnings and errors. */
+function isOutputDiscarded(): boolean {
+  return !process.stdout.isTTY && fstatSync(process.stdout.fd).isCharacterDevice();
 }

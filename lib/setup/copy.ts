@@ -213,7 +213,7 @@ export async function removeIncoming(paths: readonly string[], place: string): P
 }
 
 /** The directories above a path, the nearest first, without the root: /root for /root/.xcat. */
-function parentsOf(path: string): string[] {
+export function parentsOf(path: string): string[] {
   const parents: string[] = [];
   for (let parent = dirname(path); parent !== '/'; parent = dirname(parent)) parents.push(parent);
   return parents;

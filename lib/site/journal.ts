@@ -16,6 +16,8 @@ export type StepId =
   | 'data'
   | 'stop-group'
   | 'restore-files'
+  | 'restore-local'
+  | 'restore-missing'
   | 'restore-database'
   | 'restore-tables'
   | 'start-group'

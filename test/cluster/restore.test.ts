@@ -1,6 +1,7 @@
 import { setTimeout as setFileTimeout, test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
+import { check } from './findings';
 import {
   assertRestored,
   backups,
@@ -28,11 +29,23 @@ const readCib = 'cibadmin -Q -o configuration | grep -v last-lrm-refresh';
 /** In place of tar: it waits for as long as /run/hold exists. */
 const heldTar = '#!/bin/sh\ntouch /run/held\nwhile test -e /run/hold; do sleep 0.2; done\nexec /usr/bin/tar "$@"\n';
 
+/** An image with files below and outside /install, media that the node's own disk lacks, and a second user. */
+const ownWork = `set -e; mkdir -p /install/custom /install/prescripts /install/rhels9/x86_64 /srv/gpu
+  echo '#INCLUDE:/srv/gpu/more.pkglist#' >/install/custom/gpu.pkglist; echo vim >/srv/gpu/more.pkglist; echo saved >/srv/gpu/gpu.tmpl
+  echo true >/install/prescripts/own; rm /install/old; head -c 2M /dev/zero >/install/rhels9/x86_64/big.rpm
+  chtab osdistroname=rhels9-x86_64 osdistro.dirpaths=/install/rhels9/x86_64
+  chtab imagename=gpu linuximage.pkglist=/install/custom/gpu.pkglist linuximage.template=/srv/gpu/gpu.tmpl
+  useradd -m bob; install -d -o bob /home/bob/.xcat; echo key >/home/bob/.xcat/client-cred.pem
+  useradd -m alice; install -d -o alice /home/alice/.xcat; install -o alice -m 600 /root/.xcat/ca.pem /home/alice/.xcat/client-cred.pem`;
+const ownFiles =
+  'find install/custom install/prescripts /srv/gpu /home/alice/.xcat -type f -printf "%p %u %m " -exec md5sum {} \\; | sort -k4';
+
 test('backup and restore', async (t) => {
   const site: Site = await freshSite(t, 'backup-restore', { words: ['--share', '/srv/site', '--prefer', 'mn1'] });
   const [mn1, mn2] = [site.lab.node('mn1'), site.lab.node('mn2')];
   await mn1.run(['mkdir', '/srv/site']);
   await mn2.writeFile(oldBootFile, '#!gpxe\nimgargs kernel inst.ks=http://mn2/install/autoinst/cn9\n');
+  for (const node of [mn1, mn2]) await node.writeFile('/install/old', 'deleted after the set-up\n');
   for (const { name } of site.lab.nodes) await site.setUp(name);
   await site.waitActive('mn1');
   const before: Valuables = await workOn(site, mn1);
@@ -62,6 +75,18 @@ test('backup and restore', async (t) => {
     await mn1.run(['rm', '/run/hold', '/usr/local/bin/tar']);
   });
 
+  await site.xcat(mn2, 'sh', '-c', ownWork);
+  const listOwnFiles = () => type(mn2, `cd ${site.directory}; ${ownFiles}`);
+  const saved = await listOwnFiles();
+  const missing = async (node: LabNode) => (await check(node)).find(({ id }) => id === 'data-missing');
+
+  await t.test('a backup says what it leaves out', async (t) => {
+    const { stdout, stderr } = await mn2.exec(['xcatha-setup', 'backup', '/root/backups'], limit);
+    t.match(stdout, /^\/root\/backups\/xcatha-\w+\n$/);
+    t.match(stderr, /left out: \/install\/rhels9\/x86_64: installation media \(copycds\), 2\.0 MiB/);
+    t.match(await missing(mn2), { state: 'ok' });
+  });
+
   await t.test('the same job is right on both nodes', async (t) => {
     for (const node of [mn1, mn2]) t.same(await runNightlyJob(node), { code: 0, output: '' }, node.name);
     t.equal(await listing(mn1), '');
@@ -84,6 +109,8 @@ test('backup and restore', async (t) => {
       t.match(await mn1.exec(['xcatha-setup', ...words], limit), { code: 2, stderr: /xcatha-setup restore/ });
   });
 
+  await type(mn2, 'echo later >/srv/gpu/gpu.tmpl; rm -r /srv/gpu/more.pkglist /home/alice/.xcat; userdel -r bob');
+  const changed = () => type(mn2, 'grep -r . /srv/gpu; ls -A /home/alice /var/lib/xcatha');
   const picture = () =>
     type(
       mn2,
@@ -103,8 +130,10 @@ test('backup and restore', async (t) => {
   });
 
   await t.test('a restore that is killed can be rolled back', async (t) => {
+    const own = await changed();
     await killRestore(mn2, 'links');
     await mn2.run(['xcatha-setup', 'rollback'], limit);
+    t.equal(await changed(), own, "the node's own files are as they were");
     t.equal(await type(mn2, `ls ${site.directory}`), '', 'the storage is empty again');
     t.notMatch(await mn2.run(['cibadmin', '-Q', '-o', 'resources']), 'Stopped', 'and the group is not left stopped');
   });
@@ -114,6 +143,18 @@ test('backup and restore', async (t) => {
     t.match(output, /not in the backup, and taken from the disk of mn2: \/install, \/tftpboot/);
     const active = await site.waitActive('mn1');
     await assertRestored(t, site, active, before);
+    t.match(output, /mn2 has no account bob/);
+    t.equal(await type(mn2, 'stat -c %u /home/bob /home/bob/.xcat'), '0\n0\n');
+    t.match(output, /make this again: \/install\/rhels9\/x86_64: installation media/);
+    t.match(output, /\/install\/rhels9\/x86_64 \(osdistro\.dirpaths of rhels9-x86_64\) is missing/);
+    t.equal(await listOwnFiles(), saved, "the site's own files");
+    t.equal(
+      await type(mn2, 'cat /var/lib/xcatha/replaced-by-*/srv/gpu/gpu.tmpl'),
+      'later\n',
+      'a replaced file is kept',
+    );
+    t.equal((await active.exec(['test', '-e', '/install/old'])).code, 1, 'a deleted file does not come back');
+    t.match(await missing(active), { state: 'warning', evidence: /gpu\.tmpl \(linuximage\.template of gpu\)/ });
     t.equal(await active.readFile('/srv/site/state'), 'of the site\n', 'a path of --share');
     t.match(await active.readFile(bootFile), '#boot', 'an installed node still boots from its disk');
     t.equal((await active.exec(['test', '-e', oldBootFile])).code, 1, 'and no old file reinstalls one');

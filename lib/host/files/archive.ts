@@ -1,4 +1,5 @@
 import { errorLine } from '../programs/error-line';
+import { findProcesses, killProcess } from '../programs/processes';
 import { failureCause, run } from '../programs/run';
 import { lacksAttributes, mountOf, readMounts } from '../storage/mounts';
 import { literalPattern, pseudoPathsIn } from '../storage/submounts';
@@ -15,6 +16,8 @@ export interface Trees {
   readonly paths: readonly string[];
   /** Wildcard patterns of what is left out. */
   readonly excluded?: readonly string[];
+  /** Any number of further members, which no pattern leaves out. A directory among them is saved without its content. */
+  readonly entries?: readonly string[];
 }
 
 /** As for a copy: ACLs and extended attributes where the file system has them, but no SELinux labels. */
@@ -29,10 +32,12 @@ function excluding(patterns: readonly string[]): string[] {
 
 /** tar's exit code when files have changed or vanished while it read them. */
 const filesChanged = 1;
+/** For tar it is an error if one of the `entries` has vanished since it was listed. */
+const vanished = /No such file or directory$|file changed as we read it$|Exiting with failure status/;
 
 /** Writes an archive, without the content of pseudo file systems. Returns tar's message if files changed meanwhile. @throws Error. */
 export async function pack(file: string, trees: Trees, stop: AbortSignal): Promise<string | undefined> {
-  const { top, paths, excluded = [] } = trees;
+  const { top, paths, excluded = [], entries = [] } = trees;
   const mounts = readMounts();
   const pseudo = paths.flatMap((path) =>
     pseudoPathsIn(top + path, mounts).map((below) => `${literalPattern(path + below)}/*`),
@@ -46,12 +51,16 @@ export async function pack(file: string, trees: Trees, stop: AbortSignal): Promi
       '--warning=no-file-ignored',
       ...attributeFlags(top),
     ],
-    ...excluding([...excluded, ...pseudo]),
-    ...[`--directory=${top}`, ...paths.map((path) => `.${path}`)],
+    // These options apply to the names that follow them.
+    ...[`--directory=${top}`, '--no-recursion', '--null', '--files-from=-'],
+    ...(paths.length === 0 ? [] : ['--recursion', '--no-unquote', ...excluding([...excluded, ...pseudo])]),
+    ...paths.map((path) => `.${path}`),
   ];
-  const result = await run('tar', args, { timeoutMs: archiveMs, stop });
+  const input = entries.map((path) => `.${path}\0`).join('');
+  const result = await run('tar', args, { input, timeoutMs: archiveMs, stop });
   if (result.code === 0) return undefined;
-  if (result.code === filesChanged) return errorLine(result.stderr);
+  const haveVanished = paths.length === 0 && result.stderr.split('\n').every((line) => vanished.test(line));
+  if (result.code === filesChanged || haveVanished) return errorLine(result.stderr);
   throw new Error(`cannot write ${file}: ${failureCause(result)}`);
 }
 
@@ -76,8 +85,13 @@ export async function unpack(
   if (result.code !== 0) throw new Error(`cannot extract ${file}: ${failureCause(result)}`);
 }
 
+/** Kills a tar that a killed run has left extracting into `top`. */
+export function endExtraction(top: string): void {
+  for (const pid of findProcesses((words) => words.startsWith('tar ') && words.includes(top))) killProcess(pid);
+}
+
 /** The SHA-256 of a file, in hexadecimal. @throws Error. */
-export async function sha256(file: string, stop: AbortSignal): Promise<string> {
+export async function sha256(file: string, stop?: AbortSignal): Promise<string> {
   const result = await run('sha256sum', [], { inputFile: file, timeoutMs: archiveMs, stop });
   if (result.code !== 0) throw new Error(`cannot read ${file}: ${failureCause(result)}`);
   return result.stdout.slice(0, 64);

@@ -20,7 +20,7 @@ import { Refusal } from '../refusal';
 import type { Running } from '../step';
 import { type Saving, saveContents } from './contents';
 import { beginBackup, deleteOldBackups, discard, examineDestination, finishBackup } from './destination';
-import { type BackupIndex, backupName, sealBackup } from './format';
+import { type BackupIndex, backupName, type LeftOut, sealBackup } from './format';
 import { optionsOfPair } from './pair-options';
 
 const lookMs = 60_000;
@@ -35,16 +35,18 @@ export interface BackupRequest {
   readonly keep: number | undefined;
 }
 
+interface Written {
+  readonly path: string;
+  readonly leftOut: readonly LeftOut[];
+}
+
 type Site = ReturnType<typeof siteQuestions>;
 
 /**
  * Saves the management node if it runs here, and returns the path of the backup. On a passive node it returns the active one.
  * @throws Refusal; Error, also where no node is active: a nightly job must not be skipped in silence on both.
  */
-export async function backUp(
-  request: BackupRequest,
-  running: Running,
-): Promise<{ path: string } | { activeOn: string }> {
+export async function backUp(request: BackupRequest, running: Running): Promise<Written | { activeOn: string }> {
   if (!isSetUp()) throw new Refusal(['this node is not set up, so there is no management node to back up']);
   const site = siteQuestions(Deadline.in(lookMs));
   const directory = attachedSet()?.directory;
@@ -55,7 +57,7 @@ export async function backUp(
   process.umask(0o077);
   shieldCommands();
   try {
-    return { path: await backUpHere(request, directory, site, running) };
+    return await backUpHere(request, directory, site, running);
   } finally {
     release();
   }
@@ -80,7 +82,7 @@ function otherActiveNode(answer: Fact<Cluster | undefined>): string {
   throw new Error(`no backup was made: ${why}; see xcatha-setup status`);
 }
 
-async function backUpHere(request: BackupRequest, directory: string, site: Site, running: Running): Promise<string> {
+async function backUpHere(request: BackupRequest, directory: string, site: Site, running: Running): Promise<Written> {
   const { destination, withInstall, keep } = request;
   const { manifest, about, cib } = await describe(directory, site);
   // Names have whole seconds.
@@ -88,11 +90,12 @@ async function backUpHere(request: BackupRequest, directory: string, site: Site,
   const now = new Date();
   const [path, created] = [join(destination, backupName(now)), now.toISOString()];
   const target = beginBackup(destination, manifest.set);
+  let contents: Pick<BackupIndex, 'trees' | 'siteFiles'>;
   try {
-    const trees = await whileActive({ ...running, directory, manifest, target, withInstall }, saveContents);
+    contents = await whileActive({ ...running, directory, manifest, target, withInstall }, saveContents);
     if (cib) writeFileSync(join(target, 'cib.xml'), cib.text);
     running.progress('writing the checksums');
-    await sealBackup(target, { created, ...about, trees }, running.stop);
+    await sealBackup(target, { created, ...about, ...contents }, running.stop);
     await finishBackup(target, path);
   } catch (error) {
     discard(target);
@@ -104,7 +107,7 @@ async function backUpHere(request: BackupRequest, directory: string, site: Site,
   } catch (error) {
     running.warn(`the backup is complete, but: ${messageOf(error)}`);
   }
-  return path;
+  return { path, leftOut: contents.siteFiles?.leftOut ?? [] };
 }
 
 /** What the index says about the pair. @throws Refusal; Failure `storage-*`. */

@@ -3,24 +3,26 @@ import { join } from 'node:path';
 import { serverDumps } from '../../database/server-dumps';
 import { snapshotTables } from '../../database/sqlite-snapshot';
 import { pack } from '../../host/files/archive';
-import { isBelow } from '../../host/files/paths';
 import { run } from '../../host/programs/run';
 import { Deadline } from '../../ocf/deadline';
-import type { Site } from '../../xcat/client';
+import { messageOf } from '../../ocf/failure';
+import { readTable, readTableFile, type Site } from '../../xcat/client';
 import { configurationDirectory, standardPaths } from '../../xcat/data/layout';
 import { type Manifest, manifestPath } from '../../xcat/data/manifest';
-import { bootPlaces } from '../../xcat/references/boot-files';
+import { readFileTables } from '../../xcat/files/table-files';
+import type { TableRows } from '../../xcat/references/rows';
 import { roleStateDirectory, roleStateIn } from '../../xcat/rolestate/rolestate';
 import { readSavedSite } from '../../xcat/rolestate/saved-site';
 import { named } from '../../xcat/services/named';
 import { knownDirectories } from '../../xcat/services/servicedata';
 import { treeThere } from '../copy';
-import type { Running } from '../step';
 import type { BackupIndex, FileArchive, TreeArchive } from './format';
+import { saveSiteFiles, type Target } from './site-files';
 
 // What goes into a backup, and how each part is saved while it is in use.
 
 const lookMs = 60_000;
+const tableMs = 300_000;
 const filePasses = 3;
 const zonePasses = 10;
 const roleState = roleStateDirectory('/');
@@ -46,29 +48,17 @@ export function sortPaths(
   };
 }
 
-/** Where nodeset and mknb write what each node does at its next boot, as far as that is below these paths. Throws system errors. */
-export function bootPlacesOf({ tftpDirectory = '', installDirectory = '' }: Site, paths: readonly string[]): string[] {
-  const site = [
-    { key: 'tftpdir', value: tftpDirectory },
-    { key: 'installdir', value: installDirectory },
-  ];
-  return bootPlaces({ site }, paths);
-}
-
-/** One backup being written: from the shared `directory` into `target`. */
-export interface Saving extends Running {
-  readonly directory: string;
+export interface Saving extends Target {
   readonly manifest: Manifest;
-  readonly target: string;
-  readonly withInstall: boolean;
 }
 
-/** Writes the archives and the dump. Returns the paths in each archive. @throws Error; Failure `storage-*`. */
-export async function saveContents(saving: Saving): Promise<BackupIndex['trees']> {
+/** Writes the archives and the dump. Returns what the index says about them. @throws Error; Failure `storage-*`. */
+export async function saveContents(saving: Saving): Promise<Pick<BackupIndex, 'trees' | 'siteFiles'>> {
   const { directory, manifest, withInstall, say } = saving;
   const deadline = Deadline.in(lookMs);
   const site = await readSavedSite(roleStateIn(directory, deadline));
-  const sorted = sortPaths(manifest, await knownDirectories(directory, deadline), site);
+  const services = await knownDirectories(directory, deadline);
+  const sorted = sortPaths(manifest, services, site);
   const { 'dns.tar': dns, 'shares.tar': shares, 'install.tar': install } = sorted;
   const own = [...sorted['xcat.tar'], ...(await existing(directory, [roleState]))];
   const isSqlite = manifest.database === 'sqlite';
@@ -81,22 +71,40 @@ export async function saveContents(saving: Saving): Promise<BackupIndex['trees']
     if ((await save('xcat.tar', [...own, manifestPath('/')], saving, excluded)) === undefined) break;
   await saveZones(dns, saving);
   const changes = [await save('shares.tar', shares, saving)];
-  if (withInstall) {
-    changes.push(await save('install.tar', install, saving));
-  } else {
-    // The postscripts say which ssh key the compute nodes accept, and have the certificates and host keys that new nodes get.
-    const postscripts = ['/install', site.installDirectory ?? '/install'].map((path) => `${path}/postscripts`);
-    const leftOut = [...new Set(postscripts)].filter((path) => isBelow(path, install));
-    await save('boot.tar', [...(await existing(directory, leftOut)), ...bootPlacesOf(site, install)], saving);
-  }
+  if (withInstall) changes.push(await save('install.tar', install, saving));
+  const siteFiles = await saveSiteFiles(
+    await readTables(saving),
+    { shared: [...manifest.paths, ...services], install },
+    saving,
+  );
   for (const change of changes) if (change !== undefined) say(`saved while it was being written: ${change}`);
   return {
-    'xcat.tar': own,
-    ...(isSqlite && { 'sqlite.tar': [configurationDirectory] }),
-    ...(dns.length > 0 && { 'dns.tar': dns }),
-    ...(shares.length > 0 && { 'shares.tar': shares }),
-    ...(withInstall && { 'install.tar': install }),
+    trees: {
+      'xcat.tar': own,
+      ...(isSqlite && { 'sqlite.tar': [configurationDirectory] }),
+      ...(dns.length > 0 && { 'dns.tar': dns }),
+      ...(shares.length > 0 && { 'shares.tar': shares }),
+      ...(withInstall && { 'install.tar': install }),
+    },
+    siteFiles,
   };
+}
+
+/** A backup is most needed while xcatd has trouble, so the tables are then read without it. */
+async function readTables({ progress, warn, stop }: Saving): Promise<TableRows> {
+  progress('reading the tables');
+  const readWith = (read: typeof readTable) =>
+    readFileTables((table) => {
+      stop.throwIfAborted();
+      return read(table, Deadline.in(tableMs));
+    });
+  try {
+    return await readWith(readTable).catch(() => readWith(readTableFile));
+  } catch (error) {
+    stop.throwIfAborted();
+    warn(`media and images are saved too, but no files outside the shared data: ${messageOf(error)}`);
+    return {};
+  }
 }
 
 async function existing(directory: string, paths: readonly string[]): Promise<string[]> {

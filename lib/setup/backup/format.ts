@@ -15,8 +15,30 @@ const sumsName = 'SHA256SUMS';
 
 /** The archives that hold whole trees. */
 export type TreeArchive = 'xcat.tar' | 'sqlite.tar' | 'dns.tar' | 'shares.tar' | 'install.tar';
-/** Those with a few files of trees that a restore takes from the host. */
-export type FileArchive = 'boot.tar' | 'server.tar';
+/** Those that a restore puts over files of the host. */
+export type FileArchive = 'boot.tar' | 'server.tar' | 'local.tar';
+
+/** A path that xCAT uses and that is not in the backup. */
+export interface LeftOut {
+  readonly path: string;
+  /** What it is, or why it is not saved. */
+  readonly reason: string;
+  /** Media or an image: xCAT's commands make it again. */
+  readonly isReproducible?: true;
+  /** Undefined where it was not measured. */
+  readonly bytes?: number;
+}
+
+/** Which of the site's own files a backup has. */
+export interface SiteFiles {
+  /** The trees that boot.tar has completely, except for `leftOut`. */
+  readonly trees: readonly string[];
+  /** The files and directories in local.tar. */
+  readonly local: readonly string[];
+  /** By user, the home directories whose .xcat is among them. */
+  readonly homes: Readonly<Record<string, string>>;
+  readonly leftOut: readonly LeftOut[];
+}
 
 /** Options of the set-up as they are typed, under the names of its table of options. */
 export type SavedOptions = Readonly<
@@ -46,6 +68,8 @@ export interface BackupIndex {
   readonly shares: readonly string[];
   /** The paths in each archive of trees. */
   readonly trees: Readonly<Partial<Record<TreeArchive, readonly string[]>>>;
+  /** Undefined in a backup of an earlier release, whose boot.tar has only the postscripts and boot files. */
+  readonly siteFiles?: SiteFiles | undefined;
   /** All other files of the backup. */
   readonly files: readonly string[];
 }

@@ -1,8 +1,7 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { archiveMs, unpack } from '../../host/files/archive';
+import { archiveMs, endExtraction, unpack } from '../../host/files/archive';
 import { isBelow } from '../../host/files/paths';
-import { findProcesses, killProcess } from '../../host/programs/processes';
 import { runOk } from '../../host/programs/run';
 import { bytesText } from '../../host/storage/directory';
 import { Deadline } from '../../ocf/deadline';
@@ -95,7 +94,7 @@ export const files: Step<FilesMemo> = {
     const records = restore.records.filter((record) => record.node !== node);
     return Finding.todo(
       ...plan,
-      ...(restore.backup?.files.includes('boot.tar') ? ['extract boot.tar: the postscripts and boot files'] : []),
+      ...(restore.backup?.files.includes('boot.tar') ? [`extract boot.tar: ${bootArchiveText(restore)}`] : []),
       ...records.map((record) => `write ${nodeRecordPath(directory, record.node)}`),
       `write ${directory}/.xcatha/manifest.json`,
     );
@@ -122,7 +121,7 @@ export const files: Step<FilesMemo> = {
       await moveTree(staging + path, directory + path);
     }
     const copied = ownPart(context).attachments.map(({ path }) => path);
-    await renewBootFiles(restore, directory, copied, work);
+    await renewBootFiles(restore, { directory, copied, xcatVersion: context.versions.xcatVersion }, work);
     await removeStaging(staging);
     for (const record of restore.records) await writeNodeRecord(directory, record, Deadline.in(smallMs));
     progress('flushing to the storage');
@@ -140,6 +139,11 @@ export const files: Step<FilesMemo> = {
     }
   },
 };
+
+function bootArchiveText({ backup }: Restore): string {
+  const trees = backup?.siteFiles?.trees;
+  return trees ? `${trees.join(', ')}, except for media and generated images` : 'the postscripts and boot files';
+}
 
 function inTheWay(place: string): string {
   return `${place}: already exists, and a restore never overwrites data: move it away`;
@@ -172,9 +176,8 @@ async function extract(paths: readonly string[], staging: string, work: Work<Fil
   }
 }
 
-/** A run that was killed may have left its tar writing there. */
 async function removeStaging(staging: string): Promise<void> {
-  for (const pid of findProcesses((words) => words.startsWith('tar ') && words.includes(staging))) killProcess(pid);
+  endExtraction(staging);
   await removeTree(staging);
   await removeIncoming([], staging);
 }

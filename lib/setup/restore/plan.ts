@@ -6,7 +6,9 @@ import { Finding, type SetupContext, type Step } from '../step';
 import { needsActivation } from '../steps/activation';
 import { isDataUsed, overwriteProblem } from '../used-data';
 import { ownData, ownPart, restoreOf } from './files';
+import { gapWarnings, listMissing } from './gaps';
 import { startGroup, stopGroup } from './group';
+import { localFiles } from './local-files';
 import { csvDump, isSameServer, serverDump } from './tables';
 import { guardedFiles } from './withdrawal';
 
@@ -31,11 +33,11 @@ function unlessUsed(step: Step): Step {
 const variants: Partial<Record<StepId, (step: Step) => readonly Step[]>> = {
   // Until it is stopped, the group itself may hold the address.
   'vip-free': (step) => [onlyIf(isNewPair, step), stopGroup],
-  data: () => [ownData, guardedFiles],
+  data: () => [ownData, guardedFiles, localFiles],
   shares: () => [],
   // No other node is active.
   admission: () => [],
-  links: (step) => [unlessUsed(serverDump), step, unlessUsed(csvDump)],
+  links: (step) => [unlessUsed(serverDump), step, unlessUsed(csvDump), listMissing],
   // A backup's tables name the virtual addresses already, and come back unchanged.
   attributes: (step) => [onlyIf(isFromDump, step)],
   database: (step) => [{ ...step, check: async (context) => withAccess(await step.check(context), context) }],
@@ -65,17 +67,15 @@ function withSavedKeys(step: Step): Step[] {
 /** What a restore does not bring back, or brings back differently. */
 export function restoreWarnings(context: SetupContext): string[] {
   const { node, database, versions, units } = context;
-  const { backup, kept } = restoreOf(context);
+  const { backup } = restoreOf(context);
   const server = standardPaths(database).filter((path) => !standardPaths('sqlite').includes(path));
   const own = ownPart(context)
     .attachments.map(({ path }) => path)
     .filter((path) => !server.includes(path));
-  const copied = own.length === 0 ? [] : [`not in the backup, and taken from the disk of ${node}: ${own.join(', ')}`];
-  const stays = kept.map((path) => `not in the backup, and used as it is on the storage: ${path}`);
+  const gaps = gapWarnings(restoreOf(context), own, node);
   if (!backup) {
     return [
-      ...copied,
-      ...stays,
+      ...gaps,
       `a dump has only the tables: the certificates and ssh keys are those of ${node}, which compute and service nodes may not know; DNS and DHCP are regenerated, without leases, dynamic records and manual changes; text outside ASCII has become question marks`,
     ];
   }
@@ -84,8 +84,7 @@ export function restoreWarnings(context: SetupContext): string[] {
   );
   const [saved, here] = [backup.versions, versions];
   return [
-    ...copied,
-    ...stays,
+    ...gaps,
     ...missing.map((text) => `not restored: --unit ${text}; install it on both nodes, then add it with xcatha-setup`),
     ...(saved.xcatVersion === here.xcatVersion
       ? []

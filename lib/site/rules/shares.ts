@@ -8,7 +8,7 @@ import type { LocalPath } from '../facts/local-path';
 const below = (top: string, names: string): string[] => names.split(' ').map((name) => `${top}/${name}`);
 
 /** What each host needs of its own to boot, to let root in and to run the cluster. Nothing in or above these can be shared. */
-const hostPaths: readonly string[] = [
+export const hostPaths: readonly string[] = [
   ...below('', '.xcatha bin boot dev lib lib32 lib64 proc run sbin sys tmp opt/xcat root/.ssh'),
   ...below('/usr', 'bin sbin lib lib64 libexec share/xcatha share/pacemaker local/lib/xcatha'),
   ...below('/etc', 'passwd shadow group gshadow sudoers pam.d security selinux ssh machine-id fstab exports'),

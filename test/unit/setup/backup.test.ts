@@ -51,6 +51,7 @@ test('an archive leaves out only what its patterns name', async (t) => {
   await unpack(file, top, 'numbers', never, ['/xcat']);
   t.notOk(existsSync(join(top, 'xcat')), 'and a tree is not extracted on request');
   await t.rejects(pack(file, { top, paths: ['/absent'] }, never), /cannot write .*absent/);
+  t.match(await pack(file, { top, paths: [], entries: ['/from', '/vanished'] }, never), /vanished/);
 });
 
 test('a destination on the shared storage is recognised through any mount', async (t) => {

@@ -41,8 +41,14 @@ test('a restore onto DRBD formats first and hands the disk over; a registered gr
     return ids.filter((id) => /drbd|group|register|restore/.test(id));
   };
   const drbd = { part: 'first' } as SetupContext['drbd'];
-  t.same(stepsOf({ drbd }), ['drbd', 'restore-files', 'restore-tables', 'drbd-release', 'register']);
-  t.same(stepsOf({ registered: true }), ['stop-group', 'restore-files', 'restore-tables', 'start-group']);
+  t.same(stepsOf({ drbd }), ['drbd', 'restore-files', 'restore-tables', 'restore-missing', 'drbd-release', 'register']);
+  t.same(stepsOf({ registered: true }), [
+    'stop-group',
+    'restore-files',
+    'restore-tables',
+    'restore-missing',
+    'start-group',
+  ]);
 });
 
 test('an interrupted restore is not continued as a set-up, and a complete one leaves no trace in the options', async (t) => {

@@ -1,0 +1,28 @@
+import { failureCause, run } from '../programs/run';
+import { literalPattern } from '../storage/submounts';
+import { archiveMs } from './archive';
+
+/** Few enough for the kernel's limit on arguments. */
+const treesPerCall = 250;
+
+/**
+ * The paths in any number of trees that pass find's `tests`, each directory before its content. Links are not followed, `pruned` paths
+ * are left out with all below them, and files may vanish meanwhile. @throws Error.
+ */
+export async function findPaths(
+  trees: readonly string[],
+  { pruned = [], tests = [] }: { readonly pruned?: readonly string[]; readonly tests?: readonly string[] },
+  stop?: AbortSignal,
+): Promise<string[]> {
+  const prune = pruned.flatMap((path) => ['-path', literalPattern(path), '-prune', '-o']);
+  const found: string[][] = [];
+  for (let at = 0; at < trees.length; at += treesPerCall) {
+    const args = [...trees.slice(at, at + treesPerCall), ...prune, ...tests, '-print0'];
+    const result = await run('find', args, { timeoutMs: archiveMs, stop });
+    const errors = result.stderr.split('\n').filter((line) => line && !line.endsWith('No such file or directory'));
+    if (result.code === undefined || errors.length > 0)
+      throw new Error(`cannot list files: ${failureCause({ ...result, stdout: '' })}`);
+    found.push(result.stdout.split('\0').slice(0, -1));
+  }
+  return found.flat();
+}
