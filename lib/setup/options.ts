@@ -249,7 +249,7 @@ export const optionTable = {
     generate: 'a directory with customized configuration templates',
     problem: absolutePathProblem,
   },
-  withInstall: { flags: '--with-install', backup: 'also save /install and /tftpboot, with all node images' },
+  withInstall: { flags: '--with-install', backup: 'also save the installation media and generated images' },
   keep: {
     flags: '--keep <number>',
     backup:

@@ -1,20 +1,25 @@
+import { join } from 'node:path';
 import { groupId } from '../../cluster/configuration/model';
 import { network } from '../../cluster/configuration/resources';
 import { remedyText } from '../../cluster/remedy';
 import { stoppedOnPurpose } from '../../cluster/state/group';
 import { clusterSituation } from '../../cluster/state/situation';
 import { clusterAtRest, queryCib, runToolOk } from '../../host/cluster/access';
+import { findResource, parseCib, primitives } from '../../host/cluster/cib';
+import { readLocalFile } from '../../host/files/localfile';
 import { ownFileSystem, readMounts } from '../../host/storage/mounts';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { attachedSet } from '../../xcat/data/attached';
-import { Finding, type Step } from '../step';
+import { Finding, type SetupContext, type Step } from '../step';
 import { needsActivation } from '../steps/activation';
 
 // Where the hosts are still set up, the cluster's configuration stays as it is. The group is only stopped for the time of the restore.
 
 /** Longer than the stop timeouts of all resources together, ms. */
 const stopMs = 900_000;
+
+const ownIds = /^xcat-(vip|shareddata|db|services|network|ping|unit)\b|^(fs|drbd)-xcat$/;
 
 function changeRole(...words: string[]): Promise<unknown> {
   return runToolOk('crm_resource', ['--resource', groupId, '--meta', ...words], {});
@@ -72,3 +77,15 @@ export const startGroup: Step = {
     }
   },
 };
+
+/** For a new cluster: the site's own resources, which the backup has only for reference. Fencing is the set-up's precondition. */
+export async function unrestoredResources({ options: { restore } }: SetupContext): Promise<string[]> {
+  const file = join(restore?.path ?? '', 'cib.xml');
+  const saved = restore?.backup && readLocalFile(file);
+  if (!saved) return [];
+  const current = await queryCib();
+  return primitives(await parseCib(saved))
+    .map(({ attributes }) => attributes)
+    .filter(({ id = '', class: standard }) => standard !== 'stonith' && !ownIds.test(id) && !findResource(current, id))
+    .map(({ id }) => `not restored: the cluster resource ${id} and its constraints; they are in ${file}`);
+}

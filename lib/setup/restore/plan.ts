@@ -7,7 +7,7 @@ import { needsActivation } from '../steps/activation';
 import { isDataUsed, overwriteProblem } from '../used-data';
 import { ownData, ownPart, restoreOf } from './files';
 import { gapWarnings, listMissing } from './gaps';
-import { startGroup, stopGroup } from './group';
+import { startGroup, stopGroup, unrestoredResources } from './group';
 import { localFiles } from './local-files';
 import { csvDump, isSameServer, serverDump } from './tables';
 import { guardedFiles } from './withdrawal';
@@ -42,7 +42,7 @@ const variants: Partial<Record<StepId, (step: Step) => readonly Step[]>> = {
   attributes: (step) => [onlyIf(isFromDump, step)],
   database: (step) => [{ ...step, check: async (context) => withAccess(await step.check(context), context) }],
   ssh: withSavedKeys,
-  register: (step) => [onlyIf(isNewPair, step)],
+  register: (step) => [{ ...onlyIf(isNewPair, step), warnings: unrestoredResources }],
 };
 
 /** The set-up of a first node, with the data of a backup. Where the group is registered, it is stopped first and started last. */
