@@ -22,8 +22,9 @@ export async function askForAddress(site: Site, mac: string, name = ''): Promise
   return (await getLease(site, mac, name)).address;
 }
 
-/** Lets DHCP give addresses to machines that nobody has defined. */
+/** Lets DHCP give addresses to machines that nobody has defined, unless it does. */
 export async function allowStrangers(site: Site, active: LabNode): Promise<void> {
+  if ((await site.xcat(active, 'tabdump', 'networks')).includes('10.88.0.200-')) return;
   await site.xcat(active, 'chtab', 'net=10.88.0.0', 'networks.dynamicrange=10.88.0.200-10.88.0.220');
   await site.xcat(active, 'makedhcp', '-n');
 }

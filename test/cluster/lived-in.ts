@@ -20,7 +20,7 @@ export const machines = {
 } as const;
 
 /** xCAT's second user. */
-export const operator = 'alice';
+export const operator = 'carol';
 
 const zone = (name: string, address: string) => `$TTL 3600
 @ IN SOA ns.${name}. admin.${name}. ( 7 10800 3600 604800 3600 )

@@ -7,11 +7,15 @@ export const image = { name: 'diskless', directory: '/install/netboot/diskless' 
 /** The boot loaders in /tftpboot, which xCAT's packages would bring. */
 const loaders = ['pxelinux.0', 'xcat/pxelinux.0', 'xcat/xnba.kpxe'];
 
-/** Defines the image. Its files and the boot loaders are 64 KiB of zeros, which is enough for nodeset and for simulated nodes. */
-export async function defineImage(site: Site, node: LabNode): Promise<void> {
+/** In place of genimage and packimage. The files and the boot loaders are 64 KiB of zeros, which is enough for nodeset and for simulated nodes. */
+export async function generateImage(node: LabNode): Promise<void> {
   const files = ['kernel', 'initrd-stateless.gz', 'rootimg.cpio.gz'].map((file) => `${image.directory}/${file}`);
   await node.run(['mkdir', '-p', image.directory, '/tftpboot/xcat']);
   await node.run(['truncate', '--size=64K', ...files, ...loaders.map((file) => `/tftpboot/${file}`)]);
+}
+
+export async function defineImage(site: Site, node: LabNode): Promise<void> {
+  await generateImage(node);
   const system = ['imagetype=linux', 'osname=Linux', 'osvers=rhels8.6', 'osarch=x86_64', 'profile=compute'];
   await site.xcat(
     node,

@@ -3,8 +3,10 @@ import { propertySetXml } from '../../lib/cluster/change/property-set';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { problemsOf } from './findings';
+import { addOwnResources, copyOperator, liveIn } from './lived-in';
 import { invocations, joinCluster, lose, saveInstallation, setupCommand, takeOver, verify } from './replacement';
 import { Site } from './site';
+import { firstSurvey, survey } from './survey';
 
 // A host is replaced under its old name, where only the active node has the shared disk mounted. Then the disk is lost.
 setFileTimeout(900_000);
@@ -28,6 +30,9 @@ test('a pair with --device outlives its hosts, and its disk', async (t) => {
   const [mn1, mn2] = site.lab.nodes as [LabNode, LabNode];
   for (const node of site.lab.nodes) await node.run(['systemctl', '--quiet', 'enable', '--now', 'ssh']);
   const reinstall = await saveInstallation(site, mn2);
+  await liveIn(site, mn1);
+  await addOwnResources(mn1);
+  const served = await firstSurvey(t, site, mn1, mn1.address);
   // Pacemaker itself writes last-lrm-refresh when it is asked to probe again.
   const configuration = async (node: LabNode) =>
     (await node.run(['cibadmin', '--query', '--scope', 'configuration'])).replace(/.*"last-lrm-refresh".*\n/, '');
@@ -55,6 +60,7 @@ test('a pair with --device outlives its hosts, and its disk', async (t) => {
     await reinstall();
     await mn2.boot();
     await addLoopDevices(mn2);
+    await copyOperator(mn1, mn2);
     await mn2.run(['mv', ...agents, '/root']);
     await joinCluster(site, mn1, mn2);
     for (const path of agents) await mn2.run(['mv', path.replace(/.*\//, '/root/'), path]);
@@ -94,7 +100,10 @@ test('a pair with --device outlives its hosts, and its disk', async (t) => {
     t.notMatch(await configuration(mn2), 'xcatha-relay');
   });
 
-  await t.test('it takes over after a power cut', (t) => takeOver(t, site, mn1, mn2));
+  await t.test('it takes over after a power cut', async (t) => {
+    await takeOver(t, site, mn1, mn2);
+    t.strictSame(await survey(site, mn2, site.lab.vip), served, 'the site serves and holds what it did');
+  });
 
   await t.test('without the storage, the set-up is removed only on request', async (t) => {
     const remove = (...words: string[]) => mn2.exec(['xcatha-setup', 'remove', ...words], limit);

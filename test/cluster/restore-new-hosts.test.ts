@@ -3,8 +3,10 @@ import { join } from 'node:path';
 import { setTimeout as setFileTimeout, test } from 'tap';
 import { generousMs } from './client';
 import { problemsOf } from './findings';
+import { addAccount, addOwnResources, liveIn } from './lived-in';
 import { assertRestored, backups, freshSite, guideCommands, loseStorage, tablesOf, type, workOn } from './restore';
 import { Site } from './site';
+import { firstSurvey, survey } from './survey';
 
 // Both hosts are lost with the storage. Later the storage is lost again, and all that is left is a dumpxCATdb.
 setFileTimeout(1_800_000);
@@ -14,11 +16,14 @@ const choices = { engine: 'postgresql', movedBy: 'setup', words: ['--prefer', 'm
 test('a site comes back on new hosts, and from dumpxCATdb', async (t) => {
   const old = await Site.fresh('backup-restore-old', (line) => t.comment(line), choices);
   t.teardown(() => old.lab.down());
+  await liveIn(old, old.lab.node('mn1'));
+  await addOwnResources(old.lab.node('mn1'));
   for (const { name } of old.lab.nodes) await old.setUp(name);
   const first = await old.waitActive('mn1');
   const before = await workOn(old, first);
   await type(first, 'echo image >/install/image; chown 1234:77 /install/image; setfacl -m u:4321:r /install/image');
   const image = await type(first, 'cat /install/image; getfacl -pn /install/image');
+  const served = await firstSurvey(t, old, first, old.lab.vip);
   await type(first, 'xcatha-setup backup /shared/backups --with-install');
   const saved = t.testdir();
   cpSync(join(old.lab.sharedDirectory, 'backups'), saved, { recursive: true });
@@ -31,8 +36,15 @@ test('a site comes back on new hosts, and from dumpxCATdb', async (t) => {
 
   await t.test('new hosts', async (t) => {
     const commands = guideCommands('New hosts');
+    await addAccount(mn1);
+    t.match(
+      await type(mn1, `xcatha-setup restore ${backups} --dry-run`),
+      /not restored: the cluster resource licences/,
+    );
     for (const command of commands) await type(command === commands.at(-1) ? mn2 : mn1, command);
     await assertRestored(t, site, await site.waitActive('mn1'), before);
+    await addOwnResources(mn1);
+    t.strictSame(await survey(site, mn1, site.lab.vip), served, 'the site serves and holds what it did');
     t.equal(await type(mn1, 'cat /install/image; getfacl -pn /install/image'), image, 'with its owner and ACL');
   });
 

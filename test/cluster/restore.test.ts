@@ -2,6 +2,8 @@ import { setTimeout as setFileTimeout, test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { check } from './findings';
+import { addOwnResources, liveIn } from './lived-in';
+import { generateImage } from './netboot';
 import {
   assertRestored,
   backups,
@@ -16,6 +18,7 @@ import {
   workOn,
 } from './restore';
 import type { Site } from './site';
+import { firstSurvey, survey } from './survey';
 
 // The shared storage of a pair on SQLite is lost, and restored on the second node, whose own certificates and keys are different ones.
 setFileTimeout(1_500_000);
@@ -44,6 +47,8 @@ test('backup and restore', async (t) => {
   const site: Site = await freshSite(t, 'backup-restore', { words: ['--share', '/srv/site', '--prefer', 'mn1'] });
   const [mn1, mn2] = [site.lab.node('mn1'), site.lab.node('mn2')];
   await mn1.run(['mkdir', '/srv/site']);
+  await liveIn(site, mn1);
+  await addOwnResources(mn1);
   await mn2.writeFile(oldBootFile, '#!gpxe\nimgargs kernel inst.ks=http://mn2/install/autoinst/cn9\n');
   for (const node of [mn1, mn2]) await node.writeFile('/install/old', 'deleted after the set-up\n');
   for (const { name } of site.lab.nodes) await site.setUp(name);
@@ -78,6 +83,7 @@ test('backup and restore', async (t) => {
   await site.xcat(mn2, 'sh', '-c', ownWork);
   const listOwnFiles = () => type(mn2, `cd ${site.directory}; ${ownFiles}`);
   const saved = await listOwnFiles();
+  const served = await firstSurvey(t, site, mn2, site.lab.vip);
   const missing = async (node: LabNode) => (await check(node)).find(({ id }) => id === 'data-missing');
 
   await t.test('a backup says what it leaves out', async (t) => {
@@ -142,7 +148,10 @@ test('backup and restore', async (t) => {
     const output = await restoreInPlace(mn2, () => killRestore(mn2, 'restore-files'));
     t.match(output, /not in the backup, and taken from the disk of mn2: \/install, \/tftpboot/);
     const active = await site.waitActive('mn1');
+    t.match(output, /make this again: \/install\/netboot\/diskless/);
+    await generateImage(active);
     await assertRestored(t, site, active, before);
+    t.strictSame(await survey(site, active, site.lab.vip), served, 'the site serves and holds what it did');
     t.match(output, /mn2 has no account bob/);
     t.equal(await type(mn2, 'stat -c %u /home/bob /home/bob/.xcat'), '0\n0\n');
     t.match(output, /make this again: \/install\/rhels9\/x86_64: installation media/);

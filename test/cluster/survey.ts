@@ -33,7 +33,8 @@ export async function survey(site: Site, node: LabNode, address: string): Promis
     names: await ask(node, "grep -E 'cn[56]|switch1' /etc/hosts | sort"),
     files: await ask(node, `stat -c '%a %n' ${paths()}; sha256sum ${paths()}`),
     consoles: await ask(node, "grep '^console ' /etc/conserver.cf | sort"),
-    nodeset: await ask(node, `nodeset cn5 osimage=${image.name}`),
+    // The line about the prescript begins with the host's name.
+    nodeset: await ask(node, `set -o pipefail; nodeset cn5 osimage=${image.name} | sed 's/.*: Running/Running/'`),
     operator: await ask(node, `runuser -u ${operator} -- env HOME=/home/${operator} nodels cn5`),
     cluster: await ask(node, `cibadmin --query --xpath '/cib/configuration//*[starts-with(@id, "licences")]'`),
   };
