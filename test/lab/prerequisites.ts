@@ -10,6 +10,7 @@ const programs = {
   ip: 'iproute2',
   nsenter: 'util-linux',
   mount: 'mount',
+  rsync: 'rsync',
 } as const;
 
 /** Sees to it that this machine can hold a lab: installs what is missing, or throws one line that says what is. */
