@@ -1,10 +1,11 @@
 import { existsSync } from 'node:fs';
 import { endOfLinks } from '../../host/files/atomicfile';
-import { writeConfigFiles } from '../../host/files/config-files';
+import { type ConfigFiles, writeConfigFiles } from '../../host/files/config-files';
 import { freeName, isBelow } from '../../host/files/paths';
 import { run } from '../../host/programs/run';
 import { unitProcesses } from '../../host/programs/unitprocesses';
 import { restartUnit } from '../../host/programs/units';
+import type { Attachment } from '../../host/storage/attachment';
 import { copyIn } from '../../host/storage/replacement';
 import { Deadline } from '../../ocf/deadline';
 import { addressingHere } from '../../site/facts/references';
@@ -17,7 +18,8 @@ import type { Exchange } from '../../xcat/references/exchange';
 import { type RoleState, roleStateIn } from '../../xcat/rolestate/rolestate';
 import { readSavedSite } from '../../xcat/rolestate/saved-site';
 import { catalogue } from '../../xcat/services/catalogue';
-import { isConsoleServer, saveConsoleServer } from '../../xcat/services/consoles';
+import type { Chosen } from '../../xcat/services/chosen';
+import { type ConsoleServer, isConsoleServer, saveConsoleServer } from '../../xcat/services/consoles';
 import { chooseDhcp, dhcpUnits } from '../../xcat/services/dhcpd';
 import { dropNotes, keepFormer, noteMade, placesOf } from '../../xcat/services/servicedata';
 import {
@@ -130,56 +132,66 @@ function whyNotKept({ service: { name, units }, state }: SiteConfiguration, site
   return `it serves ${name === 'named' ? 'no zone for site.domain' : 'no network of this host'}: xCAT will generate a new one`;
 }
 
-function pathsOf(service: SiteConfiguration['service'], { directory }: SetupContext): string[] {
+function pathsOf(service: Chosen, { directory }: SetupContext): string[] {
   const files = catalogue[service.name].data?.files ?? [];
   return [...placesOf([service], directory).map(({ path }) => path), ...files.filter(existsSync)];
 }
 
-async function copyAll(
-  site: Site,
-  exchange: Exchange,
-  roleState: RoleState,
-  { context, memo, note, progress, say }: Work<Memo>,
-): Promise<void> {
-  const { directory, attachments, journal } = context;
+async function copyAll(site: Site, exchange: Exchange, roleState: RoleState, work: Work<Memo>): Promise<void> {
+  const { directory, attachments } = work.context;
   const all = siteConfigurations(site).filter(({ state }) => state !== 'unused');
   const kept = all.filter((one) => isKept(one, site));
-  const places = placesOf(
-    kept.map(({ service }) => service),
-    directory,
-  );
+  const services = kept.map(({ service }) => service);
+  const places = placesOf(services, directory);
+  await copyDirectories(places, roleState.deadline, work);
+  for (const one of kept) {
+    await writeConfigFiles(inCopies(readdressedFiles(one, exchange), [...places, ...attachments]));
+    await noteMade(one.service, roleState, (text) => one.readdress(text, exchange));
+  }
+  await saveConsoleServer(roleState, consoleServerAmong(services, work.context));
+  for (const { service } of all.filter((one) => !kept.includes(one))) {
+    const copy = await keepFormer(service, placesOf([service], directory), roleState);
+    work.say(`the former configuration of ${service.units[0]} is kept in ${copy}`);
+  }
+}
+
+async function copyDirectories(places: readonly Attachment[], deadline: Deadline, work: Work<Memo>): Promise<void> {
+  const {
+    context: { directory },
+    memo,
+    note,
+    progress,
+  } = work;
   if (memo) await removeCopies(memo);
+  // So that an undo deletes nothing but this step's copies.
   for (const { source } of places)
     if (await treeThere(directory, source)) await moveTree(source, freeName(`${source}.xcatha-before`));
   await note({ directory, copies: places.map(({ source }) => source) });
   for (const place of places) {
     progress(`copying ${place.path}`);
     await makeParents(place.source.slice(directory.length), directory);
-    await copyIn(place, directory, roleState.deadline);
+    await copyIn(place, directory, deadline);
   }
-  const shared = [...places, ...attachments];
-  /** Where the copy of a local file is. Single files have none: their texts are in the role state. */
-  const copiesOf = (path: string) =>
-    shared
-      .filter((place) => isBelow(path, [place.path, place.source]))
-      .map((place) => (isBelow(path, [place.source]) ? path : place.source + path.slice(place.path.length)));
-  for (const one of kept) {
-    const changed = [...readdressedFiles(one, exchange)];
-    await writeConfigFiles(
-      new Map(changed.flatMap(([path, text]) => copiesOf(endOfLinks(path)).map((copy) => [copy, text]))),
-    );
-    await noteMade(one.service, roleState, (text) => one.readdress(text, exchange));
+}
+
+/** The texts under the paths of their copies on the shared directory. Single files have none: they are in the role state. */
+function inCopies(files: ConfigFiles, places: readonly Attachment[]): ConfigFiles {
+  const copies = new Map<string, string>();
+  for (const [file, text] of files) {
+    const real = endOfLinks(file);
+    for (const { path, source } of places) {
+      if (isBelow(real, [source])) copies.set(real, text);
+      else if (isBelow(real, [path])) copies.set(source + real.slice(path.length), text);
+    }
   }
+  return copies;
+}
+
+/** Where both have a configuration: the one that ran before the set-up, else goconserver. */
+function consoleServerAmong(services: readonly Chosen[], { journal }: SetupContext): ConsoleServer | undefined {
   const ran = (journal.entry('data')?.memo as DataMemo | undefined)?.running ?? [];
-  const consoles = kept.flatMap(({ service: { name, units } }) => (isConsoleServer(name) ? [{ name, units }] : []));
-  await saveConsoleServer(
-    roleState,
-    (consoles.find(({ units }) => units.some((unit) => ran.includes(unit))) ?? consoles.at(-1))?.name,
-  );
-  for (const { service } of all.filter((one) => !kept.includes(one))) {
-    const copy = await keepFormer(service, placesOf([service], directory), roleState);
-    say(`the former configuration of ${service.units[0]} is kept in ${copy}`);
-  }
+  const servers = services.flatMap(({ name, units }) => (isConsoleServer(name) ? [{ name, units }] : []));
+  return (servers.find(({ units }) => units.some((unit) => ran.includes(unit))) ?? servers.at(-1))?.name;
 }
 
 async function removeCopies({ directory, copies }: Memo): Promise<void> {

@@ -71,7 +71,7 @@ export const goconserver: Service = {
 
 /** The two console servers; xCAT refuses to configure one while the other runs (docs/xcat.md, section 5). */
 const consoleServers = { goconserver, conserver };
-type ConsoleServer = keyof typeof consoleServers;
+export type ConsoleServer = keyof typeof consoleServers;
 const names = ['goconserver', 'conserver'] as const;
 
 const savedName = 'console';

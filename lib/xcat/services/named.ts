@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { isBelow } from '../../host/files/paths';
 import { askNameServer } from '../../host/network/talk';
 import { run } from '../../host/programs/run';
@@ -46,7 +47,7 @@ export const named: Service = {
   making: {
     writes: configurations,
     before: [['makedns', '-n']],
-    test: (_unit, { bindConfig }) => ['named-checkconf', '-z', '-j', ...(bindConfig === undefined ? [] : [bindConfig])],
+    test: (_unit, site) => ['named-checkconf', '-z', '-j', ...namedConfigurations(site).filter(existsSync).slice(0, 1)],
     impossible: ({ domain }) =>
       domain === undefined ? 'site.domain is not set, so makedns has nothing to generate' : undefined,
     // makedns fails on a single invalid name in /etc/hosts, which must not stop the management node.
