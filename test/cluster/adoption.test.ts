@@ -97,7 +97,12 @@ test('after a move', async (t) => {
 test('after adding an address', async (t) => {
   const third = (node: LabNode) => node.address.replace('10.88.', '10.90.');
   for (const node of site.lab.nodes) await node.run(['ip', 'address', 'add', `${third(node)}/24`, 'dev', 'eth1']);
-  const attributes = ['net=10.90.0.0', 'mask=255.255.255.0', `tftpserver=${third(active)}`];
+  const attributes = [
+    'net=10.90.0.0',
+    'mask=255.255.255.0',
+    'dynamicrange=10.90.0.200-10.90.0.210',
+    `tftpserver=${third(active)}`,
+  ];
   await site.xcat(active, 'mkdef', '-t', 'network', '-o', 'third', ...attributes);
   await active.run([...site.setupCommand, '--extra-vip', '10.90.0.100/24,eth1,xcatmn-c'], limit);
   await waitIdle(site);

@@ -1,5 +1,6 @@
 import { setTimeout as setFileTimeout } from 'tap';
 import { tellLife } from './life';
+import { ownFiles } from './lived-in';
 import { clearSharedData, removeAndServeAlone, setUpAgain, setUpWithAKill, tablesOf } from './removal';
 
 // Other units and paths, and pcs alone: no crmsh on the nodes. Red Hat's pg_hba.conf lets nobody in by password unless it is told
@@ -15,6 +16,15 @@ tellLife({
   movedBy: 'setup',
   without: ['certificates', 'set-up again', 'kill', 'poweroff'],
   before: {
+    'the site has a zone of its own in /etc/named.conf': async (t, site) => {
+      const node = site.lab.node('mn1');
+      await site.xcat(node, 'sh', '-ec', 'makehosts; makedns -n');
+      await node.writeFile('/var/named/lab.zone', ownFiles['/etc/bind/db.lab'] ?? '');
+      await node.run(['tee', '--append', '/etc/named.conf'], {
+        input: 'zone "lab.test" { type master; file "lab.zone"; };\n',
+      });
+      t.equal((await node.exec(['named-checkconf', '-z', '/etc/named.conf'])).code, 0);
+    },
     'the first set-up is killed in the middle and run again': async (_t, site) => {
       const node = site.lab.node('mn1');
       tablesOfOld = await tablesOf(site, node);
@@ -26,6 +36,11 @@ tellLife({
       const [mn1, mn2] = [site.lab.node('mn1'), site.lab.node('mn2')];
       if ((await site.waitActive()).name !== 'mn2') await site.move('mn2');
       await removeAndServeAlone(t, site, mn2, await tablesOf(site, mn2));
+      t.equal(
+        await mn2.run(['dig', '+short', `@${mn2.address}`, 'www.lab.test']),
+        '10.88.0.80\n',
+        "the site's zone has come along",
+      );
       // It did not before: Red Hat's package leaves that to the administrator.
       const atBoot = await mn2.exec(['systemctl', 'is-enabled', 'xcatd', 'postgresql']);
       t.equal(atBoot.stdout, 'enabled\nenabled\n', 'xCAT and its database start at boot');

@@ -30,6 +30,17 @@ async function installPostscript(node: LabNode, year: number): Promise<void> {
   await node.run(['sh', '-ec', script, 'sh', String(year)]);
 }
 
+const printer = { 'hw-address': '52:54:00:aa:bb:01', 'ip-address': '10.88.0.70' };
+
+/** Has xCAT configure DNS and Kea, and adds a reservation and a comment. */
+async function editKea(node: LabNode): Promise<void> {
+  const file = '/etc/kea/kea-dhcp4.conf';
+  await site.xcat(node, 'sh', '-ec', 'makehosts; makedns -n; makedhcp -n; makedhcp -a');
+  const configuration = JSON.parse(await node.readFile(file));
+  configuration.Dhcp4.subnet4[0].reservations.push(printer);
+  await node.run(['tee', file], { input: `// Edited by hand\n${JSON.stringify(configuration, null, 2)}\n` });
+}
+
 async function finding(node: LabNode, id: string): Promise<string> {
   const found = (await check(node)).find((one) => one.id === id);
   return `${found?.state}: ${found?.evidence}`;
@@ -42,10 +53,14 @@ test('a management node on PostgreSQL, with Kea', async (t) => {
   for (const node of site.lab.nodes)
     await node.run(['sh', '-c', `mv ${zones} /srv/zones && ln -s /srv/zones ${zones}`]);
   for (const node of site.lab.nodes) await installPostscript(node, 2020);
+  await editKea(site.lab.node('mn1'));
   await site.setUp('mn1');
   await site.setUp('mn2');
   active = await site.waitActive();
   await site.waitServed();
+  const lease = await getLease(site, printer['hw-address']);
+  t.equal(lease.address, printer['ip-address'], "the site's own reservation is kept");
+  namesOnly(t, lease, site.lab.vip, 'with the virtual address');
   observer = Observer.watch(site);
 });
 
