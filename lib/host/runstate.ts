@@ -18,9 +18,9 @@ function fileOf(name: string): string {
   return join(runStateDirectory(), `${name}.json`);
 }
 
-/** Whether a value is remembered under any name that begins so. */
-export function remembersLike(beginning: string): boolean {
-  return filesHere().some((file) => file.startsWith(beginning));
+/** Whether a value is remembered under any name that begins so, and not with `except`. */
+export function remembersLike(beginning: string, except?: string): boolean {
+  return filesHere().some((file) => file.startsWith(beginning) && !(except && file.startsWith(except)));
 }
 
 /** Remembers a value; a reader sees the old one or the new one. Throws system errors. */

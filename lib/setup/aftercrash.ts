@@ -21,7 +21,8 @@ const limitMs = 20_000;
  * Returns what could not be put back.
  */
 export async function tidyAfterCrash(attachments: readonly Attachment[], log: Log): Promise<string[]> {
-  if (remembersLike('')) return [];
+  // The report of a release outlasts a clean stop (pendingwrites.ts).
+  if (remembersLike('', 'xcatha-reported')) return [];
   const deadline = Deadline.in(limitMs);
   const works = [
     dropRoleLines,
