@@ -1,4 +1,5 @@
 import { type FailedAction, failedText, type Situation } from '../cluster/state/situation';
+import { secondsOf } from '../host/cluster/time';
 import { Failure } from '../ocf/failure';
 
 // What has gone wrong during a move, from the state of the cluster before and after it.
@@ -11,9 +12,12 @@ export function newFailures(before: Situation, now: Situation): FailedAction[] {
 
 /** Failed stops and fencing, in words. Fencing erases a node's failed actions, so it may be the only trace of a failed stop. */
 export function incidents(before: Situation, now: Situation): string[] {
+  // A node that has just joined learns the fencing history late. The history has whole seconds.
+  const began = Math.floor(Date.now() / 1000 - process.uptime());
   const stops = newFailures(before, now).filter(({ task }) => task === 'stop');
   const fencing = now.fencing.filter(
     ({ target, at, status }) =>
+      !(secondsOf(at) < began) &&
       !before.fencing.some((old) => old.target === target && old.at === at && old.status === status),
   );
   const fencingTexts = fencing.map(({ target, status }) =>

@@ -3,8 +3,8 @@ import type { Situation } from '../../../lib/cluster/state/situation';
 import { incidents, requireCleanMove } from '../../../lib/failover/incidents';
 import { clusterOf } from '../check/samples';
 
-const fenced = (at: string, status = 'success') =>
-  `<fence_event action="reboot" target="mn1" status="${status}" delegate="mn2" completed="2026-12-01 ${at}Z"/>`;
+const fenced = (at: string, status = 'success', day = '2999-12-01') =>
+  `<fence_event action="reboot" target="mn1" status="${status}" delegate="mn2" completed="${day} ${at}Z"/>`;
 const failed = (task: string, call: number) =>
   `<failure op_key="xcat-unit-web_${task}_0" node="mn1" exitstatus="error" exitcode="1" call="${call}" task="${task}"/>`;
 
@@ -30,4 +30,8 @@ test('earlier incidents and failed monitors do not count', async (t) => {
   const before = await situation(fenced('04:00:00'), failed('stop', 9));
   const now = await situation(fenced('04:00:00'), failed('stop', 9) + failed('monitor', 12));
   t.doesNotThrow(() => requireCleanMove(before, now));
+});
+
+test('a fencing from before the command does not count, although this node has only just learnt of it', async (t) => {
+  t.strictSame(incidents(await situation(''), await situation(fenced('04:00:00', 'success', '2020-12-01'))), []);
 });
