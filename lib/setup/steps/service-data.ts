@@ -98,12 +98,13 @@ export const serviceData: Step<Memo> = {
 };
 
 function readdressText(path: string): string {
-  return `replace the host's address in ${path}`;
+  return `replace the host's address in ${path}, wherever it names a server`;
 }
 
 function dnsNotes({ address, node }: SetupContext): string[] {
   return [
-    `the zones of makedns get the virtual host name as name server; other records that point to ${node} stay`,
+    `dynamic zones with ${node} as name server get the virtual host name there; other records that point to ${node} stay`,
+    'named.conf gets lines marked /* xcatha */, so that named listens on the virtual addresses and sends from them',
     `secondary name servers and forwarders must accept the management node as ${address.ip}`,
   ];
 }

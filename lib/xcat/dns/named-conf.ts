@@ -1,5 +1,7 @@
 import { dirname, resolve } from 'node:path';
 import { type ConfigFiles, pathIn, readConfigFiles, statementsOf } from '../../host/files/config-files';
+import { readLocalFile } from '../../host/files/localfile';
+import { attempt } from '../../ocf/failure';
 import type { Site } from '../client';
 
 // What xcatha reads of named's configuration.
@@ -48,10 +50,8 @@ export function blocksIn(statements: string, keyword: string): Block[] {
 }
 
 export function zonesIn(files: ConfigFiles): Zone[] {
-  const statements = statementsOf(files);
-  const [main = '/'] = files.keys();
-  const directory = /(?<![\w-])directory\s+"([^"]+)"/.exec(statements)?.[1] ?? dirname(main);
-  return blocksIn(statements, 'zone').map(({ head, body }) => {
+  const directory = workingDirectory(files);
+  return blocksIn(statementsOf(files), 'zone').map(({ head, body }) => {
     const file = /(?<![\w-])file\s+"([^"]+)"/.exec(body)?.[1];
     const updaters = blocksIn(body, 'allow-update')[0]?.body ?? 'none';
     return {
@@ -61,6 +61,24 @@ export function zonesIn(files: ConfigFiles): Zone[] {
       updateKeys: [...updaters.matchAll(/\bkey\s+"?([\w.-]+)/g)].map(([, key = '']) => key),
     };
   });
+}
+
+/** What these zones read through $INCLUDE, at any depth. Throws system errors. */
+export function zoneIncludes(zones: readonly Zone[], files: ConfigFiles): string[] {
+  const own = zones.flatMap(({ file }) => file ?? []);
+  const found = new Set(own);
+  // The iteration includes the paths that it adds.
+  for (const path of found) {
+    const text = attempt(() => readLocalFile(path, 'latin1'), 'EISDIR') ?? '';
+    for (const [, quoted, plain = ''] of text.matchAll(/^\$INCLUDE\s+(?:"([^"]+)"|([^\s;]+))/gim))
+      found.add(pathIn(resolve(workingDirectory(files), quoted ?? plain)));
+  }
+  return [...found].filter((path) => !own.includes(path));
+}
+
+function workingDirectory(files: ConfigFiles): string {
+  const [main = '/'] = files.keys();
+  return /(?<![\w-])directory\s+"([^"]+)"/.exec(statementsOf(files))?.[1] ?? dirname(main);
 }
 
 /** The keys by name, each as nsupdate's command `key` takes it. */

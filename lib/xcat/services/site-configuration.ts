@@ -16,7 +16,7 @@ import { unitProcesses } from '../../host/programs/unitprocesses';
 import { startUnit, stopUnit } from '../../host/programs/units';
 import type { Deadline } from '../../ocf/deadline';
 import type { Site } from '../client';
-import { absoluteName, readNamedConf, zonesIn } from '../dns/named-conf';
+import { absoluteName, readNamedConf, zoneIncludes, zonesIn } from '../dns/named-conf';
 import type { NamedPlace } from '../places';
 import type { Exchange } from '../references/exchange';
 import { catalogue, unitsOf } from './catalogue';
@@ -68,7 +68,10 @@ function ofNamed(site: Site): SiteConfiguration {
     service: { name: 'named', units: unitsOf('named') },
     files,
     state: stateOf(isServing, isEdited),
-    places: zones.flatMap(({ file, isWritten }) => (file && isWritten ? dirname(file) : (file ?? []))),
+    places: [
+      ...zones.flatMap(({ file, isWritten }) => (file && isWritten ? dirname(file) : (file ?? []))),
+      ...zoneIncludes(zones, files),
+    ],
     readdress(text, exchange) {
       // named goes on listening on this host's addresses: running nodes may still ask there.
       const gone = new Map([...exchange].filter(([ip]) => !addressesHere().includes(ip)));

@@ -53,10 +53,23 @@ include "/etc/rndc.key"; include "/srv/acl.conf";
 zone "a.test" { type master; file "/srv/dns/db.a"; allow-update { none; }; };
 zone "b.test" { type slave; masters { 10.0.0.9; }; file "b/db.b"; };
 `;
-  const found = configurations(t, { '/etc/bind/named.conf': conf, '/etc/rndc.key': '', '/srv/acl.conf': '' });
+  const found = configurations(t, {
+    '/etc/bind/named.conf': conf,
+    '/etc/rndc.key': '',
+    '/srv/acl.conf': '',
+    '/srv/dns/db.a': '; $INCLUDE /srv/old\n$INCLUDE more ; hosts\n',
+    '/var/cache/bind/more': '$INCLUDE "/srv/dns/deep" sub\n',
+  });
   t.same(
     configurationPlaces(found, site).map(({ path }) => path),
-    ['/etc/bind/named.conf', '/srv/acl.conf', '/srv/dns/db.a', '/var/cache/bind/b'],
+    [
+      '/etc/bind/named.conf',
+      '/srv/acl.conf',
+      '/srv/dns/db.a',
+      '/var/cache/bind/b',
+      '/var/cache/bind/more',
+      '/srv/dns/deep',
+    ],
   );
 });
 
