@@ -53,7 +53,10 @@ test('the set-up takes the address over, and has nothing to change for the nodes
   t.notMatch(await site.setUp('mn1'), /xdsh/);
   t.match(await first.run(['ip', '-brief', 'address', 'show', 'eth0']), `${first.address}/24`, 'the new address stays');
   const record = JSON.parse(await first.readFile(`${site.directory}/.xcatha/nodes/mn1.json`));
-  t.same(record.addresses, [{ nic: 'eth0', ip: first.address, prefix: 24 }]);
+  t.same(record.addresses, [
+    { nic: 'eth0', ip: first.address, prefix: 24 },
+    { nic: 'public', ip: publicAddress(first), prefix: 24 },
+  ]);
   await site.setUp('mn2');
   const active = await site.waitActive();
   await first.run(['crm_resource', '--wait', '--timeout=240s'], { timeoutMs: 300_000 });

@@ -72,7 +72,7 @@ async function otherInterfaces(t: Test, agents: AgentNode): Promise<void> {
     'that faces another network here': 'lo',
   })) {
     succeeds(t, await act(agents, 'stop', few));
-    await node.run(['sed', '-i', `s/eth0/${name}/g`, note, defaults, sharedDirectory + configuration]);
+    await node.run(['sed', '-i', `/^#/!s/eth0/${name}/g`, note, defaults, sharedDirectory + configuration]);
     await stopBelow(t, agents);
     await startBelow(t, agents);
     succeeds(t, await act(agents, 'start', few));
