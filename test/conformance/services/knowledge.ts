@@ -72,7 +72,9 @@ async function otherInterfaces(t: Test, agents: AgentNode): Promise<void> {
     'that faces another network here': 'lo',
   })) {
     succeeds(t, await act(agents, 'stop', few));
-    await node.run(['sed', '-i', `/^#/!s/eth0/${name}/g`, note, defaults, sharedDirectory + configuration]);
+    // Except in the example that a comment gives.
+    const edit = `s/eth0/${name}/g; s/"${name} eth1/"eth0 eth1/`;
+    await node.run(['sed', '-i', edit, note, defaults, sharedDirectory + configuration]);
     await stopBelow(t, agents);
     await startBelow(t, agents);
     succeeds(t, await act(agents, 'start', few));
