@@ -19,6 +19,7 @@ import { errnoOf, onFile } from '../../ocf/failure';
 import { run } from '../programs/run';
 import { jsonValue } from './json';
 import { readLocalFile } from './localfile';
+import { encodeLossless } from './lossless-text';
 import { linkTarget } from './paths';
 
 /**
@@ -84,7 +85,8 @@ export function writeDurably(
     onFile(path, () => {
       if (owner) fchownSync(file, owner.uid, owner.gid);
       fchmodSync(file, mode & 0o7777);
-      writeFileSync(file, text); // not writeSync, which may write a part and succeed
+      // Not writeSync, which may write a part and succeed.
+      writeFileSync(file, typeof text === 'string' ? encodeLossless(text) : text);
       fsyncSync(file);
     });
   } finally {

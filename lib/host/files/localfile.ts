@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { attempt } from '../../ocf/failure';
+import { decodeLossless } from './lossless-text';
 
 /** The most that is read into memory at once: half of the longest string that Node can hold. */
 const wholeFileMiB = 256;
@@ -18,9 +19,10 @@ export function readLocalBytes(path: string): Buffer | undefined {
   return attempt(read, 'ENOENT', 'ENOTDIR');
 }
 
-/** The same as text. */
-export function readLocalFile(path: string, encoding: BufferEncoding = 'utf8'): string | undefined {
-  return readLocalBytes(path)?.toString(encoding);
+/** The same as text, which `replaceFile` writes back byte for byte. As latin1, each character is one byte. */
+export function readLocalFile(path: string, encoding?: 'latin1'): string | undefined {
+  const bytes = readLocalBytes(path);
+  return bytes && (encoding ? bytes.toString(encoding) : decodeLossless(bytes));
 }
 
 /** The names in a local directory; none where it is not there. */

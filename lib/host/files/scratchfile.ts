@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import { attempt, errnoOf } from '../../ocf/failure';
 import { runStateDirectory } from '../runstate';
 import { requireSize } from './localfile';
+import { decodeLossless } from './lossless-text';
 
 /**
  * A nameless file in memory, open for reading and writing, with `text` to be read. The caller closes it. Where the run state
@@ -48,5 +49,5 @@ export function contentOf(file: number): string {
   if (size === 0) return '';
   requireSize('the answer from the storage', size);
   const buffer = Buffer.alloc(size);
-  return buffer.toString('utf8', 0, readSync(file, buffer, 0, buffer.length, 0));
+  return decodeLossless(buffer.subarray(0, readSync(file, buffer, 0, buffer.length, 0)));
 }

@@ -20,6 +20,7 @@ import { attempt, errnoOf, messageOf } from '../../ocf/failure';
 import { uptimeSeconds } from '../clock';
 import { syncDirectory, writeDurably } from '../files/atomicfile';
 import { readLocalFile } from '../files/localfile';
+import { encodeLossless } from '../files/lossless-text';
 import { freeName, isThere, successorPath } from '../files/paths';
 import { mountOf, readMounts } from './mounts';
 
@@ -77,7 +78,7 @@ function write({ path, text }: NewText, expired: () => boolean): void {
     rmSync(temporary, { force: true });
     if (!old || !['ENOSPC', 'EDQUOT'].includes(errnoOf(error) ?? '')) throw error;
     requireFresh(expired);
-    overwrite(path, text, error);
+    overwrite(path, encodeLossless(text), error);
   }
   syncDirectory(dirname(path));
 }
@@ -87,11 +88,11 @@ function write({ path, text }: NewText, expired: () => boolean): void {
  * length, so that it keeps its old text where the new one does not fit. Only a crash in the middle of a text of several blocks can leave a
  * mixture of both. Throws `noRoom` where it does not fit, and system errors.
  */
-function overwrite(path: string, text: string, noRoom: unknown): void {
+function overwrite(path: string, bytes: Buffer, noRoom: unknown): void {
   const file = openSync(path, 'r+');
   try {
     const { size } = fstatSync(file);
-    const padded = Buffer.alloc(Math.max(size, Buffer.byteLength(text)), '\n');
+    const padded = Buffer.alloc(Math.max(size, bytes.length), '\n');
     const writeFrom = (position: number) => {
       const length = padded.length - position;
       if (writeSync(file, padded, position, length, position) < length) throw noRoom;
@@ -103,7 +104,7 @@ function overwrite(path: string, text: string, noRoom: unknown): void {
       ftruncateSync(file, size);
       throw error;
     }
-    const length = padded.write(text);
+    const length = bytes.copy(padded);
     writeFrom(0);
     ftruncateSync(file, length);
   } finally {

@@ -89,7 +89,9 @@ function sourceOf(text: string | null): string {
 
 /** The line that was meant, however the file was saved. Of UTF-16 that was read as UTF-8, the ASCII characters are left. */
 function lineOf(text: string): string {
-  const lines = textLines(text.includes('\0') ? text.replace(/[\0\uFFFD]/g, '') : text).map((line) => line.trim());
+  const lines = textLines(text.includes('\0') ? text.replace(/[\0\uFFFD\uDCFE\uDCFF]/g, '') : text).map((line) =>
+    line.trim(),
+  );
   return lines.find((line) => line !== '' && !line.startsWith('#')) ?? '';
 }
 
