@@ -196,7 +196,8 @@ async function correct(find: () => Promise<References>, work: Running): Promise<
   }
   for (let round = 1, found = first; ; round++, found = await find()) {
     await exchangeInFiles(found.files, found.addressing.exchange, work);
-    const [edited] = await applyChanges(found.changes, work);
+    // As lines that stay: they are the record of the former values.
+    const [edited] = await applyChanges(found.changes, { progress: work.say, stop: work.stop });
     if (edited === undefined) return first;
     if (round === maxRounds)
       throw new Error(
