@@ -39,11 +39,26 @@ function expand(path: string): string[] {
   return names.sort().map((name) => join(dirname(path), name));
 }
 
+const stringOrComment = /"(?:[^"\\\n]|\\.)*"|#.*|\/\/.*|\/\*[\s\S]*?\*\//g;
+
+function replaceComments(text: string, replacement: (comment: string) => string): string {
+  return text.replace(stringOrComment, (found) => (found.startsWith('"') ? found : replacement(found)));
+}
+
 /** The text with blanks in place of its comments, so that positions stay the same. */
 export function withoutComments(text: string): string {
-  return text.replace(/"(?:[^"\\\n]|\\.)*"|#.*|\/\/.*|\/\*[\s\S]*?\*\//g, (found) =>
-    found.startsWith('"') ? found : found.replace(/[^\n]/g, ' '),
-  );
+  return replaceComments(text, (comment) => comment.replace(/[^\n]/g, ' '));
+}
+
+/** Edits the statements alone: `edit` gets the text with empty comments, and must leave those in place. */
+export function editStatements(text: string, edit: (statements: string) => string): string {
+  const comments: string[] = [];
+  const emptied = replaceComments(text, (comment) => {
+    comments.push(comment);
+    return '/**/';
+  });
+  let next = 0;
+  return replaceComments(edit(emptied), (empty) => comments[next++] ?? empty);
 }
 
 /** All files as one text without comments. */

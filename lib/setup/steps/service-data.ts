@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { endOfLinks } from '../../host/files/atomicfile';
+import { changedStatements } from '../../host/files/changed-statements';
 import { type ConfigFiles, writeConfigFiles } from '../../host/files/config-files';
 import { freeName, isBelow } from '../../host/files/paths';
 import { run } from '../../host/programs/run';
@@ -66,7 +67,7 @@ export const serviceData: Step<Memo> = {
       ...kept.map(
         ({ service }) => `keep the configuration of ${service.units[0]}: ${pathsOf(service, context).join(', ')}`,
       ),
-      ...kept.flatMap((one) => [...readdressedFiles(one, exchange).keys()]).map(readdressText),
+      ...kept.flatMap((one) => readdressPlan(one, exchange)),
       ...(movesDns ? dnsNotes(context) : []),
       `the first start generates ${kept.length > 0 ? 'any other' : 'the'} configuration from xCAT's tables`,
     );
@@ -97,8 +98,11 @@ export const serviceData: Step<Memo> = {
   },
 };
 
-function readdressText(path: string): string {
-  return `replace the host's address in ${path}, wherever it names a server`;
+function readdressPlan(configuration: SiteConfiguration, exchange: Exchange): string[] {
+  return [...readdressedFiles(configuration, exchange)].map(
+    ([path, text]) =>
+      `replace the host's address in ${path}: ${changedStatements(configuration.files.get(path) ?? '', text)}`,
+  );
 }
 
 function dnsNotes({ address, node }: SetupContext): string[] {
@@ -213,8 +217,8 @@ async function checkRunning(context: SetupContext): Promise<Finding> {
   const exchange = await exchangeFor(context, site);
   const running = runningConfigurations(site);
   const plan = running.flatMap((one) => {
-    const paths = [...readdressedFiles(one, exchange).keys()];
-    return paths.length > 0 ? [...paths.map(readdressText), `restart ${one.service.units[0]}`] : [];
+    const changes = readdressPlan(one, exchange);
+    return changes.length > 0 ? [...changes, `restart ${one.service.units[0]}`] : [];
   });
   const recorded = context.records.find(({ node }) => node === context.node)?.extraVips ?? [];
   const hasNewAddress = context.extraVips.some(

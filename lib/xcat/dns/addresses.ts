@@ -1,6 +1,7 @@
 import {
   type ConfigFiles,
   editedFiles,
+  editStatements,
   statementsOf,
   withoutComments,
   writeConfigFiles,
@@ -10,6 +11,7 @@ import { isIPv4, sameNetwork } from '../../host/network/ipaddress';
 import { failureCause, isInstalled, run, runOk } from '../../host/programs/run';
 import { Deadline } from '../../ocf/deadline';
 import type { Site } from '../client';
+import { listenLists } from '../services/named';
 import { running } from '../services/running';
 import { virtualAddressesHere } from '../vip/state';
 import { blocksIn, readNamedConf } from './named-conf';
@@ -60,7 +62,9 @@ export function withVirtualAddresses(
     .map((route) => `server ${networkText(route)} { ${sources(sourceOf(route) ?? '*').join(' ')} }; ${mark}\n`);
   const [main] = files.keys();
   return editedFiles(found, (_text, path) => {
-    const listening = extended(files.get(path) ?? '', 'listen-on', (head, list) => missingListeners(head, list, ipv4));
+    const listening = extended(withoutRepeats(files.get(path) ?? '', ipv4), 'listen-on', (head, list) =>
+      missingListeners(head, list, ipv4),
+    );
     const text = extended(listening, 'server', inServer);
     return path === main && servers.length > 0 ? text.replace(/\n?$/, '\n') + servers.join('') : text;
   });
@@ -72,6 +76,21 @@ function extended(text: string, keyword: string, entries: (head: string, body: s
     const added = entries(head, body).map((entry) => ` ${entry} ${mark}`);
     return edited.slice(0, at) + added.join('') + edited.slice(at);
   }, text);
+}
+
+/** Leaves each virtual address once in a listen-on list: it may have taken the place of a host's address beside it. */
+function withoutRepeats(text: string, virtual: readonly Address[]): string {
+  return editStatements(text, (statements) =>
+    statements.replace(listenLists, (list) => {
+      const seen = new Set<string>();
+      return list.replace(/(?<=[{;/])\s*([\d.]+)\s*;/g, (entry, address: string) => {
+        const isRepeat = seen.has(address) && virtual.some(({ ip }) => ip === address);
+        seen.add(address);
+        // A line end stays: it may end a comment.
+        return isRepeat ? entry.replace(/[^\r\n]/g, '') : entry;
+      });
+    }),
+  );
 }
 
 /** What a listen-on list lacks: the main address, and the others in networks where named listens. */

@@ -1,4 +1,5 @@
 import { corosyncNodes } from '../../host/corosync';
+import { editStatements } from '../../host/files/config-files';
 import { heldAddresses } from '../../host/network/addresses';
 import { sameNetwork } from '../../host/network/ipaddress';
 import { onStorage, programOnStorage } from '../../host/storage/storage';
@@ -6,24 +7,38 @@ import { readNodeRecord, readShared, storageLimitMs } from '../data/manifest';
 import { type Exchange, exchangeText } from '../references/exchange';
 import type { RoleState } from '../rolestate/rolestate';
 import { readSavedSite } from '../rolestate/saved-site';
+import { virtualAddressesHere } from '../vip/state';
 import type { ServiceData } from './service';
 
 // xCAT names the first address of its own node as boot, log and time server and as gateway, unless its tables say otherwise, and that is
 // never the virtual one. On the next management node those servers are gone.
 
-/** The own addresses of other nodes, each with the address here that serves its network now: the management node's, where that is in it. */
-export async function serversFor(
-  master: string,
-  { directory, deadline }: RoleState,
-): Promise<ReadonlyMap<string, string>> {
+/** The own addresses of other nodes, each with the address that takes its place here. */
+export interface FormerHosts {
+  /** The one that serves its network now: the management node's, where that is in it. */
+  readonly servers: Exchange;
+  /** This host's own one in that network, if it has one. */
+  readonly listeners: Exchange;
+}
+
+export const noFormerHosts: FormerHosts = { servers: new Map(), listeners: new Map() };
+
+export async function formerHostsFor(master: string, { directory, deadline }: RoleState): Promise<FormerHosts> {
+  if (master === '') return noFormerHosts;
   const nodes = corosyncNodes().flatMap(({ name }) => name ?? []);
   const records = await Promise.all(nodes.map((node) => readNodeRecord(directory, node, deadline)));
   const all = (await heldAddresses(deadline)).map(({ ip }) => ip);
   const others = records.flatMap((record) => record?.addresses ?? []).filter(({ ip }) => !all.includes(ip));
-  const pairs = others.map(
-    ({ ip, prefix }) => [ip, [master, ...all].find((own) => sameNetwork(own, ip, prefix))] as const,
-  );
-  return new Map(pairs.flatMap(([ip, own]) => (own === undefined ? [] : [[ip, own]])));
+  const replacedBy = (candidates: readonly string[]): Exchange =>
+    new Map(
+      others.flatMap(({ ip, prefix }) => {
+        const here = candidates.find((candidate) => sameNetwork(candidate, ip, prefix));
+        return here === undefined ? [] : [[ip, here]];
+      }),
+    );
+  const virtual = [master, ...virtualAddressesHere().map(({ ip }) => ip)];
+  const own = all.filter((ip) => !virtual.includes(ip));
+  return { servers: replacedBy([master, ...all]), listeners: replacedBy([...own, ...virtual]) };
 }
 
 /** The files that send new nodes to one of those servers. In the management node's own network they name site.master. */
@@ -46,29 +61,49 @@ export async function discoveryFiles(
   return stdout.split('\n').filter(Boolean);
 }
 
-export async function exchangeServers(
+/** Edits a file on the shared directory, if it is there. @throws Failure `storage-*`. */
+export async function editShared(
   path: string,
-  servers: ReadonlyMap<string, string>,
+  edit: (text: string) => string,
   { directory, deadline }: RoleState,
-  within?: RegExp,
 ): Promise<void> {
   const text = (await readShared(directory, path, deadline)) ?? '';
-  const changed = withServers(text, servers, within);
+  const changed = edit(text);
   if (changed !== text) await onStorage(directory, { op: 'write', path, text: changed }, deadline, storageLimitMs);
 }
 
-/** Statements about the addresses of hosts, not about who serves them. */
-const ofHosts = /(\b(?:fixed-address|range)\s[^;]*|^[ \t]*(?:lease|host)\s+\S+|"(?:ip-address|pool)"\s*:\s*"[^"]*")/m;
+/** The configuration of a service after a move to this host. */
+export function afterMove(
+  text: string,
+  { servers, listeners }: FormerHosts,
+  { serversIn, listenersIn }: ServiceData,
+): string {
+  const moved = withServers(text, servers, serversIn);
+  if (!listenersIn) return moved;
+  return editStatements(moved, (statements) =>
+    statements.replace(listenersIn, (list) => {
+      // A list that has both hosts is right on each of them.
+      const listed: readonly string[] = list.match(/[\d.]+/g) ?? [];
+      return exchangeText(list, new Map([...listeners].filter(([, here]) => !listed.includes(here))));
+    }),
+  );
+}
 
-/** A configuration with other servers in place of those that are gone. `within`: the parts of the text where servers stand. */
+/** Statements about the addresses of hosts, not about who serves them. */
+const ofHosts = /\b(?:fixed-address|range)\s[^;]*|^[ \t]*(?:lease|host)\s+\S+|"(?:ip-address|pool)"\s*:\s*"[^"]*"/;
+const keaComment = /"comment"\s*:\s*"(?:[^"\\]|\\.)*"/;
+
+/** A configuration with other servers in place of those that are gone; comments stay. `within`: the parts of the text where servers stand. */
 export function withServers(text: string, servers: Exchange, within = /^.+$/gs): string {
   const lowerCase = text.toLowerCase();
   if (![...servers.keys()].some((server) => lowerCase.includes(server))) return text;
   // Kea's DDNS server knows no hosts: its "ip-address" is that of a name server.
-  const hasHosts = !text.includes('"DhcpDdns"');
-  return text.replace(within, (part) =>
-    (hasHosts ? part.split(ofHosts) : [part])
+  const kept = text.includes('"DhcpDdns"') ? [keaComment] : [keaComment, ofHosts];
+  const separator = new RegExp(`(${kept.map(({ source }) => source).join('|')})`, 'm');
+  const exchanged = (part: string) =>
+    part
+      .split(separator)
       .map((piece, index) => (index % 2 ? piece : exchangeText(piece, servers)))
-      .join(''),
-  );
+      .join('');
+  return editStatements(text, (statements) => statements.replace(within, exchanged));
 }

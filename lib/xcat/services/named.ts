@@ -12,6 +12,8 @@ import { hookCommand, runBy, type Service } from './service';
 const configurations = namedConfigurations({});
 /** Red Hat's manual has sites add their zones to the second. */
 const files = ['/etc/named.conf', '/etc/named.rfc1912.zones'];
+/** Where Debian has sites put listen-on. */
+const debianOptions = '/etc/bind/named.conf.options';
 const answerLimitMs = 8000;
 /** How long to wait at most for the zones to load, ms. */
 const loadingMs = 2000;
@@ -36,13 +38,14 @@ export const named: Service = {
     files,
     // With site.dnsinterfaces, xCAT writes the addresses of its own node there.
     namesNode: configurations,
-    serversIn: new RegExp(`${listenLists.source}|${sourceOptions.source}`, 'g'),
+    serversIn: sourceOptions,
+    listenersIn: listenLists,
     accounts: ['bind', 'named'],
   },
   dataAt: (site) => ({
     siteDirectories: site.zoneDirectories ?? [],
     files: [...files, ...unsharedBindConfig(site)],
-    namesNode: namedConfigurations(site),
+    namesNode: [...namedConfigurations(site), debianOptions],
   }),
   making: {
     writes: configurations,

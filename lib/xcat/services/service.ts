@@ -86,6 +86,8 @@ export interface ServiceData {
   readonly namesNode?: readonly string[];
   /** The parts of it where addresses are servers of nodes; the whole unless given. */
   readonly serversIn?: RegExp;
+  /** The parts of them that list where the service listens: each host has its own address there. */
+  readonly listenersIn?: RegExp;
   /** Directories of what new nodes boot for their discovery: `mknb` names there the address of its own node in each network. */
   readonly discovery?: readonly string[];
   /** The accounts whose files there are. */

@@ -20,11 +20,19 @@ import {
   renamingFor,
   withRenamedInterfaces,
 } from '../dhcp/interface-names';
+import { exchangeText } from '../references/exchange';
 import type { RoleState } from '../rolestate/rolestate';
 import { readSavedSite } from '../rolestate/saved-site';
 import { catalogue, type ServiceName, serviceNames } from './catalogue';
 import type { Chosen } from './chosen';
-import { discoveryFiles, exchangeServers, serversFor, withServers } from './formerservers';
+import {
+  afterMove,
+  discoveryFiles,
+  editShared,
+  type FormerHosts,
+  formerHostsFor,
+  noFormerHosts,
+} from './formerservers';
 import { note, running } from './running';
 import type { ServiceData } from './service';
 
@@ -98,19 +106,19 @@ export async function restoreServiceData(
   const isOther = ({ path }: Attachment) => !places.some((place) => place.path === path);
   note(resource, ({ knowledge = [] }) => ({ knowledge: [...knowledge.filter(isOther), ...places] }));
   const { master = '' } = running.recall(resource)?.site ?? {};
-  let asked: Promise<ReadonlyMap<string, string>> | undefined;
-  const formerServers = () => {
-    asked ??= master === '' ? Promise.resolve(new Map()) : serversFor(master, roleState);
+  let asked: Promise<FormerHosts> | undefined;
+  const formerHosts = () => {
+    asked ??= formerHostsFor(master, roleState);
     return asked;
   };
-  const fits = await Promise.all(services.map((service) => restoreOne(service, master, formerServers, roleState, log)));
+  const fits = await Promise.all(services.map((service) => restoreOne(service, master, formerHosts, roleState, log)));
   return services.filter((_service, index) => !fits[index]).map(({ name }) => name);
 }
 
 async function restoreOne(
   service: Chosen,
   master: string,
-  formerServers: () => Promise<ReadonlyMap<string, string>>,
+  formerHosts: () => Promise<FormerHosts>,
   roleState: RoleState,
   log: Log,
 ): Promise<boolean> {
@@ -139,24 +147,25 @@ async function restoreOne(
   const isForHere = making === undefined || saved.madeFor === sortOf(service);
   const fitting = isForHere ? await withOwnInterfaces(service.name, saved, data, roleState) : undefined;
   const fits = fitting !== undefined;
-  const { namesNode = [], serversIn } = data;
-  const servers = namesNode.length > 0 ? await formerServers() : new Map();
+  const { namesNode = [] } = data;
+  const hosts = namesNode.length > 0 ? await formerHosts() : noFormerHosts;
+  const { servers } = hosts;
   const shared = sharedFiles(data);
   const texts = Object.entries(fitting?.files ?? {});
   for (const [path, former] of texts) {
-    const text = withServers(former, servers, serversIn);
+    const text = afterMove(former, hosts, data);
     if (shared.includes(path))
       await onStorage(directory, { op: 'write', path: directory + path, text }, deadline, storageLimitMs);
     else if (readLocalFile(path) !== text) await restoreFile(path, text, accounts);
   }
   for (const path of fits && servers.size > 0 ? shared : []) {
-    await exchangeServers(`${directory}${path}`, servers, roleState, serversIn);
+    await editShared(`${directory}${path}`, (text) => afterMove(text, hosts, data), roleState);
   }
   // makedns does not create the directory of its configuration.
   for (const path of data.files ?? [])
     if (namesNode.includes(path)) mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
   for (const path of await discoveryFiles(data, master, servers, roleState)) {
-    await exchangeServers(path, servers, roleState);
+    await editShared(path, (text) => exchangeText(text, servers), roleState);
   }
   const single = fitting?.files && { files: Object.fromEntries(texts.filter(([path]) => !shared.includes(path))) };
   const note = fitting ?? saved;

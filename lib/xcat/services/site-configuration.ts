@@ -4,6 +4,7 @@ import { endOfLinks } from '../../host/files/atomicfile';
 import {
   type ConfigFiles,
   editedFiles,
+  editStatements,
   pathIn,
   readConfigFiles,
   statementsOf,
@@ -146,9 +147,9 @@ export function withEncodedServers(text: string, exchange: Exchange): string {
   const encoded = new Map(
     [...exchange].flatMap(([from, to]) => (isIPv4(from) ? forms(from).map((form) => [form, hex(to)] as const) : [])),
   );
-  return text.replace(/\bsupersede\s[^;]*;/g, (statement) =>
-    statement.replace(/"[^"]*"|[\da-f]{2}(?::[\da-f]{2})+/g, (value) => encoded.get(value) ?? value),
-  );
+  const exchanged = (statement: string) =>
+    statement.replace(/"[^"]*"|[\da-f]{2}(?::[\da-f]{2})+/g, (value) => encoded.get(value) ?? value);
+  return editStatements(text, (statements) => statements.replace(/\bsupersede\s[^;]*;/g, exchanged));
 }
 
 /** The files that these configurations include or name, for `outsidePlaces`. Throws system errors. */

@@ -61,3 +61,12 @@ test('a second correction changes nothing, and without virtual addresses the ori
   t.equal(corrected(once), once);
   t.equal(corrected(once, []), text);
 });
+
+test('a list has a virtual address only once', async (t) => {
+  const listening = (list: string) => corrected(`listen-on {${list} };`, virtual, []);
+  t.equal(
+    listening(' 10.0.0.100; /* xcatha */ 10.0.0.100; 10.0.0.1; 10.0.0.100;'),
+    'listen-on { 10.0.0.100; 10.0.0.1; };',
+  );
+  t.equal(listening(' 10.0.0.100; # a\n10.0.0.100;'), 'listen-on { 10.0.0.100; # a\n };');
+});
