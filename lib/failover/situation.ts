@@ -1,11 +1,13 @@
 import { groupId } from '../cluster/configuration/model';
-import { type MoveConstraint, registeredParameters } from '../cluster/state/group';
+import { type MoveConstraint, registeredParameters, stoppedOnPurpose } from '../cluster/state/group';
 import { queryCib } from '../host/cluster/access';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
+import { answersTo } from '../site/fact';
 import { type Cluster, requiredCluster } from '../site/facts/cluster';
 import { findingText } from '../site/finding';
 import { groupObstacles, successors, unfitness } from '../site/rules/readiness';
+import { type DataLook, startObstacles } from '../site/rules/unfinished-data';
 import { siteQuestions } from '../site/site';
 import { isAlreadyThere, type Moves, requireNoOtherMove, sortedConstraints } from './constraint';
 import type { Direction } from './plan';
@@ -13,17 +15,26 @@ import type { Direction } from './plan';
 /** The cluster as a failover finds it. */
 export interface Found extends Cluster, Moves {
   readonly parameters: Record<string, Record<string, string>>;
+  /** The state of the data set. Looked at only if the group is down or was stopped. */
+  readonly data?: DataLook | undefined;
 }
 
 /** Looks at the cluster. @throws Failure `cluster-down`, `cluster-refused`, `not-set-up` when the group is not registered. */
 export async function lookAround(deadline: Deadline): Promise<Found> {
-  const cluster = requiredCluster(await siteQuestions(deadline).cluster());
+  const site = siteQuestions(deadline);
+  const cluster = requiredCluster(await site.cluster());
   const parameters = registeredParameters(cluster.cib);
   if (!parameters) {
     throw new Failure('not-set-up', `the cluster has no group ${groupId}: run xcatha-setup on both nodes first`);
   }
+  const { role, settings, storage, unfinished } = site;
+  const isDown = cluster.situation.resources.every(({ nodes }) => nodes.length === 0);
+  const data =
+    isDown || stoppedOnPurpose(cluster.cib).length > 0
+      ? await answersTo({ cluster: site.cluster, role, settings, storage, unfinished })
+      : undefined;
   // Read last: so the constraint of a move that shows in the resources is seen too, and explains it better.
-  return { ...cluster, parameters, ...sortedConstraints(await queryCib({ deadline })) };
+  return { ...cluster, parameters, data, ...sortedConstraints(await queryCib({ deadline })) };
 }
 
 /** Moves of others that would take the group away from where it is wanted. */
@@ -45,9 +56,10 @@ export function isAsWanted({ node, situation }: Found, direction: Direction): bo
 export function destinations(found: Found, direction: Direction): readonly string[] {
   requireNoOtherMove(found.others);
   const { node, situation } = found;
-  const [obstacle] = groupObstacles(found);
+  const [obstacle] = found.data ? startObstacles(found, found.data) : groupObstacles(found);
   if (obstacle) {
-    throw new Failure(obstacle.id satisfies 'no-quorum' | 'group-unmanaged' | 'group-stopped', findingText(obstacle));
+    const id = groupObstacles(found)[0]?.id ?? 'group-stopped';
+    throw new Failure(id satisfies 'no-quorum' | 'group-unmanaged' | 'group-stopped', findingText(obstacle));
   }
   if (direction === 'deactivate') {
     const { fit, why } = successors(found, node);

@@ -8,7 +8,7 @@ import { groupObstacles } from './readiness';
 
 // A restore stops the group, and only the restore may start it again.
 
-type DataLook = Pick<Look, 'cluster' | 'role' | 'settings' | 'storage' | 'unfinished'>;
+export type DataLook = Pick<Look, 'cluster' | 'role' | 'settings' | 'storage' | 'unfinished'>;
 
 /** A data set that cannot start, because its set-up or restore has not finished. */
 export function unfinishedData(cluster: Cluster, look: DataLook): Finding | undefined {

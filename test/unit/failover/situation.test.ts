@@ -80,6 +80,20 @@ test('what keeps the cluster from moving it is told before anything is done', as
   t.equal(await failureOf(() => destinations(cutOff, 'deactivate')), 'no-quorum');
 });
 
+test('a group that an interrupted restore has stopped is not to be started', async (t) => {
+  const found = await situation({ meta: '<nvpair id="r" name="target-role" value="Stopped"/>' });
+  const refusal = (storage: object) => {
+    const look = { cluster: { known: found }, role: 'passive', unfinished: { known: false } };
+    const data = { ...look, storage: { known: storage } } as unknown as Found['data'];
+    return failureFrom(() => destinations({ ...found, data }, 'activate'));
+  };
+  const { id, message } = await refusal({ unfinishedOn: 'mn2' });
+  t.equal(id, 'group-stopped');
+  t.match(message, /restore on mn2 has not finished.*xcatha-setup rollback$/);
+  t.notMatch(message, /resource start/);
+  t.match((await refusal({ manifest: {} })).message, /resource start g-xcat/);
+});
+
 /** A move constraint as crm_resource writes it with a lifetime. */
 function withEnd(way: 'ban' | 'prefer', node: string, end: string): string {
   const id = way === 'ban' ? `cli-ban-g-xcat-on-${node}` : 'cli-prefer-g-xcat';
