@@ -62,7 +62,11 @@ export const shares: Step<SharesMemo> = {
     const { directory, node, newShares, manifest, journal } = context;
     const problems = await shareProblems(context);
     if (problems.length > 0) return Finding.impossible(...problems);
-    if (!manifest) return Finding.unneeded("copied with xCAT's data");
+    if (!manifest) {
+      return journal.isDone('data')
+        ? Finding.done("copied together with xCAT's data")
+        : Finding.todo("copy them together with xCAT's data");
+    }
     const memo = journal.entry('shares')?.memo as SharesMemo | undefined;
     if (newShares.length === 0) {
       return memo && !journal.isDone('shares')
@@ -93,7 +97,8 @@ export const shares: Step<SharesMemo> = {
 
   async run(work) {
     const { context, note, progress, stop, warn } = work;
-    const { directory, node } = context;
+    const { directory, node, manifest } = context;
+    if (!manifest) return;
     if (work.memo) await finish(work.memo, warn);
     const local = localAmong(directory, context.newShares);
     const incoming = incomingPlace(directory, node);

@@ -1,3 +1,7 @@
+import { statSync } from 'node:fs';
+import { isBelow } from '../../host/files/paths';
+import { attempt } from '../../ocf/failure';
+import { databaseEngines, standardPaths } from '../data/layout';
 import { groupedBy } from './change';
 import type { Exchange } from './exchange';
 
@@ -29,13 +33,21 @@ export function runningNodeCommands(exchange: Exchange, nodes: readonly string[]
       .map(([address, words]) => `-e '${script(anyOf(words.map(([word]) => word)), address)}'`)
       .join(' ');
   const anywhere = scripts((old, address) => `s#(^|[ \\t=@,]|//)(${old})([^-_.[:alnum:]]|$)#\\1${address}\\3#g`);
-  const paths = anyOf(shared.filter((path) => /^[\w./-]+$/.test(path)));
+  const paths = anyOf(shared.filter((path) => /^[\w./-]+$/.test(path) && isMountable(path)));
   const mounts = scripts((old, address) => `s#^(${old}):(${paths})([/[:blank:]])#${address}:\\2\\3#`);
   return [
     `ls -d ${files.join(' ')} 2>/dev/null | xargs -r sed -i --follow-symlinks -E ${anywhere}`,
     `sed -i --follow-symlinks -E ${mounts} /etc/fstab`,
     "systemctl try-restart 'rsyslog*.service' 'chrony*.service' 'ntp*.service'",
   ].map((command) => `xdsh ${range} "${command}"`);
+}
+
+/** No node mounts a single file, the management node's configuration, or its database. */
+function isMountable(path: string): boolean {
+  const own = databaseEngines
+    .flatMap((engine) => standardPaths(engine))
+    .filter((one) => !['/install', '/tftpboot'].includes(one));
+  return !isBelow(path, ['/etc', ...own]) && !attempt(() => statSync(path).isFile());
 }
 
 function anyOf(words: readonly string[]): string {
