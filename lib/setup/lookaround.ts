@@ -45,7 +45,7 @@ import {
   withoutLost,
 } from '../site/rules/agreement';
 import { conflicts, nodeNamesFinding, quorumDeviceFinding } from '../site/rules/cluster';
-import { unsharedFinding } from '../site/rules/data';
+import { unsharedFindings } from '../site/rules/data';
 import { unsafeRepairProblem } from '../site/rules/device';
 import { keaDdnsFinding } from '../site/rules/dhcp';
 import { absentDeviceProblems, mountProblems } from '../site/rules/mounts';
@@ -244,7 +244,6 @@ export async function lookAround(
     ...examined.findings,
     maskWarning(address, placed.held),
     // These may be corrected after the set-up, so they do not stop it.
-    manifest ? undefined : unsharedFinding(outside, { directory, database, shares: extras.shares }),
     bootAddressFinding(ip, seen(await site.persistent()) ?? []),
     ...ofExtraVips,
     ...extraVips.map((one) => bootAddressFinding(one.ip, filesWithAddress(one.ip))),
@@ -255,6 +254,12 @@ export async function lookAround(
     exportsFinding(seen(await site.exportsWithoutFsid()) ?? [], storage.type),
     ...differenceWarnings(compared),
   ];
+  const inventory = manifest || restore ? undefined : await site.inventory();
+  // Last, because without xcatd each table takes seconds to read.
+  if (takesData && !restore && !manifest) {
+    const unshared = { outside, hostFiles: await site.hostFiles(), hostCredentials: await site.hostCredentials() };
+    findings.push(...unsharedFindings(unshared, { directory, database, shares: extras.shares }));
+  }
   return {
     ...compared,
     ...extras,
@@ -292,7 +297,7 @@ export async function lookAround(
     engine: engine === 'other' ? database : engine,
     databasePassword: password,
     unusedNodes,
-    inventory: manifest || restore ? undefined : await site.inventory(),
+    inventory,
     hold: new Hold(directory, node, log),
   };
 }

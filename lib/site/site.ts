@@ -16,7 +16,7 @@ import { upgradedUnattended } from '../host/packages';
 import { isInstalled } from '../host/programs/run';
 import { selinuxState } from '../host/selinux';
 import { readMounts } from '../host/storage/mounts';
-import type { Deadline } from '../ocf/deadline';
+import { Deadline } from '../ocf/deadline';
 import { ReturnCode } from '../ocf/returncodes';
 import { assumptions } from '../xcat/assumptions';
 import { databaseInUse, type Row, readTable } from '../xcat/client';
@@ -45,7 +45,7 @@ import { missingKeaDdns } from './facts/kea';
 import { namedVariantsInUse } from './facts/named-variants';
 import { networkdLinks, resolverObstacle } from './facts/network-managers';
 import { nfsFacts } from './facts/nfs';
-import { outsidePlaces, usedPlaces } from './facts/outside';
+import { hostCredentials, hostFiles, outsidePlaces, usedPlaces, withFiles } from './facts/outside';
 import { engineHere, inventoryHere } from './facts/own-xcat';
 import { packagedFileFacts } from './facts/packaged-files';
 import { addressingHere, clusterAddresses } from './facts/references';
@@ -131,6 +131,10 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
   /** Also on the passive node, which cannot read the tables. */
   const siteTable = ofXcat((_, directory) => siteSettings(directory, deadline));
   const tables = ofXcat(() => tableFacts(deadline));
+  const fileTables = once(async () => {
+    const rows: Partial<Record<string, readonly Row[]>> = known(await tables());
+    return readFileTables(async (table) => rows[table] ?? readTable(table, deadline));
+  });
   const addressing = ofSetup(async (own) => {
     const here = seen(await cluster());
     const records = (seen(await storage())?.records ?? []).filter(
@@ -268,17 +272,17 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
       directory !== undefined && (await role()) === 'active' ? runningDhcp(directory, deadline) : undefined,
     ),
     outside: ofSetup(async ({ directory, attachments }) => {
-      const rows: Partial<Record<string, readonly Row[]>> = known(await tables());
-      const places = await usedPlaces(async (table) => rows[table] ?? readTable(table, deadline));
+      if ((await role()) !== 'active') return [];
+      const rows = await fileTables();
       const paths = attachments.map(({ path }) => path);
-      return outsidePlaces(places, { directory, paths, isAttached: true, cib: seen(await cluster())?.cib }, deadline);
+      const shared = { directory, paths, isAttached: true, cib: seen(await cluster())?.cib };
+      const places = await outsidePlaces(await usedPlaces(async (table) => rows[table] ?? []), shared, deadline);
+      return withFiles(places, hostFiles(rows, shared).named);
     }),
     /** The files that tables and boot files name, and that do not exist. */
     missingFiles: ofSetup(async ({ directory }) => {
       if ((await role()) !== 'active') return [];
-      const rows: Partial<Record<string, readonly Row[]>> = known(await tables());
-      const all = await readFileTables(async (table) => rows[table] ?? readTable(table, deadline));
-      return missingFiles(all, directory, deadline);
+      return missingFiles(await fileTables(), directory, deadline);
     }),
     certificates: ofData(async (_, directory) =>
       certificateFacts(directory, deadline, directory && seen(await siteTable())?.configDirectory),
@@ -319,27 +323,39 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
   };
 }
 
+/** The time to read all tables that name files, apart from the deadline of the other questions. */
+const fileTablesMs = 120_000;
+
 /** The same, and what only a set-up asks: about the xCAT that this node has on its own, and about the requested interface. */
 export function setupQuestions(deadline: Deadline, request: Request) {
   const site = siteQuestions(deadline, request);
   const ownCfgloc = once(() => readLocalFile(cfglocFile) ?? null);
   const ownEngine = once(engineHere);
   const inventory = once(async () => inventoryHere(await ownEngine(), deadline));
+  const ownRows = new Map<string, Promise<Row[]>>();
+  const ownTable = (table: string, limit = deadline) => {
+    const rows = ownRows.get(table) ?? readOwnTable(table, limit);
+    ownRows.set(table, rows);
+    return rows;
+  };
+  const standardData = once(async () => ({
+    directory: request.directory,
+    paths: standardPaths(request.database),
+    isAttached: attachedSet() !== undefined,
+    cib: seen(await site.cluster())?.cib,
+  }));
   return {
     ...site,
     ownCfgloc,
     ownEngine,
     inventory,
     /** Where this node's xCAT leads out of the standard paths: the first node's own, or that of the management node. */
-    outside: fact(async () => {
-      const places = await usedPlaces((table) => readOwnTable(table, deadline));
-      const shared = {
-        directory: request.directory,
-        paths: standardPaths(request.database),
-        isAttached: attachedSet() !== undefined,
-      };
-      return outsidePlaces(places, { ...shared, cib: seen(await site.cluster())?.cib }, deadline);
+    outside: fact(async () => outsidePlaces(await usedPlaces(ownTable), await standardData(), deadline)),
+    hostFiles: fact(async () => {
+      const limit = Deadline.in(fileTablesMs);
+      return hostFiles(await readFileTables((table) => ownTable(table, limit)), await standardData());
     }),
+    hostCredentials: fact(async () => hostCredentials({ policy: await ownTable('policy') }, await standardData())),
     mounts: once(readMounts),
     /** An interface by the kernel's name, with its alias, and the state of its link. */
     link: async (name: string) => {

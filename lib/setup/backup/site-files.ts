@@ -8,12 +8,12 @@ import { treeSize } from '../../host/storage/directory';
 import { literalPattern } from '../../host/storage/submounts';
 import { Deadline } from '../../ocf/deadline';
 import { foreignMounts } from '../../xcat/files/foreign-mounts';
+import { credentialHomes } from '../../xcat/files/users';
 import type { TableRows } from '../../xcat/references/rows';
 import { parentsOf } from '../copy';
 import type { Running } from '../step';
 import type { LeftOut, SiteFiles } from './format';
 import { type Layout, placeOf, type Selection, selectFiles } from './selection';
-import { credentialHomes } from './users';
 
 /** A backup being written: from the shared `directory` into `target`. */
 export interface Target extends Running {

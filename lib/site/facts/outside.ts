@@ -1,15 +1,22 @@
-import { dirname, resolve } from 'node:path';
+import { existsSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
 import { filesystemsOf } from '../../cluster/state/storage';
 import type { Cib } from '../../host/cluster/cib';
+import { realPath } from '../../host/files/path-lookup';
 import { isBelow } from '../../host/files/paths';
 import { isNetworkMount, type Mount, mountOf, ownFileSystem, readMounts } from '../../host/storage/mounts';
 import { pathBehindLinks, programOnStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { attempt } from '../../ocf/failure';
 import { type Row, siteOf } from '../../xcat/client';
+import { followingPaths } from '../../xcat/comparison/scope';
 import { configurationDirectory } from '../../xcat/data/layout';
 import { storageLimitMs } from '../../xcat/data/manifest';
+import { foreignMounts } from '../../xcat/files/foreign-mounts';
+import { namedFiles } from '../../xcat/files/includes';
+import { credentialHomes } from '../../xcat/files/users';
 import { type NamedPlace, namedPlaces, type PlaceTable } from '../../xcat/places';
+import { enabledRows, type TableRows } from '../../xcat/references/rows';
 import { catalogue } from '../../xcat/services/catalogue';
 import { configurationPlaces, siteConfigurations } from '../../xcat/services/site-configuration';
 import { localPath } from './local-path';
@@ -25,6 +32,14 @@ export interface OutsidePlace {
   readonly found?: 'data' | 'other' | 'absent';
 }
 
+/** The files that xCAT needs, that exist on this host's own disks, and that do not move with the management node. */
+export interface HostFiles {
+  /** What the tables name, and what that includes. */
+  readonly named: readonly OutsidePlace[];
+  /** Synclists and their sources. The nodes compare them, so a copy on each node is enough. */
+  readonly synced: readonly string[];
+}
+
 /** What a place is compared with. */
 export interface SharedData {
   readonly directory: string;
@@ -37,6 +52,8 @@ export interface SharedData {
 
 /** Packages put the same files there on both nodes. */
 const packaged = ['/opt/xcat', '/usr/share'];
+/** A list may name these as well: programs, which packages install too, and root's keys, which the agents carry along. */
+const onEachHost = ['/usr/bin', '/usr/sbin', '/usr/lib', '/usr/lib64', '/usr/libexec', '/root/.ssh'];
 /** A setting may name these, but they are the host's. */
 const generalDirectories = ['/home', '/media', '/mnt', '/srv'];
 
@@ -80,6 +97,51 @@ export async function outsidePlaces(
     .flatMap(outside)
     .filter(({ path, found }) => found === undefined || (found !== 'absent' && localPath(path).kind === 'directory'));
   return [...named, ...linked];
+}
+
+/** Missing files are left to `missingFiles`. Throws system errors. */
+export function hostFiles(tables: TableRows, shared: SharedData): HostFiles {
+  const enabled = Object.fromEntries(Object.keys(tables).map((table) => [table, enabledRows(tables, table)]));
+  const onHost = hostPathFinder(shared);
+  const named = new Map<string, OutsidePlace>();
+  const synced = new Set<string>();
+  for (const { path: name, namedBy, kind } of namedFiles(enabled, foreignMounts(shared.directory)).files) {
+    const path = onHost(name);
+    if (path === undefined) continue;
+    if (kind === 'synclist' || kind === 'source') synced.add(path);
+    else if (!named.has(path)) named.set(path, { namedBy, path, isRemote: false, found: 'other' });
+  }
+  return { named: [...named.values()], synced: [...synced] };
+}
+
+/** The directories `~/.xcat` of xCAT's other users that are on this host's own disks. @throws Error, also if accounts cannot be looked up. */
+export async function hostCredentials(tables: TableRows, shared: SharedData): Promise<string[]> {
+  const homes = await credentialHomes(tables, foreignMounts(shared.directory), (text) => {
+    throw new Error(text);
+  });
+  const onHost = hostPathFinder(shared);
+  return [...new Set(Object.values(homes).flatMap((home) => onHost(join(home, '.xcat')) ?? []))];
+}
+
+/** Adds the files that are not in one of the `places`. */
+export function withFiles(places: readonly OutsidePlace[], files: readonly OutsidePlace[]): OutsidePlace[] {
+  const paths = places.map(({ path }) => path);
+  return [...places, ...files.filter(({ path }) => !isBelow(path, paths))];
+}
+
+/** Returns a function that gives a path back if only this host has it; for a link that leads out of the shared data, its target. */
+function hostPathFinder(shared: SharedData): (path: string) => string | undefined {
+  const mounts = readMounts();
+  const foreign = foreignMounts(shared.directory, mounts);
+  const realOf = (path: string) => attempt(() => realPath(path, '/', foreign));
+  const everywhere = [shared.directory, ...shared.paths, ...followingPaths(), ...packaged, ...onEachHost];
+  const inside = everywhere.flatMap((path) => [path, realOf(path) ?? path]);
+  return (path) => {
+    const real = realOf(path);
+    if (real === undefined || isBelow(real, inside) || isOnOtherStorage(real, shared, mounts) || !existsSync(real))
+      return undefined;
+    return isBelow(path, inside) ? real : path;
+  };
 }
 
 /** The directories from which nodes boot and install. */

@@ -1,8 +1,10 @@
+import { dirname } from 'node:path';
 import { isBelow } from '../../host/files/paths';
 import type { Manifest } from '../../xcat/data/manifest';
 import { missingAdvice, missingLines } from '../../xcat/files/missing';
+import { groupedBy } from '../../xcat/references/change';
 import { type Fact, known, NotApplicable, seen } from '../fact';
-import type { OutsidePlace } from '../facts/outside';
+import { type HostFiles, type OutsidePlace, withFiles } from '../facts/outside';
 import { type Finding, listText, ok, problem, together, warning } from '../finding';
 import {
   type Check,
@@ -104,16 +106,48 @@ export const dataChecks: readonly Check[] = [
   }),
 ];
 
+/** What the first node's xCAT uses outside the standard paths. */
+export interface Unshared {
+  readonly outside: Fact<readonly OutsidePlace[]>;
+  readonly hostFiles: Fact<HostFiles>;
+  readonly hostCredentials: Fact<readonly string[]>;
+}
+
 /** For the set-up of the first node: what it leaves outside the shared data. */
-export function unsharedFinding(outside: Fact<readonly OutsidePlace[]>, shared: SharedPlaces): Finding | undefined {
-  if ('known' in outside)
-    return outsideFinding(
-      outside.known.filter(({ path }) => !isBelow(path, shared.shares)),
-      shared,
-    );
-  return warning(
-    `directories that xCAT's tables name, such as site.tftpdir, are not shared by this run: ${outside.why}`,
-    'afterwards, run xcatha-setup check on the active node',
+export function unsharedFindings({ outside, hostFiles, hostCredentials }: Unshared, shared: SharedPlaces): Finding[] {
+  const later = 'afterwards, run xcatha-setup check on the active node';
+  if ('why' in outside) {
+    const what = "directories that xCAT's tables name, such as site.tftpdir, are not shared by this run";
+    return [warning(`${what}: ${outside.why}`, later)];
+  }
+  const stays = (path: string) => !isBelow(path, shared.shares);
+  const places = withFiles(outside.known, seen(hostFiles)?.named ?? []).filter(({ path }) => stays(path));
+  const synced = seen(hostFiles)?.synced.filter(stays) ?? [];
+  const credentials = seen(hostCredentials)?.filter(stays) ?? [];
+  return [
+    outsideFinding(places, shared),
+    synced.length > 0 &&
+      warning(
+        `these synclists and sources stay on this host, so after a move they are missing or differ: ${pathsText(synced)}`,
+        'keep a copy on the other node, or share their directory with --share',
+      ),
+    credentials.length > 0 &&
+      warning(
+        `the credentials of xCAT's other users stay on this host, so a move locks them out: ${listText(credentials)}`,
+        'create the accounts on the other node, and copy these directories there or share them with --share',
+      ),
+    'why' in hostFiles && warning(`other files that xCAT needs may stay on this host: ${hostFiles.why}`, later),
+    'why' in hostCredentials && warning(`other users' ~/.xcat may stay on this host: ${hostCredentials.why}`, later),
+  ].flatMap((finding) => finding || []);
+}
+
+/** A wildcard in a synclist can match thousands of files: more than three in one directory are only counted. */
+function pathsText(paths: readonly string[]): string {
+  const byDirectory = groupedBy(paths, dirname);
+  return listText(
+    [...byDirectory].flatMap(([directory, files]) =>
+      files.length > 3 ? [`${files.length} files in ${directory}`] : files,
+    ),
   );
 }
 

@@ -74,7 +74,8 @@ async function readSynclist(path: string, directory: string, deadline: Deadline)
   return (await programOnStorage(directory, ['/bin/cat', '--', path], deadline, storageLimitMs)).stdout;
 }
 
-function followingPaths(): string[] {
+/** What is attached now, and what the agents carry to the next active node. */
+export function followingPaths(): string[] {
   const shared = attachedSets().flatMap(({ directory, attachments }) => [
     directory,
     ...attachments.map(({ path }) => path),

@@ -35,7 +35,7 @@ export function namedFiles(
     files.push(file);
     const { path, kind, environment = '' } = file;
     const key = [path, kind, base, environment, file.isRequired].join('\0');
-    if (kind === 'plain' || kind === 'packages' || followed.has(key) || !isFile(path, skipped)) return;
+    if (!['list', 'template', 'synclist'].includes(kind) || followed.has(key) || !isFile(path, skipped)) return;
     followed.add(key);
     let text: string;
     try {
@@ -49,7 +49,7 @@ export function namedFiles(
     const names = isSynclist ? synclistSources(text, environment) : includesIn(text, kind, variables, site);
     const named = {
       ...file,
-      kind: isSynclist ? 'plain' : kind,
+      kind: isSynclist ? 'source' : kind,
       namedBy: `${isSynclist ? 'source' : 'include'} in ${path}`,
     } as const;
     for (const name of names.map((one) => resolve(base, one))) {

@@ -6,8 +6,11 @@ import { withVariables } from '../synclist';
 
 // The files and directories of the management node that xCAT's tables name.
 
-/** `list` and `template` can include other files. `packages` is a directory that may be a part of the installation media. */
-export type FileKind = 'plain' | 'list' | 'template' | 'synclist' | 'packages';
+/**
+ * `list` and `template` can include other files. A `source` is named in a synclist. `packages` is a directory that may be a part of the
+ * installation media.
+ */
+export type FileKind = 'plain' | 'list' | 'template' | 'synclist' | 'source' | 'packages';
 
 export interface NamedFile {
   readonly path: string;

@@ -1,10 +1,10 @@
-import { symlinkSync } from 'node:fs';
+import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
 import { Deadline } from '../../../lib/ocf/deadline';
-import { type OutsidePlace, outsidePlaces } from '../../../lib/site/facts/outside';
+import { hostFiles, type OutsidePlace, outsidePlaces } from '../../../lib/site/facts/outside';
 import { findingText } from '../../../lib/site/finding';
-import { outsideFinding } from '../../../lib/site/rules/data';
+import { outsideFinding, type Unshared, unsharedFindings } from '../../../lib/site/rules/data';
 import type { Row } from '../../../lib/xcat/client';
 import { namedPlaces } from '../../../lib/xcat/places';
 
@@ -76,4 +76,55 @@ test('the remedy is the set-up only for what it can share', async (t) => {
   t.match(text('/srv/tftp', 'data'), /run xcatha-setup again on the active node/);
   t.match(text('/srv/tftp', 'absent'), /which does not exist on this node.*--share/);
   t.notMatch(text('/var/lib', 'data'), /again/);
+});
+
+test('the files that only this host has', async (t) => {
+  const top = t.testdir({ install: { own: '' }, site: { extra: '', motd: '', linked: '', bmc: '', old: '' } });
+  const includes = [`${top}/site/extra`, `${top}/site/gone`, 'own', 'link', '/usr/bin/env'];
+  writeFileSync(`${top}/install/pkglist`, includes.map((path) => `#INCLUDE:${path}#\n`).join(''));
+  symlinkSync(`${top}/site/linked`, `${top}/install/link`);
+  const sources = [`${top}/site/motd`, `${top}/install/own`, '/etc/hosts'];
+  writeFileSync(`${top}/site/synclist`, sources.map((path) => `${path} -> /etc/\n`).join(''));
+  const tables = {
+    linuximage: [{ imagename: 'a', pkglist: `${top}/install/pkglist` }],
+    osimage: [{ imagename: 'a', synclists: `${top}/site/synclist` }],
+    firmware: [
+      { node: 'cn1', cfgfile: `${top}/site/bmc` },
+      { node: 'cn2', cfgfile: `${top}/site/old`, disable: '1' },
+    ],
+  };
+  const found = (...paths: string[]) => hostFiles(tables, { directory: '/proc/shared', paths, isAttached: false });
+  const { named, synced } = found(`${top}/install`);
+  t.strictSame(
+    named.map(({ namedBy, path }) => `${namedBy}: ${path}`.replaceAll(top, '')),
+    [
+      'include in /install/pkglist: /site/extra',
+      'include in /install/pkglist: /site/linked',
+      'firmware.cfgfile of cn1: /site/bmc',
+    ],
+  );
+  t.strictSame(synced, [`${top}/site/synclist`, `${top}/site/motd`]);
+  t.strictSame(found(`${top}/install`, `${top}/site`), { named: [], synced: [] });
+});
+
+test("the first node's plan names what stays on the host, unless the run shares it", async (t) => {
+  const place = (namedBy: string, path: string) => ({ namedBy, path, isRemote: false, found: 'other' as const });
+  const list = place('linuximage.pkglist of a', '/srv/list');
+  const synced = ['/srv/synclist', ...[1, 2, 3, 4].map((number) => `/srv/files/${number}`)];
+  const unshared: Unshared = {
+    outside: { known: [list] },
+    hostFiles: { known: { named: [list, place('include in /srv/list', '/srv/more')], synced } },
+    hostCredentials: { known: ['/home/alice/.xcat'] },
+  };
+  const texts = (facts: Unshared, ...shares: string[]) =>
+    unsharedFindings(facts, { directory: '/shared', database: 'sqlite', shares }).map(findingText);
+  t.match(texts(unshared), [
+    /data: linuximage.pkglist of a leads to \/srv\/list; include in \/srv\/list leads to \/srv\/more\W.*--share/,
+    /: \/srv\/synclist and 4 files in \/srv\/files\W.*copy.*--share/,
+    /locks them out: \/home\/alice\/.xcat\W.*copy.*--share/,
+  ]);
+  t.strictSame(texts(unshared, '/srv', '/home/alice/.xcat'), []);
+  t.match(texts({ ...unshared, hostFiles: { why: 'no answer' } }, '/srv', '/home'), [
+    /may stay on this host: no answer/,
+  ]);
 });

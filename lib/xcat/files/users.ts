@@ -4,9 +4,9 @@ import { localAccounts } from '../../host/accounts';
 import { isSkipped } from '../../host/files/path-lookup';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
-import { homeDirectories } from '../../xcat/comparison/measure';
-import { policyUsers } from '../../xcat/comparison/scope';
-import type { TableRows } from '../../xcat/references/rows';
+import { homeDirectories } from '../comparison/measure';
+import { policyUsers } from '../comparison/scope';
+import type { TableRows } from '../references/rows';
 
 const lookupMs = 60_000;
 
