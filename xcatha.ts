@@ -1,14 +1,14 @@
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { basename } from 'node:path';
 import { writeOut } from './lib/host/files/output';
-import { deferDegraded, withdrawDegraded } from './lib/host/first-result';
 import { setSelfCommand } from './lib/host/programs/self';
 import type { Agent } from './lib/ocf/agent';
 import { Deadline } from './lib/ocf/deadline';
 import { actionBudget, readEnvironment, runAction } from './lib/ocf/dispatch';
 import { messageOf } from './lib/ocf/failure';
 import type { ParameterTable } from './lib/ocf/parameters';
-import { ReturnCode } from './lib/ocf/returncodes';
+import { ReturnCode } from './lib/ocf/return-codes';
+import { deferDegraded, withdrawDegraded } from './lib/pacemaker/deferred-degraded';
 import { release } from './lib/release';
 
 /**
@@ -81,7 +81,7 @@ async function runAgent<T extends ParameterTable>(agent: Agent<T>, [action = '']
 
 /** The agent with a monitor that waits out the loss of DRBD's peer. */
 async function onDrbd<T extends ParameterTable>({ definition, actions }: Agent<T>): Promise<Agent<T>> {
-  const { unlessSuspended } = await import('./lib/xcat/data/suspension.js');
+  const { unlessSuspended } = await import('./lib/shared-data/suspension.js');
   return {
     definition,
     actions: { ...actions, monitor: (values, context) => unlessSuspended(actions.monitor(values, context), context) },
@@ -90,7 +90,7 @@ async function onDrbd<T extends ParameterTable>({ definition, actions }: Agent<T
 
 async function runFencing(args: readonly string[]): Promise<number> {
   const { agent } = await import('./agents/fence_xcatha.js');
-  const { runFenceAgent } = await import('./lib/ocf/fenceagent.js');
+  const { runFenceAgent } = await import('./lib/ocf/fence-agent.js');
   return runFenceAgent(agent, args, {
     env: process.env,
     stdin: () => readFileSync(0, 'utf8'),
@@ -102,7 +102,7 @@ async function runFencing(args: readonly string[]): Promise<number> {
 /** The roles in which the program starts itself: what touches shared storage, and what runs on after an action; or systemd starts it. */
 async function runInternal([role, ...args]: readonly string[]): Promise<number> {
   if (role === 'storage') {
-    const { serveStorageRequest } = await import('./lib/host/storage/storagechild.js');
+    const { serveStorageRequest } = await import('./lib/host/storage/storage-child.js');
     write(1, serveStorageRequest(readFileSync(0, 'utf8')));
     return 0;
   }
@@ -112,25 +112,25 @@ async function runInternal([role, ...args]: readonly string[]): Promise<number> 
     return 0;
   }
   if (role === 'written') {
-    const { awaitOwnWrites } = await import('./lib/xcat/data/pendingwrites.js');
+    const { awaitOwnWrites } = await import('./lib/shared-data/flush-report.js');
     const [directory = '', node = ''] = args;
     await awaitOwnWrites(directory, node);
     return 0;
   }
-  if (role === 'carry') return (await import('./lib/xcat/services/save-state.js')).saveChanges();
+  if (role === 'carry') return (await import('./lib/services/save-state.js')).saveChanges();
   if (role === 'flush') {
     const say = (line: string) => write(1, `${line}\n`);
-    if (args[0] === '--once') return (await import('./lib/xcat/services/save-state.js')).saveCommandResult(say);
-    await (await import('./lib/xcat/data/flush.js')).keepFlushing(say);
+    if (args[0] === '--once') return (await import('./lib/services/save-state.js')).saveCommandResult(say);
+    await (await import('./lib/shared-data/flush.js')).keepFlushing(say);
     return 0;
   }
   if (role === 'compare' && args[0] === '--now') {
-    const { refreshReport } = await import('./lib/xcat/comparison/refresh.js');
+    const { refreshReport } = await import('./lib/readiness/comparison/refresh.js');
     write(1, JSON.stringify((await refreshReport(JSON.parse(readFileSync(0, 'utf8')))) ?? null));
     return 0;
   }
   if (role === 'compare') {
-    const { runCompareTimer } = await import('./lib/check/standby/timer.js');
+    const { runCompareTimer } = await import('./lib/daemons/compare.js');
     const { answerRequests } = await import('./lib/setup/relay/answer.js');
     const say = (line: string) => write(1, `${line}\n`);
     const answering = answerRequests().catch((error: unknown) => say(messageOf(error)));
@@ -138,37 +138,37 @@ async function runInternal([role, ...args]: readonly string[]): Promise<number> 
     return 0;
   }
   if (role === 'ssh') {
-    await (await import('./lib/xcat/vip/ssh.js')).loadSshRules();
+    await (await import('./lib/services/ssh.js')).loadSshRules();
     return 0;
   }
   if (role === 'clients') {
     const stop = new AbortController();
     process.on('SIGTERM', () => stop.abort());
-    const { trackClients } = await import('./lib/xcat/services/clients.js');
+    const { trackClients } = await import('./lib/services/client-tracker.js');
     await trackClients(stop.signal, (line) => write(1, `${line}\n`));
     return 0;
   }
   if (role === 'dhcp') {
-    const { correctDhcpConfiguration } = await import('./lib/xcat/dhcp/configuration.js');
+    const { correctDhcpConfiguration } = await import('./lib/services/dhcp/configuration.js');
     for (const line of await correctDhcpConfiguration(args[0])) write(1, `${line}\n`);
     return 0;
   }
   if (role === 'dns') {
-    const { correctRunningDns } = await import('./lib/xcat/dns/addresses.js');
+    const { correctRunningDns } = await import('./lib/services/dns/addresses.js');
     for (const line of await correctRunningDns()) write(1, `${line}\n`);
     return 0;
   }
   if (role === 'dhcp-condition') {
-    const { dhcpConditionCode } = await import('./lib/failover/dhcp-condition.js');
+    const { dhcpConditionCode } = await import('./lib/daemons/dhcp-condition.js');
     return dhcpConditionCode((line) => write(1, `${line}\n`));
   }
-  if (role === 'tidy') return (await import('./lib/cli/tidy.js')).runTidy();
+  if (role === 'tidy') return (await import('./lib/daemons/boot-cleanup.js')).runTidy();
   if (role === 'drill-guard') {
     await (await import('./lib/failover/drill/guard.js')).guardDrill((line) => write(1, `${line}\n`));
     return 0;
   }
   if (role === 'retry') {
-    const { retryFailedResources } = await import('./lib/failover/retry.js');
+    const { retryFailedResources } = await import('./lib/daemons/retry.js');
     await retryFailedResources((line) => write(1, `${line}\n`));
     return 0;
   }

@@ -1,11 +1,11 @@
 import { heldAddresses, isHeldAndUp } from '../lib/host/network/addresses';
 import { interfaceProblem, kernelNic, linkState, splitAlias } from '../lib/host/network/interfaces';
-import { canonicalIp, ipProblem, sameNetwork } from '../lib/host/network/ipaddress';
-import { isChildOfFencer, isInPartition } from '../lib/host/pacemaker';
+import { canonicalIp, ipProblem, sameNetwork } from '../lib/host/network/ip-address';
 import { Deadline, waitUntil } from '../lib/ocf/deadline';
-import type { FenceAgent, FenceAgentDefinition } from '../lib/ocf/fenceagent';
+import type { FenceAgent, FenceAgentDefinition } from '../lib/ocf/fence-agent';
 import type { Log } from '../lib/ocf/log';
 import { type ParameterTable, type ParameterValues, wordsOf } from '../lib/ocf/parameters';
+import { isChildOfFencer, isInPartition } from '../lib/pacemaker/installation';
 
 const parameters = {
   ip: {
@@ -74,8 +74,8 @@ export interface View {
 
 /** Pacemaker takes this agent's success for a fencing wherever no other device has to succeed after it. */
 async function hazard(target: string, action: 'off' | 'reboot'): Promise<string | undefined> {
-  const { queryCib, thisNode } = await import('../lib/host/cluster/access.js');
-  const { whyRefuse } = await import('../lib/host/fencing/consent.js');
+  const { queryCib, thisNode } = await import('../lib/pacemaker/access.js');
+  const { whyRefuse } = await import('../lib/pacemaker/fencing/consent.js');
   const [cib, self] = await Promise.all([queryCib(), thisNode()]);
   return whyRefuse(cib, { target, self, action, startedAt: isChildOfFencer() ? performance.timeOrigin : undefined });
 }
@@ -126,7 +126,7 @@ async function viewOf(target: string, values: Values, deadline: Deadline): Promi
   const { ping = [] } = values;
   const hasAddress = () => isHeldAndUp(ip, undefined, undefined);
   return {
-    isDoomed: async () => hasAddress() && (await import('../lib/host/fencing/node-state.js')).isToBeFenced(),
+    isDoomed: async () => hasAddress() && (await import('../lib/pacemaker/fencing/node-state.js')).isToBeFenced(),
     isMember: () => isInPartition(target),
     whyCutOff: async () => {
       // A missing interface proves nothing: it may have been renamed.

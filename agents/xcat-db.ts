@@ -1,14 +1,14 @@
 import type { Database, DatabaseContext } from '../lib/database/database';
 import { unitProblem } from '../lib/host/programs/units';
-import { ResourceMemory } from '../lib/host/runstate';
+import { ResourceMemory } from '../lib/host/run-state';
 import { waitingForLeases } from '../lib/host/storage/storage';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
 import { Failure } from '../lib/ocf/failure';
 import type { KnownValues, ParameterTable, ParameterValues } from '../lib/ocf/parameters';
-import { ReturnCode } from '../lib/ocf/returncodes';
-import { requireSharedData } from '../lib/xcat/data/attached';
-import { cfglocFile, parseCfgloc, readCfgloc, requireUsable } from '../lib/xcat/data/cfgloc';
-import { type DatabaseEngine, databaseEngines } from '../lib/xcat/data/layout';
+import { ReturnCode } from '../lib/ocf/return-codes';
+import { requireSharedData } from '../lib/xcat/attached';
+import { cfglocFile, parseCfgloc, readCfgloc, requireUsable } from '../lib/xcat/cfgloc';
+import { type DatabaseEngine, databaseEngines } from '../lib/xcat/layout';
 
 const parameters = {
   database: {
@@ -116,7 +116,7 @@ async function monitor(values: Values, context: ActionContext): Promise<Outcome>
 
 /** With SQLite, the code for the servers is not loaded. */
 async function load(engine: DatabaseEngine): Promise<Database> {
-  if (engine === 'sqlite') return (await import('../lib/database/sqlite.js')).sqlite;
+  if (engine === 'sqlite') return (await import('../lib/database/sqlite/database.js')).sqlite;
   return (await import('../lib/database/engines.js')).databaseFor(engine);
 }
 

@@ -1,17 +1,17 @@
 import { waitingForLeases } from '../lib/host/storage/storage';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
 import type { KnownValues, ParameterTable, ParameterValues } from '../lib/ocf/parameters';
-import { ReturnCode } from '../lib/ocf/returncodes';
-import { announceTestSupport } from '../lib/xcat/comparison/test-support';
-import { requireSharedData } from '../lib/xcat/data/attached';
-import { type DatabaseEngine, databaseEngines } from '../lib/xcat/data/layout';
-import { catalogue, serviceNames } from '../lib/xcat/services/catalogue';
-import { askedOf, exceptProblem, needsNoXcatd, serviceListProblem, servicesProblem } from '../lib/xcat/services/chosen';
-import { withMissing } from '../lib/xcat/services/expected';
-import { monitoredServices, outdatedOutcome, watchServices, xcatdElsewhere } from '../lib/xcat/services/health';
-import { recordServices, reportServices } from '../lib/xcat/services/reports';
-import { recallRunning } from '../lib/xcat/services/running';
-import { maintainUnits } from '../lib/xcat/services/unit-maintenance';
+import { ReturnCode } from '../lib/ocf/return-codes';
+import { announceTestSupport } from '../lib/pacemaker/readiness-support';
+import { catalogue, serviceNames } from '../lib/services/catalogue';
+import { monitoredServices, outdatedOutcome, watchServices, xcatdElsewhere } from '../lib/services/health';
+import { recordServices, reportServices } from '../lib/services/reports';
+import { withMissing } from '../lib/services/required-services';
+import { recallRunning } from '../lib/services/running';
+import { askedOf, exceptProblem, needsNoXcatd, serviceListProblem, servicesProblem } from '../lib/services/selection';
+import { maintainUnits } from '../lib/services/unit-maintenance';
+import { requireSharedData } from '../lib/xcat/attached';
+import { type DatabaseEngine, databaseEngines } from '../lib/xcat/layout';
 
 /** What needs neither xcatd nor its database. */
 const networkServices = serviceNames.filter((name) => needsNoXcatd({ name })).join(', ');
@@ -100,7 +100,7 @@ export const agent: Agent<typeof parameters> = {
 };
 
 async function start(values: Values, context: ActionContext): Promise<void> {
-  const steps = await import('../lib/xcat/services/resource-start.js');
+  const steps = await import('../lib/services/resource-start.js');
   requireSharedData(context.log);
   const startup = await steps.prepareStart(values, context);
   await steps.startServices(startup);
@@ -109,7 +109,7 @@ async function start(values: Values, context: ActionContext): Promise<void> {
 }
 
 async function stop(values: KnownValues<typeof parameters>, context: ActionContext): Promise<void> {
-  const steps = await import('../lib/xcat/services/resource-stop.js');
+  const steps = await import('../lib/services/resource-stop.js');
   const shutdown = await steps.prepareStop(values, context);
   await steps.stopServices(shutdown, () => isDatabaseSilent(values.database, context));
   await steps.finishStop(shutdown);

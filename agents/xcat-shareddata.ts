@@ -1,17 +1,17 @@
 import { absolutePathListProblem, absolutePathProblem, trimSlash } from '../lib/host/files/paths';
-import { pacemakerRuns } from '../lib/host/pacemaker';
 import { checkAttachable } from '../lib/host/storage/attachment';
 import { waitingForLeases } from '../lib/host/storage/storage';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
 import type { Deadline } from '../lib/ocf/deadline';
 import { Failure } from '../lib/ocf/failure';
 import { type KnownValues, type ParameterTable, type ParameterValues, parseDuration } from '../lib/ocf/parameters';
-import { ReturnCode } from '../lib/ocf/returncodes';
-import { logAssumptions } from '../lib/xcat/assumptions';
-import { attachedBy, attachedSets, forgetAttached } from '../lib/xcat/data/attached';
-import { configuredAttachments, databaseEngines, standardPaths } from '../lib/xcat/data/layout';
-import { fullDisk, fullOutcome, keepReserve, leftOutOutcome, pathsOutcome } from '../lib/xcat/data/monitor';
-import { claimantFor, renewOwnership, requireOwnership, takeOwnership } from '../lib/xcat/data/owner';
+import { ReturnCode } from '../lib/ocf/return-codes';
+import { pacemakerRuns } from '../lib/pacemaker/installation';
+import { logAssumptions } from '../lib/services/assumptions';
+import { fullDisk, fullOutcome, keepReserve, leftOutOutcome, pathsOutcome } from '../lib/shared-data/monitor';
+import { claimantFor, renewOwnership, requireOwnership, takeOwnership } from '../lib/shared-data/owner';
+import { attachedBy, attachedSets, forgetAttached } from '../lib/xcat/attached';
+import { configuredAttachments, databaseEngines, standardPaths } from '../lib/xcat/layout';
 
 const parameters = {
   directory: {
@@ -105,9 +105,9 @@ function ownerTimeoutProblem(text: string): string | undefined {
 }
 
 async function start(values: Values, context: ActionContext): Promise<void> {
-  const steps = await import('../lib/xcat/data/start.js');
+  const steps = await import('../lib/shared-data/start.js');
   const { databaseFor, serverKinds } = await import('../lib/database/engines.js');
-  const { withdrawReport } = await import('../lib/xcat/data/pendingwrites.js');
+  const { withdrawReport } = await import('../lib/shared-data/flush-report.js');
   const { database } = values;
   const { deadline, log } = context;
   if (values.owner_timeout < shortOwnerTimeoutMs) {
@@ -134,7 +134,7 @@ async function start(values: Values, context: ActionContext): Promise<void> {
 
 /** Uses only the local disk and the mount table; where the storage is gone, the owner record stays as it is. */
 async function stop(values: KnownValues<typeof parameters>, context: ActionContext): Promise<void> {
-  const steps = await import('../lib/xcat/data/stop.js');
+  const steps = await import('../lib/shared-data/stop.js');
   const { deadline, log } = context;
   const known = attachedBy(context.instance);
   const directory = known?.directory ?? (values.directory === undefined ? undefined : trimSlash(values.directory));
@@ -162,12 +162,12 @@ async function monitor(values: Values, context: ActionContext): Promise<Outcome>
   const set = attachedBy(context.instance);
   if (!set) {
     if (context.isProbe && context.node !== undefined && pacemakerRuns()) {
-      const { announceWrites } = await import('../lib/xcat/data/pendingwrites.js');
+      const { announceWrites } = await import('../lib/shared-data/flush-report.js');
       await announceWrites(trimSlash(values.directory));
     }
     return { code: ReturnCode.notRunning };
   }
-  if (context.isProbe) await (await import('../lib/xcat/data/start.js')).refuseAdoption(set.directory, context);
+  if (context.isProbe) await (await import('../lib/shared-data/start.js')).refuseAdoption(set.directory, context);
   const me = claimantFor(context.node);
   // A child works on the storage while the paths are checked here. Problems with the paths are reported first.
   const renewal = renewOwnership(set.directory, me, context.deadline);

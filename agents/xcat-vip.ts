@@ -1,13 +1,13 @@
 import { hostNameProblem } from '../lib/host/names/hostname';
-import { ownNameOf } from '../lib/host/names/nameservice';
+import { ownNameOf } from '../lib/host/names/name-service';
 import { interfaceProblem } from '../lib/host/network/interfaces';
-import { canonicalIp, familyOf, ipProblem, netmaskProblem, prefixLength } from '../lib/host/network/ipaddress';
+import { canonicalIp, familyOf, ipProblem, netmaskProblem, prefixLength } from '../lib/host/network/ip-address';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
 import { attempt, Failure } from '../lib/ocf/failure';
 import type { KnownValues, ParameterTable, ParameterValues } from '../lib/ocf/parameters';
-import { ReturnCode } from '../lib/ocf/returncodes';
-import { addressConflict, addressProblem, expectedNic, nameDrift } from '../lib/xcat/vip/monitor';
-import { vipState } from '../lib/xcat/vip/state';
+import { ReturnCode } from '../lib/ocf/return-codes';
+import { addressConflict, addressProblem, expectedNic, nameDrift } from '../lib/vip/monitor';
+import { vipState } from '../lib/vip/state';
 
 const parameters = {
   ip: {
@@ -140,7 +140,7 @@ function validate({ ip, cidr_netmask: netmask }: Values): string | undefined {
 }
 
 async function start(values: Values, context: ActionContext): Promise<void> {
-  const { planAddress, stopStrayXcatd, bringUpAddress, applyNames } = await import('../lib/xcat/vip/start.js');
+  const { planAddress, stopStrayXcatd, bringUpAddress, applyNames } = await import('../lib/vip/start.js');
   const ip = canonicalIp(values.ip);
   const earlier = vipState.recall(context.instance);
   if (earlier && earlier.address.ip !== ip) await stop(values, context);
@@ -152,8 +152,8 @@ async function start(values: Values, context: ActionContext): Promise<void> {
 
 /** Restores the names first, where a failure is only logged, and removes the address last and checks it: two nodes must not have it. */
 async function stop(values: KnownValues<typeof parameters>, context: ActionContext): Promise<void> {
-  const { restoreNames, resetConnections, takeDownAddress } = await import('../lib/xcat/vip/stop.js');
-  const { endHold } = await import('../lib/xcat/vip/hold.js');
+  const { restoreNames, resetConnections, takeDownAddress } = await import('../lib/vip/stop.js');
+  const { endHold } = await import('../lib/vip/drop-refusals.js');
   const state = vipState.recall(context.instance);
   // The parameter may have changed since the start.
   const ip = state?.address.ip ?? (values.ip === undefined ? undefined : canonicalIp(values.ip));

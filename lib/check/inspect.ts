@@ -1,5 +1,6 @@
 import { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
+import { readinessCheck } from '../readiness/check';
 import { answersTo, NotApplicable } from '../site/fact';
 import type { Finding, Severity } from '../site/finding';
 import { certificateChecks } from '../site/rules/certificates';
@@ -13,7 +14,6 @@ import { groupChecks } from '../site/rules/group';
 import { hostChecks } from '../site/rules/host';
 import { localStateChecks } from '../site/rules/local-state';
 import { nameChecks } from '../site/rules/names';
-import { networkChecks } from '../site/rules/network';
 import { networkdCheck, resolverCheck } from '../site/rules/network-managers';
 import { nodeChecks } from '../site/rules/nodes';
 import { runningChecks } from '../site/rules/running';
@@ -22,9 +22,9 @@ import { serviceChecks } from '../site/rules/services';
 import { sshCheck } from '../site/rules/ssh';
 import { storageChecks } from '../site/rules/storage';
 import { upgradeChecks } from '../site/rules/upgrades';
+import { networkChecks } from '../site/rules/vip';
 import { xcatChecks } from '../site/rules/xcat';
 import { type Check, type Look, siteQuestions } from '../site/site';
-import { readinessCheck } from '../site/standby/check';
 
 /** All checks by group, with what the group is about, in the order in which they are shown. */
 export const groups: Readonly<Record<string, readonly [about: string, checks: readonly Check[]]>> = {

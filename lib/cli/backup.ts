@@ -1,14 +1,14 @@
 import { fstatSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
+import { backUp } from '../backup/backup';
+import { leftOutLines } from '../backup/left-out';
 import { openSyslog } from '../host/syslog';
 import { messageOf } from '../ocf/failure';
-import { backUp } from '../setup/backup/backup';
-import { leftOutLines } from '../setup/backup/left-out';
-import { type OptionTexts, optionTable } from '../setup/options';
-import { Refusal } from '../setup/refusal';
+import { type OptionTexts, optionTable } from '../site/options';
+import { Refusal } from '../site/refusal';
 import { addSubcommand } from './command';
-import { guarded, interruption } from './session';
+import { guarded, interruption } from './interaction';
 import { print } from './terminal';
 
 const help = `

@@ -5,8 +5,8 @@ import { awaitJoin } from '../cluster/state/joining';
 import { seen } from '../site/fact';
 import { type Finding, type Severity, severities } from '../site/finding';
 import type { Look } from '../site/site';
-import { checkAliases } from './aliases';
 import { addLookingCommand } from './command';
+import { checkAliases } from './compat';
 import { painted, print, standardTerminal, type Terminal } from './terminal';
 
 const exitCodes = `

@@ -1,7 +1,7 @@
 import { Command, Option } from 'commander';
 import { messageOf } from '../ocf/failure';
 import { release } from '../release';
-import { type CommandName, type OptionRow, type Options, type OptionTexts, optionTable } from '../setup/options';
+import { type CommandName, type OptionRow, type Options, type OptionTexts, optionTable } from '../site/options';
 import { guardValues, subcommandFirst } from './arguments';
 
 /** Exit codes of both programs. */

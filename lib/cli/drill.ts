@@ -2,9 +2,9 @@ import { Drill, type DrillReport, stepTitles } from '../failover/drill/drill';
 import type { DrillPlan } from '../failover/drill/plan';
 import { openSyslog } from '../host/syslog';
 import { attempt } from '../ocf/failure';
-import type { Options } from '../setup/options';
+import type { Options } from '../site/options';
 import { exit } from './command';
-import { interruption, newReporter } from './session';
+import { interruption, newReporter } from './interaction';
 import { print } from './terminal';
 
 const program = 'xcatha-failover';

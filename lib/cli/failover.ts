@@ -4,13 +4,13 @@ import { planDrill } from '../failover/drill/plan';
 import { alone, changedNothing, disagreements, planFailover, textProblems } from '../failover/failover';
 import type { FailoverPlan } from '../failover/plan';
 import { requestsWarning, waitForRequests } from '../failover/requests';
-import { pacemakerRuns } from '../host/pacemaker';
 import { Failure, messageOf } from '../ocf/failure';
-import { flagsOf, type Options, type OptionTexts, optionTable, valuesOf } from '../setup/options';
+import { pacemakerRuns } from '../pacemaker/installation';
+import { flagsOf, type Options, type OptionTexts, optionTable, valuesOf } from '../site/options';
 import { warn } from './arguments';
 import { addOptions, exit, newProgram, runProgram } from './command';
 import { performDrill } from './drill';
-import { interruption, newReporter } from './session';
+import { interruption, newReporter } from './interaction';
 import { moveLines } from './status';
 import { print } from './terminal';
 

@@ -1,9 +1,9 @@
 import { plannedFencing } from '../cluster/configuration/arbiter';
 import { exposedSecrets, type FenceRequest, readFence, strippedValues } from '../cluster/configuration/fencing';
 import { inspectDevice } from '../cluster/fencing/traits';
-import { queryCib } from '../host/cluster/access';
-import { fenceId, isArbiterId } from '../host/fencing/devices';
-import { type Fencing, readFencing, unknownCluster } from '../host/fencing/topology';
+import { queryCib } from '../pacemaker/access';
+import { fenceId, isArbiterId } from '../pacemaker/fencing/devices';
+import { type Fencing, readFencing, unknownCluster } from '../pacemaker/fencing/topology';
 
 export interface GeneratedFencing {
   readonly fences: readonly FenceRequest[];

@@ -1,13 +1,13 @@
 import { openSyslog } from '../host/syslog';
 import { messageOf } from '../ocf/failure';
-import { Interrupted, SetupFailure } from '../setup/refusal';
-import { hasWork } from '../setup/runner';
 import type { Prepared } from '../setup/setup';
-import { detailOf, type SetupContext } from '../setup/step';
 import { notJoined, outdatedNodes } from '../setup/steps/register';
+import { Interrupted, SetupFailure } from '../site/refusal';
 import type { Reporter, StepResult } from '../site/reporter';
-import { withStepAliases } from './aliases';
-import { linesOf, type PlanLine } from './session';
+import { hasWork } from '../steps/runner';
+import { detailOf, type SetupContext } from '../steps/step';
+import { withStepAliases } from './compat';
+import { linesOf, type PlanLine } from './interaction';
 import { print } from './terminal';
 
 /*

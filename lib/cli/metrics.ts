@@ -1,6 +1,6 @@
 import { lstatSync, renameSync, rmSync } from 'node:fs';
 import { type StatusReport, statusCode } from '../check/status/report';
-import { writeDurably } from '../host/files/atomicfile';
+import { writeDurably } from '../host/files/atomic-file';
 import { release } from '../release';
 
 // The status in Prometheus's text format. Labels hold names from the configuration and ids of checks, never a message or a time.

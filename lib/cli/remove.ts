@@ -1,14 +1,14 @@
 import type { Command } from 'commander';
-import type { Options } from '../setup/options';
 import { removalSteps } from '../setup/plan';
 import { lossesOf, prepareRemoval } from '../setup/removal';
-import { checkPlan, performRemoval } from '../setup/runner';
 import { closeFinishedRun, requireUndoable, rollBack, unfinishedSteps } from '../setup/setup';
-import type { RemovalContext } from '../setup/step';
+import type { Options } from '../site/options';
 import type { Reporter } from '../site/reporter';
+import { checkPlan, performRemoval } from '../steps/runner';
+import type { RemovalContext } from '../steps/step';
 import { addSubcommand } from './command';
+import { changeNode, consent, describePlan, guarded, linesOf, newReporter, warningLog } from './interaction';
 import { removalAsJson, removalPlanAsJson, tellAtEnd } from './json';
-import { changeNode, consent, describePlan, guarded, linesOf, newReporter, warningLog } from './session';
 import { print } from './terminal';
 
 /** Adds `xcatha-setup rollback` and `xcatha-setup remove`. */

@@ -1,12 +1,12 @@
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
+import { restoreOptions } from '../backup/restore/request';
+import { openSource } from '../backup/restore/source';
 import { awaitJoin } from '../cluster/state/joining';
 import { takenText } from '../setup/known-options';
-import type { OptionTexts, SetupOptions } from '../setup/options';
-import { restoreOptions } from '../setup/restore/request';
-import { openSource } from '../setup/restore/source';
+import type { OptionTexts, SetupOptions } from '../site/options';
 import { addOptions, addSubcommand, givenTexts } from './command';
-import { changeNode, guarded } from './session';
+import { changeNode, guarded } from './interaction';
 
 const help = `
 Examples:

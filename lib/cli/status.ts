@@ -1,12 +1,12 @@
 import type { Command } from 'commander';
-import { type LastMove, type Moment, secondsInto } from '../check/status/lastmove';
+import { type LastMove, type Moment, secondsInto } from '../check/status/last-move';
 import { type GroupState, reportOf, type StatusReport, statusCode, statusFacts } from '../check/status/report';
 import { remedyText } from '../cluster/remedy';
 import { isInTransition } from '../cluster/state/situation';
-import { localTime, localTimeOf } from '../host/cluster/time';
+import { localTime, localTimeOf } from '../pacemaker/time';
+import { readinessText } from '../readiness/verdict';
 import { type Finding, findingText } from '../site/finding';
 import { replicationText } from '../site/rules/replication';
-import { readinessText } from '../site/standby/verdict';
 import { addLookingCommand } from './command';
 import { publishFile, statusAsMetrics } from './metrics';
 import { painted, print, standardTerminal, type Terminal } from './terminal';

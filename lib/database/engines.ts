@@ -1,11 +1,11 @@
-import type { DatabaseEngine } from '../xcat/data/layout';
-import type { ServerEngine } from '../xcat/data/servers';
+import type { ServerEngine } from '../xcat/database-servers';
+import type { DatabaseEngine } from '../xcat/layout';
 import type { Database } from './database';
-import { databaseServer } from './databaseserver';
-import { mariadb } from './mariadb';
-import { postgresql } from './postgresql';
-import type { ServerKind } from './serverkind';
-import { sqlite } from './sqlite';
+import { databaseServer } from './database-server';
+import { mariadb } from './mariadb/server';
+import { postgresql } from './postgresql/server';
+import type { ServerKind } from './server-kind';
+import { sqlite } from './sqlite/database';
 
 export const serverKinds: Readonly<Record<ServerEngine, ServerKind>> = { postgresql, mariadb };
 

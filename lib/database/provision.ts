@@ -1,7 +1,7 @@
 import { type CommandResult, failureCause, type RunOptions } from '../host/programs/run';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
-import type { TableContent } from './moving';
+import type { TableContent } from './sqlite-migration';
 
 /** A database for xCAT that is still to be made on this node. */
 export interface WantedDatabase {

@@ -1,7 +1,7 @@
-import type { DatabaseEngine } from '../xcat/data/layout';
-import type { ServerEngine } from '../xcat/data/servers';
-import { mariadbProvision } from './mariadbprovision';
-import { postgresqlProvision } from './postgresqlprovision';
+import type { ServerEngine } from '../xcat/database-servers';
+import type { DatabaseEngine } from '../xcat/layout';
+import { mariadbProvision } from './mariadb/provision';
+import { postgresqlProvision } from './postgresql/provision';
 import type { Provision } from './provision';
 
 const provisions: Readonly<Record<ServerEngine, Provision>> = {

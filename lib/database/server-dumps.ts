@@ -4,12 +4,12 @@ import { Readable } from 'node:stream';
 import { redact } from '../host/programs/redact';
 import { type CommandResult, failureCause, isInstalled, run, runOk } from '../host/programs/run';
 import { Deadline } from '../ocf/deadline';
-import { placesOf, type ServerEngine } from '../xcat/data/servers';
+import { placesOf, type ServerEngine } from '../xcat/database-servers';
 import { mariadbDumpProblem, portableMariadbDump, postgresqlDumpProblem } from './dump-compatibility';
-import { runEither, runMariadb } from './mariadb';
-import { sql as mariadbSql } from './mariadbprovision';
-import { pgdgProgram, pgdgVersionOf, psqlProgram } from './postgresql-servers';
-import { asPostgres, localServer, xcatConnection } from './postgresqlprovision';
+import { sql as mariadbSql } from './mariadb/provision';
+import { runEither, runMariadb } from './mariadb/server';
+import { pgdgProgram, pgdgVersionOf, psqlProgram } from './postgresql/installed-servers';
+import { asPostgres, localServer, xcatConnection } from './postgresql/provision';
 
 /** Dumps of a running server by its own tools. They have all its databases, since all of them are on the shared storage. */
 interface ServerDumps {

@@ -2,11 +2,11 @@ import { cleanupOf, groupId } from '../cluster/configuration/model';
 import { remedyText } from '../cluster/remedy';
 import { isSameMove, type MoveConstraint, moveConstraints, otherMoveText } from '../cluster/state/group';
 import { isStarted, type ResourceStatus } from '../cluster/state/situation';
-import { type ClusterAccess, queryCib, runTool, runToolOk, toolFailure } from '../host/cluster/access';
-import type { Cib } from '../host/cluster/cib';
-import { forget, recall, remember } from '../host/runstate';
+import { forget, recall, remember } from '../host/run-state';
 import { Deadline } from '../ocf/deadline';
 import { Failure, messageOf } from '../ocf/failure';
+import { type ClusterAccess, queryCib, runTool, runToolOk, toolFailure } from '../pacemaker/access';
+import type { Cib } from '../pacemaker/cib';
 
 // The cluster moves the group by a constraint, which has to be cleared afterwards: one that stays keeps the group from failing over.
 

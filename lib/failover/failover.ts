@@ -7,15 +7,15 @@ import {
 } from '../cluster/configuration/resources';
 import { trimSlash } from '../host/files/paths';
 import { takeLock } from '../host/lock';
-import { prefixLength } from '../host/network/ipaddress';
-import { pacemakerRuns } from '../host/pacemaker';
+import { prefixLength } from '../host/network/ip-address';
 import { shieldCommands } from '../host/programs/run';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
-import { ReturnCode } from '../ocf/returncodes';
-import { byCluster } from './bycluster';
-import { byHand } from './byhand';
+import { ReturnCode } from '../ocf/return-codes';
+import { pacemakerRuns } from '../pacemaker/installation';
 import type { Direction, FailoverOptions, FailoverPlan } from './plan';
+import { byCluster } from './with-pacemaker';
+import { byHand } from './without-pacemaker';
 
 /** Failures that end a failover before it has changed anything: somebody else was faster. */
 export const changedNothing: readonly string[] = ['move-under-way', 'already-there'];

@@ -1,6 +1,6 @@
 import { type FailedAction, failedText, type Situation } from '../cluster/state/situation';
-import { secondsOf } from '../host/cluster/time';
 import { Failure } from '../ocf/failure';
+import { secondsOf } from '../pacemaker/time';
 
 // What has gone wrong during a move, from the state of the cluster before and after it.
 

@@ -1,7 +1,7 @@
 import { notAttached } from '../host/storage/attachment';
-import { attachedSet } from '../xcat/data/attached';
-import { configurationDirectory } from '../xcat/data/layout';
-import { isSetUp } from '../xcat/data/manifest';
+import { attachedSet } from '../xcat/attached';
+import { configurationDirectory } from '../xcat/layout';
+import { isSetUp } from '../xcat/manifest';
 
 /**
  * `xcatha-failover --is-active`. Returns 0 where the shared data is attached, 1 on a passive node, and 2 with a message where there is no

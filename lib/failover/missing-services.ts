@@ -1,14 +1,14 @@
 import { failCounts, operations } from '../cluster/state/history';
-import { queryCib, runToolOk } from '../host/cluster/access';
-import type { Cib } from '../host/cluster/cib';
 import { type Deadline, waitUntil } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
-import type { Expected } from '../xcat/services/chosen';
-import { installedServices, missingServices, packagesText } from '../xcat/services/expected';
-import { installedOn } from '../xcat/services/reports';
-import { roleServices, serviceResources } from '../xcat/services/takeover';
+import { queryCib, runToolOk } from '../pacemaker/access';
+import type { Cib } from '../pacemaker/cib';
+import { installedOn } from '../services/reports';
+import { installedServices, missingServices, packagesText } from '../services/required-services';
+import { roleServices, serviceResources } from '../services/role-services';
+import type { Expected } from '../services/selection';
+import type { Found } from './failover-state';
 import type { FailoverPlan } from './plan';
-import type { Found } from './situation';
 
 const probeMs = 20_000;
 

@@ -1,6 +1,6 @@
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
-import { publishedRequests, type Requests, requestsText, runningRequests } from '../xcat/services/requests';
+import { publishedRequests, type Requests, requestsText, runningRequests } from '../services/requests';
 import type { FailoverPlan } from './plan';
 
 /** The active node publishes its requests every second. */

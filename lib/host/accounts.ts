@@ -1,4 +1,4 @@
-import { readLocalFile } from './files/localfile';
+import { readLocalFile } from './files/local-file';
 
 /** Accounts that this host keeps itself, by name, with their numbers. */
 export interface Accounts {

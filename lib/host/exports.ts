@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
 import { join, normalize } from 'node:path';
-import { namesIn } from './files/localfile';
+import { namesIn } from './files/local-file';
 import { trimSlash } from './files/paths';
 import { readTextFile, textLines } from './files/text-file';
 

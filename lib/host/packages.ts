@@ -2,7 +2,7 @@ import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Deadline } from '../ocf/deadline';
 import { attempt } from '../ocf/failure';
-import { namesIn, readLocalFile } from './files/localfile';
+import { namesIn, readLocalFile } from './files/local-file';
 import { isInstalled, runOk } from './programs/run';
 
 // What the package managers know.

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { readLocalFile } from './files/localfile';
+import { readLocalFile } from './files/local-file';
 import { parseShellVariables } from './files/shell-variables';
 import { readTextFile } from './files/text-file';
 

@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import type { Deadline } from '../ocf/deadline';
-import { canonicalIp, familyOf } from './network/ipaddress';
+import { canonicalIp, familyOf } from './network/ip-address';
 import { run, runOk } from './programs/run';
 
 /** The units that run the host's sshd, on any distribution. */

@@ -1,7 +1,7 @@
 import type { Deadline } from './deadline';
 import type { Log } from './log';
 import type { KnownValues, ParameterTable, ParameterValues } from './parameters';
-import type { ReturnCode } from './returncodes';
+import type { ReturnCode } from './return-codes';
 
 /** One advertised action. Times are whole seconds, as meta-data and the cluster's configuration write them. */
 export interface AdvertisedAction {

@@ -12,7 +12,7 @@ import {
   readTexts,
   withoutBadReloadable,
 } from './parameters';
-import { ReturnCode } from './returncodes';
+import { ReturnCode } from './return-codes';
 
 /** What the dispatcher needs of the process around it; tests give their own. */
 export interface Surroundings {

@@ -1,4 +1,4 @@
-import { ReturnCode } from './returncodes';
+import { ReturnCode } from './return-codes';
 
 /**
  * Why an action did not succeed: the return code for the cluster, a stable id for documents and tests, and one sentence

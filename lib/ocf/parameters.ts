@@ -1,5 +1,5 @@
 import { Failure } from './failure';
-import { ReturnCode } from './returncodes';
+import { ReturnCode } from './return-codes';
 
 /** `duration` (`30s`, `200ms`, `2m`; a bare number is seconds) arrives as milliseconds, `list` (with commas or blanks) as an array. */
 export type ParameterType = 'string' | 'boolean' | 'integer' | 'duration' | 'list';

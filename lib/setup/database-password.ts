@@ -1,8 +1,8 @@
 import { provisionFor } from '../database/provisions';
-import { readSecretLine } from '../host/files/secretfile';
+import { readSecretLine } from '../host/files/secret-file';
 import { messageOf } from '../ocf/failure';
-import type { DatabaseEngine } from '../xcat/data/layout';
-import { Refusal } from './refusal';
+import { Refusal } from '../site/refusal';
+import type { DatabaseEngine } from '../xcat/layout';
 
 /**
  * The password for xCAT's account in a database server that it is to move to: the first line of a file, else from the

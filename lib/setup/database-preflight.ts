@@ -1,10 +1,10 @@
 import { filesOutside, locationsText } from '../database/outside-files';
 import type { FileLocation } from '../database/provision';
 import { provisionFor } from '../database/provisions';
-import { unitProcesses } from '../host/programs/unitprocesses';
+import { unitProcesses } from '../host/programs/unit-processes';
 import { startUnit, stopUnit } from '../host/programs/units';
 import { Deadline } from '../ocf/deadline';
-import { isActiveHere, type SetupContext } from './step';
+import { isActiveHere, type SetupContext } from '../steps/step';
 
 const queryLimitMs = 60_000;
 /** A server may have a long log to recover. */

@@ -8,8 +8,6 @@ import { filesystemId } from '../cluster/configuration/model';
 import type { FileSystemRequest } from '../cluster/configuration/storage';
 import { type DrbdRecord, readDrbdRecord } from '../cluster/state/drbd-record';
 import { registeredParameters } from '../cluster/state/group';
-import { findResource, valuesOf } from '../host/cluster/cib';
-import { corosyncNodes } from '../host/corosync';
 import {
   type ConfiguredResource,
   configuredResources,
@@ -19,7 +17,7 @@ import {
 import { deviceUuidOf, readDeviceUuid } from '../host/drbd/metadata';
 import { type DrbdHost, type DrbdLayout, drbdResource, isFileOfSet, resourceFile } from '../host/drbd/resource-file';
 import { drbdState } from '../host/drbd/state';
-import { namesIn, readLocalFile } from '../host/files/localfile';
+import { namesIn, readLocalFile } from '../host/files/local-file';
 import { currentHostname } from '../host/names/hostname';
 import { heldAddresses } from '../host/network/addresses';
 import { listeningPorts } from '../host/network/ports';
@@ -28,10 +26,14 @@ import { type BlockDevice, blockDevice, deviceUse, leadsTo, signaturesOn } from 
 import type { FreeRoom } from '../host/storage/directory';
 import { mountAt, readMounts } from '../host/storage/mounts';
 import type { Deadline } from '../ocf/deadline';
+import { findResource, valuesOf } from '../pacemaker/cib';
+import { corosyncNodes } from '../pacemaker/corosync';
 import type { Cluster } from '../site/facts/cluster';
-import type { StorageFacts } from '../site/facts/shared';
+import type { StorageFacts } from '../site/facts/shared-directory';
 import { type Finding, problem } from '../site/finding';
 import type { Journal } from '../site/journal';
+import type { SetupOptions } from '../site/options';
+import { Refusal } from '../site/refusal';
 import {
   conflictProblem,
   type DrbdPart,
@@ -45,9 +47,7 @@ import {
   signatureProblem,
   sizeProblem,
 } from '../site/rules/drbd-admission';
-import { localSet } from '../xcat/data/manifest';
-import type { SetupOptions } from './options';
-import { Refusal } from './refusal';
+import { localSet } from '../xcat/manifest';
 
 // What --drbd means on this node, found out before anything is changed.
 

@@ -1,18 +1,18 @@
-import { runAgent } from '../cluster/change/agentrun';
+import { runAgent } from '../cluster/change/agent-run';
 import { extraVipDefinition, extraVipId, readExtraVip } from '../cluster/configuration/extra-vips';
 import { vip } from '../cluster/configuration/resources';
 import { registeredExtraVips } from '../cluster/state/extra-vips';
 import { registeredParameters } from '../cluster/state/group';
-import type { Cib } from '../host/cluster/cib';
 import type { HeldAddress } from '../host/network/addresses';
-import { isIPv4 } from '../host/network/ipaddress';
+import { isIPv4 } from '../host/network/ip-address';
 import { type VirtualAddress, virtualAddressIn } from '../host/network/virtual-address';
+import type { Cib } from '../pacemaker/cib';
 import type { Finding } from '../site/finding';
 import { maskWarning } from '../site/rules/admission';
 import { identityFinding, interfaceFinding, networkFinding, ownAddressBeside } from '../site/rules/extra-vips';
-import type { NodeRecord } from '../xcat/data/manifest';
-import { vipState } from '../xcat/vip/state';
-import type { ExtraVip, SetupContext } from './step';
+import type { ExtraVip, SetupContext } from '../steps/step';
+import { vipState } from '../vip/state';
+import type { NodeRecord } from '../xcat/manifest';
 
 /** What the addresses are judged by. */
 export interface Surroundings {

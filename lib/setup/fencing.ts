@@ -5,11 +5,11 @@ import { exposedSecrets, type FenceRequest, strippedValues } from '../cluster/co
 import { unusedDevices } from '../cluster/fencing/gaps';
 import { isArbitrated } from '../cluster/fencing/plan';
 import { registeredParameters } from '../cluster/state/group';
-import { type Cib, findResource } from '../host/cluster/cib';
-import { fenceId } from '../host/fencing/devices';
-import { levelsFor, readFencing } from '../host/fencing/topology';
 import type { Deadline } from '../ocf/deadline';
-import type { SetupOptions } from './options';
+import { type Cib, findResource } from '../pacemaker/cib';
+import { fenceId } from '../pacemaker/fencing/devices';
+import { levelsFor, readFencing } from '../pacemaker/fencing/topology';
+import type { SetupOptions } from '../site/options';
 
 /**
  * Checks the fencing that the registration will lead to, and returns warnings. Each node does this before its first change, although

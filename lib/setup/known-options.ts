@@ -1,25 +1,25 @@
 import { existsSync } from 'node:fs';
 import { pingId } from '../cluster/configuration/model';
+import { pendingSetupId, readPropertySet } from '../cluster/property-set';
 import { readDrbdRecord } from '../cluster/state/drbd-record';
 import { registeredParameters } from '../cluster/state/group';
-import { pendingSetupId, readPropertySet } from '../cluster/state/property-set';
-import { queryCib } from '../host/cluster/access';
-import { type Cib, clusterNodes, fencingState, findResource, valuesOf } from '../host/cluster/cib';
 import { diskIn, resourceFile } from '../host/drbd/resource-file';
-import { arbiterId, everyNode, fenceId } from '../host/fencing/devices';
-import { readLocalFile } from '../host/files/localfile';
+import { readLocalFile } from '../host/files/local-file';
 import { absolutePathProblem, trimSlash } from '../host/files/paths';
 import { type HeldAddress, heldAddresses } from '../host/network/addresses';
 import { splitAlias } from '../host/network/interfaces';
-import { prefixLength } from '../host/network/ipaddress';
+import { prefixLength } from '../host/network/ip-address';
 import { shellWord } from '../host/programs/shell-word';
 import { Deadline } from '../ocf/deadline';
 import { attempt } from '../ocf/failure';
-import { storageFacts } from '../site/facts/shared';
+import { queryCib } from '../pacemaker/access';
+import { type Cib, clusterNodes, fencingState, findResource, valuesOf } from '../pacemaker/cib';
+import { arbiterId, everyNode, fenceId } from '../pacemaker/fencing/devices';
+import { storageFacts } from '../site/facts/shared-directory';
 import { Journal } from '../site/journal';
+import { keyOf, type Options, type OptionTexts, textsOf } from '../site/options';
 import { ownAddressBeside } from '../site/rules/extra-vips';
-import { isSetUp, type NodeRecord } from '../xcat/data/manifest';
-import { keyOf, type Options, type OptionTexts, textsOf } from './options';
+import { isSetUp, type NodeRecord } from '../xcat/manifest';
 import { pairOptions, pendingTexts } from './pending-options';
 
 // The options that need not be given, because the pair has them already.

@@ -1,8 +1,8 @@
 import { Deadline } from '../ocf/deadline';
-import { type NodeRecord, nodeRecordPath, readNodeRecord, writeNodeRecord } from '../xcat/data/manifest';
-import { signPath } from '../xcat/data/owner-record';
-import { reportPath } from '../xcat/data/pendingwrites';
-import { removeRecord } from './copy';
+import { reportPath } from '../shared-data/flush-report';
+import { signPath } from '../shared-data/owner-record';
+import { removeRecord } from '../steps/copy';
+import { type NodeRecord, nodeRecordPath, readNodeRecord, writeNodeRecord } from '../xcat/manifest';
 
 // What the shared directory has about each node. The node that has it mounted writes these, also for another one.
 

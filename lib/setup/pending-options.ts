@@ -1,5 +1,5 @@
 import { exposedSecrets } from '../cluster/configuration/fencing';
-import { keyOf, type Options, type OptionTexts, textsOf } from './options';
+import { keyOf, type Options, type OptionTexts, textsOf } from '../site/options';
 
 // The first node's options in the CIB, where the next node finds them before it knows the shared directory.
 

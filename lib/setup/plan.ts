@@ -1,4 +1,4 @@
-import type { RemovalStep, Step } from './step';
+import type { RemovalStep, Step } from '../steps/step';
 import { deactivate, links, removeLeftovers, vip, vipFree } from './steps/activation';
 import { attributes, ownXcat } from './steps/attributes';
 import { copyBack, data } from './steps/data';

@@ -1,19 +1,19 @@
 import { registerFencing } from '../cluster/change/early-fencing';
 import { examineFencing } from '../cluster/change/fencing-requirements';
 import { fencesOf } from '../cluster/configuration/fencing';
-import { clusterAtRest } from '../host/cluster/access';
-import { fenceId, hasWatchdog } from '../host/fencing/devices';
 import type { Log } from '../ocf/log';
+import { clusterAtRest } from '../pacemaker/access';
+import { fenceId, hasWatchdog } from '../pacemaker/fencing/devices';
 import type { Cluster } from '../site/facts/cluster';
 import { Journal } from '../site/journal';
+import type { SetupOptions } from '../site/options';
+import { Refusal } from '../site/refusal';
 import type { Reporter } from '../site/reporter';
-import { localSet } from '../xcat/data/manifest';
+import { Hold } from '../steps/owner-lease';
+import { checkPlan, performAlone, performSteps, undoSteps } from '../steps/runner';
+import { type DiskContext, Finding } from '../steps/step';
+import { localSet } from '../xcat/manifest';
 import { type DrbdSetup, nodesOf } from './drbd';
-import { Hold } from './hold';
-import type { SetupOptions } from './options';
-import { Refusal } from './refusal';
-import { checkPlan, performAlone, performSteps, undoSteps } from './runner';
-import { type DiskContext, Finding } from './step';
 import { drbd } from './steps/drbd';
 
 /** A step that makes the shared directory visible on this node. The other steps depend on what is there, and are planned afterwards. */

@@ -1,27 +1,27 @@
 import { shareddata } from '../cluster/configuration/resources';
 import { registeredExtraVips } from '../cluster/state/extra-vips';
 import { registeredParameters } from '../cluster/state/group';
-import { type Cib, primitives, valuesOf } from '../host/cluster/cib';
 import { isBelow, trimSlash } from '../host/files/paths';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 import { wordsOf } from '../ocf/parameters';
+import { type Cib, primitives, valuesOf } from '../pacemaker/cib';
+import { knownDirectories } from '../services/service-data';
 import { required } from '../site/fact';
 import { requiredCluster } from '../site/facts/cluster';
 import { Journal } from '../site/journal';
+import { Refusal } from '../site/refusal';
 import { knownProgress } from '../site/removal-progress';
 import { abandonProblem, isReplaced, lostStorageAdvice, type Place, removalProblem } from '../site/rules/removal';
 import { siteQuestions } from '../site/site';
-import { standingAttachments } from '../xcat/data/attached';
-import { attachmentsOf, standardPaths } from '../xcat/data/layout';
-import type { Manifest } from '../xcat/data/manifest';
-import { knownDirectories } from '../xcat/services/servicedata';
-import { treeThere } from './copy';
+import { treeThere } from '../steps/copy';
+import { Hold } from '../steps/owner-lease';
+import type { RemovalContext } from '../steps/step';
+import { standingAttachments } from '../xcat/attached';
+import { attachmentsOf, standardPaths } from '../xcat/layout';
+import type { Manifest } from '../xcat/manifest';
 import { recordedExtraVips } from './extra-vips';
-import { Hold } from './hold';
-import { Refusal } from './refusal';
-import type { RemovalContext } from './step';
 
 const lookMs = 60_000;
 

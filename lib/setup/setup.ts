@@ -1,27 +1,27 @@
+import { restorePlan, restoreWarnings } from '../backup/restore/plan';
 import { registeredParameters } from '../cluster/state/group';
-import { savedCib } from '../host/cluster/access';
 import { takeLock } from '../host/lock';
 import { readHosts } from '../host/names/hosts-file';
-import { addressesOfName, namesOfAddress } from '../host/names/nameservice';
+import { addressesOfName, namesOfAddress } from '../host/names/name-service';
 import { isInstalled, shieldCommands } from '../host/programs/run';
 import { fileSystemAdvice, fileSystemProblem, lacksAttributes } from '../host/storage/mounts';
 import { Failure, messageOf } from '../ocf/failure';
 import type { Log } from '../ocf/log';
+import { savedCib } from '../pacemaker/access';
+import { assumptions } from '../services/assumptions';
 import { Journal, lockFile } from '../site/journal';
+import { essenceOf, type SetupOptions } from '../site/options';
+import { Interrupted, Refusal, SetupFailure } from '../site/refusal';
 import type { Reporter } from '../site/reporter';
 import type { Request } from '../site/request';
-import { assumptions } from '../xcat/assumptions';
+import { type Checked, checkPlan, performAlone, undoSteps } from '../steps/runner';
+import type { SetupContext, Step } from '../steps/step';
+import { rollbackProblem } from '../steps/used-data';
 import { installXcat, notInstalled } from '../xcat/installation';
-import { lookAround } from './lookaround';
-import { essenceOf, type SetupOptions } from './options';
 import { plan } from './plan';
+import { lookAround } from './preflight';
 import type { Preliminary } from './preliminary';
-import { Interrupted, Refusal, SetupFailure } from './refusal';
-import { restorePlan, restoreWarnings } from './restore/plan';
-import { type Checked, checkPlan, performAlone, undoSteps } from './runner';
-import type { SetupContext, Step } from './step';
 import { unenteredWarning } from './steps/extra-vips';
-import { rollbackProblem } from './used-data';
 
 export { installWords } from '../xcat/installation';
 

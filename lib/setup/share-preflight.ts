@@ -6,11 +6,11 @@ import { onStorage } from '../host/storage/storage';
 import { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
 import { localPath } from '../site/facts/local-path';
+import { accountDifferences, ownersCommand, ownersIn } from '../site/facts/node-differences';
 import { bootUnits, runningServices } from '../site/local-services';
-import { shareAttachments } from '../xcat/data/layout';
-import { storageLimitMs } from '../xcat/data/manifest';
-import { accountDifferences, ownersCommand, ownersIn } from '../xcat/differences';
-import type { SetupContext } from './step';
+import type { SetupContext } from '../steps/step';
+import { shareAttachments } from '../xcat/layout';
+import { storageLimitMs } from '../xcat/manifest';
 
 // What would keep the site's own paths from working on this node, or lose writes while they are copied.
 

@@ -1,7 +1,7 @@
 import { mkdirSync, rmdirSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { removeFile, replaceFile } from '../host/files/atomicfile';
-import { readLocalFile } from '../host/files/localfile';
+import { removeFile, replaceFile } from '../host/files/atomic-file';
+import { readLocalFile } from '../host/files/local-file';
 import type { Request } from './request';
 
 const journalFile = '/var/lib/xcatha/journal.json';

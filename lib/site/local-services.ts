@@ -1,14 +1,14 @@
 import type { DatabaseContext } from '../database/database';
 import { databaseFor } from '../database/engines';
-import { unitProcesses } from '../host/programs/unitprocesses';
+import { unitProcesses } from '../host/programs/unit-processes';
 import { startUnit, stopUnit } from '../host/programs/units';
 import { Deadline } from '../ocf/deadline';
 import { noLog } from '../ocf/log';
+import { catalogue, roleUnits, serviceNames, unitsOf } from '../services/catalogue';
+import { xcatdUnit } from '../services/xcatd';
+import { engineOf } from '../xcat/cfgloc';
 import { databaseInUse } from '../xcat/client';
-import { engineOf } from '../xcat/data/cfgloc';
-import type { DatabaseEngine } from '../xcat/data/layout';
-import { catalogue, roleUnits, serviceNames, unitsOf } from '../xcat/services/catalogue';
-import { xcatdUnit } from '../xcat/services/xcatd';
+import type { DatabaseEngine } from '../xcat/layout';
 
 const stopLimitMs = 60_000;
 const politeMs = 40_000;

@@ -1,7 +1,7 @@
-import { removeFile, replaceFile } from '../host/files/atomicfile';
-import { readLocalFile } from '../host/files/localfile';
-import { writeLocalSet } from '../xcat/data/manifest';
-import type { ServiceName } from '../xcat/services/catalogue';
+import { removeFile, replaceFile } from '../host/files/atomic-file';
+import { readLocalFile } from '../host/files/local-file';
+import type { ServiceName } from '../services/catalogue';
+import { writeLocalSet } from '../xcat/manifest';
 
 /** How far a removal has got: read again after it was killed. */
 const progressFile = '/var/lib/xcatha/home.json';

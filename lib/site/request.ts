@@ -1,5 +1,5 @@
 import type { AttachMode } from '../host/storage/attachment';
-import type { DatabaseEngine } from '../xcat/data/layout';
+import type { DatabaseEngine } from '../xcat/layout';
 
 /** The options of a set-up that rules judge, and that other commands read from its journal. */
 export interface Request {

@@ -5,8 +5,8 @@ import { type CommandResult, failureCause, failureText, type RunOptions, run } f
 import { onStorage, rememberStuckChild } from '../host/storage/storage';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
-import { attachedSet } from './data/attached';
-import { storageLimitMs } from './data/manifest';
+import { attachedSet } from './attached';
+import { storageLimitMs } from './manifest';
 import { clientEnvironment, defaultXcatdPort } from './port';
 
 const commandLimitMs = 15_000;

@@ -1,4 +1,4 @@
-import { type OsRelease, osRelease } from '../host/osrelease';
+import { type OsRelease, osRelease } from '../host/os-release';
 
 /** Distributions that name their units alike, and keep databases in the same places; `unknown`: nobody has described it. */
 export type Family = 'debian' | 'redHat' | 'suse' | 'unknown';

@@ -1,15 +1,15 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { readLocalFile } from '../host/files/localfile';
+import { readLocalFile } from '../host/files/local-file';
 import { failureText, isInstalled, run } from '../host/programs/run';
-import { unitProcesses } from '../host/programs/unitprocesses';
+import { unitProcesses } from '../host/programs/unit-processes';
 import { installedUnit } from '../host/programs/units';
 import { asidePath, notAttached } from '../host/storage/attachment';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
+import { xcatdUnit } from '../services/xcatd';
 import { xcat } from './client';
-import { attachmentsOf, configurationDirectory } from './data/layout';
-import { xcatdUnit } from './services/xcatd';
+import { attachmentsOf, configurationDirectory } from './layout';
 
 /** Why xCAT counts as not installed on this node; undefined where it is. */
 export function notInstalled(): string | undefined {

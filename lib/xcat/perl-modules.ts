@@ -1,9 +1,9 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { namesIn, readLocalFile } from '../host/files/localfile';
+import { namesIn, readLocalFile } from '../host/files/local-file';
 import { type LoadedModules, loadModules } from '../host/programs/perl';
 import type { Deadline } from '../ocf/deadline';
-import type { DatabaseEngine } from './data/layout';
+import type { DatabaseEngine } from './layout';
 
 const directory = '/opt/xcat/lib/perl';
 const daemon = '/opt/xcat/sbin/xcatd';

@@ -1,4 +1,4 @@
-import { isIPv4, prefixLength, sameNetwork } from '../host/network/ipaddress';
+import { isIPv4, prefixLength, sameNetwork } from '../host/network/ip-address';
 import { failureText } from '../host/programs/run';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';

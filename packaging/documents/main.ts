@@ -6,10 +6,10 @@ import { failoverCommand } from '../../lib/cli/failover';
 import { setupCommand } from '../../lib/cli/setup';
 import { agentDefinitions } from '../../lib/cluster/configuration/resources';
 import { release } from '../../lib/release';
-import { agentPage, fenceAgentPage } from './agentpage';
-import { commandPage } from './commandpage';
+import { agentPage, fenceAgentPage } from './agent-page';
+import { commandPage } from './command-page';
 import { completion } from './completion';
-import { configExample, configPage } from './configexample';
+import { configExample, configPage } from './config-example';
 import { document } from './roff';
 import { wizard } from './wizard';
 

@@ -11,7 +11,7 @@ import {
   symlinkSync,
 } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { removeFile, replaceFile } from '../../lib/host/files/atomicfile';
+import { removeFile, replaceFile } from '../../lib/host/files/atomic-file';
 import { type Contents, contentsPath, pathsOf, programPath } from './contents';
 
 /** Nothing was changed, and the message says why. */

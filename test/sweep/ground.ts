@@ -1,4 +1,4 @@
-import { pendingSetupId } from '../../lib/cluster/state/property-set';
+import { pendingSetupId } from '../../lib/cluster/property-set';
 import { serviceUnits } from '../cluster/names';
 import { ownPicture } from '../cluster/picture';
 import type { Site } from '../cluster/site';

@@ -1,5 +1,5 @@
 import { situationOf } from '../../lib/cluster/state/situation';
-import { parseClusterState } from '../../lib/host/cluster/crm-mon';
+import { parseClusterState } from '../../lib/pacemaker/crm-mon';
 
 /** The situation in recorded XML of crm_mon. */
 export async function parseSituation(text: string) {

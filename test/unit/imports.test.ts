@@ -4,84 +4,52 @@ import { test } from 'tap';
 import { preProcessFile } from 'typescript';
 import { sourceTree } from './support';
 
-/** What a layer may import besides its own files: other layers or single files, packages, and modules of Node. */
-interface Layer {
-  readonly ours: readonly string[];
-  readonly packages?: readonly string[];
-}
+/** The tree of docs/design.md. A folder imports only from the lines below its own. */
+const layers: readonly (readonly string[])[] = [
+  ['xcatha.ts'],
+  ['lib/cli', 'lib/daemons'],
+  ['lib/backup'],
+  ['lib/setup', 'lib/check', 'lib/failover'],
+  ['lib/readiness'],
+  ['lib/steps'],
+  ['lib/site'],
+  ['lib/cluster'],
+  ['agents'],
+  ['lib/services', 'lib/database'],
+  ['lib/role-state'],
+  ['lib/vip', 'lib/shared-data'],
+  ['lib/xcat'],
+  ['lib/pacemaker'],
+  ['lib/host'],
+  ['lib/ocf'],
+  ['lib/release.ts'],
+  ['package.json'],
+];
 
-/**
- * The layers of docs/design.md. The commands (lib/setup, lib/check, lib/failover) never import each other. An entry
- * that ends in .ts is one file, any other a folder with all that is in it.
- */
-const layers: Readonly<Record<string, Layer>> = {
-  'xcatha.ts': {
-    ours: [
-      'lib/xcat/data/pendingwrites.ts',
-      'lib/xcat/data/suspension.ts',
-      'lib/xcat/data/flush.ts',
-      'lib/xcat/comparison/refresh.ts',
-      'lib/xcat/services/clients.ts',
-      'lib/xcat/dhcp/configuration.ts',
-      'lib/xcat/dns/addresses.ts',
-      'lib/xcat/services/save-state.ts',
-      'lib/xcat/vip/ssh.ts',
-      'lib/check/standby/timer.ts',
-      'lib/failover/is-active.ts',
-      'lib/setup/relay/answer.ts',
-      'lib/failover/dhcp-condition.ts',
-      'agents',
-      'lib/cli',
-      'lib/failover/retry.ts',
-      'lib/failover/drill/guard.ts',
-      'lib/host',
-      'lib/ocf',
-      'lib/release.ts',
-    ],
-  },
-  agents: { ours: ['lib/ocf', 'lib/host', 'lib/xcat', 'lib/database'] },
-  'lib/ocf': { ours: [] },
-  'lib/host': {
-    ours: ['lib/ocf/deadline.ts', 'lib/ocf/failure.ts', 'lib/ocf/returncodes.ts'],
-    packages: ['execa', 'xml2js'],
-  },
-  'lib/xcat': { ours: ['lib/host', 'lib/ocf'] },
-  'lib/database': { ours: ['lib/host', 'lib/ocf', 'lib/xcat'] },
-  'lib/cluster/fencing': { ours: ['lib/cluster/remedy.ts', 'lib/host'] },
-  'lib/cluster/configuration': {
-    ours: ['lib/cluster/remedy.ts', 'agents', 'lib/cluster/fencing', 'lib/host', 'lib/ocf'],
-  },
-  'lib/cluster/state': { ours: ['lib/cluster/remedy.ts', 'lib/cluster/configuration', 'lib/host', 'lib/ocf'] },
-  'lib/cluster/change': {
-    ours: [
-      'lib/cluster/remedy.ts',
-      'lib/cluster/configuration',
-      'lib/cluster/fencing',
-      'lib/cluster/state',
-      'lib/host',
-      'lib/ocf',
-    ],
-    packages: ['fs-extra'],
-  },
-  'lib/cluster/remedy.ts': { ours: ['lib/host'] },
-  'lib/site': { ours: ['lib/cluster', 'lib/database', 'lib/host', 'lib/ocf', 'lib/xcat'] },
-  'lib/setup': { ours: ['lib/site', 'lib/cluster', 'lib/database', 'lib/host', 'lib/ocf', 'lib/xcat'] },
-  'lib/check': { ours: ['lib/site', 'lib/cluster', 'lib/host', 'lib/ocf', 'lib/xcat'] },
-  'lib/failover': { ours: ['lib/site', 'lib/cluster', 'lib/host', 'lib/ocf', 'lib/xcat'] },
-  'lib/cli': {
-    ours: [
-      'lib/check',
-      'lib/failover',
-      'lib/setup',
-      'lib/site',
-      'lib/cluster',
-      'lib/host',
-      'lib/ocf',
-      'lib/release.ts',
-    ],
-    packages: ['commander'],
-  },
-  'lib/release.ts': { ours: ['package.json'] },
+/** Imports that still run upward. */
+const upward = [
+  'lib/setup -> lib/backup',
+  'lib/site -> lib/backup',
+  'lib/site -> lib/readiness',
+  'lib/steps -> lib/setup',
+];
+
+/** The folders that may use each package. */
+const packages: Readonly<Record<string, readonly string[]>> = {
+  commander: ['lib/cli'],
+  execa: ['lib/host'],
+  'fs-extra': [
+    'lib/cli',
+    'lib/backup',
+    'lib/setup',
+    'lib/check',
+    'lib/failover',
+    'lib/features',
+    'lib/steps',
+    'lib/site',
+    'lib/cluster',
+  ],
+  xml2js: ['lib/pacemaker'],
 };
 
 /** Programs are started in lib/host alone; only the log has its own `logger`, so that lib/ocf needs nothing of ours. */
@@ -118,47 +86,38 @@ function pathOf(name: string): string {
   return name.endsWith('.json') ? name : `${name.replace(/\.js$/, '')}.ts`;
 }
 
-function layerOf(file: string): [name: string, layer: Layer] {
-  const found = Object.entries(layers).find(([name]) => isIn(file, name));
-  if (!found) throw new Error(`${file} belongs to no layer: add one here and in the design`);
-  return found;
+function folderOf(file: string): string {
+  const folder = layers.flat().find((one) => isIn(file, one));
+  if (!folder) throw new Error(`${file} belongs to no layer: add its folder here and in the design`);
+  return folder;
 }
 
-test('every file imports only what its layer may', async (t) => {
+function lineOf(folder: string): number {
+  return layers.findIndex((line) => line.includes(folder));
+}
+
+test('every folder imports only from the lines below it', async (t) => {
+  const found = new Set<string>();
   for (const file of shipped) {
-    const [name, layer] = layerOf(file);
-    const { ours, others } = importsOf(file);
-    for (const imported of ours) {
-      t.ok(
-        [name, ...layer.ours].some((place) => isIn(imported, place)),
-        `${file} imports ${imported}`,
-      );
+    const from = folderOf(file);
+    for (const imported of importsOf(file).ours) {
+      const to = folderOf(imported);
+      if (to === from) continue;
+      found.add(`${from} -> ${to}`);
+      if (!upward.includes(`${from} -> ${to}`)) t.ok(lineOf(to) > lineOf(from), `${file} imports ${imported}`);
     }
-    const foreign = others.filter((other) => !other.startsWith('node:'));
-    t.strictSame(
-      foreign.filter((other) => !layer.packages?.includes(other)),
-      [],
-      `packages of ${file}`,
-    );
   }
+  for (const exception of upward) t.ok(found.has(exception), `${exception} is still needed`);
 });
 
-test('the table has no layer and no permission that nobody uses', async (t) => {
-  for (const [name, layer] of Object.entries(layers)) {
-    const files = shipped.filter((file) => layerOf(file)[0] === name);
-    t.ok(files.length > 0, name);
-    const all = files.map(importsOf);
-    for (const place of layer.ours) {
+test('a package is used only by the folders that it is meant for', async (t) => {
+  for (const file of shipped) {
+    for (const name of importsOf(file).others.filter((other) => !other.startsWith('node:'))) {
       t.ok(
-        all.some(({ ours }) => ours.some((file) => isIn(file, place))),
-        `${name} imports ${place}`,
+        packages[name]?.some((folder) => isIn(file, folder)),
+        `${file} imports ${name}`,
       );
     }
-    for (const used of layer.packages ?? [])
-      t.ok(
-        all.some(({ others }) => others.includes(used)),
-        `${name} imports ${used}`,
-      );
   }
 });
 

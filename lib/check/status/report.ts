@@ -8,28 +8,34 @@ import { failCounts, groupStarts, latest, type Operated, operations } from '../.
 import { clusterLog, emptyLog, wholeHistory } from '../../cluster/state/log';
 import { unitStates } from '../../cluster/state/site-units';
 import { failedText, isInTransition, type NodeStatus } from '../../cluster/state/situation';
-import { fencingState } from '../../host/cluster/cib';
-import { localTime, localTimeOf } from '../../host/cluster/time';
-import { readFencing } from '../../host/fencing/topology';
 import { isTriggerActive } from '../../host/programs/units';
 import { leaseWaits } from '../../host/storage/delays';
 import { Deadline } from '../../ocf/deadline';
-import { ReturnCode } from '../../ocf/returncodes';
+import { ReturnCode } from '../../ocf/return-codes';
+import { fencingState } from '../../pacemaker/cib';
+import { readFencing } from '../../pacemaker/fencing/topology';
+import { localTime, localTimeOf } from '../../pacemaker/time';
+import { packagesText } from '../../services/required-services';
+import { retryUnderWay } from '../../services/with-retries';
+import { readLastBackup } from '../../shared-data/last-backup';
 import { answersTo, fact, once, seen } from '../../site/fact';
 import type { Cluster } from '../../site/facts/cluster';
 import { type Finding, together } from '../../site/finding';
 import { type OwnRuns, unfinishedRun } from '../../site/rules/host';
-import { cleanupWithStorage, groupObstacles, nodeFinding, probeFinding, successors } from '../../site/rules/readiness';
 import { copyFinding, holders, isAvailable, outdatedSurvivor, replicationReport } from '../../site/rules/replication';
 import { groupFailures } from '../../site/rules/running';
 import { unitFindings } from '../../site/rules/site-units';
+import {
+  cleanupWithStorage,
+  groupObstacles,
+  nodeFinding,
+  probeFinding,
+  successors,
+} from '../../site/rules/takeover-obstacles';
 import { startObstacles, unfinishedData } from '../../site/rules/unfinished-data';
 import { unlistedFinding, unlistedNodes } from '../../site/rules/unlisted-nodes';
 import { isGroupInTransition, isMountedElsewhere, siteQuestions } from '../../site/site';
-import { readLastBackup } from '../../xcat/data/last-backup';
-import { packagesText } from '../../xcat/services/expected';
-import { retryUnderWay } from '../../xcat/services/runservice';
-import { lastMove, withoutDns } from './lastmove';
+import { lastMove, withoutDns } from './last-move';
 
 /** No status takes longer than this, ms. */
 const statusMs = 45_000;

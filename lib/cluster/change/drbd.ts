@@ -1,12 +1,12 @@
-import { type ClusterAccess, queryCib, runToolOk } from '../../host/cluster/access';
-import { type Cib, constraints, findResource, type XmlElement } from '../../host/cluster/cib';
-import { clusterState } from '../../host/cluster/crm-mon';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
+import { type ClusterAccess, queryCib, runToolOk } from '../../pacemaker/access';
+import { type Cib, constraints, findResource, type XmlElement } from '../../pacemaker/cib';
+import { clusterState } from '../../pacemaker/crm-mon';
 import { drbdCloneId, drbdId } from '../configuration/drbd';
 import { filesystemId } from '../configuration/model';
 import { type DrbdRecord, drbdRecordId, drbdRecordValues, readDrbdRecord } from '../state/drbd-record';
-import { applyPatch, backUp, backupDirectory, draftPatch } from './change';
+import { applyPatch, backUp, backupDirectory, draftPatch } from './draft';
 import { createPropertySet, dropPropertySet, propertySetXml } from './property-set';
 import { namesAny } from './unregister';
 

@@ -1,10 +1,10 @@
-import { type ClusterAccess, queryCib, runToolOk } from '../../host/cluster/access';
-import { type Cib, fencingState, primitives } from '../../host/cluster/cib';
+import { type ClusterAccess, queryCib, runToolOk } from '../../pacemaker/access';
+import { type Cib, fencingState, primitives } from '../../pacemaker/cib';
 import type { FenceRequest } from '../configuration/fencing';
 import { buildModel } from '../configuration/model';
 import { render } from '../configuration/render';
 import type { GroupOptions } from '../configuration/resources';
-import { applyPatch, backUp, backupDirectory, type Draft, draftPatch } from './change';
+import { applyPatch, backUp, backupDirectory, type Draft, draftPatch } from './draft';
 import { requireValues } from './read-back';
 
 /** Whether Pacemaker starts no resource at all, because fencing is on and there is no device. */

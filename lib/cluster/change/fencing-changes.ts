@@ -1,6 +1,6 @@
-import { type Cib, findResource, plainSets, primitives, settingsOf, type XmlElement } from '../../host/cluster/cib';
-import { type Device, isArbiterId } from '../../host/fencing/devices';
-import { type Level, levelElements, readFencing } from '../../host/fencing/topology';
+import { type Cib, findResource, plainSets, primitives, settingsOf, type XmlElement } from '../../pacemaker/cib';
+import { type Device, isArbiterId } from '../../pacemaker/fencing/devices';
+import { type Level, levelElements, readFencing } from '../../pacemaker/fencing/topology';
 import { xmlText } from '../configuration/quoting';
 
 // Changes to fencing levels and devices that the cluster has already. They cannot be loaded from a template, which would replace them whole.

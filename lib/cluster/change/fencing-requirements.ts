@@ -1,9 +1,9 @@
-import { type Cib, clusterNodes, fencingState, findConstraint } from '../../host/cluster/cib';
-import { corosyncConf } from '../../host/corosync';
-import { fenceId } from '../../host/fencing/devices';
-import { deviceOf, type Fencing, readFencing } from '../../host/fencing/topology';
-import { readLocalFile } from '../../host/files/localfile';
+import { readLocalFile } from '../../host/files/local-file';
 import { Failure } from '../../ocf/failure';
+import { type Cib, clusterNodes, fencingState, findConstraint } from '../../pacemaker/cib';
+import { corosyncConf } from '../../pacemaker/corosync';
+import { fenceId } from '../../pacemaker/fencing/devices';
+import { deviceOf, type Fencing, readFencing } from '../../pacemaker/fencing/topology';
 import { plannedFencing } from '../configuration/arbiter';
 import type { FenceRequest } from '../configuration/fencing';
 import { locationPrefix } from '../configuration/model';

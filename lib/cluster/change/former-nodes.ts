@@ -1,11 +1,11 @@
-import { type ClusterAccess, queryCib, runToolOk } from '../../host/cluster/access';
-import { type Cib, constraints, findResource, type XmlElement } from '../../host/cluster/cib';
-import { fenceId, hostsOf, isSameNode } from '../../host/fencing/devices';
-import { deviceOf, levelElements, readFencing } from '../../host/fencing/topology';
+import { type ClusterAccess, queryCib, runToolOk } from '../../pacemaker/access';
+import { type Cib, constraints, findResource, type XmlElement } from '../../pacemaker/cib';
+import { fenceId, hostsOf, isSameNode } from '../../pacemaker/fencing/devices';
+import { deviceOf, levelElements, readFencing } from '../../pacemaker/fencing/topology';
 import { groupId } from '../configuration/model';
 import { storageAndParents } from '../state/dependencies';
 import { relatedIds } from '../state/probes';
-import { applyPatch, backUp, backupDirectory, draftPatch } from './change';
+import { applyPatch, backUp, backupDirectory, draftPatch } from './draft';
 import { namesAny } from './unregister';
 
 /**

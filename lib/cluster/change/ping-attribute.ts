@@ -1,4 +1,4 @@
-import { type Cib, descendants, findResource, primitives, valuesOf, type XmlElement } from '../../host/cluster/cib';
+import { type Cib, descendants, findResource, primitives, valuesOf, type XmlElement } from '../../pacemaker/cib';
 import { type Connectivity, pingId } from '../configuration/model';
 
 /** The ping agent's default, which release 3e3a6b7 used. */

@@ -1,6 +1,6 @@
-import { type ClusterAccess, queryCib, runToolOk } from '../../host/cluster/access';
+import { type ClusterAccess, queryCib, runToolOk } from '../../pacemaker/access';
 import { xmlText } from '../configuration/quoting';
-import { readPropertySet } from '../state/property-set';
+import { readPropertySet } from '../property-set';
 
 /** A property set, as readPropertySet reads it. */
 export function propertySetXml(id: string, values: Readonly<Record<string, string>>): string {

@@ -1,12 +1,12 @@
-import { type ClusterAccess, queryCib, runToolOk } from '../../host/cluster/access';
-import type { Cib } from '../../host/cluster/cib';
-import { fenceId, lacksUnfencing, readDevices } from '../../host/fencing/devices';
 import { Failure } from '../../ocf/failure';
+import { type ClusterAccess, queryCib, runToolOk } from '../../pacemaker/access';
+import type { Cib } from '../../pacemaker/cib';
+import { fenceId, lacksUnfencing, readDevices } from '../../pacemaker/fencing/devices';
 import type { FenceRequest } from '../configuration/fencing';
 import { buildModel } from '../configuration/model';
 import { render } from '../configuration/render';
 import type { GroupOptions } from '../configuration/resources';
-import { draftPatch } from './change';
+import { draftPatch } from './draft';
 
 // A password that is altered on its way into the CIB shows only when a node has to be fenced. So what was written is read back.
 

@@ -1,10 +1,10 @@
-import { type ClusterAccess, queryCib, runTool, runToolOk } from '../../host/cluster/access';
-import { allNodes, type Cib, findResource, parseCib } from '../../host/cluster/cib';
-import { corosyncConf, requireNodeNames } from '../../host/corosync';
-import { arbiterId, fenceId } from '../../host/fencing/devices';
-import { readLocalFile } from '../../host/files/localfile';
+import { readLocalFile } from '../../host/files/local-file';
 import { Failure } from '../../ocf/failure';
-import { ReturnCode } from '../../ocf/returncodes';
+import { ReturnCode } from '../../ocf/return-codes';
+import { type ClusterAccess, queryCib, runTool, runToolOk } from '../../pacemaker/access';
+import { allNodes, type Cib, findResource, parseCib } from '../../pacemaker/cib';
+import { corosyncConf, requireNodeNames } from '../../pacemaker/corosync';
+import { arbiterId, fenceId } from '../../pacemaker/fencing/devices';
 import { drbdId } from '../configuration/drbd';
 import { buildModel, filesystemId, pingId, type Surroundings } from '../configuration/model';
 import { render, valueProblem } from '../configuration/render';
@@ -12,10 +12,10 @@ import { type GroupOptions, optionProblems } from '../configuration/resources';
 import { remedyText } from '../remedy';
 import { optInCluster, registeredParameters } from '../state/group';
 import { hasOldRoles, resolveStorage } from '../state/storage';
-import { type CarriedOver, carryOver } from './carryover';
-import { applyPatch, backUp, backupDirectory, type Draft, draftPatch, merge, verifyDraft } from './change';
+import { applyPatch, backUp, backupDirectory, type Draft, draftPatch, merge, verifyDraft } from './draft';
 import { examineFencing } from './fencing-requirements';
 import { requireValues } from './read-back';
+import { type CarriedOver, carryOver } from './reconcile';
 
 /** What is to be registered. */
 export interface RegistrationRequest extends Omit<Surroundings, 'storage' | 'drbd' | 'notOn' | 'existing'> {

@@ -1,4 +1,4 @@
-import { clusterAtRest, runToolOk } from '../../host/cluster/access';
+import { clusterAtRest, runToolOk } from '../../pacemaker/access';
 
 /** Longer than the stop or the start of any resource, ms. */
 const settleMs = 900_000;

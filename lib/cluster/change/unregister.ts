@@ -1,16 +1,9 @@
-import { type ClusterAccess, queryCib, runToolOk } from '../../host/cluster/access';
-import {
-  type Cib,
-  constraints,
-  descendants,
-  findResource,
-  propertyEntry,
-  type XmlElement,
-} from '../../host/cluster/cib';
-import { isArbiterId } from '../../host/fencing/devices';
-import { type Level, levelElements, readFencing } from '../../host/fencing/topology';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
+import { type ClusterAccess, queryCib, runToolOk } from '../../pacemaker/access';
+import { type Cib, constraints, descendants, findResource, propertyEntry, type XmlElement } from '../../pacemaker/cib';
+import { isArbiterId } from '../../pacemaker/fencing/devices';
+import { type Level, levelElements, readFencing } from '../../pacemaker/fencing/topology';
 import { colocationId, groupId, locationPrefix, orderId, pingId, tuningProperties } from '../configuration/model';
 import { groupResources, network, resourceDefinitions } from '../configuration/resources';
 import { isArbitrated, isGenerated } from '../fencing/plan';
@@ -18,7 +11,7 @@ import { remedyText } from '../remedy';
 import { extraVipResources } from '../state/extra-vips';
 import { registeredUnits } from '../state/site-units';
 import { clusterSituation } from '../state/situation';
-import { applyPatch, backUp, backupDirectory, draftPatch, merge } from './change';
+import { applyPatch, backUp, backupDirectory, draftPatch, merge } from './draft';
 import { addedParameters, arbiterResources, levelXml } from './fencing-changes';
 
 export interface UnregistrationRequest {

@@ -1,8 +1,14 @@
 import { definition as fenceAgent } from '../../../agents/fence_xcatha';
-import { arbiterId, type Device, everyNode, fenceId, isArbiterId, newDevice } from '../../host/fencing/devices';
-import { longestDelayMs, missingParameters, sbdTimeoutMs, secondsText, timeoutMs } from '../../host/fencing/timing';
-import { deviceOf, type Fencing, type Level } from '../../host/fencing/topology';
 import { parseDuration } from '../../ocf/parameters';
+import { arbiterId, type Device, everyNode, fenceId, isArbiterId, newDevice } from '../../pacemaker/fencing/devices';
+import {
+  longestDelayMs,
+  missingParameters,
+  sbdTimeoutMs,
+  secondsText,
+  timeoutMs,
+} from '../../pacemaker/fencing/timing';
+import { deviceOf, type Fencing, type Level } from '../../pacemaker/fencing/topology';
 import { arbitratedDevices, arbitratedNodes, isGenerated, needsArbiter, planLevels } from '../fencing/plan';
 import type { FenceRequest } from './fencing';
 

@@ -1,4 +1,4 @@
-import { ipProblem } from '../../host/network/ipaddress';
+import { ipProblem } from '../../host/network/ip-address';
 import { printable } from '../../ocf/parameters';
 import type { FileSystemRequest } from './storage';
 

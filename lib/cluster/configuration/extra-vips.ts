@@ -1,6 +1,6 @@
 import { hostNameProblem } from '../../host/names/hostname';
 import { interfaceProblem } from '../../host/network/interfaces';
-import { canonicalIp, familyOf, ipProblem, netmaskProblem, prefixLength } from '../../host/network/ipaddress';
+import { canonicalIp, familyOf, ipProblem, netmaskProblem, prefixLength } from '../../host/network/ip-address';
 import type { VirtualAddress } from '../../host/network/virtual-address';
 import { printable } from '../../ocf/parameters';
 import { type ResourceDefinition, vip } from './resources';

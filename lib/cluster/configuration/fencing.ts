@@ -1,8 +1,8 @@
-import { everyNode, type Traits } from '../../host/fencing/devices';
-import { readSecretLine } from '../../host/files/secretfile';
+import { readSecretLine } from '../../host/files/secret-file';
 import { readTextFile } from '../../host/files/text-file';
 import { Failure, messageOf } from '../../ocf/failure';
-import { ReturnCode } from '../../ocf/returncodes';
+import { ReturnCode } from '../../ocf/return-codes';
+import { everyNode, type Traits } from '../../pacemaker/fencing/devices';
 import { sbdDisks, sbdFiles } from '../fencing/traits';
 import { remedyText } from '../remedy';
 import { whyUnstorable } from './quoting';

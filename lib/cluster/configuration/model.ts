@@ -1,7 +1,7 @@
 import { drbdResource } from '../../host/drbd/resource-file';
-import { arbiterId, type Device, everyNode, fenceId, isArbiterId } from '../../host/fencing/devices';
-import { deviceOf, type Fencing, type Level, unknownCluster } from '../../host/fencing/topology';
 import type { VirtualAddress } from '../../host/network/virtual-address';
+import { arbiterId, type Device, everyNode, fenceId, isArbiterId } from '../../pacemaker/fencing/devices';
+import { deviceOf, type Fencing, type Level, unknownCluster } from '../../pacemaker/fencing/topology';
 import { arbitratedDevices } from '../fencing/plan';
 import { type Action, joined, type Remedy } from '../remedy';
 import { plannedFencing } from './arbiter';

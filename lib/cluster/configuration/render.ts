@@ -3,10 +3,10 @@ import { dirname, join } from 'node:path';
 import { decodeText, readSmallFile, textLines } from '../../host/files/text-file';
 import { programFile } from '../../host/programs/self';
 import { Failure, messageOf } from '../../ocf/failure';
-import { ReturnCode } from '../../ocf/returncodes';
+import { ReturnCode } from '../../ocf/return-codes';
+import { upgradeTemplate } from './compat';
 import { buildModel, type ClusterModel, type Constraint, provider, type Resource } from './model';
 import { quoting, whyCrmAlters, whyUnstorable, xmlText } from './quoting';
-import { upgradeTemplate } from './template-upgrade';
 
 /** The shapes of the three formats. */
 const templateFiles = { crm: 'group.crm', pcs: 'group.pcs', cib: 'group.xml' } as const;

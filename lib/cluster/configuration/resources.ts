@@ -2,7 +2,7 @@ import { definition as dbAgent } from '../../../agents/xcat-db';
 import { definition as servicesAgent } from '../../../agents/xcat-services';
 import { definition as shareddataAgent } from '../../../agents/xcat-shareddata';
 import { definition as vipAgent } from '../../../agents/xcat-vip';
-import { familyOf, netmaskProblem } from '../../host/network/ipaddress';
+import { familyOf, netmaskProblem } from '../../host/network/ip-address';
 import type { AgentDefinition } from '../../ocf/agent';
 import { type Parameter, parameterProblem } from '../../ocf/parameters';
 

@@ -1,7 +1,7 @@
 import { shellWord } from '../../host/programs/shell-word';
 import { isClusterFileSystem } from '../../host/storage/mounts';
 import { Failure } from '../../ocf/failure';
-import { ReturnCode } from '../../ocf/returncodes';
+import { ReturnCode } from '../../ocf/return-codes';
 import { isDeviceTag, linkOfTag } from './device-tag';
 import { resourceDefinitions } from './resources';
 

@@ -1,7 +1,7 @@
-import { hasQuorumDevice } from '../../host/corosync';
-import { type Device, type DeviceKind, isArbiterId, lacksUnfencing, mayFence } from '../../host/fencing/devices';
-import { secondsText, timeoutMs } from '../../host/fencing/timing';
-import { deviceOf, type Fencing, isVoid, type Level, levelsFor, noDeviceText } from '../../host/fencing/topology';
+import { hasQuorumDevice } from '../../pacemaker/corosync';
+import { type Device, type DeviceKind, isArbiterId, lacksUnfencing, mayFence } from '../../pacemaker/fencing/devices';
+import { secondsText, timeoutMs } from '../../pacemaker/fencing/timing';
+import { deviceOf, type Fencing, isVoid, type Level, levelsFor, noDeviceText } from '../../pacemaker/fencing/topology';
 import { type Remedy, remedy } from '../remedy';
 
 // Whether a node can be fenced. The set-up refuses by this rule, and `check` and `status` report it.

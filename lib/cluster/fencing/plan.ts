@@ -11,8 +11,8 @@ import {
   mayFence,
   nthArbiterId,
   watchdogId,
-} from '../../host/fencing/devices';
-import { deviceOf, type Fencing, isVoid, type Level, levelsFor } from '../../host/fencing/topology';
+} from '../../pacemaker/fencing/devices';
+import { deviceOf, type Fencing, isVoid, type Level, levelsFor } from '../../pacemaker/fencing/topology';
 
 // The fencing levels that the set-up wants. It repairs and extends levels that have the arbiter, and leaves all others alone.
 

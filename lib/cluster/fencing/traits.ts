@@ -1,8 +1,8 @@
-import { type Cib, descendants, isTrue, parseXml } from '../../host/cluster/cib';
-import { type Device, isSbd, readDevices, type Traits } from '../../host/fencing/devices';
 import { parseShellVariables } from '../../host/files/shell-variables';
 import { readTextFile } from '../../host/files/text-file';
 import { run } from '../../host/programs/run';
+import { type Cib, descendants, isTrue, parseXml } from '../../pacemaker/cib';
+import { type Device, isSbd, readDevices, type Traits } from '../../pacemaker/fencing/devices';
 
 // What the CIB does not say about a fencing device: its agent's meta-data does, and for SBD the disk.
 

@@ -1,5 +1,5 @@
-import { type Cib, descendants } from '../../host/cluster/cib';
-import { monitorOfAttribute } from '../../host/first-result';
+import { type Cib, descendants } from '../../pacemaker/cib';
+import { monitorOfAttribute } from '../../pacemaker/deferred-degraded';
 
 /** A monitor that reports a resource as degraded on a node. */
 export interface DegradedResult {
@@ -8,7 +8,7 @@ export interface DegradedResult {
   readonly reason: string;
 }
 
-/** What monitors have published in node attributes, because their first result may not be 190 (lib/host/first-result.ts). */
+/** What monitors have published in node attributes, because their first result may not be 190 (lib/pacemaker/deferred-degraded.ts). */
 export function deferredResults({ configuration }: Cib): DegradedResult[] {
   const nodes = configuration.parent ? descendants(configuration.parent, 'node_state') : [];
   return nodes.flatMap((state) =>

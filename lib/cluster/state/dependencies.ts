@@ -1,4 +1,4 @@
-import { type Cib, constraints, descendants, findResource, type XmlElement } from '../../host/cluster/cib';
+import { type Cib, constraints, descendants, findResource, type XmlElement } from '../../pacemaker/cib';
 import { groupId } from '../configuration/model';
 
 /** The group, and every top-level resource that it needs, directly or through others, by a mandatory order or colocation. */

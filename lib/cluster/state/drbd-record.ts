@@ -1,7 +1,7 @@
-import type { Cib } from '../../host/cluster/cib';
 import type { DrbdLayout } from '../../host/drbd/resource-file';
+import type { Cib } from '../../pacemaker/cib';
 import { readDrbdAddress } from '../configuration/drbd';
-import { readPropertySet } from './property-set';
+import { readPropertySet } from '../property-set';
 
 /**
  * What the first node has decided about DRBD. The second node needs it before it can read the shared directory, so it is kept in the CIB,

@@ -8,7 +8,7 @@ import {
   primitives,
   valuesOf,
   type XmlElement,
-} from '../../host/cluster/cib';
+} from '../../pacemaker/cib';
 
 // What the CIB says about a DRBD resource that LINBIT's agent manages.
 

@@ -1,7 +1,7 @@
-import { type Cib, primitives, valuesOf, type XmlElement } from '../../host/cluster/cib';
 import { splitAlias } from '../../host/network/interfaces';
-import { canonicalIp, prefixLength } from '../../host/network/ipaddress';
+import { canonicalIp, prefixLength } from '../../host/network/ip-address';
 import type { VirtualAddress } from '../../host/network/virtual-address';
+import { type Cib, primitives, valuesOf, type XmlElement } from '../../pacemaker/cib';
 import { isExtraVipId } from '../configuration/extra-vips';
 import { groupId, provider } from '../configuration/model';
 import { vip } from '../configuration/resources';

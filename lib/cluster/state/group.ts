@@ -9,8 +9,8 @@ import {
   isTrue,
   valuesOf,
   type XmlElement,
-} from '../../host/cluster/cib';
-import { secondsOf } from '../../host/cluster/time';
+} from '../../pacemaker/cib';
+import { secondsOf } from '../../pacemaker/time';
 import { isExtraVipId } from '../configuration/extra-vips';
 import { filesystemId, groupId, retryAttribute } from '../configuration/model';
 import { resourceDefinitions } from '../configuration/resources';

@@ -1,4 +1,4 @@
-import { type Cib, childrenOf, descendants, type XmlElement } from '../../host/cluster/cib';
+import { type Cib, childrenOf, descendants, type XmlElement } from '../../pacemaker/cib';
 import { groupResources } from '../configuration/resources';
 
 /** The last operation of its kind that the cluster remembers of a resource on a node. */

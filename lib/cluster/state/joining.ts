@@ -1,8 +1,8 @@
 import { uptimeSeconds } from '../../host/clock';
-import { thisNode } from '../../host/cluster/access';
-import { clusterState } from '../../host/cluster/crm-mon';
 import { changingUnits, isActive } from '../../host/programs/units';
 import { Deadline, waitUntil } from '../../ocf/deadline';
+import { thisNode } from '../../pacemaker/access';
+import { clusterState } from '../../pacemaker/crm-mon';
 
 /** Enough for a node that is alone, and elects itself after `dc-deadtime`. */
 const joinSeconds = 60;

@@ -1,7 +1,7 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Cib, listedNodes } from '../../host/cluster/cib';
 import { run } from '../../host/programs/run';
+import { type Cib, listedNodes } from '../../pacemaker/cib';
 import { type Operated, operated, stillUnderWay } from './history';
 
 /** Something that led to a move, or is a part of it. */

@@ -1,5 +1,5 @@
-import { type Cib, findResource, primitives } from '../../host/cluster/cib';
-import { ReturnCode } from '../../ocf/returncodes';
+import { ReturnCode } from '../../ocf/return-codes';
+import { type Cib, findResource, primitives } from '../../pacemaker/cib';
 import { pingId } from '../configuration/model';
 import { resourceDefinitions } from '../configuration/resources';
 import { storageIds } from './dependencies';

@@ -1,4 +1,4 @@
-import { type Cib, isFalse, primitives, valuesOf } from '../../host/cluster/cib';
+import { type Cib, isFalse, primitives, valuesOf } from '../../pacemaker/cib';
 import { type SiteUnit, unitPrefix } from '../configuration/site-units';
 import type { FailedAction, Situation } from './situation';
 

@@ -1,12 +1,12 @@
-import { type ClusterAccess, queryCib } from '../../host/cluster/access';
-import { type ClusterState, clusterState, type FailedAction, type ResourceStatus } from '../../host/cluster/crm-mon';
+import { type ClusterAccess, queryCib } from '../../pacemaker/access';
+import { type ClusterState, clusterState, type FailedAction, type ResourceStatus } from '../../pacemaker/crm-mon';
 import { isExtraVipId } from '../configuration/extra-vips';
 import { groupId } from '../configuration/model';
 import { network, shareddata } from '../configuration/resources';
 import { unitPrefix } from '../configuration/site-units';
 import { startsUnderWay } from './history';
 
-export type { FailedAction, FencingEvent, NodeStatus, ResourceStatus } from '../../host/cluster/crm-mon';
+export type { FailedAction, FencingEvent, NodeStatus, ResourceStatus } from '../../pacemaker/crm-mon';
 
 /** The state of the cluster, as far as it concerns the management node. */
 export interface Situation extends ClusterState {

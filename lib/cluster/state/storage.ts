@@ -1,3 +1,4 @@
+import { Failure } from '../../ocf/failure';
 import {
   type Cib,
   descendants,
@@ -6,8 +7,7 @@ import {
   settingsOf,
   valuesOf,
   type XmlElement,
-} from '../../host/cluster/cib';
-import { Failure } from '../../ocf/failure';
+} from '../../pacemaker/cib';
 import { readStorage, type Storage } from '../configuration/storage';
 
 /**

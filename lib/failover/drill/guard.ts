@@ -1,9 +1,9 @@
-import { queryCib } from '../../host/cluster/access';
 import { lockHolder } from '../../host/lock';
 import { findProcesses } from '../../host/programs/processes';
 import { runOk } from '../../host/programs/run';
 import { selfCommand } from '../../host/programs/self';
 import { Deadline, waitUntil } from '../../ocf/deadline';
+import { queryCib } from '../../pacemaker/access';
 import { clear, hasNotedConstraint, sortedConstraints } from '../constraint';
 import { alone, lockFile } from '../failover';
 

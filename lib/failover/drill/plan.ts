@@ -1,19 +1,19 @@
 import { groupId } from '../../cluster/configuration/model';
 import { isStarted } from '../../cluster/state/situation';
-import { isIPv4 } from '../../host/network/ipaddress';
-import { pacemakerRuns } from '../../host/pacemaker';
+import { isIPv4 } from '../../host/network/ip-address';
 import { isInstalled } from '../../host/programs/run';
 import { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
+import { pacemakerRuns } from '../../pacemaker/installation';
+import { freshReadiness, readReadiness } from '../../readiness/exchange';
+import { readinessText } from '../../readiness/verdict';
+import { type ServiceName, serviceNames } from '../../services/catalogue';
+import { roleServices } from '../../services/role-services';
 import { type Settings, settingsKnown } from '../../site/facts/settings';
 import { findingText, together } from '../../site/finding';
-import { freshReadiness, readReadiness } from '../../site/standby/exchange';
-import { readinessText } from '../../site/standby/verdict';
-import { type ServiceName, serviceNames } from '../../xcat/services/catalogue';
-import { roleServices } from '../../xcat/services/takeover';
+import { destinations, type Found, lookAround } from '../failover-state';
+import { requireRoomForTakeover } from '../free-space';
 import type { FailoverOptions, FailoverPlan } from '../plan';
-import { requireRoomForTakeover } from '../room';
-import { destinations, type Found, lookAround } from '../situation';
 import { servesTime } from './proofs';
 
 /** A drill that can be done: nothing has been changed yet. */

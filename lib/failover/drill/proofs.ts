@@ -1,12 +1,12 @@
 import { askDhcpServer, askTftpServer, askTimeServer } from '../../host/network/datagrams';
-import { askNameServer, askWebServer, talk } from '../../host/network/talk';
+import { askNameServer, askWebServer, talk } from '../../host/network/service-requests';
 import { run } from '../../host/programs/run';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { printable } from '../../ocf/parameters';
+import type { ServiceName } from '../../services/catalogue';
+import { askControlPorts } from '../../services/dhcp/dhcpd';
 import type { Site } from '../../xcat/client';
-import type { ServiceName } from '../../xcat/services/catalogue';
-import { askControlPorts } from '../../xcat/services/dhcpd';
 
 // The request with which a drill proves each service. None needs credentials, so a passive node can send them all.
 

@@ -1,5 +1,5 @@
 import type { Deadline } from '../../ocf/deadline';
-import { readLocalFile } from '../files/localfile';
+import { readLocalFile } from '../files/local-file';
 import { runOk } from '../programs/run';
 
 // The state of DRBD in this node's kernel. `drbdsetup events2` prints it in the same words for DRBD 8.4 and 9, and needs no configuration.

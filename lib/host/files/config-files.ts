@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { attempt, errnoOf } from '../../ocf/failure';
-import { replaceFile } from './atomicfile';
-import { namesIn, readLocalFile } from './localfile';
+import { replaceFile } from './atomic-file';
+import { namesIn, readLocalFile } from './local-file';
 
 // Configuration in the syntax that BIND, ISC dhcpd and Kea have in common: braces, quoted strings, comments and includes.
 

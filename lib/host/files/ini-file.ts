@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { namesIn } from './localfile';
+import { namesIn } from './local-file';
 import { readTextFile, textLines } from './text-file';
 
 // Configuration in the form that systemd and NetworkManager share: sections, KEY=VALUE lines, and directories of drop-ins.

@@ -1,4 +1,4 @@
-import { familyOf } from '../network/ipaddress';
+import { familyOf } from '../network/ip-address';
 import { absolutePathProblem } from './paths';
 
 // Checks JSON that comes from another node, field by field. Unknown fields pass, since a later release may add some.

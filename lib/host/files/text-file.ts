@@ -1,6 +1,6 @@
 import { closeSync, constants, openSync, readSync, type Stats, statSync } from 'node:fs';
 import { errnoOf, messageOf } from '../../ocf/failure';
-import { readLocalBytes } from './localfile';
+import { readLocalBytes } from './local-file';
 
 // The one reader for text files that people edit, with any editor on any system. The parser of each format builds on it.
 

@@ -3,11 +3,11 @@ import { hostname as kernelHostname } from 'node:os';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { withFields } from '../files/json';
-import { readLocalFile } from '../files/localfile';
+import { readLocalFile } from '../files/local-file';
 import { inTurn } from '../lock';
-import { isIPv4 } from '../network/ipaddress';
+import { isIPv4 } from '../network/ip-address';
 import { failureText, run } from '../programs/run';
-import { forget, recall, remember } from '../runstate';
+import { forget, recall, remember } from '../run-state';
 import { staticHostname } from './static-hostname';
 
 const memory = 'hostname';

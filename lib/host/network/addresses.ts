@@ -1,10 +1,10 @@
 import { networkInterfaces } from 'node:os';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
-import { readLocalFile } from '../files/localfile';
+import { readLocalFile } from '../files/local-file';
 import { failureCause, failureText, run, runOk } from '../programs/run';
 import { interfaceSetting, linkState, splitAlias, withSettingOn } from './interfaces';
-import { familyOf, hexDigits } from './ipaddress';
+import { familyOf, hexDigits } from './ip-address';
 
 /** An address that an interface of this node holds. */
 export interface HeldAddress {

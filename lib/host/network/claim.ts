@@ -1,9 +1,9 @@
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
-import { ReturnCode } from '../../ocf/returncodes';
+import { ReturnCode } from '../../ocf/return-codes';
 import { addAddress, type HeldAddress, placesOf6, placesText, removeAddress } from './addresses';
 import { interfaceSetting, linkState, splitAlias, withSettingOn } from './interfaces';
-import { familyOf, hostPartProblem, prefixLength, sameNetwork } from './ipaddress';
+import { familyOf, hostPartProblem, prefixLength, sameNetwork } from './ip-address';
 import { otherHostAnswering } from './neighbours';
 
 /**

@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { attempt } from '../../ocf/failure';
 import { failureText, run } from '../programs/run';
-import { canonicalIp, familyOf } from './ipaddress';
+import { canonicalIp, familyOf } from './ip-address';
 
 /** A TCP connection as tickle_tcp reads it: `LOCAL:PORT REMOTE:PORT`, IPv6 without brackets. */
 export type Connection = string;

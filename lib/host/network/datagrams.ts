@@ -2,7 +2,7 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { networkInterfaces } from 'node:os';
 import { inTime } from '../../ocf/deadline';
-import { sameNetwork } from './ipaddress';
+import { sameNetwork } from './ip-address';
 
 // One request each to servers that speak UDP, over IPv4. None of them changes anything on the server.
 

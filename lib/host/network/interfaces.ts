@@ -1,9 +1,9 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import type { Deadline } from '../../ocf/deadline';
 import { attempt, errnoOf } from '../../ocf/failure';
-import { readLocalFile } from '../files/localfile';
+import { readLocalFile } from '../files/local-file';
 import { run } from '../programs/run';
-import type { Family } from './ipaddress';
+import type { Family } from './ip-address';
 
 const interfaces = '/sys/class/net';
 

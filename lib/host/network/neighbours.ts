@@ -3,7 +3,7 @@ import { type CommandResult, run } from '../programs/run';
 import { startInBackground } from '../programs/self';
 import { type HeldAddress, isHeldAndUp } from './addresses';
 import { ownHardwareAddresses } from './interfaces';
-import { familyOf } from './ipaddress';
+import { familyOf } from './ip-address';
 
 /** A hardware address; `nobody`: no host has answered on the link; undefined: the link could not be probed. */
 type Answer = string | 'nobody' | undefined;

@@ -1,10 +1,10 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
-import { removeFile, replaceFile } from '../files/atomicfile';
+import { removeFile, replaceFile } from '../files/atomic-file';
 import { dropInFiles, iniSetting } from '../files/ini-file';
 import { isInstalled, runOk } from '../programs/run';
-import { unitProcesses } from '../programs/unitprocesses';
+import { unitProcesses } from '../programs/unit-processes';
 
 // NetworkManager rewrites /etc/resolv.conf whenever a connection changes, and resets the host name when it restarts. A file in its runtime
 // configuration stops both. No connection is touched: reapplying one removes the virtual address.

@@ -1,9 +1,9 @@
 import { mkdirSync, rmdirSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { attempt } from '../../ocf/failure';
-import { removeFile, replaceFile } from '../files/atomicfile';
+import { removeFile, replaceFile } from '../files/atomic-file';
 import { dropInFiles, iniSetting } from '../files/ini-file';
-import { namesIn, readLocalFile } from '../files/localfile';
+import { namesIn, readLocalFile } from '../files/local-file';
 
 // When systemd-networkd restarts or reconfigures an interface, it removes the addresses that it did not add, and forgets the name servers
 // given with resolvectl. It reads its files at a restart or reload, so a drop-in protects both without a reload of our own.

@@ -1,5 +1,5 @@
 import type { Deadline } from '../../ocf/deadline';
-import { familyOf, hexDigits } from './ipaddress';
+import { familyOf, hexDigits } from './ip-address';
 import { removeTable, replaceTable } from './nftables';
 
 // The kernel refuses a client whose service does not listen yet, and boot loaders take a refusal as final. Where the refusal is

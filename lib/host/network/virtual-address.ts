@@ -1,4 +1,4 @@
-import { sameNetwork } from './ipaddress';
+import { sameNetwork } from './ip-address';
 
 /** An address that moves with the management node. Without `prefix` and `nic`, each node takes those of its own address in that network. */
 export interface VirtualAddress {

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { attempt } from '../../ocf/failure';
-import { namesIn, readLocalFile } from '../files/localfile';
+import { namesIn, readLocalFile } from '../files/local-file';
 import { linkTarget } from '../files/paths';
 import { isInstalled, runOk } from '../programs/run';
 import { hasUnitFile, startUnit } from '../programs/units';

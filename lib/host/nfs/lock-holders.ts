@@ -3,9 +3,9 @@ import { endianness, hostname } from 'node:os';
 import { join } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
 import { attempt } from '../../ocf/failure';
-import { replaceFile } from '../files/atomicfile';
-import { namesIn, readLocalFile } from '../files/localfile';
-import { familyOf } from '../network/ipaddress';
+import { replaceFile } from '../files/atomic-file';
+import { namesIn, readLocalFile } from '../files/local-file';
+import { familyOf } from '../network/ip-address';
 import { run, runOk } from '../programs/run';
 import { nfsSetting } from './settings';
 

@@ -1,5 +1,5 @@
 import type { Deadline } from '../../ocf/deadline';
-import { familyOf, hexDigits } from '../network/ipaddress';
+import { familyOf, hexDigits } from '../network/ip-address';
 import { removeTable, replaceTable } from '../network/nftables';
 import { run } from '../programs/run';
 import { mountedServers } from './lock-holders';

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { namesIn } from '../files/localfile';
+import { namesIn } from '../files/local-file';
 import { readTextFile, textLines } from '../files/text-file';
 
 /** A value of nfs.conf(5); undefined where it is not set. Throws system errors. */

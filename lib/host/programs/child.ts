@@ -1,6 +1,6 @@
 import { closeSync } from 'node:fs';
 import { inTime } from '../../ocf/deadline';
-import { contentOf, scratchFile } from '../files/scratchfile';
+import { contentOf, scratchFile } from '../files/scratch-file';
 
 /** The exit code and output of a child that ended in time. */
 export interface ChildResult {

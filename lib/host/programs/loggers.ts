@@ -1,9 +1,9 @@
 import type { Deadline } from '../../ocf/deadline';
 import { isBelow } from '../files/paths';
-import { forget, recall, remember } from '../runstate';
+import { forget, recall, remember } from '../run-state';
 import { openFiles } from './processes';
 import { run } from './run';
-import { unitProcesses } from './unitprocesses';
+import { unitProcesses } from './unit-processes';
 import { stopUnit } from './units';
 
 // The system logger runs on both nodes, and keeps its files open. After a path has been attached it would go on writing to the local

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { errnoOf, Failure } from '../../ocf/failure';
-import { ReturnCode } from '../../ocf/returncodes';
+import { ReturnCode } from '../../ocf/return-codes';
 import { errorLine } from './error-line';
 import { identify, killProcess } from './processes';
 import { redact } from './redact';

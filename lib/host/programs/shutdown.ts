@@ -1,5 +1,5 @@
 import { Failure, messageOf } from '../../ocf/failure';
-import { ownedUnitsNow, stopOrderTarget } from './ownedunits';
+import { ownedUnitsNow, stopOrderTarget } from './owned-units';
 import { run } from './run';
 
 const pollMs = 1000;

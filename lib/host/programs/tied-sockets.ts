@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, rmdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { attempt } from '../../ocf/failure';
-import { removeFile, replaceFile } from '../files/atomicfile';
+import { removeFile, replaceFile } from '../files/atomic-file';
 
 // Two drop-ins make a socket start and stop with its service. From the moment that systemd is asked to stop the service, the socket
 // activates nothing, so clients cannot cancel the stop. Changes take effect when systemd reloads.

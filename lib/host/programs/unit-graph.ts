@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
 import { iniSetting } from '../files/ini-file';
-import { namesIn, readLocalFile } from '../files/localfile';
+import { namesIn, readLocalFile } from '../files/local-file';
 import { runOk } from './run';
 
 // The dependencies between units, as systemd has loaded them. All names have their suffix.

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readlinkSync, symlinkSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { attempt } from '../../ocf/failure';
-import { namesIn } from '../files/localfile';
+import { namesIn } from '../files/local-file';
 import { unitDirectories } from './units';
 
 // The symbolic links that enable units.

@@ -3,11 +3,11 @@ import { basename, dirname, join } from 'node:path';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { uptimeSeconds } from '../clock';
-import { namesIn, readLocalFile } from '../files/localfile';
+import { namesIn, readLocalFile } from '../files/local-file';
 import { hasEnded } from './processes';
 import { type CommandResult, failureCause, run, runOk } from './run';
-import { unitError } from './unitlog';
-import { unitEnded, unitProcesses } from './unitprocesses';
+import { unitError } from './unit-log';
+import { unitEnded, unitProcesses } from './unit-processes';
 
 /** Where systemd looks for unit files, generated ones (System V scripts) included. */
 export const unitDirectories = [

@@ -1,6 +1,6 @@
 import { lstatSync, readlinkSync } from 'node:fs';
 import { attempt } from '../../ocf/failure';
-import { readLocalFile } from '../files/localfile';
+import { readLocalFile } from '../files/local-file';
 import { isBelow } from '../files/paths';
 import { allProcesses, openFiles, programName } from './processes';
 

@@ -11,7 +11,7 @@ import {
 import { dirname, join, resolve } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
 import { errnoOf, Failure } from '../../ocf/failure';
-import { readLocalFile } from '../files/localfile';
+import { readLocalFile } from '../files/local-file';
 import { freeName, isBelow, isThere, linkTarget } from '../files/paths';
 import { processesUsing } from '../programs/processes';
 import { failureText, run } from '../programs/run';

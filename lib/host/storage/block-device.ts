@@ -1,7 +1,7 @@
 import { closeSync, constants, existsSync, openSync, realpathSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { attempt, errnoOf } from '../../ocf/failure';
-import { namesIn, readLocalFile } from '../files/localfile';
+import { namesIn, readLocalFile } from '../files/local-file';
 import { allProcesses, openFiles, programName } from '../programs/processes';
 import { runOk } from '../programs/run';
 import { readMounts } from './mounts';

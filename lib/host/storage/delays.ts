@@ -2,7 +2,7 @@ import { type Deadline, inTime } from '../../ocf/deadline';
 import { attempt } from '../../ocf/failure';
 import { askChild } from '../programs/child';
 import { identify, killProcess, type ProcessIdentity, stillRuns } from '../programs/processes';
-import { ResourceMemory } from '../runstate';
+import { ResourceMemory } from '../run-state';
 import { type Mount, readMounts } from './mounts';
 import { leaseSeconds } from './nfs-statistics';
 

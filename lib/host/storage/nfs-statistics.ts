@@ -1,4 +1,4 @@
-import { readLocalFile } from '../files/localfile';
+import { readLocalFile } from '../files/local-file';
 import { type Mount, unescaped } from './mounts';
 
 // What the kernel's NFS client knows of a mount. Reading it sends nothing to the server.

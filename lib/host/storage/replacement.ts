@@ -1,7 +1,7 @@
 import { lstatSync, readdirSync, renameSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
-import { syncDirectory } from '../files/atomicfile';
+import { syncDirectory } from '../files/atomic-file';
 import { freeName, isThere, successorPath } from '../files/paths';
 import { errorLine } from '../programs/error-line';
 import { type Attachment, asidePath } from './attachment';

@@ -1,17 +1,17 @@
 import { dirname, join, resolve } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
-import { ReturnCode } from '../../ocf/returncodes';
+import { ReturnCode } from '../../ocf/return-codes';
 import { uptimeSeconds } from '../clock';
 import { jsonValue, withFields } from '../files/json';
 import { linkTarget } from '../files/paths';
 import { askChild, type ChildResult } from '../programs/child';
 import { asIdentity, identify, killProcess, type ProcessIdentity, stillRuns } from '../programs/processes';
 import { selfCommand } from '../programs/self';
-import { forget, recall, remember, remembersLike } from '../runstate';
+import { forget, recall, remember, remembersLike } from '../run-state';
 import type { Starter } from './delays';
 import { type Mount, mountOf, readMounts } from './mounts';
-import type { OwnRequest } from './storagechild';
+import type { OwnRequest } from './storage-child';
 
 /** What is asked of shared storage. */
 type StorageRequest =

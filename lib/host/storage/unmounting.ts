@@ -1,7 +1,7 @@
 import { readlinkSync } from 'node:fs';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { attempt } from '../../ocf/failure';
-import { readLocalFile } from '../files/localfile';
+import { readLocalFile } from '../files/local-file';
 import { isBelow } from '../files/paths';
 import { allProcesses, ancestors, killProcess, processesUsing, programName } from '../programs/processes';
 import { type CommandResult, failureText, run } from '../programs/run';

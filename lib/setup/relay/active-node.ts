@@ -4,10 +4,10 @@ import { requireShape } from '../../host/files/shape';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { answersTo, seen } from '../../site/fact';
+import { Refusal } from '../../site/refusal';
 import type { Request } from '../../site/request';
 import { isMountedElsewhere, siteQuestions } from '../../site/site';
-import { isSetUp } from '../../xcat/data/manifest';
-import { Refusal } from '../refusal';
+import { isSetUp } from '../../xcat/manifest';
 import { ask, NoAnswer } from './channel';
 import { type RelayedView, type Requests, viewShape } from './protocol';
 

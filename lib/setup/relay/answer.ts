@@ -1,4 +1,4 @@
-import { attachedSet } from '../../xcat/data/attached';
+import { attachedSet } from '../../xcat/attached';
 
 /** On the active node, does what the set-up of another node asks for. xcatha-compare.timer runs it. @throws Failure as runOk. */
 export async function answerRequests(): Promise<void> {

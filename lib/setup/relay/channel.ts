@@ -1,11 +1,11 @@
 import { deletePropertySet, putPropertySet } from '../../cluster/change/property-set';
-import { readAttribute } from '../../host/cluster/private-attributes';
-import { corosyncNodes } from '../../host/corosync';
 import { anyText, anything, fields, optional, requireShape } from '../../host/files/shape';
 import { run } from '../../host/programs/run';
 import { Deadline } from '../../ocf/deadline';
 import { attempt, messageOf } from '../../ocf/failure';
-import { decrypt, encrypterFor, messageText, newKeys, pack, partsOf, unpack } from './sealing';
+import { corosyncNodes } from '../../pacemaker/corosync';
+import { readAttribute } from '../../pacemaker/private-attributes';
+import { decrypt, encrypterFor, messageText, newKeys, pack, partsOf, unpack } from './encryption';
 
 // A set-up asks the active node through a property set of its own in the CIB's configuration, where the active node replaces the request
 // by the answer. Pacemaker applies the writer's own ACLs there. It does not for node attributes: pacemaker-attrd accepts an update from

@@ -15,19 +15,19 @@ import {
   plainPath,
   type Shape,
 } from '../../host/files/shape';
-import type { StorageFacts } from '../../site/facts/shared';
-import type { Site } from '../../xcat/client';
-import { type DatabaseEngine, databaseEngines } from '../../xcat/data/layout';
-import type { Manifest, NodeRecord, Origin } from '../../xcat/data/manifest';
-import type { OwnerRecord } from '../../xcat/data/owner-record';
+import type { HostKeys } from '../../services/ssh';
+import type { OwnerRecord } from '../../shared-data/owner-record';
 import {
   accountsShape,
   addressShape,
   interfacesShape,
   ownersFields,
   versionsFields,
-} from '../../xcat/data/record-shapes';
-import type { HostKeys } from '../../xcat/vip/ssh';
+} from '../../shared-data/record-shapes';
+import type { StorageFacts } from '../../site/facts/shared-directory';
+import type { Site } from '../../xcat/client';
+import { type DatabaseEngine, databaseEngines } from '../../xcat/layout';
+import type { Manifest, NodeRecord, Origin } from '../../xcat/manifest';
 
 // The two nodes may run different releases: add requests and fields, but change none.
 

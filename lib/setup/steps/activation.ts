@@ -1,23 +1,30 @@
 import { existsSync } from 'node:fs';
-import { type AgentSetting, agentCommand, runAgent } from '../../cluster/change/agentrun';
+import { type AgentSetting, agentCommand, runAgent } from '../../cluster/change/agent-run';
 import { parametersFor, resourceDefinitions, shareddata, vip as xcatVip } from '../../cluster/configuration/resources';
-import { readLocalFile } from '../../host/files/localfile';
-import { hasBlocks } from '../../host/names/textblock';
+import { readLocalFile } from '../../host/files/local-file';
+import { hasBlocks } from '../../host/names/text-block';
 import { addAddress, type HeldAddress, heldAddresses } from '../../host/network/addresses';
-import { sameIp } from '../../host/network/ipaddress';
+import { sameIp } from '../../host/network/ip-address';
 import { otherHostAnswering } from '../../host/network/neighbours';
-import { ownedUnitsNow, releaseUnits } from '../../host/programs/ownedunits';
+import { ownedUnitsNow, releaseUnits } from '../../host/programs/owned-units';
 import { asidePath, attachmentState } from '../../host/storage/attachment';
 import { Deadline } from '../../ocf/deadline';
+import { hostsRecord } from '../../role-state/hosts-entries';
+import { keysRecord } from '../../role-state/root-keys';
+import { claimant, releaseOwnership } from '../../shared-data/owner';
 import { engineHere } from '../../site/facts/own-xcat';
 import { startXcatd, stopServices } from '../../site/local-services';
-import type { DatabaseEngine } from '../../xcat/data/layout';
-import { writeManifest } from '../../xcat/data/manifest';
-import { claimant, releaseOwnership } from '../../xcat/data/owner';
-import { hostsRecord } from '../../xcat/rolestate/nodelines';
-import { keysRecord } from '../../xcat/rolestate/rootkeys';
+import {
+  Finding,
+  isActiveHere,
+  type RemovalContext,
+  type RemovalStep,
+  type SetupContext,
+  type Step,
+} from '../../steps/step';
+import type { DatabaseEngine } from '../../xcat/layout';
+import { writeManifest } from '../../xcat/manifest';
 import { startedExtraVips, stopExtraVips } from '../extra-vips';
-import { Finding, isActiveHere, type RemovalContext, type RemovalStep, type SetupContext, type Step } from '../step';
 import { manifestOf } from './data';
 
 /*

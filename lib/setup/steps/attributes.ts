@@ -2,16 +2,26 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { databaseFor } from '../../database/engines';
 import { isBelow } from '../../host/files/paths';
 import { heldAddresses } from '../../host/network/addresses';
-import { releaseUnits } from '../../host/programs/ownedunits';
-import { unitProcesses } from '../../host/programs/unitprocesses';
+import { releaseUnits } from '../../host/programs/owned-units';
+import { unitProcesses } from '../../host/programs/unit-processes';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
-import { addressingHere, pairHere } from '../../site/facts/references';
+import { conserver, remakeConserverEntries } from '../../services/consoles';
+import { withoutVirtualAddresses, wrongGateways, wrongInterfaces } from '../../services/dhcp/attributes';
+import { forwardsPackets, readPlacement } from '../../services/dhcp/placement';
+import { addressingHere, pairHere } from '../../site/facts/host-addresses';
 import { startXcatd } from '../../site/local-services';
-import { attachedSet } from '../../xcat/data/attached';
-import { cfglocFile } from '../../xcat/data/cfgloc';
-import { withoutVirtualAddresses, wrongGateways, wrongInterfaces } from '../../xcat/dhcp/attributes';
-import { forwardsPackets, readPlacement } from '../../xcat/dhcp/placement';
+import {
+  Finding,
+  isActiveHere,
+  type RemovalContext,
+  type RemovalStep,
+  type Running,
+  type SetupContext,
+  type Step,
+} from '../../steps/step';
+import { attachedSet } from '../../xcat/attached';
+import { cfglocFile } from '../../xcat/cfgloc';
 import { type Addressing, type Pair, singleHostAddressing } from '../../xcat/references/addressing';
 import {
   bootPlaces,
@@ -24,21 +34,11 @@ import {
 import { applyChanges, changeLines, undoChanges } from '../../xcat/references/change';
 import { corrections, readServerTables, uncorrectable } from '../../xcat/references/corrections';
 import { missingNetworks } from '../../xcat/references/extra-networks';
-import { oneHostAdvice, oneHostSettings } from '../../xcat/references/one-host';
 import type { TableRows } from '../../xcat/references/rows';
 import { runningNodeCommands } from '../../xcat/references/running-nodes';
-import { conserver, remakeConserverEntries } from '../../xcat/services/consoles';
+import { oneHostAdvice, oneHostSettings } from '../../xcat/references/single-host-settings';
 import type { WrongAttribute } from '../../xcat/tables';
-import { checkOldTables, restoreOldTables } from '../oldtables';
-import {
-  Finding,
-  isActiveHere,
-  type RemovalContext,
-  type RemovalStep,
-  type Running,
-  type SetupContext,
-  type Step,
-} from '../step';
+import { checkOldTables, restoreOldTables } from '../compat/old-tables';
 import { needsActivation } from './activation';
 import { useLocalhost } from './database';
 

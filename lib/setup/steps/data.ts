@@ -1,10 +1,10 @@
 import { existsSync, mkdirSync, renameSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { syncDirectory } from '../../host/files/atomicfile';
+import { syncDirectory } from '../../host/files/atomic-file';
 import { freeName } from '../../host/files/paths';
 import { pauseLoggers, reopenLogs, resumeLoggers } from '../../host/programs/loggers';
 import { run } from '../../host/programs/run';
-import { unitProcesses } from '../../host/programs/unitprocesses';
+import { unitProcesses } from '../../host/programs/unit-processes';
 import { startUnit } from '../../host/programs/units';
 import {
   type AttachMode,
@@ -21,25 +21,15 @@ import { fileSystemAdvice, fileSystemProblem, mountOf, readMounts } from '../../
 import { pseudoMountsBelow } from '../../host/storage/submounts';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
+import { roleStateDirectory } from '../../role-state/role-state';
+import { knownDirectories } from '../../services/service-data';
+import { xcatdUnit } from '../../services/xcatd';
+import { readOwner } from '../../shared-data/owner';
+import { reserveDirectory } from '../../shared-data/reserve';
+import { ownersCommand, ownersIn } from '../../site/facts/node-differences';
 import { inventoryText } from '../../site/facts/own-xcat';
 import { runningServices, stopServices } from '../../site/local-services';
 import { knownProgress, readCopyProgress, writeCopyProgress } from '../../site/removal-progress';
-import { attachmentsOf, standardPaths } from '../../xcat/data/layout';
-import {
-  type Manifest,
-  manifestPath,
-  type Origin,
-  originPath,
-  readCopiedBack,
-  writeManifest,
-  writeOrigin,
-} from '../../xcat/data/manifest';
-import { readOwner } from '../../xcat/data/owner';
-import { reserveDirectory } from '../../xcat/data/reserve';
-import { ownersCommand, ownersIn } from '../../xcat/differences';
-import { roleStateDirectory } from '../../xcat/rolestate/rolestate';
-import { knownDirectories } from '../../xcat/services/servicedata';
-import { xcatdUnit } from '../../xcat/services/xcatd';
 import {
   copyAhead,
   copyFile,
@@ -58,10 +48,27 @@ import {
   removeIncoming,
   removeRecord,
   treeThere,
-} from '../copy';
+} from '../../steps/copy';
+import {
+  Finding,
+  type RemovalContext,
+  type RemovalStep,
+  type SetupContext,
+  type Step,
+  type Work,
+} from '../../steps/step';
+import { attachmentsOf, standardPaths } from '../../xcat/layout';
+import {
+  type Manifest,
+  manifestPath,
+  type Origin,
+  originPath,
+  readCopiedBack,
+  writeManifest,
+  writeOrigin,
+} from '../../xcat/manifest';
 import { stopTestedServer, testStoppedServer } from '../database-preflight';
 import { roomAfterFormat } from '../drbd';
-import { Finding, type RemovalContext, type RemovalStep, type SetupContext, type Step, type Work } from '../step';
 import { runningSiteUnits, stopUnits } from './units';
 
 const smallMs = 15_000;

@@ -1,17 +1,17 @@
 import { rmSync } from 'node:fs';
-import { readTables } from '../../database/moving';
 import type { Provision, ServerBefore, WantedDatabase } from '../../database/provision';
 import { provisionFor } from '../../database/provisions';
-import { discardUnfinished, replaceFile, writeDurably } from '../../host/files/atomicfile';
-import { readLocalFile } from '../../host/files/localfile';
+import { readTables } from '../../database/sqlite-migration';
+import { discardUnfinished, replaceFile, writeDurably } from '../../host/files/atomic-file';
+import { readLocalFile } from '../../host/files/local-file';
 import { Deadline } from '../../ocf/deadline';
 import { databaseClients } from '../../site/facts/database';
 import { startXcatd, stopXcatd } from '../../site/local-services';
-import { cfglocFile, type DatabaseLocation, parseCfgloc, parseConnection, withHost } from '../../xcat/data/cfgloc';
-import type { DatabaseEngine } from '../../xcat/data/layout';
+import { Finding, isActiveHere, type RemovalContext, type SetupContext, type Step, type Work } from '../../steps/step';
+import { cfglocFile, type DatabaseLocation, parseCfgloc, parseConnection, withHost } from '../../xcat/cfgloc';
+import type { DatabaseEngine } from '../../xcat/layout';
 import { makeTables, tableNames } from '../../xcat/tables';
 import { databaseProblem, outsideFilesProblem } from '../database-preflight';
-import { Finding, isActiveHere, type RemovalContext, type SetupContext, type Step, type Work } from '../step';
 import { needsActivation } from './activation';
 
 const limitMs = 1_800_000;

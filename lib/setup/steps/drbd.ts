@@ -4,8 +4,6 @@ import { drbdCloneId, drbdId } from '../../cluster/configuration/drbd';
 import { filesystemId } from '../../cluster/configuration/model';
 import { type FileSystemRequest, mountCommand, mountWords } from '../../cluster/configuration/storage';
 import { readDrbdRecord } from '../../cluster/state/drbd-record';
-import { queryCib, runToolOk } from '../../host/cluster/access';
-import { findResource } from '../../host/cluster/cib';
 import { attachAlone, demote, drbdadm, ownState, takeDown } from '../../host/drbd/control';
 import { createMetadata, deviceUuidOf, eraseMetadata, readDeviceUuid } from '../../host/drbd/metadata';
 import {
@@ -19,19 +17,21 @@ import {
   withPeer,
 } from '../../host/drbd/resource-file';
 import { type DrbdState, drbdVersion } from '../../host/drbd/state';
-import { removeFile, replaceFile } from '../../host/files/atomicfile';
-import { readLocalFile } from '../../host/files/localfile';
+import { removeFile, replaceFile } from '../../host/files/atomic-file';
+import { readLocalFile } from '../../host/files/local-file';
 import { runOk } from '../../host/programs/run';
 import { blockDevice, signaturesOn } from '../../host/storage/block-device';
 import { bytesText } from '../../host/storage/directory';
 import { mountAt, readMounts } from '../../host/storage/mounts';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { attempt, messageOf } from '../../ocf/failure';
+import { queryCib, runToolOk } from '../../pacemaker/access';
+import { findResource } from '../../pacemaker/cib';
 import { findingText } from '../../site/finding';
 import { Journal } from '../../site/journal';
+import { type DiskContext, Finding, type RemovalStep, type Step, type Work } from '../../steps/step';
 import { type DrbdMemo, type DrbdSetup, examineDisk, isMounted } from '../drbd';
 import { askActiveNode } from '../relay/active-node';
-import { type DiskContext, Finding, type RemovalStep, type Step, type Work } from '../step';
 import { leaveSharedDirectory } from './join';
 
 /*

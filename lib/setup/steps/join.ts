@@ -1,13 +1,15 @@
 import { isDeepStrictEqual } from 'node:util';
 import { dropPropertySet } from '../../cluster/change/property-set';
-import { pendingSetupId } from '../../cluster/state/property-set';
-import { clusterVouches } from '../../host/fencing/node-state';
-import { forgetKeptFiles } from '../../host/files/keptfiles';
+import { pendingSetupId } from '../../cluster/property-set';
+import { forgetKeptFiles } from '../../host/files/original-files';
 import { isTriggerActive, startTrigger, stopTrigger } from '../../host/programs/units';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
+import { clusterVouches } from '../../pacemaker/fencing/node-state';
+import { compareTimer, stopComparing } from '../../readiness/comparison/refresh';
 import { forgetSet } from '../../site/removal-progress';
-import { compareTimer, stopComparing } from '../../xcat/comparison/refresh';
+import { moveTree, removeRecord, treeThere } from '../../steps/copy';
+import { Finding, type RemovalContext, type RemovalStep, type SetupContext, type Step } from '../../steps/step';
 import {
   copiedBackPath,
   localSet,
@@ -16,11 +18,9 @@ import {
   nodeRecordPath,
   writeLocalSet,
   writeNodeRecord,
-} from '../../xcat/data/manifest';
-import { moveTree, removeRecord, treeThere } from '../copy';
+} from '../../xcat/manifest';
 import { putNodeRecord } from '../node-records';
 import { askActiveNode } from '../relay/active-node';
-import { Finding, type RemovalContext, type RemovalStep, type SetupContext, type Step } from '../step';
 
 const limitMs = 30_000;
 

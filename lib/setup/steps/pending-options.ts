@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import { createPropertySet, deletePropertySet } from '../../cluster/change/property-set';
-import { pendingSetupId, readPropertySet } from '../../cluster/state/property-set';
-import { queryCib } from '../../host/cluster/access';
+import { pendingSetupId, readPropertySet } from '../../cluster/property-set';
 import { messageOf } from '../../ocf/failure';
+import { queryCib } from '../../pacemaker/access';
+import { Finding, type SetupContext, type Step } from '../../steps/step';
 import { pendingValues } from '../pending-options';
-import { Finding, type SetupContext, type Step } from '../step';
 import { notJoined } from './register';
 
 type Values = Record<string, string>;

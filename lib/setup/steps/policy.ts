@@ -1,15 +1,15 @@
 import { staticHostname } from '../../host/names/static-hostname';
 import { Deadline } from '../../ocf/deadline';
+import { roleStateIn } from '../../role-state/role-state';
+import { dropRootKeys, saveRootKeys } from '../../role-state/root-keys';
+import { dropNames, saveFirstNames } from '../../role-state/saved-hosts';
+import { dropSavedSite, saveFirstSite } from '../../role-state/saved-site';
+import { noteFirstOwners } from '../../services/service-data';
+import { namedInterfaces } from '../../site/facts/node-differences';
+import { Finding, isActiveHere, type SetupContext, type Step } from '../../steps/step';
 import { readSite, readTable } from '../../xcat/client';
-import { readOrigin, writeOrigin } from '../../xcat/data/manifest';
-import { namedInterfaces } from '../../xcat/differences';
-import { dropNames, saveFirstNames } from '../../xcat/rolestate/rolenames';
-import { roleStateIn } from '../../xcat/rolestate/rolestate';
-import { dropRootKeys, saveRootKeys } from '../../xcat/rolestate/rootkeys';
-import { dropSavedSite, saveFirstSite } from '../../xcat/rolestate/saved-site';
-import { noteFirstOwners } from '../../xcat/services/servicedata';
+import { readOrigin, writeOrigin } from '../../xcat/manifest';
 import { addTrust, missingTrust, untrusted } from '../../xcat/tables';
-import { Finding, isActiveHere, type SetupContext, type Step } from '../step';
 
 const limitMs = 120_000;
 

@@ -1,12 +1,12 @@
 import { failCounts } from '../../cluster/state/history';
 import { bannedByProbe, relatedIds } from '../../cluster/state/probes';
 import { registeredUnits } from '../../cluster/state/site-units';
-import { clusterAtRest, queryCib, runToolOk } from '../../host/cluster/access';
-import type { Cib } from '../../host/cluster/cib';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
+import { clusterAtRest, queryCib, runToolOk } from '../../pacemaker/access';
+import type { Cib } from '../../pacemaker/cib';
 import { siteUnitFacts } from '../../site/facts/site-units';
-import { Finding, isNewHost, type SetupContext, type Step, type Work } from '../step';
+import { Finding, isNewHost, type SetupContext, type Step, type Work } from '../../steps/step';
 
 const lookMs = 60_000;
 const probeMs = 120_000;

@@ -4,19 +4,19 @@ import { planRegistration, type RegistrationRequest, register as registerGroup }
 import { foreignResourcesProblem, ownedObjects, unregister } from '../../cluster/change/unregister';
 import { fencesOf } from '../../cluster/configuration/fencing';
 import { network, services as xcatServices } from '../../cluster/configuration/resources';
+import { pendingSetupId, readPropertySet } from '../../cluster/property-set';
 import { registeredParameters } from '../../cluster/state/group';
-import { pendingSetupId, readPropertySet } from '../../cluster/state/property-set';
 import { registeredUnits } from '../../cluster/state/site-units';
-import { queryCib } from '../../host/cluster/access';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
+import { queryCib } from '../../pacemaker/access';
+import { type ServiceName, serviceNames } from '../../services/catalogue';
+import { askedServices } from '../../services/selection';
+import { listOf } from '../../site/options';
 import { knownProgress, writeCopyProgress } from '../../site/removal-progress';
-import { addToManifest } from '../../xcat/data/manifest';
-import { type ServiceName, serviceNames } from '../../xcat/services/catalogue';
-import { askedServices } from '../../xcat/services/chosen';
+import { Finding, type RemovalStep, type SetupContext, type Step } from '../../steps/step';
+import { addToManifest } from '../../xcat/manifest';
 import { addressesToRegister } from '../extra-vips';
-import { listOf } from '../options';
-import { Finding, type RemovalStep, type SetupContext, type Step } from '../step';
 
 const limitMs = 180_000;
 

@@ -1,11 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import { deleteObjectsOfFormerNodes, objectsOfFormerNodes } from '../../cluster/change/former-nodes';
-import { queryCib, runToolOk } from '../../host/cluster/access';
 import { messageOf } from '../../ocf/failure';
-import { nodeRecordPath } from '../../xcat/data/manifest';
+import { queryCib, runToolOk } from '../../pacemaker/access';
+import { Finding, isActiveHere, isNewHost, type Step } from '../../steps/step';
+import { nodeRecordPath } from '../../xcat/manifest';
 import { forgetNodes } from '../node-records';
 import { askActiveNode } from '../relay/active-node';
-import { Finding, isActiveHere, isNewHost, type Step } from '../step';
 import { updateRegistration } from './register';
 
 // The steps for a host that joins a running pair under a new name or address. None is rolled back, and none fails the run.

@@ -1,36 +1,36 @@
 import { existsSync } from 'node:fs';
-import { endOfLinks } from '../../host/files/atomicfile';
+import { endOfLinks } from '../../host/files/atomic-file';
 import { changedStatements } from '../../host/files/changed-statements';
 import { type ConfigFiles, writeConfigFiles } from '../../host/files/config-files';
 import { freeName, isBelow } from '../../host/files/paths';
 import { run } from '../../host/programs/run';
-import { unitProcesses } from '../../host/programs/unitprocesses';
+import { unitProcesses } from '../../host/programs/unit-processes';
 import { restartUnit } from '../../host/programs/units';
 import type { Attachment } from '../../host/storage/attachment';
 import { copyIn } from '../../host/storage/replacement';
 import { Deadline } from '../../ocf/deadline';
-import { addressingHere } from '../../site/facts/references';
-import { readOwnTable } from '../../site/facts/site-table';
-import { type Site, siteOf, unknownSite } from '../../xcat/client';
-import { attachedSet } from '../../xcat/data/attached';
-import { correctDnsConfiguration, dnsCorrections } from '../../xcat/dns/addresses';
-import { updateOwnRecords } from '../../xcat/dns/own-records';
-import type { Exchange } from '../../xcat/references/exchange';
-import { type RoleState, roleStateIn } from '../../xcat/rolestate/rolestate';
-import { readSavedSite } from '../../xcat/rolestate/saved-site';
-import { catalogue } from '../../xcat/services/catalogue';
-import type { Chosen } from '../../xcat/services/chosen';
-import { type ConsoleServer, isConsoleServer, saveConsoleServer } from '../../xcat/services/consoles';
-import { chooseDhcp, dhcpUnits } from '../../xcat/services/dhcpd';
-import { dropNotes, keepFormer, noteMade, placesOf } from '../../xcat/services/servicedata';
+import { type RoleState, roleStateIn } from '../../role-state/role-state';
+import { readSavedSite } from '../../role-state/saved-site';
+import { catalogue } from '../../services/catalogue';
+import { type ConsoleServer, isConsoleServer, saveConsoleServer } from '../../services/consoles';
+import { chooseDhcp, dhcpUnits } from '../../services/dhcp/dhcpd';
+import { correctDnsConfiguration, dnsCorrections } from '../../services/dns/addresses';
+import { updateOwnRecords } from '../../services/dns/own-records';
+import type { Chosen } from '../../services/selection';
+import { dropNotes, keepFormer, noteMade, placesOf } from '../../services/service-data';
 import {
   readdressedFiles,
   readdressUnit,
   type SiteConfiguration,
   siteConfigurations,
-} from '../../xcat/services/site-configuration';
-import { makeParents, moveTree, removeEmptyParents, removeRecord, treeThere } from '../copy';
-import { Finding, isActiveHere, type Running, type SetupContext, type Step, type Work } from '../step';
+} from '../../services/site-configuration';
+import { addressingHere } from '../../site/facts/host-addresses';
+import { readOwnTable } from '../../site/facts/site-table';
+import { makeParents, moveTree, removeEmptyParents, removeRecord, treeThere } from '../../steps/copy';
+import { Finding, isActiveHere, type Running, type SetupContext, type Step, type Work } from '../../steps/step';
+import { attachedSet } from '../../xcat/attached';
+import { type Site, siteOf, unknownSite } from '../../xcat/client';
+import type { Exchange } from '../../xcat/references/replace-servers';
 import { needsActivation } from './activation';
 import type { DataMemo } from './data';
 

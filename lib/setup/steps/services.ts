@@ -5,7 +5,7 @@ import {
   forgetKeptFiles,
   keepFiles,
   restoreKeptFiles,
-} from '../../host/files/keptfiles';
+} from '../../host/files/original-files';
 import { listeningPorts } from '../../host/network/ports';
 import { cancelNotifications } from '../../host/nfs/lock-holders';
 import { nfsPort } from '../../host/nfs/ports';
@@ -16,8 +16,8 @@ import {
   releaseUnits,
   takeOverUnits,
   updateOwnedUnits,
-} from '../../host/programs/ownedunits';
-import { unitProcesses } from '../../host/programs/unitprocesses';
+} from '../../host/programs/owned-units';
+import { unitProcesses } from '../../host/programs/unit-processes';
 import {
   disableAtBoot,
   enableAtBoot,
@@ -29,34 +29,30 @@ import {
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { type Log, noLog } from '../../ocf/log';
-import { bootUnits, idleUnits, runningServices, stopServices } from '../../site/local-services';
-import { knownProgress } from '../../site/removal-progress';
-import { readSite, type Site } from '../../xcat/client';
-import { attachmentsOf } from '../../xcat/data/layout';
-import { localSet } from '../../xcat/data/manifest';
-import { runningDhcp } from '../../xcat/dhcp/configuration';
-import { correctDnsConfiguration } from '../../xcat/dns/addresses';
-import { updateOwnRecords } from '../../xcat/dns/own-records';
+import { roleStateIn } from '../../role-state/role-state';
+import { keepRootKeys } from '../../role-state/root-keys';
+import { keepNames } from '../../role-state/saved-hosts';
+import { readSavedSite } from '../../role-state/saved-site';
+import { catalogue, isIndependent, madeFiles, serviceNames, unitsOf } from '../../services/catalogue';
+import { runningDhcp } from '../../services/dhcp/configuration';
+import { correctDnsConfiguration } from '../../services/dns/addresses';
+import { updateOwnRecords } from '../../services/dns/own-records';
 import {
   enabledExports,
   keepExports,
   restoreOwnExports,
   saveFirstExports,
   withdrawExports,
-} from '../../xcat/nfs/exports';
-import { stopServer } from '../../xcat/nfs/server';
-import { keepNames } from '../../xcat/rolestate/rolenames';
-import { roleStateIn } from '../../xcat/rolestate/rolestate';
-import { keepRootKeys } from '../../xcat/rolestate/rootkeys';
-import { readSavedSite } from '../../xcat/rolestate/saved-site';
-import { keepTimeConfig } from '../../xcat/rolestate/time-config';
-import { catalogue, isIndependent, madeFiles, serviceNames, unitsOf } from '../../xcat/services/catalogue';
-import { type Chosen, chooseServices, roleOwnedUnits, withChosenDhcp } from '../../xcat/services/chosen';
-import { exportsBelongToRole, hasExportsMark, nfs, nfsRuns, reexport } from '../../xcat/services/nfs';
-import { readdressUnit, siteConfigurations } from '../../xcat/services/site-configuration';
-import { isPlain, type PlainService, startService } from '../../xcat/services/start';
-import { xcatdUnit } from '../../xcat/services/xcatd';
-import { startedForOldSetup } from '../oldtables';
+} from '../../services/nfs/exports';
+import { stopServer } from '../../services/nfs/server';
+import { exportsBelongToRole, hasExportsMark, nfs, nfsRuns, reexport } from '../../services/nfs/service';
+import { keepTimeConfig } from '../../services/ntp/time-config';
+import { type Chosen, chooseServices, roleOwnedUnits, withChosenDhcp } from '../../services/selection';
+import { readdressUnit, siteConfigurations } from '../../services/site-configuration';
+import { isPlain, type PlainService, startService } from '../../services/start';
+import { xcatdUnit } from '../../services/xcatd';
+import { bootUnits, idleUnits, runningServices, stopServices } from '../../site/local-services';
+import { knownProgress } from '../../site/removal-progress';
 import {
   Finding,
   isActiveHere,
@@ -66,7 +62,11 @@ import {
   type Running,
   type SetupContext,
   type Step,
-} from '../step';
+} from '../../steps/step';
+import { readSite, type Site } from '../../xcat/client';
+import { attachmentsOf } from '../../xcat/layout';
+import { localSet } from '../../xcat/manifest';
+import { startedForOldSetup } from '../compat/old-tables';
 import { ownAddressing } from './attributes';
 import type { DataMemo } from './data';
 import { wasSocketActivated } from './unit-links';

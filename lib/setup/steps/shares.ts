@@ -4,18 +4,15 @@ import { db, shareddata } from '../../cluster/configuration/resources';
 import { registeredParameters } from '../../cluster/state/group';
 import { registeredUnits } from '../../cluster/state/site-units';
 import { databaseFor } from '../../database/engines';
-import { queryCib } from '../../host/cluster/access';
 import { pauseLoggers, resumeLoggers } from '../../host/programs/loggers';
 import { writersOf } from '../../host/programs/writers';
 import { type Attachment, attachmentState } from '../../host/storage/attachment';
 import { bytesText } from '../../host/storage/directory';
 import { Deadline } from '../../ocf/deadline';
 import { wordsOf } from '../../ocf/parameters';
-import { attachedBy } from '../../xcat/data/attached';
-import { recordsDirectory, shareAttachments } from '../../xcat/data/layout';
-import { addToManifest, readManifest } from '../../xcat/data/manifest';
-import { attachAnother } from '../../xcat/data/start';
-import { running as startedServices } from '../../xcat/services/running';
+import { queryCib } from '../../pacemaker/access';
+import { running as startedServices } from '../../services/running';
+import { attachAnother } from '../../shared-data/start';
 import {
   copyAhead,
   endOrphanCopies,
@@ -25,10 +22,13 @@ import {
   moveTree,
   removeIncoming,
   treeThere,
-} from '../copy';
+} from '../../steps/copy';
+import { Finding, type SetupContext, type Step, type Work } from '../../steps/step';
+import { attachedBy } from '../../xcat/attached';
+import { recordsDirectory, shareAttachments } from '../../xcat/layout';
+import { addToManifest, readManifest } from '../../xcat/manifest';
 import { attachWithLateChanges } from '../late-changes';
 import { shareProblems } from '../share-preflight';
-import { Finding, type SetupContext, type Step, type Work } from '../step';
 import { largePaths, localSize, roomProblem } from './data';
 import { runningSiteUnits, startUnits, stopUnits } from './units';
 

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
-import { roleStateIn } from '../../xcat/rolestate/rolestate';
+import { roleStateIn } from '../../role-state/role-state';
 import {
   type HostKeys,
   installedSshFiles,
@@ -15,8 +15,8 @@ import {
   sshSocket,
   sshState,
   uninstallSsh,
-} from '../../xcat/vip/ssh';
-import { Finding, isActiveHere, type RemovalStep, type SetupContext, type Step } from '../step';
+} from '../../services/ssh';
+import { Finding, isActiveHere, type RemovalStep, type SetupContext, type Step } from '../../steps/step';
 
 const limitMs = 60_000;
 

@@ -1,10 +1,10 @@
-import { reloadUnits } from '../../host/programs/ownedunits';
+import { reloadUnits } from '../../host/programs/owned-units';
 import { untieSocket } from '../../host/programs/tied-sockets';
 import { restoreLinks } from '../../host/programs/unit-links';
 import { unitName } from '../../host/programs/units';
 import { Deadline } from '../../ocf/deadline';
 import { Journal } from '../../site/journal';
-import { Finding, isSuperseded, type RemovalStep } from '../step';
+import { Finding, isSuperseded, type RemovalStep } from '../../steps/step';
 import { startUnits, type UnitsMemo } from './units';
 
 const reloadMs = 60_000;

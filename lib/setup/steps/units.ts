@@ -1,5 +1,5 @@
 import { rmSync } from 'node:fs';
-import { reloadUnits } from '../../host/programs/ownedunits';
+import { reloadUnits } from '../../host/programs/owned-units';
 import { isTied, type Tie, tieSocket, untieSocket } from '../../host/programs/tied-sockets';
 import { type Link, restoreLinks } from '../../host/programs/unit-links';
 import { readLocalUnits, type Starters, startersOf } from '../../host/programs/unit-starters';
@@ -17,7 +17,7 @@ import { messageOf } from '../../ocf/failure';
 import { starterFacts } from '../../site/facts/unit-starters';
 import { findingText, listText } from '../../site/finding';
 import { foreignStarters, managedUnitStarters } from '../../site/rules/unit-starters';
-import { Finding, isActiveHere, type SetupContext, type Step } from '../step';
+import { Finding, isActiveHere, type SetupContext, type Step } from '../../steps/step';
 
 const lookMs = 60_000;
 /** systemd's own default limit for a start or stop is 90 s. */

@@ -1,9 +1,9 @@
 import { clusterSituation, type Situation } from '../../cluster/state/situation';
-import { type ClusterAccess, queryCib, thisNode } from '../../host/cluster/access';
-import { type Cib, clusterNodes } from '../../host/cluster/cib';
 import { run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
+import { type ClusterAccess, queryCib, thisNode } from '../../pacemaker/access';
+import { type Cib, clusterNodes } from '../../pacemaker/cib';
 import { type Fact, required } from '../fact';
 import { type Replication, replicationFacts } from './replication';
 

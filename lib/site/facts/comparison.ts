@@ -3,9 +3,9 @@ import { failureCause, run } from '../../host/programs/run';
 import { selfCommand } from '../../host/programs/self';
 import { isTriggerActive } from '../../host/programs/units';
 import type { Deadline } from '../../ocf/deadline';
-import { compareTimer, type Demand, refreshReport } from '../../xcat/comparison/refresh';
-import { areComparable, type NodeReport, type Report, readReports } from '../../xcat/comparison/report';
-import type { Scope } from '../../xcat/comparison/scope';
+import { compareTimer, type Demand, refreshReport } from '../../readiness/comparison/refresh';
+import { areComparable, type NodeReport, type Report, readReports } from '../../readiness/comparison/report';
+import type { Scope } from '../../readiness/comparison/scope';
 import { NotApplicable } from '../fact';
 import type { Cluster } from './cluster';
 

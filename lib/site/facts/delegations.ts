@@ -2,7 +2,7 @@ import { leaseSeconds, nfsVersion, returnedDelegations } from '../../host/storag
 import { nfs4MountOf, programOnStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
-import { manifestPath, storageLimitMs } from '../../xcat/data/manifest';
+import { manifestPath, storageLimitMs } from '../../xcat/manifest';
 import { NotApplicable } from '../fact';
 
 export interface DelegationFacts {

@@ -3,18 +3,17 @@ import { join } from 'node:path';
 import { agentDefinitions } from '../../cluster/configuration/resources';
 import type { Situation } from '../../cluster/state/situation';
 import { databaseFor } from '../../database/engines';
-import { corosyncConf, hasQuorumDevice } from '../../host/corosync';
 import { configuredExports } from '../../host/exports';
-import { readLocalFile } from '../../host/files/localfile';
+import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
 import { currentHostname, isHostnameFixed } from '../../host/names/hostname';
 import { readHosts } from '../../host/names/hosts-file';
-import { isInPlace, lossText, misreadHosts, nameSettings } from '../../host/names/nameservice';
+import { isInPlace, lossText, misreadHosts, nameSettings } from '../../host/names/name-service';
 import type { HeldAddress } from '../../host/network/addresses';
 import { otherHostAnswering } from '../../host/network/neighbours';
 import { listeningPorts } from '../../host/network/ports';
 import { run } from '../../host/programs/run';
-import { unitProcesses } from '../../host/programs/unitprocesses';
+import { unitProcesses } from '../../host/programs/unit-processes';
 import { isEnabledAtBoot } from '../../host/programs/units';
 import {
   type Attachment,
@@ -26,12 +25,13 @@ import {
 import { freeRoom } from '../../host/storage/directory';
 import type { Deadline } from '../../ocf/deadline';
 import { attempt, messageOf } from '../../ocf/failure';
-import { standingAttachments } from '../../xcat/data/attached';
-import type { DatabaseEngine } from '../../xcat/data/layout';
-import { catalogue } from '../../xcat/services/catalogue';
-import { serviceProblem } from '../../xcat/services/health';
-import { roleIsExported } from '../../xcat/services/nfs';
-import { running } from '../../xcat/services/running';
+import { corosyncConf, hasQuorumDevice } from '../../pacemaker/corosync';
+import { catalogue } from '../../services/catalogue';
+import { serviceProblem } from '../../services/health';
+import { roleIsExported } from '../../services/nfs/service';
+import { running } from '../../services/running';
+import { standingAttachments } from '../../xcat/attached';
+import type { DatabaseEngine } from '../../xcat/layout';
 import { bootUnits } from '../local-services';
 import type { Settings } from './settings';
 

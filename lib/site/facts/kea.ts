@@ -1,9 +1,9 @@
 import type { Deadline } from '../../ocf/deadline';
+import { dhcpUnits, wantedDhcp } from '../../services/dhcp/dhcpd';
+import { kea } from '../../services/dhcp/kea';
+import { packageOf } from '../../services/packages';
 import { isEnabled, siteOf } from '../../xcat/client';
 import { unitNames } from '../../xcat/distribution';
-import { dhcpUnits, wantedDhcp } from '../../xcat/services/dhcpd';
-import { kea } from '../../xcat/services/kea';
-import { packageOf } from '../../xcat/services/packages';
 import { NotApplicable } from '../fact';
 import { readOwnTable } from './site-table';
 

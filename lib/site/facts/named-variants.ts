@@ -1,11 +1,11 @@
 import { registeredParameters } from '../../cluster/state/group';
-import type { Cib } from '../../host/cluster/cib';
-import { unitProcesses } from '../../host/programs/unitprocesses';
+import { unitProcesses } from '../../host/programs/unit-processes';
 import { installedUnit, isEnabledAtBoot } from '../../host/programs/units';
 import type { Deadline } from '../../ocf/deadline';
 import { wordsOf } from '../../ocf/parameters';
-import { askedServices } from '../../xcat/services/chosen';
-import { serviceResources } from '../../xcat/services/takeover';
+import type { Cib } from '../../pacemaker/cib';
+import { serviceResources } from '../../services/role-services';
+import { askedServices } from '../../services/selection';
 
 /** Red Hat's other units for BIND. xCAT stops and starts only `named`, so the cluster does not run them either. */
 const variants = ['named-chroot', 'named-sdb-chroot', 'named-sdb', 'named-pkcs11'];

@@ -1,6 +1,6 @@
-import { isInPlace, nameSettings, resolvFile } from '../../host/names/nameservice';
+import { isInPlace, nameSettings, resolvFile } from '../../host/names/name-service';
 import type { HeldAddress } from '../../host/network/addresses';
-import { sameIp } from '../../host/network/ipaddress';
+import { sameIp } from '../../host/network/ip-address';
 import { resolvConfOverride } from '../../host/network/network-manager';
 import { type NetworkdLink, networkdLink } from '../../host/network/networkd';
 import type { Settings } from './settings';

@@ -2,9 +2,9 @@ import { configuredExports } from '../../host/exports';
 import { isBelow } from '../../host/files/paths';
 import { clientTracker } from '../../host/nfs/client-records';
 import { isInstalled } from '../../host/programs/run';
-import { unitProcesses } from '../../host/programs/unitprocesses';
+import { unitProcesses } from '../../host/programs/unit-processes';
 import type { Attachment } from '../../host/storage/attachment';
-import { hasExportsMark, nfs, rolePlaces } from '../../xcat/services/nfs';
+import { hasExportsMark, nfs, rolePlaces } from '../../services/nfs/service';
 
 /** This node's NFS server. */
 export interface NfsFacts {

@@ -1,12 +1,12 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { readLocalFile } from '../../host/files/localfile';
-import { unitProcesses } from '../../host/programs/unitprocesses';
+import { readLocalFile } from '../../host/files/local-file';
+import { unitProcesses } from '../../host/programs/unit-processes';
 import type { Deadline } from '../../ocf/deadline';
+import { xcatdUnit } from '../../services/xcatd';
+import { cfglocFile, parseCfgloc } from '../../xcat/cfgloc';
 import { readTable, readTableFile } from '../../xcat/client';
-import { cfglocFile, parseCfgloc } from '../../xcat/data/cfgloc';
-import { configurationDirectory, type DatabaseEngine } from '../../xcat/data/layout';
-import { xcatdUnit } from '../../xcat/services/xcatd';
+import { configurationDirectory, type DatabaseEngine } from '../../xcat/layout';
 
 /* The xCAT that this node has before the set-up: what it holds, and the database that it is on. */
 

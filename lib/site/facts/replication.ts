@@ -1,12 +1,12 @@
 import { hostname } from 'node:os';
 import { storagePrimitives } from '../../cluster/state/dependencies';
 import { type DrbdClone, drbdClones } from '../../cluster/state/drbd';
-import { type Cib, valuesOf } from '../../host/cluster/cib';
 import { drbdOptions } from '../../host/drbd/settings';
 import { type DrbdState, drbdStates, drbdVersion } from '../../host/drbd/state';
 import { isInstalled } from '../../host/programs/run';
 import { isEnabledAtBoot } from '../../host/programs/units';
 import type { Deadline } from '../../ocf/deadline';
+import { type Cib, valuesOf } from '../../pacemaker/cib';
 import { type Fact, fact, seen } from '../fact';
 
 /** A DRBD resource that the group depends on. */

@@ -1,14 +1,14 @@
 import { registeredParameters } from '../../cluster/state/group';
 import { findProcesses } from '../../host/programs/processes';
-import { unitProcesses } from '../../host/programs/unitprocesses';
+import { unitProcesses } from '../../host/programs/unit-processes';
 import type { Deadline } from '../../ocf/deadline';
-import { cachingFileSystems, flushUnit } from '../../xcat/data/flush';
-import type { Expected } from '../../xcat/services/chosen';
-import { installedServices, missingServices } from '../../xcat/services/expected';
-import { hasFlushHook } from '../../xcat/services/flush-hook';
-import { isStarting, running } from '../../xcat/services/running';
-import { roleServices } from '../../xcat/services/takeover';
-import { xcatdTitles } from '../../xcat/services/xcatd';
+import { hasFlushHook } from '../../services/flush-hook';
+import { installedServices, missingServices } from '../../services/required-services';
+import { roleServices } from '../../services/role-services';
+import { isStarting, running } from '../../services/running';
+import type { Expected } from '../../services/selection';
+import { xcatdTitles } from '../../services/xcatd';
+import { cachingFileSystems, flushUnit } from '../../shared-data/flush';
 import type { Cluster } from './cluster';
 
 export interface RoleServiceFacts {

@@ -1,10 +1,10 @@
 import { databaseFor } from '../../database/engines';
-import { unitProcesses } from '../../host/programs/unitprocesses';
+import { unitProcesses } from '../../host/programs/unit-processes';
 import type { Deadline } from '../../ocf/deadline';
+import { roleStateIn } from '../../role-state/role-state';
+import { readSavedSite } from '../../role-state/saved-site';
+import { xcatdUnit } from '../../services/xcatd';
 import { type Row, readTable, readTableFile, type Site, siteOf } from '../../xcat/client';
-import { roleStateIn } from '../../xcat/rolestate/rolestate';
-import { readSavedSite } from '../../xcat/rolestate/saved-site';
-import { xcatdUnit } from '../../xcat/services/xcatd';
 import { engineHere } from './own-xcat';
 
 /** A set-up does not hang on an xcatd that does, ms. */

@@ -1,7 +1,7 @@
 import { registeredUnits } from '../../cluster/state/site-units';
-import type { Cib } from '../../host/cluster/cib';
 import { run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
+import type { Cib } from '../../pacemaker/cib';
 
 /** A service unit on this node. */
 export interface LocalUnit {

@@ -1,6 +1,6 @@
 import { serverKinds } from '../../database/engines';
 import { isInstalled } from '../../host/programs/run';
-import { type DatabaseEngine, databaseEngines } from '../../xcat/data/layout';
+import { type DatabaseEngine, databaseEngines } from '../../xcat/layout';
 
 /** A program of the system that xcatha calls. Of several names one is enough. */
 export interface Tool {

@@ -1,10 +1,10 @@
 import { registeredUnits } from '../../cluster/state/site-units';
 import { databaseFor } from '../../database/engines';
-import type { Cib } from '../../host/cluster/cib';
 import { readLocalUnits, type Starters, startersOf } from '../../host/programs/unit-starters';
 import type { Deadline } from '../../ocf/deadline';
-import type { DatabaseEngine } from '../../xcat/data/layout';
-import { unitsOf } from '../../xcat/services/catalogue';
+import type { Cib } from '../../pacemaker/cib';
+import { unitsOf } from '../../services/catalogue';
+import type { DatabaseEngine } from '../../xcat/layout';
 import { bootUnits } from '../local-services';
 
 /** What can start the units that the cluster controls on this node. */

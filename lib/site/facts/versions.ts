@@ -1,9 +1,9 @@
 import { databaseFor } from '../../database/engines';
-import { osRelease } from '../../host/osrelease';
+import { osRelease } from '../../host/os-release';
 import type { Deadline } from '../../ocf/deadline';
-import type { DatabaseEngine } from '../../xcat/data/layout';
-import type { NodeRecord } from '../../xcat/data/manifest';
 import { xcatVersion } from '../../xcat/installation';
+import type { DatabaseEngine } from '../../xcat/layout';
+import type { NodeRecord } from '../../xcat/manifest';
 import { databaseContext } from '../local-services';
 
 /** What has to be of the same version on all nodes. */

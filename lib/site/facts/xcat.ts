@@ -1,13 +1,13 @@
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
-import { unitProcesses } from '../../host/programs/unitprocesses';
+import { unitProcesses } from '../../host/programs/unit-processes';
 import { onStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
-import { cfglocFile } from '../../xcat/data/cfgloc';
-import { configurationDirectory } from '../../xcat/data/layout';
-import { storageLimitMs } from '../../xcat/data/manifest';
+import { xcatdUnit } from '../../services/xcatd';
+import { cfglocFile } from '../../xcat/cfgloc';
+import { configurationDirectory } from '../../xcat/layout';
+import { storageLimitMs } from '../../xcat/manifest';
 import { readServerTables } from '../../xcat/references/corrections';
-import { xcatdUnit } from '../../xcat/services/xcatd';
 
 /**
  * The text of one of xCAT's files; null when there is none. It is read on the shared directory, which both nodes see, or where that is

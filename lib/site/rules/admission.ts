@@ -1,11 +1,11 @@
 import { groupId } from '../../cluster/configuration/model';
 import { remedy } from '../../cluster/remedy';
 import { registeredParameters } from '../../cluster/state/group';
-import { everyNode } from '../../host/fencing/devices';
 import type { HeldAddress } from '../../host/network/addresses';
 import { splitAlias } from '../../host/network/interfaces';
-import { hostPartProblem, prefixLength, sameNetwork } from '../../host/network/ipaddress';
-import type { Manifest } from '../../xcat/data/manifest';
+import { hostPartProblem, prefixLength, sameNetwork } from '../../host/network/ip-address';
+import { everyNode } from '../../pacemaker/fencing/devices';
+import type { Manifest } from '../../xcat/manifest';
 import type { Cluster } from '../facts/cluster';
 import { type Finding, problem, warning } from '../finding';
 import type { Request } from '../request';

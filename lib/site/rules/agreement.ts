@@ -1,10 +1,10 @@
 import { type FileSystemRequest, fileSystemOf, withDevicePath } from '../../cluster/configuration/storage';
 import type { Accounts } from '../../host/accounts';
-import { namesOfAddress, ownNameOf, strayAddress } from '../../host/names/nameservice';
+import { namesOfAddress, ownNameOf, strayAddress } from '../../host/names/name-service';
 import type { AttachMode } from '../../host/storage/attachment';
-import { standardPaths } from '../../xcat/data/layout';
-import type { Manifest, NodeRecord, Origin } from '../../xcat/data/manifest';
-import { accountDifferences } from '../../xcat/differences';
+import { standardPaths } from '../../xcat/layout';
+import type { Manifest, NodeRecord, Origin } from '../../xcat/manifest';
+import { accountDifferences } from '../facts/node-differences';
 import type { Versions } from '../facts/versions';
 import { type Finding, problem, warning } from '../finding';
 import type { Request } from '../request';

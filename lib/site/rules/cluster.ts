@@ -1,14 +1,14 @@
 import { tuningProperties } from '../../cluster/configuration/model';
 import { remedy } from '../../cluster/remedy';
 import { optInCluster, registeredParameters } from '../../cluster/state/group';
-import { startAdvice } from '../../host/cluster/access';
-import { type Cib, clusterProperty, isBarred, primitives } from '../../host/cluster/cib';
-import { missingNodeNames } from '../../host/corosync';
+import { startAdvice } from '../../pacemaker/access';
+import { type Cib, clusterProperty, isBarred, primitives } from '../../pacemaker/cib';
+import { missingNodeNames } from '../../pacemaker/corosync';
 import { known, NotApplicable, seen } from '../fact';
 import { type Finding, listText, ok, problem, together, warning } from '../finding';
 import { type Check, check, theCluster } from '../site';
-import { failCountFinding, nodeFinding, probeFinding, quorumFinding } from './readiness';
-import { releaseFinding } from './release';
+import { releaseFinding } from './pacemaker-release';
+import { failCountFinding, nodeFinding, probeFinding, quorumFinding } from './takeover-obstacles';
 import { startObstacles } from './unfinished-data';
 import { unlistedFinding, unlistedNodes } from './unlisted-nodes';
 

@@ -1,10 +1,10 @@
 import { dirname } from 'node:path';
 import { isBelow } from '../../host/files/paths';
-import type { Manifest } from '../../xcat/data/manifest';
 import { missingAdvice, missingLines } from '../../xcat/files/missing';
+import type { Manifest } from '../../xcat/manifest';
 import { groupedBy } from '../../xcat/references/change';
 import { type Fact, known, NotApplicable, seen } from '../fact';
-import { type HostFiles, type OutsidePlace, withFiles } from '../facts/outside';
+import { type HostFiles, type OutsidePlace, withFiles } from '../facts/unshared-paths';
 import { type Finding, listText, ok, problem, together, warning } from '../finding';
 import {
   type Check,

@@ -1,5 +1,5 @@
 import { locationsText } from '../../database/outside-files';
-import { sameIp } from '../../host/network/ipaddress';
+import { sameIp } from '../../host/network/ip-address';
 import { known, NotApplicable, seen } from '../fact';
 import { ok, problem, together, warning } from '../finding';
 import { type Check, check, registeredCluster, requireActive, requireFinished, theSettings } from '../site';

@@ -1,8 +1,8 @@
 import { isDeviceTag, linkOfTag } from '../../cluster/configuration/device-tag';
 import { filesystemId } from '../../cluster/configuration/model';
 import { filesystemResources } from '../../cluster/state/storage';
-import { type Cib, findResource, valuesOf, type XmlElement } from '../../host/cluster/cib';
 import { shellWord } from '../../host/programs/shell-word';
+import { type Cib, findResource, valuesOf, type XmlElement } from '../../pacemaker/cib';
 import { NotApplicable } from '../fact';
 import { type Finding, ok, problem, together } from '../finding';
 import { type Check, check, registeredCluster, theSettings } from '../site';

@@ -1,4 +1,4 @@
-import { wrongGateways, wrongInterfaces } from '../../xcat/dhcp/attributes';
+import { wrongGateways, wrongInterfaces } from '../../services/dhcp/attributes';
 import { commandText } from '../../xcat/references/change';
 import { enabledRows } from '../../xcat/references/rows';
 import { holds, type WrongAttribute } from '../../xcat/tables';

@@ -2,7 +2,7 @@ import { type DrbdRecord, drbdRecordId } from '../../cluster/state/drbd-record';
 import type { ConfiguredResource } from '../../host/drbd/installation';
 import { superblockOffset } from '../../host/drbd/metadata';
 import type { DrbdLayout } from '../../host/drbd/resource-file';
-import { sameIp, sameNetwork } from '../../host/network/ipaddress';
+import { sameIp, sameNetwork } from '../../host/network/ip-address';
 import { type BlockDevice, leadsTo } from '../../host/storage/block-device';
 import { bytesText } from '../../host/storage/directory';
 import { type Finding, problem } from '../finding';

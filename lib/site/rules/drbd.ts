@@ -1,8 +1,8 @@
 import { remedy } from '../../cluster/remedy';
 import { storagePrimitives } from '../../cluster/state/dependencies';
 import { type DrbdClone, missingPromotionBonds, unmonitoredRoles } from '../../cluster/state/drbd';
-import { valuesOf } from '../../host/cluster/cib';
 import { isClusterFileSystem } from '../../host/storage/mounts';
+import { valuesOf } from '../../pacemaker/cib';
 import { known, NotApplicable, seen } from '../fact';
 import type { Cluster } from '../facts/cluster';
 import type { DrbdSettings, Replication } from '../facts/replication';

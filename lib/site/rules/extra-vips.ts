@@ -1,16 +1,16 @@
 import { isExtraVipId } from '../../cluster/configuration/extra-vips';
 import { vip } from '../../cluster/configuration/resources';
 import { registeredExtraVips } from '../../cluster/state/extra-vips';
-import { namesOfAddress, strayAddress } from '../../host/names/nameservice';
+import { namesOfAddress, strayAddress } from '../../host/names/name-service';
 import { type HeldAddress, placesText } from '../../host/network/addresses';
-import { familyOf, hostPartProblem, sameNetwork } from '../../host/network/ipaddress';
+import { familyOf, hostPartProblem, sameNetwork } from '../../host/network/ip-address';
 import type { VirtualAddress } from '../../host/network/virtual-address';
-import type { NodeRecord } from '../../xcat/data/manifest';
+import type { NodeRecord } from '../../xcat/manifest';
 import { known, seen } from '../fact';
 import { type Finding, ok, problem, together } from '../finding';
 import { type Check, check, isActive, type Look, theSettings } from '../site';
-import { bootAddressFinding } from './network';
 import { isColocated } from './registration';
+import { bootAddressFinding } from './vip';
 
 // Further virtual addresses: whether the set-up may add one, and whether they work.
 

@@ -4,16 +4,16 @@ import { fencingGap, spentArbiters, unusedDevices } from '../../cluster/fencing/
 import { arbitratedDevices, isArbitrated } from '../../cluster/fencing/plan';
 import { joined, type Remedy, remedy } from '../../cluster/remedy';
 import { failedText } from '../../cluster/state/situation';
-import { type Cib, fencingState, findResource, valuesOf } from '../../host/cluster/cib';
-import { localTimeOf } from '../../host/cluster/time';
-import { hasQuorumDevice } from '../../host/corosync';
-import { arbiterId, type Device, hostsOf, isArbiterId, isSbd, watchdogId } from '../../host/fencing/devices';
-import { longestDelayMs, missingParameters, secondsText } from '../../host/fencing/timing';
-import { deviceOf, type Fencing, hasArbiter, levelsFor, readFencing } from '../../host/fencing/topology';
+import { type Cib, fencingState, findResource, valuesOf } from '../../pacemaker/cib';
+import { hasQuorumDevice } from '../../pacemaker/corosync';
+import { arbiterId, type Device, hostsOf, isArbiterId, isSbd, watchdogId } from '../../pacemaker/fencing/devices';
+import { longestDelayMs, missingParameters, secondsText } from '../../pacemaker/fencing/timing';
+import { deviceOf, type Fencing, hasArbiter, levelsFor, readFencing } from '../../pacemaker/fencing/topology';
+import { localTimeOf } from '../../pacemaker/time';
 import { NotApplicable, seen } from '../fact';
 import { type Finding, listText, ok, problem, together, warning } from '../finding';
 import { type Check, check, type Look, theCluster } from '../site';
-import { startupFinding } from './readiness';
+import { startupFinding } from './takeover-obstacles';
 
 const risk = 'a node that is cut off may still write to the shared data';
 

@@ -9,10 +9,10 @@ import {
 import { joined, remedy } from '../../cluster/remedy';
 import { bans, moveConstraints, registeredParameters } from '../../cluster/state/group';
 import { filesystemsOf } from '../../cluster/state/storage';
-import { type Cib, childrenOf, findConstraint, findResource } from '../../host/cluster/cib';
 import { wordsOf } from '../../ocf/parameters';
-import type { ServiceName } from '../../xcat/services/catalogue';
-import { askedServices } from '../../xcat/services/chosen';
+import { type Cib, childrenOf, findConstraint, findResource } from '../../pacemaker/cib';
+import type { ServiceName } from '../../services/catalogue';
+import { askedServices } from '../../services/selection';
 import { known, NotApplicable, seen } from '../fact';
 import { type Finding, listText, ok, problem, together, warning } from '../finding';
 import {

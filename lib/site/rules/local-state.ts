@@ -1,6 +1,6 @@
-import type { Digests, Values } from '../../xcat/comparison/measure';
-import { compareTimer } from '../../xcat/comparison/refresh';
-import { areComparable, type NodeReport, type Report } from '../../xcat/comparison/report';
+import type { Digests, Values } from '../../readiness/comparison/measure';
+import { compareTimer } from '../../readiness/comparison/refresh';
+import { areComparable, type NodeReport, type Report } from '../../readiness/comparison/report';
 import { known, NotApplicable } from '../fact';
 import { staleSeconds } from '../facts/comparison';
 import { ageText, type Finding, ok, together, warning } from '../finding';

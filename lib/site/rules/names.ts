@@ -1,6 +1,6 @@
 import { remedy } from '../../cluster/remedy';
-import { addressesOfName, namesOfAddress } from '../../host/names/nameservice';
-import { sameIp } from '../../host/network/ipaddress';
+import { addressesOfName, namesOfAddress } from '../../host/names/name-service';
+import { sameIp } from '../../host/network/ip-address';
 import { known, NotApplicable, seen } from '../fact';
 import { ok, problem, warning } from '../finding';
 import { type Check, check, requireActive, theSettings } from '../site';

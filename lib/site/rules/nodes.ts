@@ -1,10 +1,10 @@
 import { remedy } from '../../cluster/remedy';
-import { corosyncNodes } from '../../host/corosync';
-import { addressesOfName } from '../../host/names/nameservice';
-import { sameNetwork } from '../../host/network/ipaddress';
-import type { NodeRecord } from '../../xcat/data/manifest';
-import { accountDifferences, type Difference, interfaceDifferences, namedInterfaces } from '../../xcat/differences';
+import { addressesOfName } from '../../host/names/name-service';
+import { sameNetwork } from '../../host/network/ip-address';
+import { corosyncNodes } from '../../pacemaker/corosync';
+import type { NodeRecord } from '../../xcat/manifest';
 import { known, NotApplicable, seen } from '../fact';
+import { accountDifferences, type Difference, interfaceDifferences, namedInterfaces } from '../facts/node-differences';
 import type { Versions } from '../facts/versions';
 import { type Finding, listText, ok, problem, together, warning } from '../finding';
 import { type Check, check, type Look, requireActive, theCluster, theSettings, theStorage } from '../site';

@@ -1,10 +1,10 @@
 import { databaseName } from '../../database/provision';
 import { provisionFor } from '../../database/provisions';
-import { addressesOfName } from '../../host/names/nameservice';
+import { addressesOfName } from '../../host/names/name-service';
 import type { HeldAddress } from '../../host/network/addresses';
-import { isIPv4 } from '../../host/network/ipaddress';
-import { cfglocFile, parseCfgloc, parseConnection } from '../../xcat/data/cfgloc';
-import type { DatabaseEngine } from '../../xcat/data/layout';
+import { isIPv4 } from '../../host/network/ip-address';
+import { cfglocFile, parseCfgloc, parseConnection } from '../../xcat/cfgloc';
+import type { DatabaseEngine } from '../../xcat/layout';
 import { type Finding, problem } from '../finding';
 
 // Whether the xCAT that a node has before the set-up can become the shared one, or be given up.

@@ -1,4 +1,5 @@
 import { resourceDefinitions, shareddata } from '../../cluster/configuration/resources';
+import type { AdvertisedAction } from '../../ocf/agent';
 import {
   type Cib,
   childrenOf,
@@ -8,9 +9,8 @@ import {
   isFalse,
   settingsOf,
   type XmlElement,
-} from '../../host/cluster/cib';
-import { durationMs } from '../../host/cluster/time';
-import type { AdvertisedAction } from '../../ocf/agent';
+} from '../../pacemaker/cib';
+import { durationMs } from '../../pacemaker/time';
 
 // How the resources are registered: the time they have, and what they are tied to.
 

@@ -6,7 +6,7 @@ import { registeredParameters, stoppedOnPurpose } from '../../cluster/state/grou
 import { isStarted } from '../../cluster/state/situation';
 import { filesystemsOf } from '../../cluster/state/storage';
 import type { Cluster } from '../facts/cluster';
-import type { StorageFacts } from '../facts/shared';
+import type { StorageFacts } from '../facts/shared-directory';
 import { type Finding, problem } from '../finding';
 import type { Request } from '../request';
 

@@ -3,13 +3,13 @@ import { type DegradedResult, deferredResults } from '../../cluster/state/deferr
 import { storageIds } from '../../cluster/state/dependencies';
 import { failCounts, isOver, operations } from '../../cluster/state/history';
 import { type FailedAction, failedText, isStarted } from '../../cluster/state/situation';
-import { ReturnCode } from '../../ocf/returncodes';
+import { ReturnCode } from '../../ocf/return-codes';
 import { NotApplicable } from '../fact';
 import type { Cluster } from '../facts/cluster';
 import { ok, problem, warning } from '../finding';
 import { type Check, check, isGroupInTransition, registeredCluster, theStorage } from '../site';
-import { cleanupWithStorage } from './readiness';
 import { outdatedSurvivor } from './replication';
+import { cleanupWithStorage } from './takeover-obstacles';
 
 /** The resources of the management node, and those of its storage. */
 function neededIds({ cib, situation }: Cluster): string[] {

@@ -1,6 +1,6 @@
-import { flushUnit } from '../../xcat/data/flush';
-import { packagesText } from '../../xcat/services/expected';
-import { flushHookFile } from '../../xcat/services/flush-hook';
+import { flushHookFile } from '../../services/flush-hook';
+import { packagesText } from '../../services/required-services';
+import { flushUnit } from '../../shared-data/flush';
 import { known, NotApplicable } from '../fact';
 import { type Finding, listText, ok, problem, together, warning } from '../finding';
 import { type Check, check, isActive, theSettings, theStorage } from '../site';

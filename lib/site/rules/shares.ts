@@ -1,6 +1,6 @@
 import { absolutePathProblem, isBelow, trimSlash } from '../../host/files/paths';
-import { type DatabaseEngine, standardPaths } from '../../xcat/data/layout';
-import { catalogue } from '../../xcat/services/catalogue';
+import { catalogue } from '../../services/catalogue';
+import { type DatabaseEngine, standardPaths } from '../../xcat/layout';
 import type { LocalPath } from '../facts/local-path';
 
 // Which of a site's own paths may be shared.

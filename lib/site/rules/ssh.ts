@@ -1,5 +1,5 @@
-import { sameIp } from '../../host/network/ipaddress';
-import { sshSocket } from '../../xcat/vip/ssh';
+import { sameIp } from '../../host/network/ip-address';
+import { sshSocket } from '../../services/ssh';
 import { known, NotApplicable } from '../fact';
 import { listText, ok, warning } from '../finding';
 import { type Check, check, requireFinished, theSettings } from '../site';

@@ -4,7 +4,7 @@ import { seen } from '../fact';
 import type { Cluster } from '../facts/cluster';
 import { type Finding, problem } from '../finding';
 import { isMountedElsewhere, type Look } from '../site';
-import { groupObstacles } from './readiness';
+import { groupObstacles } from './takeover-obstacles';
 
 // A restore stops the group, and only the restore may start it again.
 

@@ -1,5 +1,5 @@
-import { corosyncNodes } from '../../host/corosync';
-import { isSameNode } from '../../host/fencing/devices';
+import { corosyncNodes } from '../../pacemaker/corosync';
+import { isSameNode } from '../../pacemaker/fencing/devices';
 import type { Cluster } from '../facts/cluster';
 import { type Finding, problem } from '../finding';
 

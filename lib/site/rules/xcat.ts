@@ -1,9 +1,9 @@
-import { isIPv4 } from '../../host/network/ipaddress';
+import { isIPv4 } from '../../host/network/ip-address';
 import { redact } from '../../host/programs/redact';
-import { engineOf } from '../../xcat/data/cfgloc';
+import { engineOf } from '../../xcat/cfgloc';
 import { commandText } from '../../xcat/references/change';
 import { corrections, uncorrectable } from '../../xcat/references/corrections';
-import { oneHostAdvice, oneHostSettings } from '../../xcat/references/one-host';
+import { oneHostAdvice, oneHostSettings } from '../../xcat/references/single-host-settings';
 import { untrusted, type WrongAttribute } from '../../xcat/tables';
 import { known, NotApplicable, seen } from '../fact';
 import type { Tables } from '../facts/xcat';

@@ -1,6 +1,6 @@
 import { join, resolve } from 'node:path';
 import type { Row } from '../client';
-import { pathsIn } from '../places';
+import { pathsIn } from '../data-paths';
 import { enabledRows, type TableRows } from '../references/rows';
 import { siteDirectories } from './table-files';
 

@@ -1,8 +1,8 @@
 import { join, resolve } from 'node:path';
 import { type Row, siteOf } from '../client';
-import { pathsIn } from '../places';
+import { pathsIn } from '../data-paths';
 import { enabledRows, type TableRows } from '../references/rows';
-import { withVariables } from '../synclist';
+import { withVariables } from './synclist';
 
 // The files and directories of the management node that xCAT's tables name.
 

@@ -4,8 +4,8 @@ import { localAccounts } from '../../host/accounts';
 import { isSkipped } from '../../host/files/path-lookup';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
-import { homeDirectories } from '../comparison/measure';
-import { policyUsers } from '../comparison/scope';
+import { homeDirectories } from '../../readiness/comparison/measure';
+import { policyUsers } from '../../readiness/comparison/scope';
 import type { TableRows } from '../references/rows';
 
 const lookupMs = 60_000;

@@ -1,10 +1,10 @@
 import { textLines } from '../../host/files/text-file';
 import { parseHostsLine } from '../../host/names/hosts-file';
-import { namesOfAddress } from '../../host/names/nameservice';
-import { isIPv4, sameNetwork } from '../../host/network/ipaddress';
+import { namesOfAddress } from '../../host/names/name-service';
+import { isIPv4, sameNetwork } from '../../host/network/ip-address';
 import { type VirtualAddress, virtualAddressIn } from '../../host/network/virtual-address';
-import type { Exchange } from './exchange';
 import type { Resolved } from './host-naming';
+import type { Exchange } from './replace-servers';
 
 interface Network {
   /** This host's own address in it. */

@@ -1,13 +1,13 @@
 import { existsSync, linkSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { replaceFile } from '../../host/files/atomicfile';
-import { readLocalFile } from '../../host/files/localfile';
+import { replaceFile } from '../../host/files/atomic-file';
+import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
 import { failureText, run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
 import { groupedBy, type Progress } from './change';
-import { type Exchange, exchangeText, originalWords, restoreWords } from './exchange';
+import { type Exchange, exchangeText, originalWords, restoreWords } from './replace-servers';
 import { enabledRows, type TableRows } from './rows';
 
 // The files that nodeset and mknb write are edited, not regenerated: nodeset would also reset a node's chain, or have it reinstall.

@@ -1,9 +1,9 @@
 import { failureCause } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
+import { readCfgloc } from '../cfgloc';
 import { xcat } from '../client';
-import { readCfgloc } from '../data/cfgloc';
-import { configurationDirectory } from '../data/layout';
+import { configurationDirectory } from '../layout';
 import type { WrongAttribute } from '../tables';
 import { cellOf } from './rows';
 import { keyOf } from './schema';

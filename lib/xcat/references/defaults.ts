@@ -1,4 +1,4 @@
-import { isIPv4, sameNetwork } from '../../host/network/ipaddress';
+import { isIPv4, sameNetwork } from '../../host/network/ip-address';
 import { isEnabled } from '../client';
 import type { WrongAttribute } from '../tables';
 import type { Addressing } from './addressing';

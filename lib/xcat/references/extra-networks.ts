@@ -1,4 +1,4 @@
-import { dottedMask, isIPv4, networkAddress, prefixLength, sameNetwork } from '../../host/network/ipaddress';
+import { dottedMask, isIPv4, networkAddress, prefixLength, sameNetwork } from '../../host/network/ip-address';
 import type { VirtualAddress } from '../../host/network/virtual-address';
 import type { Row } from '../client';
 import type { WrongAttribute } from '../tables';

@@ -1,5 +1,5 @@
 import type { VirtualAddress } from '../../host/network/virtual-address';
-import type { OwnAddress } from '../data/manifest';
+import type { OwnAddress } from '../manifest';
 import { enabledRows, type TableRows } from './rows';
 
 // xCAT takes a name for its own if it resolves to an address of the host. The host name does not matter (docs/xcat.md, section 5).

@@ -1,6 +1,6 @@
 import type { Row } from '../client';
 import type { WrongAttribute } from '../tables';
-import { type Exchange, exchangeList, exchangeText } from './exchange';
+import { type Exchange, exchangeList, exchangeText } from './replace-servers';
 import { type Columns, columns, keyOf, siteColumns } from './schema';
 
 /** Rows by the name of their table. */

@@ -1,9 +1,9 @@
 import { statSync } from 'node:fs';
 import { isBelow } from '../../host/files/paths';
 import { attempt } from '../../ocf/failure';
-import { databaseEngines, standardPaths } from '../data/layout';
+import { databaseEngines, standardPaths } from '../layout';
 import { groupedBy } from './change';
-import type { Exchange } from './exchange';
+import type { Exchange } from './replace-servers';
 
 /** Where xCAT's postscripts and installers leave the management node's address on a node. */
 const files = [

@@ -1,7 +1,7 @@
 import { type Test, test } from 'tap';
 import { agent, reasonAgainst, type View } from '../../../agents/fence_xcatha';
 import { Deadline } from '../../../lib/ocf/deadline';
-import { fenceMetadata, runFenceAgent } from '../../../lib/ocf/fenceagent';
+import { fenceMetadata, runFenceAgent } from '../../../lib/ocf/fence-agent';
 import { noLog } from '../../../lib/ocf/log';
 import { parameterProblem } from '../../../lib/ocf/parameters';
 import { fakeClock } from '../fake-clock';

@@ -1,10 +1,10 @@
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { Deadline } from '../../../lib/ocf/deadline';
+import { dropRoleLines, noteNodes } from '../../../lib/role-state/hosts-entries';
+import { roleStateIn } from '../../../lib/role-state/role-state';
+import { keepNames, restoreNames, saveFirstNames, saveNames } from '../../../lib/role-state/saved-hosts';
 import { unknownSite } from '../../../lib/xcat/client';
-import { dropRoleLines, noteNodes } from '../../../lib/xcat/rolestate/nodelines';
-import { keepNames, restoreNames, saveFirstNames, saveNames } from '../../../lib/xcat/rolestate/rolenames';
-import { roleStateIn } from '../../../lib/xcat/rolestate/rolestate';
 import {
   type Interface,
   type LineForm,

@@ -8,7 +8,7 @@ import { PassThrough } from 'node:stream';
 import { outputFileSync } from 'fs-extra';
 import type { Test } from 'tap';
 import { setSelfCommand } from '../../../lib/host/programs/self';
-import { serveStorageRequest } from '../../../lib/host/storage/storagechild';
+import { serveStorageRequest } from '../../../lib/host/storage/storage-child';
 import type { Agent } from '../../../lib/ocf/agent';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { runAction } from '../../../lib/ocf/dispatch';

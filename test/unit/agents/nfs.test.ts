@@ -7,8 +7,8 @@ import { agent as vip } from '../../../agents/xcat-vip';
 import { configuredExports } from '../../../lib/host/exports';
 import { absentClient } from '../../../lib/host/nfs/client-records';
 import { Deadline } from '../../../lib/ocf/deadline';
-import { nfsChangeSaver } from '../../../lib/xcat/nfs/saved-clients';
-import { tidyNfs } from '../../../lib/xcat/nfs/stop';
+import { nfsChangeSaver } from '../../../lib/services/nfs/saved-clients';
+import { tidyNfs } from '../../../lib/services/nfs/stop';
 import { type Machine, machine, type Program } from './machine';
 
 const well = { code: 0, reason: '' };

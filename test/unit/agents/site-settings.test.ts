@@ -2,10 +2,10 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
+import { saveChanges } from '../../../lib/services/save-state';
+import { xcatdTitles } from '../../../lib/services/xcatd';
 import { siteOf } from '../../../lib/xcat/client';
 import { clientEnvironment } from '../../../lib/xcat/port';
-import { saveChanges } from '../../../lib/xcat/services/save-state';
-import { xcatdTitles } from '../../../lib/xcat/services/xcatd';
 import { machine } from './machine';
 
 const well = { code: 0, reason: '' };

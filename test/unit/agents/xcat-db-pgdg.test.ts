@@ -1,8 +1,8 @@
 import { existsSync, readdirSync, readFileSync, statSync, utimesSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-db';
-import { postgresql } from '../../../lib/database/postgresql';
-import { postgresqlProvision } from '../../../lib/database/postgresqlprovision';
+import { postgresqlProvision } from '../../../lib/database/postgresql/provision';
+import { postgresql } from '../../../lib/database/postgresql/server';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { databaseContext } from '../../../lib/site/local-services';
 import { type Machine, machine } from './machine';

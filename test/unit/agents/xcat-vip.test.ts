@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { test } from 'tap';
 import { agent } from '../../../agents/xcat-vip';
-import { namesIn, readLocalFile } from '../../../lib/host/files/localfile';
+import { namesIn, readLocalFile } from '../../../lib/host/files/local-file';
 import { resolvConfOverride } from '../../../lib/host/network/network-manager';
 import { networkdLink } from '../../../lib/host/network/networkd';
 import { machine } from './machine';

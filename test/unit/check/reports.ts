@@ -1,6 +1,6 @@
+import type { Digests } from '../../../lib/readiness/comparison/measure';
+import type { Report } from '../../../lib/readiness/comparison/report';
 import type { Comparison } from '../../../lib/site/facts/comparison';
-import type { Digests } from '../../../lib/xcat/comparison/measure';
-import type { Report } from '../../../lib/xcat/comparison/report';
 
 const digests: Digests = {
   synclists: { '/etc/passwd': 'a' },

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { buildModel, type ClusterModel } from '../../../lib/cluster/configuration/model';
 import type { GroupOptions } from '../../../lib/cluster/configuration/resources';
 import type { Storage } from '../../../lib/cluster/configuration/storage';
-import { type Cib, parseCib } from '../../../lib/host/cluster/cib';
 import { Failure } from '../../../lib/ocf/failure';
+import { type Cib, parseCib } from '../../../lib/pacemaker/cib';
 
 /** The top of the source tree, seen from the compiled tests in build/js. */
 export const sourceTree = join(__dirname, '..', '..', '..', '..', '..');

@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { test } from 'tap';
+import type { BackupIndex } from '../../../lib/backup/format';
+import { dumpProblems } from '../../../lib/backup/restore/request';
 import { portableMariadbDump } from '../../../lib/database/dump-compatibility';
 import { run } from '../../../lib/host/programs/run';
-import type { BackupIndex } from '../../../lib/setup/backup/format';
-import { dumpProblems } from '../../../lib/setup/restore/request';
 
 test('a dump of MariaDB is loaded without the lines that older versions reject', async (t) => {
   const file = join(t.testdir(), 'database.sql');

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { test } from 'tap';
-import { locationsInOptions, locationsInVariables } from '../../../lib/database/mariadb-locations';
+import { locationsInOptions, locationsInVariables } from '../../../lib/database/mariadb/locations';
 import { filesOutside, type Link, linksBelow, locationsText, selectOutside } from '../../../lib/database/outside-files';
 import type { FileLocation } from '../../../lib/database/provision';
 import { Deadline } from '../../../lib/ocf/deadline';

@@ -1,6 +1,6 @@
 import { test } from 'tap';
-import { parametersOf } from '../../../lib/failover/byhand';
 import { disagreements, textProblems } from '../../../lib/failover/failover';
+import { parametersOf } from '../../../lib/failover/without-pacemaker';
 import { record } from '../setup/samples';
 
 const parameters = parametersOf(record);

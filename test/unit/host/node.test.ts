@@ -6,13 +6,13 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'tap';
 import { uptimeSeconds } from '../../../lib/host/clock';
-import { parseClusterState } from '../../../lib/host/cluster/crm-mon';
-import { vouches } from '../../../lib/host/fencing/node-state';
-import { readLocalFile } from '../../../lib/host/files/localfile';
-import { contentOf, scratchFile } from '../../../lib/host/files/scratchfile';
+import { readLocalFile } from '../../../lib/host/files/local-file';
+import { contentOf, scratchFile } from '../../../lib/host/files/scratch-file';
 import { listenersAmong, listeningPorts, whoListens } from '../../../lib/host/network/ports';
 import { commandLine, findProcesses, identify, stillRuns } from '../../../lib/host/programs/processes';
-import { bootId, forget, recall, remember } from '../../../lib/host/runstate';
+import { bootId, forget, recall, remember } from '../../../lib/host/run-state';
+import { parseClusterState } from '../../../lib/pacemaker/crm-mon';
+import { vouches } from '../../../lib/pacemaker/fencing/node-state';
 import { waitUntil } from '../../lab/processes';
 
 test('a value is remembered until it is forgotten, for root alone to read', async (t) => {

@@ -3,7 +3,7 @@ import type { ActionContext, Agent, AgentActions } from '../../../lib/ocf/agent'
 import { runAction } from '../../../lib/ocf/dispatch';
 import { Failure } from '../../../lib/ocf/failure';
 import type { ParameterTable } from '../../../lib/ocf/parameters';
-import { ReturnCode } from '../../../lib/ocf/returncodes';
+import { ReturnCode } from '../../../lib/ocf/return-codes';
 import { fakeClock } from '../fake-clock';
 
 const parameters = {

@@ -7,7 +7,7 @@ import {
   parseDuration,
   readTexts,
 } from '../../../lib/ocf/parameters';
-import { ReturnCode } from '../../../lib/ocf/returncodes';
+import { ReturnCode } from '../../../lib/ocf/return-codes';
 import { failureFrom } from '../support';
 
 const texts = { shortdesc: 'short', longdesc: 'long' };

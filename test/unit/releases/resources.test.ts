@@ -1,11 +1,11 @@
 import { test } from 'tap';
-import { carryOver } from '../../../lib/cluster/change/carryover';
+import { carryOver } from '../../../lib/cluster/change/reconcile';
 import { buildModel } from '../../../lib/cluster/configuration/model';
 import { render } from '../../../lib/cluster/configuration/render';
 import { resourceDefinitions } from '../../../lib/cluster/configuration/resources';
 import { registeredParameters } from '../../../lib/cluster/state/group';
-import { type Cib, parseCib, primitives, valuesOf } from '../../../lib/host/cluster/cib';
 import { parameterProblems } from '../../../lib/ocf/parameters';
+import { type Cib, parseCib, primitives, valuesOf } from '../../../lib/pacemaker/cib';
 import { settingsKnown } from '../../../lib/site/facts/settings';
 import { cibText, sectionOf, templates } from '../cluster/sources';
 import { recordOf, releases } from './recorded';

@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import { inspect } from '../../../lib/check/inspect';
 import { reportOf } from '../../../lib/check/status/report';
 import { resultsAsJson } from '../../../lib/cli/check';
-import { settableOptions } from '../../../lib/cli/configfile';
+import { settableOptions } from '../../../lib/cli/config-file';
 import { failoverCommand } from '../../../lib/cli/failover';
 import { JsonReporter, planAsJson, removalAsJson, removalPlanAsJson, runAsJson } from '../../../lib/cli/json';
 import { setupCommand } from '../../../lib/cli/setup';

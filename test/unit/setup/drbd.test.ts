@@ -1,15 +1,15 @@
 import { test } from 'tap';
 import { generate } from '../../../lib/cli/generate';
-import { carryOver } from '../../../lib/cluster/change/carryover';
 import { drbdObjects } from '../../../lib/cluster/change/drbd';
 import { waitsForFencing } from '../../../lib/cluster/change/early-fencing';
+import { carryOver } from '../../../lib/cluster/change/reconcile';
 import { drbdFileSystem } from '../../../lib/cluster/configuration/drbd';
 import { buildModel } from '../../../lib/cluster/configuration/model';
 import { render } from '../../../lib/cluster/configuration/render';
 import { drbdRecordValues, readDrbdRecord } from '../../../lib/cluster/state/drbd-record';
-import { parseCib } from '../../../lib/host/cluster/cib';
 import { isFileOfSet, resourceText, withDisk } from '../../../lib/host/drbd/resource-file';
-import { readOptions } from '../../../lib/setup/options';
+import { parseCib } from '../../../lib/pacemaker/cib';
+import { readOptions } from '../../../lib/site/options';
 import { drbdPart, hostsProblem, partProblem, sizeProblem } from '../../../lib/site/rules/drbd-admission';
 import { cibText, failureOf, sectionOf, templates, usual } from '../cluster/sources';
 

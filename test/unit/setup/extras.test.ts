@@ -1,12 +1,12 @@
 import { resolve } from 'node:path';
 import { test } from 'tap';
 import { generate } from '../../../lib/cli/generate';
-import { parseCib } from '../../../lib/host/cluster/cib';
 import { setSelfCommand } from '../../../lib/host/programs/self';
-import { extrasProblems } from '../../../lib/setup/extra-options';
-import { essenceOf, readOptions } from '../../../lib/setup/options';
+import { parseCib } from '../../../lib/pacemaker/cib';
+import { essenceOf, readOptions } from '../../../lib/site/options';
 import { localPathProblem, mountPointProblem } from '../../../lib/site/rules/shares';
 import { unitRefusal } from '../../../lib/site/rules/site-units';
+import { extrasProblems } from '../../../lib/site/share-and-unit-options';
 import { sourceTree, templates } from '../cluster/sources';
 
 setSelfCommand([process.execPath, resolve(sourceTree, 'build/js/xcatha.js')]);

@@ -2,11 +2,11 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
 import { propertySetXml } from '../../../lib/cluster/change/property-set';
-import { pendingSetupId } from '../../../lib/cluster/state/property-set';
-import { parseCib } from '../../../lib/host/cluster/cib';
+import { pendingSetupId } from '../../../lib/cluster/property-set';
+import { parseCib } from '../../../lib/pacemaker/cib';
 import { completedBy, takenText } from '../../../lib/setup/known-options';
-import { essenceOf, readOptions } from '../../../lib/setup/options';
 import { pendingValues } from '../../../lib/setup/pending-options';
+import { essenceOf, readOptions } from '../../../lib/site/options';
 import { sourceTree } from '../support';
 import { record } from './samples';
 

@@ -1,10 +1,10 @@
 import { test } from 'tap';
 import { objectsOfFormerNodes } from '../../../lib/cluster/change/former-nodes';
-import { parseCib } from '../../../lib/host/cluster/cib';
 import { diskIn, resourceText, withPeer } from '../../../lib/host/drbd/resource-file';
+import { parseCib } from '../../../lib/pacemaker/cib';
 import { withoutLost } from '../../../lib/site/rules/agreement';
 import { hostsWith, noPlaceProblem } from '../../../lib/site/rules/drbd-admission';
-import { probeFinding } from '../../../lib/site/rules/readiness';
+import { probeFinding } from '../../../lib/site/rules/takeover-obstacles';
 import { unlistedNodes } from '../../../lib/site/rules/unlisted-nodes';
 import { printed } from '../support';
 import { record } from './samples';

@@ -1,10 +1,10 @@
 import type { Log } from '../../../lib/ocf/log';
-import { Hold } from '../../../lib/setup/hold';
-import type { SetupOptions } from '../../../lib/setup/options';
-import type { SetupContext } from '../../../lib/setup/step';
 import { Journal } from '../../../lib/site/journal';
+import type { SetupOptions } from '../../../lib/site/options';
 import type { Reporter } from '../../../lib/site/reporter';
-import type { NodeRecord } from '../../../lib/xcat/data/manifest';
+import { Hold } from '../../../lib/steps/owner-lease';
+import type { SetupContext } from '../../../lib/steps/step';
+import type { NodeRecord } from '../../../lib/xcat/manifest';
 
 /** What an administrator asked for. */
 export const options: SetupOptions = {

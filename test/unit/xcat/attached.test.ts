@@ -8,7 +8,7 @@ import {
   namesOfPath,
   rememberAttached,
   requireOnSharedData,
-} from '../../../lib/xcat/data/attached';
+} from '../../../lib/xcat/attached';
 
 test('of several sets that are attached, xCAT is on the one with its configuration', async (t) => {
   process.env.HA_RSCTMP = t.testdir();

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { engineOf, parseCfgloc, parseConnection, withHost } from '../../../lib/xcat/data/cfgloc';
+import { engineOf, parseCfgloc, parseConnection, withHost } from '../../../lib/xcat/cfgloc';
 
 test('no cfgloc, or an empty one, means SQLite', async (t) => {
   for (const text of [null, '', '\n']) {

@@ -1,9 +1,9 @@
 import { test } from 'tap';
-import { parseOsRelease } from '../../../lib/host/osrelease';
-import { standardPaths } from '../../../lib/xcat/data/layout';
-import { findMariadb, findPostgresql, placesOf } from '../../../lib/xcat/data/servers';
+import { parseOsRelease } from '../../../lib/host/os-release';
+import { catalogue } from '../../../lib/services/catalogue';
+import { findMariadb, findPostgresql, placesOf } from '../../../lib/xcat/database-servers';
 import { type Distribution, distributionOf } from '../../../lib/xcat/distribution';
-import { catalogue } from '../../../lib/xcat/services/catalogue';
+import { standardPaths } from '../../../lib/xcat/layout';
 
 function distribution(id: string, version: string, like = ''): Distribution {
   return distributionOf({ id, version, like: like.split(' ').filter(Boolean) });

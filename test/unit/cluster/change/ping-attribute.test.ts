@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { carryOver } from '../../../../lib/cluster/change/carryover';
+import { carryOver } from '../../../../lib/cluster/change/reconcile';
 import { buildModel } from '../../../../lib/cluster/configuration/model';
 import { cib, usual } from '../sources';
 

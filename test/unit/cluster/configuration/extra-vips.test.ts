@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
-import { carryOver } from '../../../../lib/cluster/change/carryover';
+import { carryOver } from '../../../../lib/cluster/change/reconcile';
 import { foreignResourcesProblem, ownedObjects } from '../../../../lib/cluster/change/unregister';
 import { extraVipProblems, isExtraVipId, readExtraVip } from '../../../../lib/cluster/configuration/extra-vips';
 import { buildModel, type ClusterModel } from '../../../../lib/cluster/configuration/model';

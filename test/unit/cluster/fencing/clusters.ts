@@ -1,9 +1,9 @@
-import { carryOver } from '../../../../lib/cluster/change/carryover';
+import { carryOver } from '../../../../lib/cluster/change/reconcile';
 import { plannedFencing } from '../../../../lib/cluster/configuration/arbiter';
 import type { FenceRequest } from '../../../../lib/cluster/configuration/fencing';
 import { buildModel } from '../../../../lib/cluster/configuration/model';
-import { type Cib, parseCib } from '../../../../lib/host/cluster/cib';
-import { type Level, readFencing } from '../../../../lib/host/fencing/topology';
+import { type Cib, parseCib } from '../../../../lib/pacemaker/cib';
+import { type Level, readFencing } from '../../../../lib/pacemaker/fencing/topology';
 import { usual } from '../sources';
 
 type Values = Record<string, string>;

@@ -1,6 +1,6 @@
 import { test } from 'tap';
 import { levelsWithoutArbiter, ownedObjects } from '../../../../lib/cluster/change/unregister';
-import type { Cib } from '../../../../lib/host/cluster/cib';
+import type { Cib } from '../../../../lib/pacemaker/cib';
 import { usual } from '../sources';
 import {
   arbiter,

@@ -8,8 +8,8 @@ import { buildModel } from '../../../../lib/cluster/configuration/model';
 import { formats, render } from '../../../../lib/cluster/configuration/render';
 import { fencingGap } from '../../../../lib/cluster/fencing/gaps';
 import { msgwaitIn, traitsIn } from '../../../../lib/cluster/fencing/traits';
-import type { Cib } from '../../../../lib/host/cluster/cib';
-import { deviceOf, readFencing } from '../../../../lib/host/fencing/topology';
+import type { Cib } from '../../../../lib/pacemaker/cib';
+import { deviceOf, readFencing } from '../../../../lib/pacemaker/fencing/topology';
 import { fencingWarnings } from '../../../../lib/setup/fencing';
 import { sectionOf, templates, usual } from '../sources';
 import {

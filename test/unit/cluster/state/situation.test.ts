@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import { failCounts, operations } from '../../../../lib/cluster/state/history';
-import { parseCib } from '../../../../lib/host/cluster/cib';
-import { durationMs } from '../../../../lib/host/cluster/time';
+import { parseCib } from '../../../../lib/pacemaker/cib';
+import { durationMs } from '../../../../lib/pacemaker/time';
 import { recorded } from '../../check/samples';
 import { parseSituation } from '../../crm-mon';
 import { cib, failureOf } from '../sources';

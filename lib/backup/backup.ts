@@ -1,0 +1,156 @@
+import { existsSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { shareddata } from '../cluster/configuration/resources';
+import { isStarted } from '../cluster/state/situation';
+import { provisionFor } from '../database/provisions';
+import { missingReader } from '../database/sqlite-migration';
+import { takeLock } from '../host/lock';
+import { shieldCommands } from '../host/programs/run';
+import { Deadline } from '../ocf/deadline';
+import { messageOf } from '../ocf/failure';
+import { writeLastBackup } from '../shared-data/last-backup';
+import { readOwner } from '../shared-data/owner';
+import { type Fact, required, seen } from '../site/fact';
+import type { Cluster } from '../site/facts/cluster';
+import { Refusal } from '../site/refusal';
+import { siteQuestions } from '../site/site';
+import type { Running } from '../steps/step';
+import { attachedSet } from '../xcat/attached';
+import { standardPaths } from '../xcat/layout';
+import { isSetUp } from '../xcat/manifest';
+import { type Saving, saveContents } from './contents';
+import { beginBackup, deleteOldBackups, discard, examineDestination, finishBackup } from './destination';
+import { type BackupIndex, backupName, type LeftOut, sealBackup } from './format';
+import { optionsOfPair } from './pair-options';
+
+const lookMs = 60_000;
+const watchMs = 500;
+const lockFile = '/run/xcatha-backup.lock';
+
+export interface BackupRequest {
+  /** The directory of the backups, as an absolute path. */
+  readonly destination: string;
+  readonly withInstall: boolean;
+  /** How many backups stay there; undefined: all. */
+  readonly keep: number | undefined;
+}
+
+interface Written {
+  readonly path: string;
+  readonly leftOut: readonly LeftOut[];
+}
+
+type Site = ReturnType<typeof siteQuestions>;
+
+/**
+ * Saves the management node if it runs here, and returns the path of the backup. On a passive node it returns the active one.
+ * @throws Refusal; Error, also where no node is active: a nightly job must not be skipped in silence on both.
+ */
+export async function backUp(request: BackupRequest, running: Running): Promise<Written | { activeOn: string }> {
+  if (!isSetUp()) throw new Refusal(['this node is not set up, so there is no management node to back up']);
+  const site = siteQuestions(Deadline.in(lookMs));
+  const directory = attachedSet()?.directory;
+  if (directory === undefined) return { activeOn: otherActiveNode(await site.cluster()) };
+  examineDestination(request.destination, directory, running.warn);
+  const release = lock();
+  // The tools that write the files inherit it.
+  process.umask(0o077);
+  shieldCommands();
+  try {
+    return await backUpHere(request, directory, site, running);
+  } finally {
+    release();
+  }
+}
+
+function lock(): () => void {
+  try {
+    return takeLock(lockFile);
+  } catch (error) {
+    throw new Refusal([`another backup may be running: ${messageOf(error)}`]);
+  }
+}
+
+function otherActiveNode(answer: Fact<Cluster | undefined>): string {
+  const cluster = seen(answer);
+  const data = cluster?.situation.resources.find(({ id }) => id === shareddata.name);
+  const [node] = data && isStarted(data) ? data.nodes : [];
+  if (node !== undefined && node !== cluster?.node) return node;
+  const why = cluster
+    ? 'no node is active'
+    : 'this node is passive, and the cluster does not say whether another is active';
+  throw new Error(`no backup was made: ${why}; see xcatha-setup status`);
+}
+
+async function backUpHere(request: BackupRequest, directory: string, site: Site, running: Running): Promise<Written> {
+  const { destination, withInstall, keep } = request;
+  const { manifest, about, cib } = await describe(directory, site);
+  // Names have whole seconds.
+  while (existsSync(join(destination, backupName(new Date())))) await Deadline.in(lookMs).sleep(watchMs);
+  const now = new Date();
+  const [path, created] = [join(destination, backupName(now)), now.toISOString()];
+  const target = beginBackup(destination, manifest.set);
+  let contents: Pick<BackupIndex, 'trees' | 'siteFiles'>;
+  try {
+    contents = await whileActive({ ...running, directory, manifest, target, withInstall }, saveContents);
+    if (cib) writeFileSync(join(target, 'cib.xml'), cib.text);
+    running.progress('writing the checksums');
+    await sealBackup(target, { created, ...about, ...contents }, running.stop);
+    await finishBackup(target, path);
+  } catch (error) {
+    discard(target);
+    throw new Error(`no backup was made: ${running.stop.aborted ? 'interrupted' : messageOf(error)}`);
+  }
+  try {
+    if (attachedSet()) await writeLastBackup(directory, { created, node: about.node, path }, Deadline.in(lookMs));
+    if (keep !== undefined) deleteOldBackups(path, keep);
+  } catch (error) {
+    running.warn(`the backup is complete, but: ${messageOf(error)}`);
+  }
+  return { path, leftOut: contents.siteFiles?.leftOut ?? [] };
+}
+
+/** What the index says about the pair. @throws Refusal; Failure `storage-*`. */
+async function describe(directory: string, site: Site) {
+  const { manifest, owner, records } = required(await site.storage());
+  const settings = await site.registered();
+  const record = records.find(({ node }) => node === owner?.node) ?? records[0];
+  if (!manifest || !owner || !settings || !record)
+    throw new Error(`no backup was made: ${directory} holds no complete data set; see xcatha-setup status`);
+  const { set, database, paths } = manifest;
+  const missing = database === 'sqlite' ? missingReader() : undefined;
+  if (missing !== undefined) throw new Refusal([missing]);
+  const cib = seen(await site.cluster())?.cib;
+  const about: Omit<BackupIndex, 'format' | 'created' | 'trees' | 'files'> = {
+    ...{ node: owner.node, set, database, records },
+    shares: paths.filter((path) => !standardPaths(database).includes(path)),
+    versions: required(await site.versions()),
+    serverUnit: (await provisionFor(database)?.before(Deadline.in(lookMs)))?.unit,
+    options: optionsOfPair(settings, record, cib),
+  };
+  return { manifest, about, cib };
+}
+
+/**
+ * Does the work only while this node keeps the data. It ends as soon as the data is detached, so that it does not hold up a move. The
+ * owner record shows a takeover that this node has not noticed.
+ */
+async function whileActive<T>(saving: Saving, work: (saving: Saving) => Promise<T>): Promise<T> {
+  const heldClaim = async () => {
+    const owner = await readOwner(saving.directory, Deadline.in(lookMs));
+    return owner?.state === 'held' && attachedSet() ? owner.claim : undefined;
+  };
+  const moved = new Error('the management node was stopped or moved meanwhile');
+  const claim = await heldClaim();
+  const detached = new AbortController();
+  const timer = setInterval(() => attachedSet() ?? detached.abort(), watchMs);
+  try {
+    const result = await work({ ...saving, stop: AbortSignal.any([saving.stop, detached.signal]) });
+    if (claim === undefined || claim !== (await heldClaim())) throw moved;
+    return result;
+  } catch (error) {
+    throw detached.signal.aborted ? moved : error;
+  } finally {
+    clearInterval(timer);
+  }
+}

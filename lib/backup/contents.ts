@@ -1,0 +1,165 @@
+import { mkdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { serverDumps } from '../database/server-dumps';
+import { snapshotTables } from '../database/sqlite/snapshot';
+import { pack } from '../host/files/archive';
+import { run } from '../host/programs/run';
+import { Deadline } from '../ocf/deadline';
+import { messageOf } from '../ocf/failure';
+import { roleStateDirectory, roleStateIn } from '../role-state/role-state';
+import { readSavedSite } from '../role-state/saved-site';
+import { named } from '../services/dns/named';
+import { knownDirectories } from '../services/service-data';
+import { treeThere } from '../steps/copy';
+import { readTable, readTableFile, type Site } from '../xcat/client';
+import { readFileTables } from '../xcat/files/table-files';
+import { configurationDirectory, standardPaths } from '../xcat/layout';
+import { type Manifest, manifestPath } from '../xcat/manifest';
+import type { TableRows } from '../xcat/references/rows';
+import type { BackupIndex, FileArchive, TreeArchive } from './format';
+import { saveSiteFiles, type Target } from './site-files';
+
+// What goes into a backup, and how each part is saved while it is in use.
+
+const lookMs = 60_000;
+const tableMs = 300_000;
+const filePasses = 3;
+const zonePasses = 10;
+const roleState = roleStateDirectory('/');
+
+/** Sorts the paths of a data set and the directories of its `services` into archives. A server's data directory is in none. */
+export function sortPaths(
+  { database, paths }: Pick<Manifest, 'database' | 'paths'>,
+  services: readonly string[],
+  { installDirectory, tftpDirectory, zoneDirectories = [] }: Partial<Site>,
+): Record<Exclude<TreeArchive, 'sqlite.tar'>, string[]> {
+  const all = [...new Set([...paths, ...services])];
+  const outermost = all.filter((path) => !all.some((other) => path.startsWith(`${other}/`)));
+  const large = ['/install', '/tftpboot', installDirectory, tftpDirectory];
+  const zones = [...(named.data?.directories ?? []), ...zoneDirectories];
+  const install = outermost.filter((path) => large.includes(path));
+  const dns = outermost.filter((path) => zones.includes(path) && !install.includes(path));
+  const rest = outermost.filter((path) => !install.includes(path) && !dns.includes(path));
+  return {
+    'xcat.tar': rest.filter((path) => standardPaths('sqlite').includes(path) || services.includes(path)),
+    'dns.tar': dns,
+    'shares.tar': rest.filter((path) => !standardPaths(database).includes(path) && !services.includes(path)),
+    'install.tar': install,
+  };
+}
+
+export interface Saving extends Target {
+  readonly manifest: Manifest;
+}
+
+/** Writes the archives and the dump. Returns what the index says about them. @throws Error; Failure `storage-*`. */
+export async function saveContents(saving: Saving): Promise<Pick<BackupIndex, 'trees' | 'siteFiles'>> {
+  const { directory, manifest, withInstall, say } = saving;
+  const deadline = Deadline.in(lookMs);
+  const site = await readSavedSite(roleStateIn(directory, deadline));
+  const services = await knownDirectories(directory, deadline);
+  const sorted = sortPaths(manifest, services, site);
+  const { 'dns.tar': dns, 'shares.tar': shares, 'install.tar': install } = sorted;
+  const own = [...sorted['xcat.tar'], ...(await existing(directory, [roleState]))];
+  const isSqlite = manifest.database === 'sqlite';
+
+  await saveDatabase(saving);
+  const tables = isSqlite ? ['', '-*'].map((end) => `${configurationDirectory}/*.sqlite${end}`) : [];
+  const excluded = [...tables, `${roleState}/*connections*`];
+  // makedhcp and dhcpd replace their files. New leases are appended at any time, so the last pass counts as it is.
+  for (let count = 0; count < filePasses; count++)
+    if ((await save('xcat.tar', [...own, manifestPath('/')], saving, excluded)) === undefined) break;
+  await saveZones(dns, saving);
+  const changes = [await save('shares.tar', shares, saving)];
+  if (withInstall) changes.push(await save('install.tar', install, saving));
+  const siteFiles = await saveSiteFiles(
+    await readTables(saving),
+    { shared: [...manifest.paths, ...services], install },
+    saving,
+  );
+  for (const change of changes) if (change !== undefined) say(`saved while it was being written: ${change}`);
+  return {
+    trees: {
+      'xcat.tar': own,
+      ...(isSqlite && { 'sqlite.tar': [configurationDirectory] }),
+      ...(dns.length > 0 && { 'dns.tar': dns }),
+      ...(shares.length > 0 && { 'shares.tar': shares }),
+      ...(withInstall && { 'install.tar': install }),
+    },
+    siteFiles,
+  };
+}
+
+/** A backup is most needed while xcatd has trouble, so the tables are then read without it. */
+async function readTables({ progress, warn, stop }: Saving): Promise<TableRows> {
+  progress('reading the tables');
+  const readWith = (read: typeof readTable) =>
+    readFileTables((table) => {
+      stop.throwIfAborted();
+      return read(table, Deadline.in(tableMs));
+    });
+  try {
+    return await readWith(readTable).catch(() => readWith(readTableFile));
+  } catch (error) {
+    stop.throwIfAborted();
+    warn(`media and images are saved too, but no files outside the shared data: ${messageOf(error)}`);
+    return {};
+  }
+}
+
+async function existing(directory: string, paths: readonly string[]): Promise<string[]> {
+  const found = await Promise.all(paths.map((path) => treeThere(directory, directory + path)));
+  return paths.filter((_path, at) => found[at]);
+}
+
+/** Returns as pack. */
+async function save(
+  name: TreeArchive | FileArchive,
+  paths: readonly string[],
+  { directory, target, progress, stop }: Saving,
+  excluded: readonly string[] = [],
+): Promise<string | undefined> {
+  if (paths.length === 0) return undefined;
+  progress(`writing ${name}`);
+  return pack(join(target, name), { top: directory, paths, excluded }, stop);
+}
+
+async function saveDatabase(saving: Saving): Promise<void> {
+  const { directory, manifest, target, progress, warn, stop } = saving;
+  progress('dumping the database');
+  if (manifest.database !== 'sqlite') {
+    const server = serverDumps[manifest.database];
+    await server.dump(target, stop);
+    await save('server.tar', await server.configuration(), saving);
+    return;
+  }
+  const top = join(target, 'tables');
+  mkdirSync(top + configurationDirectory, { recursive: true });
+  const { copied, restless } = await snapshotTables(
+    directory + configurationDirectory,
+    top + configurationDirectory,
+    stop,
+  );
+  if (restless.length > 0)
+    warn(`${restless.join(', ')} kept changing, and may be a moment older than the other tables`);
+  const paths = copied.map((name) => join(configurationDirectory, name));
+  await pack(join(target, 'sqlite.tar'), { top, paths }, stop);
+  rmSync(top, { recursive: true });
+}
+
+/**
+ * named does not load a zone whose journal belongs to another version of its file, so they are saved again until no journal has changed
+ * meanwhile. `rndc freeze` would make xCAT's updates fail, and for good if this process were killed.
+ */
+async function saveZones(paths: readonly string[], saving: Saving): Promise<void> {
+  if (paths.length === 0) return;
+  const { directory, warn, stop } = saving;
+  const search = [...paths.map((path) => directory + path), '-name', '*.jnl', '-printf', '%p %i %s %T@\n'];
+  const journals = async () => (await run('find', search, { stop })).stdout;
+  for (let count = 0; count < zonePasses; count++) {
+    const before = await journals();
+    await save('dns.tar', paths, saving);
+    if ((await journals()) === before) return;
+  }
+  warn('the DNS zones kept changing: if named does not load one after a restore, run makedns -n');
+}

@@ -1,0 +1,96 @@
+import { existsSync, mkdirSync, readdirSync, realpathSync, renameSync, rmSync, statSync } from 'node:fs';
+import { basename, dirname, join, relative } from 'node:path';
+import { syncDirectory } from '../host/files/atomic-file';
+import { isBelow } from '../host/files/paths';
+import { type Mount, mountOf, readMounts } from '../host/storage/mounts';
+import { attempt, messageOf } from '../ocf/failure';
+import { Refusal } from '../site/refusal';
+import { flushStorage } from '../steps/copy';
+import { type BackupIndex, backupsIn, readIndex } from './format';
+
+// The directory that holds the backups. A backup grows there under a hidden name, and gets its own when it is complete.
+
+/** Where a path is on its file system, whichever mount shows it. */
+function placeOf(
+  path: string,
+  mounts: readonly Mount[],
+): { readonly device: string | undefined; readonly path: string } {
+  const { device, root = '/', mountPoint = '/' } = mountOf(mounts, path) ?? {};
+  return { device, path: join(root, relative(mountPoint, path)) };
+}
+
+/** How a destination is related to the shared directory. Both paths are without symbolic links. */
+export function overlapOf(
+  destination: string,
+  directory: string,
+  mounts: readonly Mount[],
+): 'inside' | 'same-file-system' | undefined {
+  const [own, shared] = [placeOf(destination, mounts), placeOf(directory, mounts)];
+  if (own.device !== shared.device) return undefined;
+  return shared.path === '/' || isBelow(own.path, [shared.path]) ? 'inside' : 'same-file-system';
+}
+
+/** Follows the links in the part of a path that exists. */
+function realPath(path: string): string {
+  return existsSync(path) ? realpathSync(path) : join(realPath(dirname(path)), basename(path));
+}
+
+/** @throws Refusal where the backup would be a part of the data that it saves. */
+export function examineDestination(destination: string, directory: string, warn: (text: string) => void): void {
+  const overlap = overlapOf(realPath(destination), realPath(directory), readMounts());
+  const advice = 'give a directory on other storage';
+  if (overlap === 'inside')
+    throw new Refusal([`${destination} is in the shared directory ${directory}, and would be lost with it: ${advice}`]);
+  if (overlap) warn(`${destination} is on the same file system as ${directory}, and may be lost with it: ${advice}`);
+}
+
+/** Other pairs may use the same destination. */
+function partialPrefix(set: string): string {
+  return `.xcatha-partial-${set}-`;
+}
+
+/** Makes the directory for a new backup, and removes what killed runs have left. @throws Refusal. */
+export function beginBackup(destination: string, set: string): string {
+  const partial = join(destination, `${partialPrefix(set)}${crypto.randomUUID().slice(0, 8)}`);
+  try {
+    mkdirSync(destination, { recursive: true, mode: 0o700 });
+    for (const name of readdirSync(destination).filter((one) => one.startsWith(partialPrefix(set))))
+      discard(join(destination, name));
+    mkdirSync(partial, { mode: 0o700 });
+  } catch (error) {
+    throw new Refusal([`cannot write to ${destination}: ${messageOf(error)}`]);
+  }
+  if ((statSync(partial).mode & 0o077) === 0) return partial;
+  discard(partial);
+  throw new Refusal([`${destination} ignores file modes, so other users could read the keys: give another directory`]);
+}
+
+/** Never throws: the next backup tries again. */
+export function discard(partial: string): void {
+  attempt(() => rmSync(partial, { recursive: true, force: true }));
+}
+
+/** Gives a backup its name, once all of it is on the disk. @throws Failure as runOk; system errors. */
+export async function finishBackup(partial: string, path: string): Promise<void> {
+  await flushStorage(partial);
+  renameSync(partial, path);
+  syncDirectory(dirname(path));
+}
+
+/**
+ * Deletes all but `keep` of the backups that are like the `newest`: of the same data set, and also with or without /install, so that
+ * nightly backups do not push out the weekly ones. Throws system errors.
+ */
+export function deleteOldBackups(newest: string, keep: number): void {
+  const kindOf = ({ set, trees }: BackupIndex) => `${set} ${trees['install.tar'] !== undefined}`;
+  const own = readIndex(newest);
+  const isLike = (path: string) => path !== newest && attempt(() => kindOf(readIndex(path))) === kindOf(own);
+  for (const path of backupsIn(dirname(newest))
+    .filter(isLike)
+    .slice(keep - 1)) {
+    // No half of it may stay under its name.
+    const aside = join(dirname(path), `${partialPrefix(own.set)}${basename(path)}`);
+    renameSync(path, aside);
+    rmSync(aside, { recursive: true });
+  }
+}

@@ -1,0 +1,143 @@
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { sha256 } from '../host/files/archive';
+import { jsonValue, withFields } from '../host/files/json';
+import { textLines } from '../host/files/text-file';
+import type { Versions } from '../site/facts/versions';
+import type { DatabaseEngine } from '../xcat/layout';
+import type { NodeRecord } from '../xcat/manifest';
+
+// What a backup looks like on disk. docs/guide/backup.md describes it for administrators.
+
+const format = 1;
+const indexName = 'backup.json';
+const sumsName = 'SHA256SUMS';
+
+/** The archives that hold whole trees. */
+export type TreeArchive = 'xcat.tar' | 'sqlite.tar' | 'dns.tar' | 'shares.tar' | 'install.tar';
+/** Those that a restore puts over files of the host. */
+export type FileArchive = 'boot.tar' | 'server.tar' | 'local.tar';
+
+/** A path that xCAT uses and that is not in the backup. */
+export interface LeftOut {
+  readonly path: string;
+  /** What it is, or why it is not saved. */
+  readonly reason: string;
+  /** Media or an image: xCAT's commands make it again. */
+  readonly isReproducible?: true;
+  /** Undefined where it was not measured. */
+  readonly bytes?: number;
+}
+
+/** Which of the site's own files a backup has. */
+export interface SiteFiles {
+  /** The trees that boot.tar has completely, except for `leftOut`. */
+  readonly trees: readonly string[];
+  /** The files and directories in local.tar. */
+  readonly local: readonly string[];
+  /** By user, the home directories whose .xcat is among them. */
+  readonly homes: Readonly<Record<string, string>>;
+  readonly leftOut: readonly LeftOut[];
+}
+
+/** Options of the set-up as they are typed, under the names of its table of options. */
+export type SavedOptions = Readonly<
+  Partial<
+    Record<'directory' | 'nic' | 'ip' | 'hostname' | 'netmask' | 'database' | 'attach', string> &
+      Record<'after' | 'drbd' | 'device' | 'fstype' | 'mountOptions' | 'nodes' | 'prefer' | 'ping', string> &
+      Record<'extraVips' | 'units' | 'drbdAddresses', readonly string[]> &
+      Record<'tuneCluster', boolean>
+  >
+>;
+
+/** The content of backup.json. */
+export interface BackupIndex {
+  readonly format: number;
+  /** When it began, in ISO 8601. */
+  readonly created: string;
+  readonly node: string;
+  readonly set: string;
+  readonly database: DatabaseEngine;
+  readonly versions: Versions;
+  /** The unit of the database server. */
+  readonly serverUnit?: string | undefined;
+  /** The options that would set this pair up again, except for fencing. */
+  readonly options: SavedOptions;
+  readonly records: readonly NodeRecord[];
+  /** The paths of the data set beside xCAT's standard ones, whether they are in the backup or not. */
+  readonly shares: readonly string[];
+  /** The paths in each archive of trees. */
+  readonly trees: Readonly<Partial<Record<TreeArchive, readonly string[]>>>;
+  /** Undefined in a backup of an earlier release, whose boot.tar has only the postscripts and boot files. */
+  readonly siteFiles?: SiteFiles | undefined;
+  /** All other files of the backup. */
+  readonly files: readonly string[];
+}
+
+/** The name of a backup's directory. Such names sort by time. */
+export function backupName(created: Date): string {
+  return `xcatha-${created.toISOString().replace(/[-:]|\.\d+/g, '')}`;
+}
+
+/** The backups in a directory, the newest first. Throws system errors. */
+export function backupsIn(directory: string): string[] {
+  const names = readdirSync(directory).filter((name) => /^xcatha-\d{8}T\d{6}Z$/.test(name));
+  return names
+    .sort()
+    .reverse()
+    .map((name) => join(directory, name));
+}
+
+/** Whether a directory is meant to be a backup, whole or not. Checksums prove nothing: a site may keep its own beside a dump. */
+export function isBackup(directory: string): boolean {
+  return [indexName, 'xcat.tar'].some((name) => existsSync(join(directory, name)));
+}
+
+/** Adds the index and the checksums to the files in a directory. @throws Error. */
+export async function sealBackup(
+  directory: string,
+  about: Omit<BackupIndex, 'format' | 'files'>,
+  stop: AbortSignal,
+): Promise<void> {
+  const files = readdirSync(directory).sort();
+  writeFileSync(join(directory, indexName), `${JSON.stringify({ format, ...about, files }, null, 2)}\n`);
+  let sums = '';
+  for (const name of [indexName, ...files]) sums += `${await sha256(join(directory, name), stop)}  ${name}\n`;
+  writeFileSync(join(directory, sumsName), sums);
+}
+
+/** Reads the index without verifying it. @throws Error where it is missing, unreadable, or of a newer release. */
+export function readIndex(directory: string): BackupIndex {
+  const value = jsonValue(readPart(directory, indexName)) as Partial<BackupIndex> | undefined;
+  if (Number(value?.format) > format)
+    throw new Error(`it has format ${value?.format}, written by a newer release: upgrade xcatha on this node`);
+  const index = withFields<BackupIndex>(value, {
+    ...{ format: 'number', created: 'string', node: 'string', set: 'string', database: 'string' },
+    ...{ versions: 'object', options: 'object', records: 'list', shares: 'list', trees: 'object', files: 'list' },
+  } as const);
+  if (!index) throw new Error(`${indexName} is damaged`);
+  return index;
+}
+
+/** Reads all of a backup and compares it with its checksums. @throws Error that names the first file that is missing or damaged. */
+export async function verifyBackup(directory: string, stop: AbortSignal): Promise<BackupIndex> {
+  const index = readIndex(directory);
+  const sums = textLines(readPart(directory, sumsName));
+  for (const name of [indexName, ...index.files]) {
+    if (!sums.some((line) => line.endsWith(`  ${name}`)))
+      throw new Error(`${sumsName} is damaged: it has no checksum of ${name}`);
+    const sum = await sha256(partPath(directory, name), stop);
+    if (!sums.includes(`${sum}  ${name}`)) throw new Error(`${name} is damaged: it does not match ${sumsName}`);
+  }
+  return index;
+}
+
+function partPath(directory: string, name: string): string {
+  const path = join(directory, name);
+  if (!existsSync(path)) throw new Error(`${name} is missing`);
+  return path;
+}
+
+function readPart(directory: string, name: string): string {
+  return readFileSync(partPath(directory, name), 'utf8');
+}

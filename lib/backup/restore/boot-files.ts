@@ -1,0 +1,101 @@
+import { existsSync, readdirSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import { archiveMs, unpack } from '../../host/files/archive';
+import { isBelow } from '../../host/files/paths';
+import { readSmallFile } from '../../host/files/text-file';
+import { type CommandResult, failureText, run } from '../../host/programs/run';
+import { Deadline } from '../../ocf/deadline';
+import { roleStateIn } from '../../role-state/role-state';
+import { readSavedSite } from '../../role-state/saved-site';
+import type { Running } from '../../steps/step';
+import { parseTable, siteOf } from '../../xcat/client';
+import { bootPlaces } from '../../xcat/references/boot-files';
+import type { Restore } from './source';
+
+/** nodeset writes the node's state as a comment. */
+const installState = '^#install ';
+
+/** The restored data set. */
+interface Target {
+  readonly directory: string;
+  /** The paths that come from this node's own disk, and may be years old. */
+  readonly copied: readonly string[];
+  /** That of this node. */
+  readonly xcatVersion: string;
+}
+
+/**
+ * Puts the backup's files into the copied paths. An old boot file that tells a node to install itself would erase that node at its next
+ * boot, so those are removed first, as is all that the site had deleted by the time of the backup. @throws Error.
+ */
+export async function renewBootFiles(
+  { path, backup, kept }: Restore,
+  { directory, copied, xcatVersion }: Target,
+  { stop, warn }: Pick<Running, 'stop' | 'warn'>,
+): Promise<void> {
+  const { tftpDirectory = '/tftpboot', installDirectory = '/install' } = backup
+    ? await readSavedSite(roleStateIn(directory, Deadline.in(60_000)))
+    : siteOf(parseTable(readSmallFile(join(path, 'site.csv')).bytes.toString()));
+  const { trees = [], leftOut = [] } = backup?.siteFiles ?? {};
+  const spared = [
+    ...leftOut.filter(({ isReproducible }) => isReproducible).map((one) => one.path),
+    // Another release of xCAT has files there that the backup lacks.
+    ...(backup?.versions.xcatVersion === xcatVersion ? [] : [tftpDirectory, `${installDirectory}/postscripts`]),
+  ].map((one) => directory + one);
+  await remove(
+    trees.filter((tree) => copied.includes(tree)).flatMap((tree) => entriesExcept(directory + tree, spared)),
+  );
+  if (isBelow(tftpDirectory, copied) && existsSync(directory + tftpDirectory)) {
+    const places = bootPlaces({ site: [{ key: 'tftpdir', value: directory + tftpDirectory }] }, [
+      directory + tftpDirectory,
+    ]);
+    // nodeset's scripts for UEFI lack the state, but name the installer's file in /install/autoinst.
+    await remove(await filesMatching([installState, '/autoinst/'], places));
+  }
+  if (backup?.files.includes('boot.tar')) await unpack(join(path, 'boot.tar'), directory, 'numbers', stop, kept);
+  const warning = await reinstallWarning(directory + tftpDirectory);
+  if (warning) warn(warning);
+}
+
+/** All in a directory but the `spared` paths and the directories above them. */
+function entriesExcept(directory: string, spared: readonly string[]): string[] {
+  if (spared.includes(directory)) return [];
+  return readdirSync(directory, { withFileTypes: true }).flatMap((entry) => {
+    const path = join(directory, entry.name);
+    if (entry.isDirectory() && spared.some((one) => isBelow(one, [path]))) return entriesExcept(path, spared);
+    return spared.includes(path) ? [] : [path];
+  });
+}
+
+/** A node that was set to install when the backup was made has probably been installed since. @throws Error. */
+export async function reinstallWarning(tftpDirectory: string): Promise<string | undefined> {
+  if (!existsSync(tftpDirectory)) return undefined;
+  const files = (await filesMatching([installState], [tftpDirectory])).sort();
+  if (files.length === 0) return undefined;
+  const names = files.slice(0, 3).map((file) => relative(tftpDirectory, file));
+  const more = files.length > names.length ? ` and ${files.length - names.length} more` : '';
+  return `nodes are set to install, which erases them at their next network boot (${names.join(', ')}${more}): see nodels all chain.currstate, and run nodeset NODES boot for those that are installed by now`;
+}
+
+/** A site with petitboot has more `paths` than fit into the arguments of one command. */
+function withEach(words: readonly string[], paths: readonly string[]): Promise<CommandResult> {
+  const input = paths.map((path) => `${path}\0`).join('');
+  return run('xargs', ['--null', '--no-run-if-empty', ...words, '--'], { input, timeoutMs: archiveMs });
+}
+
+async function remove(paths: readonly string[]): Promise<void> {
+  const result = await withEach(['rm', '-rf', '--one-file-system'], paths);
+  if (result.code !== 0) throw new Error(failureText(result));
+}
+
+/** xargs's exit code when a grep has found nothing, or has failed. */
+const someFailed = 123;
+
+/** The text files that match a pattern. */
+async function filesMatching(patterns: readonly string[], places: readonly string[]): Promise<string[]> {
+  const search = ['--recursive', '--files-with-matches', '--null', '-I', ...patterns.flatMap((one) => ['-e', one])];
+  const found = await withEach(['grep', ...search], places);
+  if (found.code !== 0 && (found.code !== someFailed || found.stderr !== ''))
+    throw new Error(failureText({ ...found, command: 'grep', stdout: '' }));
+  return found.stdout.split('\0').filter(Boolean);
+}

@@ -1,0 +1,187 @@
+import { statSync } from 'node:fs';
+import { join } from 'node:path';
+import { archiveMs, endExtraction, unpack } from '../../host/files/archive';
+import { isBelow } from '../../host/files/paths';
+import { runOk } from '../../host/programs/run';
+import { bytesText } from '../../host/storage/directory';
+import { Deadline } from '../../ocf/deadline';
+import { roleStateDirectory } from '../../role-state/role-state';
+import { type DataMemo, data, localSize, manifestOf, roomProblem } from '../../setup/steps/data';
+import {
+  flushStorage,
+  incomingPlace,
+  makeParents,
+  moveTree,
+  removeEmptyParents,
+  removeIncoming,
+  treeThere,
+} from '../../steps/copy';
+import { Finding, type SetupContext, type Step, type Work } from '../../steps/step';
+import { attachedSet } from '../../xcat/attached';
+import { recordsDirectory } from '../../xcat/layout';
+import { nodeRecordPath, writeManifest, writeNodeRecord } from '../../xcat/manifest';
+import { renewBootFiles } from './boot-files';
+import { type Restore, restoredPaths } from './source';
+
+// The files of a restored data set: those of the backup, and this node's own in place of what the backup lacks.
+
+const smallMs = 30_000;
+
+export function restoreOf({ options }: SetupContext): Restore {
+  if (!options.restore) throw new Error('this run is not a restore');
+  return options.restore;
+}
+
+/** The context for the paths that are copied from this node. */
+export function ownPart(context: SetupContext): SetupContext {
+  const restore = restoreOf(context);
+  const isOwn = (path: string) => !isBelow(path, [...restoredPaths(restore), ...restore.kept]);
+  const attachments = context.attachments.filter(({ path }) => isOwn(path));
+  return { ...context, attachments, shares: context.shares.filter(isOwn) };
+}
+
+/** The set-up's step "data" for those paths. A server's data directory is among them: the dump is loaded into the copy. */
+export const ownData: Step<DataMemo> = {
+  ...data,
+  title: ({ node, directory }) => `what the backup lacks is copied from ${node} to ${directory}`,
+
+  async check(context) {
+    const own = ownPart(context);
+    const found = await data.check(own);
+    if (found.state !== 'todo') return found;
+    return Finding.todo(
+      `stop xCAT's services on ${context.node}`,
+      ...own.attachments.map(({ path, source }) => `copy ${path} to ${source}`),
+      ...restoreOf(context).kept.map((path) => `leave ${context.directory}${path} as it is`),
+    );
+  },
+
+  async run(work) {
+    const { context, memo, say } = work;
+    const { directory } = context;
+    // The step would delete it, and it may have the only copy of root's ssh key.
+    if (memo === undefined && (await treeThere(directory, roleStateDirectory(directory)))) {
+      const kept = join(recordsDirectory(directory), 'kept', `luggage-${Date.now()}`);
+      await moveTree(roleStateDirectory(directory), kept);
+      say(`what was left of the former records is kept in ${kept}`);
+    }
+    await data.run?.({ ...work, context: ownPart(context) });
+  },
+};
+
+interface FilesMemo {
+  readonly directory: string;
+  readonly node: string;
+  /** Paths that have been, or are just being, put into their places. */
+  readonly placed: readonly string[];
+}
+
+/** Extracts the archives beside their places, and then renames each path into its own. */
+export const files: Step<FilesMemo> = {
+  id: 'restore-files',
+  name: 'the files of the backup',
+  title: ({ directory }) => `the data set on ${directory} is complete`,
+
+  async check(context) {
+    const { directory, journal, node } = context;
+    if (journal.isDone('restore-files')) return Finding.done('done by an earlier run');
+    const restore = restoreOf(context);
+    const plan = Object.entries(restore.backup?.trees ?? {}).map(
+      ([name, paths]) => `extract ${name}: ${paths.join(', ')}`,
+    );
+    const problems = journal.entry('restore-files') ? [] : await problemsOf(context);
+    if (problems.length > 0) return Finding.impossible(...problems);
+    const records = restore.records.filter((record) => record.node !== node);
+    return Finding.todo(
+      ...plan,
+      ...(restore.backup?.files.includes('boot.tar') ? [`extract boot.tar: ${bootArchiveText(restore)}`] : []),
+      ...records.map((record) => `write ${nodeRecordPath(directory, record.node)}`),
+      `write ${directory}/.xcatha/manifest.json`,
+    );
+  },
+
+  async run(work) {
+    const { context, note, progress } = work;
+    const { directory, node, hold } = context;
+    const restore = restoreOf(context);
+    const staging = stagingPlace(directory, node);
+    let memo = work.memo ?? { directory, node, placed: [] };
+    await note(memo);
+    await hold.take();
+    const missing: string[] = [];
+    for (const path of restoredPaths(restore))
+      if (!(memo.placed.includes(path) && (await treeThere(directory, directory + path)))) missing.push(path);
+    await extract(missing, staging, work);
+    for (const path of missing) {
+      hold.require();
+      if (await treeThere(directory, directory + path)) throw new Error(inTheWay(directory + path));
+      memo = { ...memo, placed: [...new Set([...memo.placed, path])] };
+      await note(memo);
+      await makeParents(path, directory);
+      await moveTree(staging + path, directory + path);
+    }
+    const copied = ownPart(context).attachments.map(({ path }) => path);
+    await renewBootFiles(restore, { directory, copied, xcatVersion: context.versions.xcatVersion }, work);
+    await removeStaging(staging);
+    for (const record of restore.records) await writeNodeRecord(directory, record, Deadline.in(smallMs));
+    progress('flushing to the storage');
+    await flushStorage(directory);
+    await writeManifest(directory, { ...manifestOf(context), unfinishedOn: node }, Deadline.in(smallMs));
+  },
+
+  /** No management node has worked on these files, and the backup still has them. */
+  async undo({ memo: { directory, node, placed } }) {
+    if (attachedSet()) throw new Error(`${directory} is still attached`);
+    await removeStaging(stagingPlace(directory, node));
+    for (const path of placed) {
+      await removeTree(directory + path);
+      await removeEmptyParents(path, directory);
+    }
+  },
+};
+
+function bootArchiveText({ backup }: Restore): string {
+  const trees = backup?.siteFiles?.trees;
+  return trees ? `${trees.join(', ')}, except for media and generated images` : 'the postscripts and boot files';
+}
+
+function inTheWay(place: string): string {
+  return `${place}: already exists, and a restore never overwrites data: move it away`;
+}
+
+async function problemsOf(context: SetupContext): Promise<string[]> {
+  const { directory } = context;
+  const restore = restoreOf(context);
+  const problems: string[] = [];
+  for (const place of restoredPaths(restore).map((path) => directory + path))
+    if (place !== roleStateDirectory(directory) && (await treeThere(directory, place))) problems.push(inTheWay(place));
+  const own = context.journal.isDone('data') ? { bytes: 0, inodes: 0 } : await localSize(ownPart(context).attachments);
+  const sizes = (restore.backup?.files ?? []).map((name) => statSync(join(restore.path, name)).size);
+  const shortage = await roomProblem(context, { ...own, bytes: sizes.reduce((sum, size) => sum + size, own.bytes) });
+  return shortage === undefined ? problems : [...problems, shortage];
+}
+
+function stagingPlace(directory: string, node: string): string {
+  return incomingPlace(directory, `${node}.restore`);
+}
+
+async function extract(paths: readonly string[], staging: string, work: Work<FilesMemo>): Promise<void> {
+  const { path, backup } = restoreOf(work.context);
+  const needed = Object.entries(backup?.trees ?? {}).filter(([, trees]) => trees.some((one) => paths.includes(one)));
+  await removeStaging(staging);
+  await runOk('mkdir', ['-p', staging]);
+  for (const [name] of needed) {
+    work.progress(`extracting ${name} (${bytesText(statSync(join(path, name)).size)})`);
+    await unpack(join(path, name), staging, 'numbers', work.stop);
+  }
+}
+
+async function removeStaging(staging: string): Promise<void> {
+  endExtraction(staging);
+  await removeTree(staging);
+  await removeIncoming([], staging);
+}
+
+async function removeTree(place: string): Promise<void> {
+  await runOk('rm', ['-rf', '--one-file-system', '--', place], { timeoutMs: archiveMs });
+}

@@ -1,0 +1,91 @@
+import { join } from 'node:path';
+import { groupId } from '../../cluster/configuration/model';
+import { network } from '../../cluster/configuration/resources';
+import { remedyText } from '../../cluster/remedy';
+import { stoppedOnPurpose } from '../../cluster/state/group';
+import { clusterSituation } from '../../cluster/state/situation';
+import { readLocalFile } from '../../host/files/local-file';
+import { ownFileSystem, readMounts } from '../../host/storage/mounts';
+import { Deadline, waitUntil } from '../../ocf/deadline';
+import { messageOf } from '../../ocf/failure';
+import { clusterAtRest, queryCib, runToolOk } from '../../pacemaker/access';
+import { findResource, parseCib, primitives } from '../../pacemaker/cib';
+import { needsActivation } from '../../setup/steps/activation';
+import { Finding, type SetupContext, type Step } from '../../steps/step';
+import { attachedSet } from '../../xcat/attached';
+
+// Where the hosts are still set up, the cluster's configuration stays as it is. The group is only stopped for the time of the restore.
+
+/** Longer than the stop timeouts of all resources together, ms. */
+const stopMs = 900_000;
+
+const ownIds = /^xcat-(vip|shareddata|db|services|network|ping|unit)\b|^(fs|drbd)-xcat$/;
+
+function changeRole(...words: string[]): Promise<unknown> {
+  return runToolOk('crm_resource', ['--resource', groupId, '--meta', ...words], {});
+}
+
+const allowStart = () => changeRole('--delete-parameter', 'target-role');
+
+/** Pacemaker keeps trying to start the group, and would find half of the data. */
+export const stopGroup: Step<{ readonly wasStopped: boolean }> = {
+  id: 'stop-group',
+  name: `the stop of ${groupId}`,
+  title: () => `the group ${groupId} is stopped`,
+  applies: ({ registered }) => registered,
+
+  async check(context) {
+    return needsActivation(context) ? Finding.todo(`stop ${groupId}`) : Finding.done('stopped by an earlier run');
+  },
+
+  async run({ context: { directory }, memo, note, progress, stop }) {
+    await note(memo ?? { wasStopped: stoppedOnPurpose(await queryCib()).includes(groupId) });
+    progress(`stopping ${groupId}`);
+    await changeRole('--set-parameter', 'target-role', '--parameter-value', 'Stopped');
+    const deadline = Deadline.in(stopMs);
+    const isStopped = async () => (await clusterSituation()).resources.every(({ nodes }) => nodes.length === 0);
+    await waitUntil(async () => stop.aborted || (await isStopped()), deadline, 1000);
+    await clusterAtRest(deadline.remaining(), stop);
+    if (!(await isStopped())) throw new Error(`${groupId} has not stopped: see crm_mon -1rf`);
+    if (ownFileSystem(readMounts(), directory) === undefined) return;
+    const advice = `run ${remedyText({ stop: groupId })}, and restore on the node that has it mounted then`;
+    throw new Error(`the cluster has unmounted ${directory} here meanwhile: ${advice}`);
+  },
+
+  async undo({ memo: { wasStopped } }) {
+    if (attachedSet()) throw new Error('it stays stopped while incomplete data is attached on this node');
+    if (!wasStopped) await allowStart();
+  },
+};
+
+/** The last step. It only warns, since a failure would roll back data that is complete. */
+export const startGroup: Step = {
+  id: 'start-group',
+  name: `the start of ${groupId}`,
+  title: () => `the cluster may start ${groupId}`,
+  applies: ({ registered }) => registered,
+
+  check: async () => Finding.todo(`clear the failures of ${groupId} and ${network.name}`, `start ${groupId}`),
+
+  async run({ warn }) {
+    try {
+      for (const id of [groupId, network.name]) await runToolOk('crm_resource', ['--cleanup', '--resource', id], {});
+      await allowStart();
+    } catch (error) {
+      const commands = [{ cleanup: groupId }, ' and ', { start: groupId }];
+      warn(`the data is restored, but ${groupId} is not started: ${messageOf(error)}; run ${remedyText(commands)}`);
+    }
+  },
+};
+
+/** For a new cluster: the site's own resources, which the backup has only for reference. Fencing is the set-up's precondition. */
+export async function unrestoredResources({ options: { restore } }: SetupContext): Promise<string[]> {
+  const file = join(restore?.path ?? '', 'cib.xml');
+  const saved = restore?.backup && readLocalFile(file);
+  if (!saved) return [];
+  const current = await queryCib();
+  return primitives(await parseCib(saved))
+    .map(({ attributes }) => attributes)
+    .filter(({ id = '', class: standard }) => standard !== 'stonith' && !ownIds.test(id) && !findResource(current, id))
+    .map(({ id }) => `not restored: the cluster resource ${id} and its constraints; they are in ${file}`);
+}

@@ -1,0 +1,110 @@
+import { lstatSync, mkdirSync, readdirSync, readlinkSync, renameSync, rmSync, type Stats, statSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { archiveMs, sha256 } from '../../host/files/archive';
+import { findPaths } from '../../host/files/find';
+import { isSkipped } from '../../host/files/path-lookup';
+import { isBelow, isThere } from '../../host/files/paths';
+import { run, runOk } from '../../host/programs/run';
+import { flushStorage, removeEmptyParents } from '../../steps/copy';
+
+// Puts extracted files in their places among the host's own, and takes that back. A `staging` or `copies` directory has each file under
+// its absolute path. Copies are not kept beside the originals, where a wildcard or a *.d directory would pick them up.
+
+export interface Changes {
+  /** Files, links and whole directories that the host lacks. */
+  readonly created: string[];
+  readonly replaced: string[];
+  /** Those that differ, and stay as they are. */
+  readonly refused: string[];
+}
+
+export interface Limits {
+  /** Nothing is replaced below these. */
+  readonly fixed: readonly string[];
+  /** Nothing is touched below these. */
+  readonly skipped: readonly string[];
+}
+
+/** Compares the extracted files with the host's. Only files and links are replaced; a directory keeps its owner and mode. @throws Error. */
+export async function changesFor(staging: string, { fixed, skipped }: Limits): Promise<Changes> {
+  const changes: Changes = { created: [], replaced: [], refused: [] };
+  const compare = async (path: string): Promise<void> => {
+    if (isSkipped(dirname(path), skipped) || isBelow(path, skipped)) return void changes.refused.push(path);
+    const [saved, own] = [lstatSync(staging + path), lstatSync(path, { throwIfNoEntry: false })];
+    if (!own) changes.created.push(path);
+    else if (saved.isDirectory() && (own.isDirectory() || isTrustedLink(path, own, skipped)))
+      for (const name of readdirSync(staging + path)) await compare(join(path, name));
+    else if (!(await isSame(staging + path, saved, path, own)))
+      (own.isDirectory() || saved.isDirectory() || isBelow(path, fixed) ? changes.refused : changes.replaced).push(
+        path,
+      );
+  };
+  for (const name of readdirSync(staging)) await compare(`/${name}`);
+  return changes;
+}
+
+/** Through another user's link, root would write that user's files into any directory. */
+function isTrustedLink(path: string, own: Stats, skipped: readonly string[]): boolean {
+  if (!own.isSymbolicLink() || own.uid !== process.getuid?.()) return false;
+  return isSkipped(path, skipped) || (statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false);
+}
+
+async function isSame(savedPath: string, saved: Stats, path: string, own: Stats): Promise<boolean> {
+  if (saved.isSymbolicLink()) return own.isSymbolicLink() && readlinkSync(savedPath) === readlinkSync(path);
+  if ((['mode', 'uid', 'gid', 'size'] as const).some((field) => saved[field] !== own[field])) return false;
+  return !saved.isFile() || (await sha256(savedPath)) === (await sha256(path));
+}
+
+/** Each file appears whole, and only when the copy of its predecessor is on the disk. @throws Error. */
+export async function putBack(
+  { created, replaced }: Changes,
+  staging: string,
+  copies: string,
+  stop: AbortSignal,
+): Promise<void> {
+  for (const path of replaced) {
+    mkdirSync(dirname(copies + path), { recursive: true, mode: 0o700 });
+    await copy(path, copies + path, '--archive', stop);
+  }
+  if (replaced.length > 0) await flushStorage(copies);
+  // Without the SELinux label, which the new place decides.
+  for (const path of [...created, ...replaced])
+    await copy(staging + path, path, '--preserve=mode,ownership,timestamps,links', stop);
+  const fileSystems = new Map([...created, ...replaced].map((path) => [lstatSync(path).dev, dirname(path)]));
+  for (const directory of fileSystems.values()) await flushStorage(directory);
+}
+
+/** Takes putBack back as far as it got. Returns the paths that stay because they were modified after `since`. @throws Error. */
+export async function takeBack({ created, replaced }: Changes, copies: string, since: string): Promise<string[]> {
+  const modified: string[] = [];
+  const isModified = async (path: string) => {
+    rmSync(temporaryName(path), { recursive: true, force: true });
+    const found = (await findPaths([path], { tests: ['-newermt', since] })).length > 0;
+    if (found) modified.push(path);
+    return found;
+  };
+  for (const path of created) if (!(await isModified(path))) rmSync(path, { recursive: true, force: true });
+  for (const path of replaced) {
+    rmSync(temporaryName(copies + path), { force: true });
+    if (isThere(copies + path) && !(await isModified(path))) {
+      await copy(copies + path, path, '--archive');
+      await flushStorage(dirname(path));
+      rmSync(copies + path);
+    }
+    await removeEmptyParents(path, copies);
+  }
+  await run('rmdir', [copies]);
+  return modified;
+}
+
+function temporaryName(path: string): string {
+  return join(dirname(path), `.${basename(path).slice(0, 60)}.xcatha-new`);
+}
+
+async function copy(from: string, to: string, preserve: string, stop?: AbortSignal): Promise<void> {
+  const temporary = temporaryName(to);
+  rmSync(temporary, { recursive: true, force: true });
+  const flags = ['--recursive', '--no-dereference', '--no-target-directory', preserve];
+  await runOk('cp', [...flags, from, temporary], { timeoutMs: archiveMs, stop });
+  renameSync(temporary, to);
+}

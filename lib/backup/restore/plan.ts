@@ -1,0 +1,98 @@
+import { readUnit } from '../../cluster/configuration/site-units';
+import { plan } from '../../setup/plan';
+import { needsActivation } from '../../setup/steps/activation';
+import type { StepId } from '../../site/journal';
+import { Finding, type SetupContext, type Step } from '../../steps/step';
+import { isDataUsed, overwriteProblem } from '../../steps/used-data';
+import { standardPaths } from '../../xcat/layout';
+import { ownData, ownPart, restoreOf } from './files';
+import { gapWarnings, listMissing } from './gaps';
+import { startGroup, stopGroup, unrestoredResources } from './group';
+import { guardedFiles } from './guarded-undo';
+import { localFiles } from './local-files';
+import { csvDump, isSameServer, serverDump } from './tables';
+
+const isNewPair = ({ registered }: SetupContext) => !registered;
+const isFromDump = (context: SetupContext) => restoreOf(context).backup === undefined;
+
+function onlyIf(condition: (context: SetupContext) => boolean, step: Step): Step {
+  return { ...step, applies: (context) => condition(context) && (step.applies?.(context) ?? true) };
+}
+
+/** A step that replaces the tables must not do so once a management node has worked on them. */
+function unlessUsed(step: Step): Step {
+  const check = async (context: SetupContext): Promise<Finding> => {
+    const found = await step.check(context);
+    const overwrites = found.state === 'todo' && (await isDataUsed(context.journal));
+    return overwrites ? Finding.impossible(overwriteProblem(context.directory)) : found;
+  };
+  return { ...step, check };
+}
+
+/** What takes the place of a step of the set-up. */
+const variants: Partial<Record<StepId, (step: Step) => readonly Step[]>> = {
+  // Until it is stopped, the group itself may hold the address.
+  'vip-free': (step) => [onlyIf(isNewPair, step), stopGroup],
+  data: () => [ownData, guardedFiles, localFiles],
+  shares: () => [],
+  // No other node is active.
+  admission: () => [],
+  links: (step) => [unlessUsed(serverDump), step, unlessUsed(csvDump), listMissing],
+  // A backup's tables name the virtual addresses already, and come back unchanged.
+  attributes: (step) => [onlyIf(isFromDump, step)],
+  database: (step) => [{ ...step, check: async (context) => withAccess(await step.check(context), context) }],
+  ssh: withSavedKeys,
+  register: (step) => [{ ...onlyIf(isNewPair, step), warnings: unrestoredResources }],
+};
+
+/** The set-up of a first node, with the data of a backup. Where the group is registered, it is stopped first and started last. */
+export const restorePlan: readonly Step[] = [
+  ...plan.flatMap((step) => variants[step.id]?.(step) ?? [step]),
+  startGroup,
+];
+
+/** The step has looked at this node's own server. The restored one has yet to admit the service nodes, which only xcatd knows. */
+function withAccess(found: Finding, context: SetupContext): Finding {
+  const isPending = context.database !== 'sqlite' && needsActivation(context) && !context.journal.isDone('database');
+  if (!isPending || found.state === 'impossible' || isFromDump(context)) return found;
+  return Finding.todo(`grant the nodes and service nodes access to ${context.database}`);
+}
+
+/** As on a node that joins, the host keys are those on the shared directory. */
+function withSavedKeys(step: Step): Step[] {
+  const run: Step['run'] = async (work) => step.run?.({ ...work, context: { ...work.context, mode: 'join' } });
+  return [{ ...step, run }];
+}
+
+/** What a restore does not bring back, or brings back differently. */
+export function restoreWarnings(context: SetupContext): string[] {
+  const { node, database, versions, units } = context;
+  const { backup } = restoreOf(context);
+  const server = standardPaths(database).filter((path) => !standardPaths('sqlite').includes(path));
+  const own = ownPart(context)
+    .attachments.map(({ path }) => path)
+    .filter((path) => !server.includes(path));
+  const gaps = gapWarnings(restoreOf(context), own, node);
+  if (!backup) {
+    return [
+      ...gaps,
+      `a dump has only the tables: the certificates and ssh keys are those of ${node}, which compute and service nodes may not know; DNS and DHCP are regenerated, without leases, dynamic records and manual changes; text outside ASCII has become question marks`,
+    ];
+  }
+  const missing = (backup.options.units ?? []).filter(
+    (text) => !units.some(({ name }) => name === readUnit(text).name),
+  );
+  const [saved, here] = [backup.versions, versions];
+  return [
+    ...gaps,
+    ...missing.map((text) => `not restored: --unit ${text}; install it on both nodes, then add it with xcatha-setup`),
+    ...(saved.xcatVersion === here.xcatVersion
+      ? []
+      : [`the backup is of xCAT ${saved.xcatVersion}, ${node} has ${here.xcatVersion}: afterwards, run xcatconfig -u`]),
+    ...(database === 'sqlite' || isSameServer(context)
+      ? []
+      : [
+          `not restored: the configuration of ${database} ${saved.databaseVersion} on ${saved.distribution}; it is in server.tar`,
+        ]),
+  ];
+}

@@ -1,0 +1,166 @@
+import { groupId } from '../../cluster/configuration/model';
+import { shareddata } from '../../cluster/configuration/resources';
+import { readUnit } from '../../cluster/configuration/site-units';
+import { remedyText } from '../../cluster/remedy';
+import { registeredParameters } from '../../cluster/state/group';
+import { serverDumps } from '../../database/server-dumps';
+import { isBelow, trimSlash } from '../../host/files/paths';
+import { Deadline, waitUntil } from '../../ocf/deadline';
+import { messageOf } from '../../ocf/failure';
+import { wordsOf } from '../../ocf/parameters';
+import { knownDirectories } from '../../services/service-data';
+import { type CompletedOptions, completeOptions, type KnownOptions } from '../../setup/known-options';
+import { closeFinishedRun } from '../../setup/setup';
+import { type Fact, required } from '../../site/fact';
+import { type Cluster, requiredCluster } from '../../site/facts/cluster';
+import { localUnits } from '../../site/facts/site-units';
+import type { Versions } from '../../site/facts/versions';
+import { Journal } from '../../site/journal';
+import { keyOf, type OptionTexts, readOptions, type SetupOptions } from '../../site/options';
+import { Refusal } from '../../site/refusal';
+import { restoreProblem, runningProblem } from '../../site/rules/restore';
+import { siteQuestions } from '../../site/site';
+import { treeThere } from '../../steps/copy';
+import { attachedSet } from '../../xcat/attached';
+import { standardPaths } from '../../xcat/layout';
+import type { BackupIndex } from '../format';
+import { type Restore, restoredPaths, type Source } from './source';
+
+// A restore is a set-up of the first node whose data comes from a backup. This turns its command line into the options of that set-up.
+
+const lookMs = 60_000;
+const failureMs = 120_000;
+
+/** `show` is called with what was not given. @throws Refusal. */
+export async function restoreOptions(
+  source: Source,
+  given: OptionTexts,
+  show: (completed: CompletedOptions) => void,
+): Promise<SetupOptions> {
+  try {
+    const cluster = await clusterNow();
+    // Somebody has started the group on the complete data of a restore that was killed at its end.
+    if (runningProblem(cluster)) await closeFinishedRun();
+    const completed = await completeOptions(given, await otherOptions(source, given, cluster));
+    show(completed);
+    const options = readOptions(completed.texts);
+    const journal = Journal.read();
+    const restore = journal?.unfinished ? await resume(source, options, journal) : await examine(source, options);
+    return { ...options, restore };
+  } catch (error) {
+    throw error instanceof Refusal ? error : new Refusal([messageOf(error)]);
+  }
+}
+
+async function clusterNow(): Promise<Cluster> {
+  return requiredCluster(await siteQuestions(Deadline.in(lookMs)).cluster());
+}
+
+/** Just after the loss, the cluster has yet to notice it and to detach the data, which hides this node's own. @throws Refusal. */
+async function awaitFailure(options: SetupOptions): Promise<void> {
+  const { manifest, ownFileSystem } = required(await siteQuestions(Deadline.in(lookMs), options).storage());
+  if (manifest || ownFileSystem !== undefined) return;
+  const isDown = async () => !attachedSet() && !runningProblem(await clusterNow());
+  if ((await waitUntil(isDown, Deadline.in(failureMs), 2000)) || !attachedSet()) return;
+  throw new Refusal([`the lost data is still attached on this node: stop it first (${remedyText({ stop: groupId })})`]);
+}
+
+/** A registered pair keeps its options. New hosts get those of the backup. */
+async function otherOptions(
+  { backup }: Source,
+  given: OptionTexts,
+  { cib }: Cluster,
+): Promise<KnownOptions | undefined> {
+  const registered = registeredParameters(cib)?.[shareddata.name];
+  // The node records of a backup have the rest.
+  if (registered)
+    return backup ? undefined : { source: shareddata.name, texts: { attach: registered.attach ?? 'symlink' } };
+  if (!backup) return undefined;
+  const { drbd, drbdAddresses, after, device, fstype, mountOptions, units = [], ...texts } = backup.options;
+  const isSameDirectory = trimSlash(given.directory ?? texts.directory ?? '') === texts.directory;
+  // A disk is formatted only if the administrator names it.
+  const isSameStorage = isSameDirectory && (drbd === undefined) === (given.drbd === undefined) && !given.device;
+  const storage = isSameStorage ? Object.entries({ drbdAddresses, after, device, fstype, mountOptions }) : [];
+  // xCAT comes back without waiting for the site's other software.
+  const local = await localUnits(
+    units.map((text) => readUnit(text).name),
+    Deadline.in(lookMs),
+  );
+  const installed = units.filter((_text, at) => local[at]?.installed);
+  return {
+    source: 'the backup',
+    texts: { ...texts, ...Object.fromEntries(storage), ...(installed.length > 0 && { units: installed }) },
+  };
+}
+
+/** What an interrupted run has found out. The set-up refuses to continue one with another source. @throws as examine. */
+async function resume(source: Source, options: SetupOptions, journal: Journal): Promise<Restore> {
+  const site = siteQuestions(Deadline.in(lookMs), options);
+  const [cluster, storage] = [requiredCluster(await site.cluster()), required(await site.storage())];
+  // The node may have rebooted since.
+  if (storage.ownFileSystem !== undefined && (options.drbd === undefined || registeredParameters(cluster.cib))) {
+    const advice = 'have it mounted on this node again, then continue';
+    throw new Refusal([
+      `a run was interrupted, and ${options.directory} is on ${storage.ownFileSystem} now: ${advice}`,
+    ]);
+  }
+  return { shares: [], kept: [], records: [], ...(journal.options as SetupOptions).restore, ...source };
+}
+
+/** @throws Refusal; Failure `storage-*`. */
+async function examine(source: Source, options: SetupOptions): Promise<Restore> {
+  await awaitFailure(options);
+  const { backup } = source;
+  const { directory, database } = options;
+  const deadline = Deadline.in(lookMs);
+  const site = siteQuestions(deadline, options);
+  const cluster = requiredCluster(await site.cluster());
+  const registered = registeredParameters(cluster.cib)?.[shareddata.name];
+  const set = required(await site.ownSet()) ?? (registered && backup?.set);
+  if (required(await site.removing()))
+    throw new Refusal(['a removal on this node was interrupted: finish it with xcatha-setup remove --without-storage']);
+  const storage = required(await site.storage());
+  const leftovers = (await knownDirectories(directory, deadline)).map((path) => directory + path);
+  const problem = restoreProblem({ options, cluster, storage, leftovers, hadDrbd: backup?.options.drbd !== undefined });
+  const problems = [
+    ...(problem ? [problem] : []),
+    ...(backup ? differences(backup, options) : []),
+    ...(backup?.database === database ? await dumpProblems(source, site.versions) : []),
+    ...(registered && set === undefined
+      ? [`${cluster.node} is not set up: run this on a node of ${groupId} that is`]
+      : []),
+  ];
+  if (problems.length > 0) throw new Refusal(problems);
+
+  const listed = [...wordsOf(registered?.shares), ...wordsOf(registered?.links)].map(trimSlash);
+  const shares = [...new Set([...(backup?.shares ?? []), ...listed])].filter(
+    (path) => !standardPaths(database).includes(path),
+  );
+  const kept: string[] = [];
+  for (const path of ['/install', '/tftpboot', ...shares])
+    if (!isBelow(path, restoredPaths(source)) && (await treeThere(directory, directory + path))) kept.push(path);
+  const records = registered && set ? (backup?.records ?? []).map((record) => ({ ...record, set, directory })) : [];
+  return { ...source, set, shares, kept, records };
+}
+
+/** Asked before the first change, which may be the formatting of a disk. @throws Error. */
+export async function dumpProblems(
+  { path, backup }: Source,
+  versions: () => Promise<Fact<Versions>>,
+): Promise<string[]> {
+  const saved = backup?.versions.databaseVersion;
+  if (!backup || backup.database === 'sqlite' || saved === undefined) return [];
+  const { databaseVersion: installed } = required(await versions());
+  const problem = installed && (await serverDumps[backup.database].problem(path, saved, installed));
+  return problem ? [`the database dump in ${path} cannot be loaded: ${problem}`] : [];
+}
+
+/** These options are in xCAT's tables and certificates, in cfgloc, and on the compute nodes. */
+function differences({ options: saved }: BackupIndex, options: SetupOptions): string[] {
+  return (['ip', 'hostname', 'database'] as const)
+    .filter((name) => options[name] !== undefined && options[name] !== saved[name])
+    .map(
+      (name) =>
+        `the backup is of a management node with --${keyOf(name)} ${saved[name]}, not ${options[name]}: give the right backup; a restore cannot change this option`,
+    );
+}

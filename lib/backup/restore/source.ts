@@ -1,0 +1,93 @@
+import { readdirSync, statSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { attempt, messageOf } from '../../ocf/failure';
+import { Refusal } from '../../site/refusal';
+import type { NodeRecord } from '../../xcat/manifest';
+import { type BackupIndex, backupsIn, isBackup, readIndex, verifyBackup } from '../format';
+import { CsvScan } from './csv-scan';
+
+/** What a restore reads. */
+export interface Source {
+  readonly path: string;
+  /** Undefined for a directory of dumpxCATdb. */
+  readonly backup?: BackupIndex | undefined;
+}
+
+/** A source, and what a restore has found out before it began. The journal keeps it for a run that continues. */
+export interface Restore extends Source {
+  /** The id of the data set, where the nodes of a pair expect a certain one. */
+  readonly set?: string | undefined;
+  /** The paths of the data set beside xCAT's standard ones. */
+  readonly shares: readonly string[];
+  /** Paths that the source lacks and that are on the shared directory already. They stay as they are. */
+  readonly kept: readonly string[];
+  /** The records of the nodes that are still set up. */
+  readonly records: readonly NodeRecord[];
+}
+
+/** The paths that come out of the backup. */
+export function restoredPaths({ backup }: Source): string[] {
+  return [...new Set(Object.values(backup?.trees ?? {}).flat())];
+}
+
+/** Finds and verifies a backup, the newest one in a directory of backups, or the files of dumpxCATdb. @throws Refusal. */
+export async function openSource(given: string, stop: AbortSignal): Promise<Source> {
+  if (!statSync(given, { throwIfNoEntry: false })?.isDirectory())
+    throw new Refusal([`${given} is not a directory: give a backup, or a directory that dumpxCATdb has written`]);
+  const backups = isBackup(given) ? [given] : backupsIn(given);
+  const [path, previous] = backups;
+  if (path === undefined) return openDump(given);
+  refuseSeveralPairs(given, backups);
+  try {
+    return { path, backup: await verifyBackup(path, stop) };
+  } catch (error) {
+    if (stop.aborted) throw new Refusal(['interrupted: nothing was changed']);
+    const other = previous === undefined ? '' : `; the one before it is ${previous}`;
+    throw new Refusal([`the backup ${path} cannot be used: ${messageOf(error)}${other}`]);
+  }
+}
+
+/** Pairs may share a destination. The virtual address tells them apart, since a restore on new hosts changes the id of the data set. */
+function refuseSeveralPairs(directory: string, backups: readonly string[]): void {
+  const newest = new Map<string, string>();
+  for (const path of backups) {
+    const ip = attempt(() => readIndex(path).options.ip);
+    if (ip !== undefined && !newest.has(ip)) newest.set(ip, path);
+  }
+  if (newest.size < 2) return;
+  const choices = [...newest].map(([ip, path]) => `${path} for ${ip}`).join(', or ');
+  throw new Refusal([`${directory} has backups of several management nodes: give ${choices}`]);
+}
+
+/** xCAT cannot work without these. */
+export const vitalTables = ['site', 'policy', 'nodelist'];
+
+/** The files of a dump, by the names of their tables. Throws system errors. */
+export function dumpedTables(directory: string): Map<string, string> {
+  const files = readdirSync(directory).filter((name) => /^\w+\.csv$/.test(name));
+  return new Map(files.sort().map((name) => [basename(name, '.csv'), join(directory, name)]));
+}
+
+async function openDump(path: string): Promise<Source> {
+  const tables = dumpedTables(path);
+  if (tables.size === 0) throw new Refusal([`${path} holds neither a backup of xcatha-setup nor a dump of dumpxCATdb`]);
+  const problems = vitalTables.filter((table) => !tables.has(table)).map((table) => `${table}.csv is missing`);
+  for (const [table, file] of tables) {
+    const problem = csvProblem(await CsvScan.ofFile(file), table);
+    if (problem !== undefined) problems.push(`${table}.csv ${problem}`);
+  }
+  if (problems.length > 0) throw new Refusal(problems.map((problem) => `the dump ${path} cannot be used: ${problem}`));
+  return { path };
+}
+
+/** A dump has no checksums, so only a file that tabdump cannot have written is recognised. */
+function csvProblem({ head, hasNul, isCut, rows }: CsvScan, table: string): string | undefined {
+  if (head === '') return 'is empty: the dump may have failed';
+  if (!/^#/.test(head) || hasNul || /^.*\r[^\n]/.test(head))
+    return 'does not begin with the # line of tabdump: if it was edited, save it as plain text without a byte order mark';
+  // tabrestore ignores quotes there.
+  if (!/^#[\w"]+(,[\w"]+)*[^\S\n]*(\n|$)/.test(head))
+    return 'must have only the names of the columns in its first line, separated by commas';
+  if (isCut) return 'ends in the middle of a row';
+  return table !== 'nodelist' && vitalTables.includes(table) && rows === 0 ? 'has no rows' : undefined;
+}

@@ -1,0 +1,120 @@
+import { join } from 'node:path';
+import { type AgentSetting, runAgent } from '../../cluster/change/agent-run';
+import { shareddata } from '../../cluster/configuration/resources';
+import { provisionFor } from '../../database/provisions';
+import { serverDumps } from '../../database/server-dumps';
+import { unpack } from '../../host/files/archive';
+import { readLocalFile } from '../../host/files/local-file';
+import { failureCause } from '../../host/programs/run';
+import { Deadline } from '../../ocf/deadline';
+import { messageOf } from '../../ocf/failure';
+import { links, settingNow } from '../../setup/steps/activation';
+import { databaseClients } from '../../site/facts/database';
+import { stopServices } from '../../site/local-services';
+import { Finding, type SetupContext, type Step } from '../../steps/step';
+import { cfglocFile, parseConnection } from '../../xcat/cfgloc';
+import { xcat } from '../../xcat/client';
+import type { DatabaseEngine } from '../../xcat/layout';
+import { tableNames } from '../../xcat/tables';
+import { CsvScan } from './csv-scan';
+import { restoreOf } from './files';
+import { dumpedTables, vitalTables } from './source';
+
+const serverMs = 1_800_000;
+const tableMs = 3600_000;
+
+/** Whether the configuration of the server that was backed up is of use to this node's. */
+export function isSameServer(context: SetupContext): boolean {
+  const { distribution, databaseVersion } = restoreOf(context).backup?.versions ?? {};
+  return distribution === context.versions.distribution && databaseVersion === context.versions.databaseVersion;
+}
+
+/** Loads a backup's dump into a server that runs on the copy of this node's data directory. xcatd does not start without it. */
+export const serverDump: Step<{ readonly database: DatabaseEngine; readonly setting: AgentSetting }> = {
+  ...links,
+  id: 'restore-database',
+  name: 'the database of the backup',
+  title: ({ database }) => `the dump is loaded into ${database}`,
+  applies: (context) => context.database !== 'sqlite' && restoreOf(context).backup !== undefined,
+
+  async check(context) {
+    if (context.journal.isDone('restore-database')) return Finding.done('loaded by an earlier run');
+    const configuration = isSameServer(context) ? ['extract server.tar: its configuration'] : [];
+    return Finding.todo(`start ${context.database} on ${context.directory}, and load database.sql`, ...configuration);
+  },
+
+  async run({ context, note, progress, stop, warn }) {
+    const { database, directory, address } = context;
+    const { path, backup } = restoreOf(context);
+    if (database === 'sqlite') return;
+    const [provision, setting] = [provisionFor(database), settingNow(context)];
+    await note({ database, setting });
+    // That also ends the load of a run that was killed.
+    await stopServices(database, progress);
+    await runAgent(shareddata, 'start', setting);
+    const server = await provision.before(Deadline.in(serverMs));
+    await provision.start(server, Deadline.in(serverMs));
+    progress('loading database.sql');
+    for (const omission of await serverDumps[database].load(path, stop)) warn(omission);
+
+    const deadline = Deadline.in(serverMs);
+    if (backup?.files.includes('server.tar') && isSameServer(context)) {
+      if (backup.serverUnit !== server.unit) warn(`not restored: the configuration of ${backup.serverUnit}`);
+      else {
+        await stopServices(database, progress);
+        await unpack(join(path, 'server.tar'), directory, 'names', stop);
+        await provision.start(server, deadline);
+      }
+    }
+    progress(`making ${database} listen on ${address.ip}`);
+    const clients = (await databaseClients(deadline)).flatMap(({ addresses }) => addresses);
+    const { password } = parseConnection(readLocalFile(cfglocFile) ?? '');
+    await provision.open({ address: address.ip, clients, password }, server, deadline);
+    await provision.admit({ address: address.ip, clients, password }, deadline);
+  },
+};
+
+/** Loads the files of dumpxCATdb into the xCAT that runs on the copy. restorexCATdb would exit with 0 however many of them fail. */
+export const csvDump: Step = {
+  id: 'restore-tables',
+  name: 'the tables of the dump',
+  title: (context) => `xCAT has the tables of ${restoreOf(context).path}`,
+  applies: (context) => restoreOf(context).backup === undefined,
+
+  async check(context) {
+    if (context.journal.isDone('restore-tables')) return Finding.done('loaded by an earlier run');
+    return Finding.todo(`tabrestore ${dumpedTables(restoreOf(context).path).size} tables, and count their rows`);
+  },
+
+  async run({ context, progress, stop, warn }) {
+    const dumped = dumpedTables(restoreOf(context).path);
+    const absent = (await tableNames(Deadline.in(tableMs))).filter((table) => !dumped.has(table));
+    if (absent.length > 0) warn(`not in the dump, and taken from the xCAT of ${context.node}: ${absent.join(', ')}`);
+    for (const [table, file] of dumped) {
+      progress(`tabrestore ${table}`);
+      await restoreTable(table, file, stop).catch((error: unknown) => {
+        const text = `table ${table} was not restored: ${messageOf(error)}`;
+        if (stop.aborted || vitalTables.includes(table)) throw new Error(text);
+        warn(text);
+      });
+    }
+  },
+};
+
+/** tabrestore does not check its COMMIT (docs/xcat.md, section 2). */
+async function restoreTable(table: string, file: string, stop: AbortSignal): Promise<void> {
+  const deadline = Deadline.in(tableMs);
+  const result = await xcat('tabrestore', [file], { deadline, timeoutMs: tableMs, stop });
+  if (result.code !== 0) throw new Error(failureCause(result));
+  const { rows } = await CsvScan.ofFile(file);
+  if (rows === 0) return;
+  const arrived = new CsvScan();
+  const dump = await xcat('tabdump', [table], {
+    deadline,
+    timeoutMs: tableMs,
+    stop,
+    onOutput: (piece) => arrived.add(piece),
+  });
+  if (dump.code !== 0) throw new Error(`its rows cannot be counted: ${failureCause(dump)}`);
+  if (arrived.rows < rows) throw new Error(`it has ${arrived.rows} of ${rows} rows`);
+}

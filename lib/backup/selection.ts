@@ -1,0 +1,147 @@
+import { realpathSync } from 'node:fs';
+import { findPaths } from '../host/files/find';
+import { isSkipped, realPath } from '../host/files/path-lookup';
+import { isBelow, isThere, linkTarget } from '../host/files/paths';
+import { attempt } from '../ocf/failure';
+import { hostPaths } from '../site/rules/shares';
+import { parentsOf } from '../steps/copy';
+import { reproducibleFiles } from '../xcat/files/images';
+import { namedFiles } from '../xcat/files/includes';
+import type { TableRows } from '../xcat/references/rows';
+import type { LeftOut } from './format';
+
+// Which of the site's own files are saved. All paths are those that xCAT sees, without links, and /install rather than its place on the
+// shared directory.
+
+/** Where the management node has its data. */
+export interface Layout {
+  readonly directory: string;
+  /** All paths whose data is on that directory. */
+  readonly shared: readonly string[];
+  /** Those from which nodes boot and install. */
+  readonly install: readonly string[];
+  /** Mount points that are not looked into. */
+  readonly foreign: readonly string[];
+  /** The directory of the backups. */
+  readonly destination: string;
+}
+
+export interface Selection {
+  /** Files and directories outside the shared data, and the links that lead to them. */
+  readonly local: string[];
+  /** Files that xCAT reads and that are inside something that is left out, such as a package list in an image's root. */
+  readonly exceptions: string[];
+  readonly reproducible: LeftOut[];
+  /** What is named, and not saved for another reason. */
+  readonly unsaved: LeftOut[];
+  /** Why files that a list names may be lacking. */
+  readonly unread: string[];
+}
+
+/** The operating system's files. A backup has those that xCAT needs, but a restore replaces none. */
+export const systemPaths = hostPaths.filter((path) => !path.endsWith('/tmp'));
+const elsewhere = 'on network storage, mounted media or a pseudo file system';
+const generalDirectories = ['/', '/home', '/media', '/mnt', '/tmp', '/var/tmp'];
+
+/** Links that may leave their tree. nodeset makes a plain relative one for each node. */
+const leavingLinks = ['-type', 'l', '(', '-lname', '/*', '-o', '-lname', '*..*', ')'];
+
+/** Where a path's data is: on the shared directory, or on this host. */
+export function placeOf(path: string, { directory, shared }: Pick<Layout, 'directory' | 'shared'>): string {
+  return isBelow(path, shared) ? directory + path : path;
+}
+
+/** Selects what the tables name, the `credentials`, and what links in all of that lead to. @throws Error. */
+export async function selectFiles(
+  tables: TableRows,
+  credentials: readonly string[],
+  layout: Layout,
+  stop: AbortSignal,
+): Promise<Selection> {
+  const { shared, install, foreign, destination } = layout;
+  const directory = realpathSync(layout.directory);
+  const asSeen = (place: string) => {
+    const path = place.slice(directory.length);
+    return isBelow(place, [directory]) && isBelow(path, shared) ? path : place;
+  };
+  const resolved = (path: string, links: string[] = []) => {
+    const real = attempt(() => realPath(path, '/', foreign, links));
+    return real !== undefined && attempt(() => isThere(real)) ? asSeen(real) : undefined;
+  };
+
+  const made = new Map<string, string>();
+  for (const { path, reason } of reproducibleFiles(tables)) {
+    const real = resolved(path);
+    if (real !== undefined && !shared.some((top) => isBelow(top, [real]))) made.set(real, reason);
+  }
+  const leftOut = outermost(made.keys());
+  const [local, exceptions] = [new Set<string>(), new Set<string>()];
+  const unsaved = new Map(
+    foreign.filter((top) => isBelow(asSeen(top), install)).map((top) => [asSeen(top), elsewhere]),
+  );
+
+  /** `isInput`: xCAT reads it, so it is saved wherever it is. Returns it if it is new, and may hold further links. */
+  const add = (path: string, isInput: boolean): string[] => {
+    const links: string[] = [];
+    const real = resolved(path, links);
+    if (!isInput && isBelow(real, [...systemPaths, '/usr/share'])) return [];
+    for (const link of links.map(asSeen))
+      if (!isBelow(link, shared) && !isBelow(layout.directory, [link])) local.add(link);
+    if (real === undefined) {
+      if (isSkipped(path, foreign) && !isSystemLink(links.at(-1))) unsaved.set(asSeen(path), elsewhere);
+      return [];
+    }
+    const isInLeftOut = isBelow(real, leftOut);
+    if (isInLeftOut && (!isInput || made.has(real))) return [];
+    if (!isInLeftOut && isBelow(real, shared)) return [];
+    if (isGeneral(real, directory)) {
+      unsaved.set(real, 'a general directory of the host');
+      return [];
+    }
+    const set = isInLeftOut ? exceptions : local;
+    if (set.has(real) || isBelow(real, [destination])) return [];
+    set.add(real);
+    return [real];
+  };
+
+  const { files, unread } = namedFiles(tables, foreign);
+  let trees = [
+    ...install,
+    ...files.flatMap(({ path, kind }) => add(path, kind !== 'packages')),
+    ...credentials.flatMap((path) => add(path, true)),
+  ];
+  const places = (paths: readonly string[]) => paths.map((path) => placeOf(path, { directory, shared }));
+  const pruned = [...places(leftOut), ...foreign, destination];
+  while (trees.length > 0) {
+    const links = await findPaths(places(trees), { pruned, tests: leavingLinks }, stop);
+    trees = links.flatMap((link) => add(link, false));
+  }
+  // A path of --share is saved whole.
+  const inShare = (path: string) => isBelow(path, shared) && !isBelow(path, install);
+  return {
+    local: outermost(local),
+    exceptions: outermost(exceptions).filter((path) => !inShare(path)),
+    reproducible: leftOut
+      .filter((path) => !inShare(path))
+      .map((path) => ({ path, reason: made.get(path) ?? '', isReproducible: true })),
+    unsaved: outermost(unsaved.keys()).map((path) => ({ path, reason: unsaved.get(path) ?? '' })),
+    unread,
+  };
+}
+
+/** Links to /dev/null or into /proc are common, and not worth a report. */
+function isSystemLink(link: string | undefined): boolean {
+  return link !== undefined && isBelow(linkTarget(link), systemPaths);
+}
+
+/** Such as /etc or /home, or a directory that has the shared one in it. */
+function isGeneral(path: string, directory: string): boolean {
+  const isAboveSystem = systemPaths.some((one) => one.startsWith(`${path}/`));
+  return generalDirectories.includes(path) || isAboveSystem || isBelow(directory, [path]);
+}
+
+/** The paths that are not inside another one, sorted. */
+function outermost(paths: Iterable<string>): string[] {
+  const all = new Set(paths);
+  return [...all].filter((path) => !parentsOf(path).some((parent) => all.has(parent))).sort();
+}

@@ -1,0 +1,96 @@
+import { realpathSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { archiveMs, pack } from '../host/files/archive';
+import { findPaths } from '../host/files/find';
+import { isBelow } from '../host/files/paths';
+import { isGarbled } from '../host/files/text-file';
+import { treeSize } from '../host/storage/directory';
+import { literalPattern } from '../host/storage/submounts';
+import { Deadline } from '../ocf/deadline';
+import { parentsOf } from '../steps/copy';
+import type { Running } from '../steps/step';
+import { foreignMounts } from '../xcat/files/foreign-mounts';
+import { credentialHomes } from '../xcat/files/users';
+import type { TableRows } from '../xcat/references/rows';
+import type { LeftOut, SiteFiles } from './format';
+import { type Layout, placeOf, type Selection, selectFiles } from './selection';
+
+/** A backup being written: from the shared `directory` into `target`. */
+export interface Target extends Running {
+  readonly directory: string;
+  readonly target: string;
+  readonly withInstall: boolean;
+}
+
+/**
+ * Saves what a site has made by hand: in boot.tar the `install` trees without media and generated images, and in local.tar the files
+ * that xCAT uses outside the `shared` paths. @throws Error.
+ */
+export async function saveSiteFiles(
+  tables: TableRows,
+  paths: Pick<Layout, 'shared' | 'install'>,
+  saving: Target,
+): Promise<SiteFiles> {
+  const { directory, target, withInstall, progress, warn, stop } = saving;
+  progress("looking for the site's own files");
+  const layout = { ...paths, directory, foreign: foreignMounts(directory), destination: realpathSync(dirname(target)) };
+  const homes = await credentialHomes(tables, layout.foreign, warn);
+  const credentials = Object.values(homes).map((home) => join(home, '.xcat'));
+  const selection = await selectFiles(tables, credentials, layout, stop);
+  for (const problem of selection.unread) warn(`the files that a list names are not saved: ${problem}`);
+
+  const trees = withInstall ? [] : layout.install;
+  if (trees.length > 0) await saveInstall(selection, layout, saving);
+  const local = await saveLocal(selection, layout, saving);
+  const isLeftOut = ({ path }: LeftOut) => !withInstall || !isBelow(path, layout.install);
+  const measured: LeftOut[] = [];
+  for (const one of selection.reproducible.filter(isLeftOut)) {
+    progress(`measuring ${one.path}`);
+    stop.throwIfAborted();
+    // du fails if genimage is at work there.
+    const size = await treeSize(placeOf(one.path, layout), Deadline.in(archiveMs)).catch(() => undefined);
+    measured.push({ ...one, ...(size && { bytes: size.bytes }) });
+  }
+  return { trees, local, homes, leftOut: [...measured, ...selection.unsaved] };
+}
+
+async function saveInstall(selection: Selection, { install }: Layout, saving: Target): Promise<void> {
+  const { directory, target, progress, say, stop } = saving;
+  progress('writing boot.tar');
+  const exceptions = selection.exceptions.filter((path) => isBelow(path, install)).map((path) => directory + path);
+  const entries = (await findPaths(exceptions, {}, stop)).map((place) => place.slice(directory.length));
+  const inside = (list: readonly LeftOut[]) =>
+    list.filter(({ path }) => isBelow(path, install)).map(({ path }) => literalPattern(path));
+  // A mount point, or a link to one, is itself saved.
+  const excluded = [...inside(selection.reproducible), ...inside(selection.unsaved).map((path) => `${path}/*`)];
+  const change = await pack(join(target, 'boot.tar'), { top: directory, paths: install, excluded, entries }, stop);
+  if (change !== undefined) say(`saved while it was being written: ${change}`);
+}
+
+/** The directories above each path are saved too, for their owners and modes. Returns the paths. */
+async function saveLocal(
+  selection: Selection,
+  layout: Layout,
+  { target, progress, say, warn, stop }: Target,
+): Promise<string[]> {
+  const { shared, foreign, destination } = layout;
+  const exceptions = selection.exceptions.filter((path) => !isBelow(path, shared));
+  const paths = [...selection.local, ...exceptions];
+  if (paths.length === 0) return [];
+  progress('writing local.tar');
+  const pruned = [...selection.reproducible.map(({ path }) => path), ...shared, ...foreign, destination];
+  const entries = new Set([
+    ...paths.flatMap((path) => parentsOf(path).reverse()),
+    ...(await findPaths(selection.local, { pruned }, stop)),
+    ...(await findPaths(exceptions, { pruned: foreign }, stop)),
+  ]);
+  for (const path of entries) if (isGarbled(path)) warn(`not saved, because its name is not UTF-8: ${path}`);
+  // tar gives a directory its owner and mode when it has left it, so each must be followed by all of its content.
+  const sorted = [...entries]
+    .map((path) => path.replaceAll('/', '\0'))
+    .sort()
+    .map((key) => key.replaceAll('\0', '/'));
+  const change = await pack(join(target, 'local.tar'), { top: '/', paths: [], entries: sorted }, stop);
+  if (change !== undefined) say(`saved while it was being written: ${change}`);
+  return paths;
+}

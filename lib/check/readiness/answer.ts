@@ -1,0 +1,57 @@
+import { uptimeSeconds } from '../../host/clock';
+import { sendProbes } from '../../host/network/firewall-probe';
+import type { Deadline } from '../../ocf/deadline';
+import { runTool } from '../../pacemaker/access';
+import { readyAttribute, withdrawReadiness } from '../../readiness/attributes';
+import { saveState } from '../../readiness/cache';
+import { readReadiness } from '../../readiness/exchange';
+import { publishAnswer, type TestRequest } from '../../readiness/messages';
+import { publicPorts, publishNeeds } from '../../readiness/needs';
+import { isExcused } from '../../readiness/verdict';
+import { seen } from '../../site/fact';
+import { siteQuestions } from '../../site/site';
+
+/** The last request of each passive node that the active node has answered, and when, in seconds after boot. */
+export interface Answered {
+  readonly activeSince: number;
+  readonly nodes: Readonly<Record<string, { readonly id: string; readonly uptime: number; readonly isStale?: true }>>;
+}
+
+interface Work {
+  readonly activeSince: number;
+  /** Undefined if this node has just become active. */
+  readonly last: Answered | undefined;
+  readonly fresh: ReadonlyMap<string, TestRequest>;
+  /** Nodes whose tests have stopped, and which therefore cannot correct their public attribute. */
+  readonly silent: readonly string[];
+}
+
+/** The active node's part of the readiness test. It waits until the group has started, so that no attribute interrupts a takeover. */
+export async function answerRequests({ activeSince, last, fresh, silent }: Work, deadline: Deadline): Promise<void> {
+  const site = siteQuestions(deadline);
+  const cluster = seen(await site.cluster());
+  const settings = await site.settings();
+  if (!cluster || !settings || cluster.situation.activeNode !== cluster.node) return;
+  if (!last) await withdrawReadiness(deadline);
+  const nodes = { ...last?.nodes };
+  // No node tests while a resource is stopped, so each gets time after the next start.
+  const excused = silent.length > 0 ? (await readReadiness(cluster, deadline)).filter(isExcused) : [];
+  const overdue = silent.filter((name) => !excused.some(({ node }) => node === name));
+  for (const [node, known] of Object.entries(nodes).filter(([name]) => overdue.includes(name))) {
+    await runTool('attrd_updater', ['--node', node, '--name', readyAttribute, '--update', 'stale'], { deadline });
+    nodes[node] = { ...known, isStale: true };
+  }
+  const requests = [...fresh].filter(([node]) => node !== cluster.node);
+  for (const [node, { id }] of requests) nodes[node] = { id, uptime: uptimeSeconds() };
+  // Saved first: an answer that fails is not repeated by every run, but at the next request.
+  await saveState('answered', { activeSince, nodes } satisfies Answered);
+  if (requests.length === 0) return;
+  const needs = await publishNeeds(settings, deadline);
+  for (const [, { address }] of requests) {
+    if (address) await sendProbes(address, publicPorts(needs), deadline);
+  }
+  await publishAnswer(
+    Object.values(nodes).map(({ id }) => id),
+    deadline,
+  );
+}

@@ -1,0 +1,82 @@
+import { messageOf } from '../../ocf/failure';
+import type { StandbyLook } from '../../readiness/facts';
+import { standbyRules } from '../../readiness/rules';
+import { NotApplicable } from '../../site/fact';
+import type { Finding } from '../../site/finding';
+import { checkNamed } from '../inspect';
+
+/** The checks of `xcatha-setup check` that decide on a passive node's readiness. */
+const checks = [
+  'agents-installed',
+  'room-here',
+  'storage-answers',
+  'storage-access',
+  'data-set',
+  'data-attachable',
+  'nodes-subnet',
+  'extra-vips',
+  'xcat-installed',
+  'services-installed',
+  'services-at-boot',
+  'services-running',
+  'nodes-synclists',
+  'nodes-plugins',
+  'nodes-credentials',
+  'nodes-forwarding',
+];
+/** Of these only a problem counts: their warnings do not hinder a takeover. */
+const checksForProblems = ['tools-installed', 'selinux', 'names-resolution'];
+
+type Rule = (look: StandbyLook) => Finding[];
+type Questions = { readonly [Name in keyof StandbyLook]: () => Promise<StandbyLook[Name]> };
+
+const rules: readonly (readonly [id: string, rule: Rule])[] = [
+  ...checks.map((id) => [id, ofCheck(id, ['unknown', 'warning', 'problem'])] as const),
+  ...checksForProblems.map((id) => [id, ofCheck(id, ['problem'])] as const),
+  ...Object.entries(standbyRules),
+];
+
+function ofCheck(id: string, counted: readonly Finding['severity'][]): Rule {
+  const { judge } = checkNamed(id);
+  return (look) => [judge(look)].filter(({ severity }) => counted.includes(severity));
+}
+
+/** Why this node is not ready. A rule that cannot be judged is a reason too. */
+export async function reasonsAgainst(questions: Questions): Promise<Finding[]> {
+  const answers = new Map<PropertyKey, unknown>();
+  const reasons = new Map<string, Finding>();
+  for (const [id, rule] of rules) {
+    for (const finding of await judged(rule, questions, answers))
+      reasons.set(finding.evidence, reasons.get(finding.evidence) ?? { ...finding, id });
+  }
+  return [...reasons.values()];
+}
+
+class Unanswered extends Error {
+  constructor(readonly question: keyof StandbyLook) {
+    super(question);
+  }
+}
+
+/**
+ * Asks only the questions that a rule reads: the others cost time, and some would query the database or the virtual address. A rule is a
+ * pure function, so it is run again after each answer.
+ */
+async function judged(rule: Rule, questions: Questions, answers: Map<PropertyKey, unknown>): Promise<Finding[]> {
+  const look = new Proxy({} as StandbyLook, {
+    get(_target, name: keyof StandbyLook) {
+      if (answers.has(name)) return answers.get(name);
+      throw new Unanswered(name);
+    },
+  });
+  for (;;) {
+    try {
+      return rule(look);
+    } catch (error) {
+      if (error instanceof NotApplicable) return [];
+      if (!(error instanceof Unanswered))
+        return [{ severity: 'unknown', evidence: `a test failed: ${messageOf(error)}` }];
+      answers.set(error.question, await questions[error.question]());
+    }
+  }
+}

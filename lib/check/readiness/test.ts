@@ -1,0 +1,151 @@
+import { randomUUID } from 'node:crypto';
+import { clusterSituation } from '../../cluster/state/situation';
+import { uptimeSeconds } from '../../host/clock';
+import { blockedPorts, expectProbes, stopExpectingProbes } from '../../host/network/firewall-probe';
+import { isIPv4 } from '../../host/network/ip-address';
+import { isInstalled } from '../../host/programs/run';
+import { bootId } from '../../host/run-state';
+import { type Deadline, waitUntil } from '../../ocf/deadline';
+import { messageOf } from '../../ocf/failure';
+import { attributeOf, setAttribute } from '../../pacemaker/node-attributes';
+import { supportAttribute } from '../../pacemaker/readiness-support';
+import { readyAttribute } from '../../readiness/attributes';
+import { type Exchanged, standbyQuestions } from '../../readiness/facts';
+import { publishRequest, publishVerdict, readAnswer, type Verdict } from '../../readiness/messages';
+import { publicPorts, readNeeds, unknownNeeds } from '../../readiness/needs';
+import { fact, seen } from '../../site/fact';
+import { publishedComparison } from '../../site/facts/comparison';
+import { type Finding, findingText, listText } from '../../site/finding';
+import { ownAddressBeside } from '../../site/rules/extra-vips';
+import { siteQuestions } from '../../site/site';
+import { attachedSet } from '../../xcat/attached';
+import { reasonsAgainst } from './judge';
+
+/** A period of the active node's timer, and time for its work. */
+const answerMs = 70_000;
+
+/**
+ * Tests this passive node and publishes the verdict. Nothing is tested or published while the group does not run on another node, or
+ * xcatha-setup runs here: the findings would be about work in progress. @throws Failure as runOk.
+ */
+export async function testReadiness(
+  last: Verdict | undefined,
+  demands: readonly string[],
+  say: (line: string) => void,
+  deadline: Deadline,
+): Promise<void> {
+  const uptime = uptimeSeconds();
+  const site = siteQuestions(deadline);
+  const cluster = seen(await site.cluster());
+  const settings = await site.settings();
+  const activeNode = cluster?.situation.activeNode;
+  if (!cluster || !settings || activeNode === undefined || activeNode === cluster.node) return;
+  const own = ownAddressBeside({ ...settings, nic: undefined }, seen(await site.addresses()) ?? [])?.ip;
+  const parties = { activeNode, canAnswer: await hasTest(activeNode, deadline), own, virtual: settings.ip };
+  const { remarks, activeAt, ...found } = await exchange(parties, last, deadline);
+  const unansweredSince = parties.canAnswer && activeAt === undefined ? (last?.unansweredSince ?? uptime) : undefined;
+  const exchanged = { ...found, unansweredSeconds: uptime - (unansweredSince ?? uptime) };
+  if (attachedSet() || (await site.atWork()) !== undefined) return;
+  const at = Math.round(Date.now() / 1000);
+  const reasons = await reasonsAgainst({
+    ...site,
+    ...standbyQuestions(exchanged, cluster, settings, deadline),
+    comparison: fact(() => publishedComparison(cluster, deadline)),
+  });
+  if ((await clusterSituation({ deadline })).activeNode !== activeNode) return;
+  const { blocked } = exchanged;
+  const verdict = { boot: bootId(), uptime, at, activeAt, unansweredSince, demands, reasons, remarks, blocked };
+  await publishVerdict(verdict, deadline);
+  await setAttribute(readyAttribute, summary(reasons), 'public');
+  if (summary(reasons) === summary(last?.reasons ?? [])) return;
+  if (reasons.length === 0) say('this node is ready to fail over again');
+  for (const reason of reasons) say(`this node is not ready: ${findingText(reason)}`);
+}
+
+function summary(reasons: readonly Finding[]): string {
+  return reasons.length === 0 ? 'yes' : `no: ${[...new Set(reasons.map(({ id }) => id))].join()}`;
+}
+
+/** Whether a node has a release with the readiness test. */
+async function hasTest(node: string, deadline: Deadline): Promise<boolean> {
+  return ((await attributeOf(node, supportAttribute, deadline)) ?? (await readNeeds(node, deadline))) !== undefined;
+}
+
+interface Parties {
+  readonly activeNode: string;
+  /** One with an earlier release is not waited for. */
+  readonly canAnswer: boolean;
+  /** This node's address in the network of the virtual one. */
+  readonly own: string | undefined;
+  readonly virtual: string;
+}
+
+/** Asks the active node for its needs, its time and probes of the firewall. */
+async function exchange(
+  { activeNode, canAnswer, own, virtual }: Parties,
+  last: Verdict | undefined,
+  deadline: Deadline,
+): Promise<Exchanged & Pick<Verdict, 'activeAt' | 'remarks'>> {
+  const hasNft = isInstalled('nft');
+  const address = hasNft && own !== undefined && isIPv4(own) ? own : undefined;
+  const id = randomUUID().slice(0, 8);
+  try {
+    let obstacle = address
+      ? await expectProbes({ own: address, virtual }, deadline).then(() => undefined, messageOf)
+      : `no ${hasNft ? 'IPv4 address' : 'nft'}`;
+    const asked = Date.now() / 1000;
+    await publishRequest({ id, address: obstacle ? undefined : address }, deadline);
+    const activeAt = canAnswer ? await awaitAnswer(activeNode, id, deadline) : undefined;
+    const needs = await readNeeds(activeNode, deadline);
+    // An incomplete test must not clear a fault, unless no later one could.
+    let blocked = address ? (last?.blocked ?? []) : [];
+    if (activeAt === undefined || !needs) {
+      const what = needs
+        ? 'the firewall and the clock'
+        : 'programs, Perl modules, ports, accounts, versions and the clock';
+      return {
+        activeNode,
+        needs,
+        blocked,
+        clockAhead: 0,
+        remarks: [`not tested, because ${activeNode} did not answer: ${what}`],
+      };
+    }
+    const clockAhead = leastLead(asked, Date.now() / 1000, activeAt);
+    try {
+      if (!obstacle) blocked = await blockedPorts(publicPorts(needs), deadline);
+    } catch (error) {
+      obstacle = messageOf(error);
+    }
+    const unknown = unknownNeeds(needs);
+    return {
+      activeNode,
+      needs,
+      blocked,
+      clockAhead,
+      activeAt,
+      remarks: [
+        ...(obstacle ? [`the firewall was not tested: ${obstacle}`] : []),
+        ...(unknown.length > 0 ? [`not tested, because ${activeNode} could not list them: ${listText(unknown)}`] : []),
+      ],
+    };
+  } finally {
+    await stopExpectingProbes(deadline);
+  }
+}
+
+/** How far a clock is at least ahead of another one, which showed `other` at some moment between `from` and `to`. */
+export function leastLead(from: number, to: number, other: number): number {
+  return Math.max(0, from - other) + Math.min(0, to - other);
+}
+
+/** The active node's time, if it answers. */
+async function awaitAnswer(activeNode: string, id: string, deadline: Deadline): Promise<number | undefined> {
+  let activeAt: number | undefined;
+  const isOver = async () => {
+    activeAt = await readAnswer(activeNode, id, deadline);
+    return activeAt !== undefined || attachedSet() !== undefined;
+  };
+  await waitUntil(isOver, deadline.within(answerMs), 3000);
+  return activeAt;
+}

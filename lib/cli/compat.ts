@@ -1,0 +1,85 @@
+import * as former from '../check/compat';
+import { checkNamed, findingOf, type Result } from '../check/inspect';
+import { known } from '../site/fact';
+import { requiredTools, usefulTools } from '../site/facts/tools';
+import type { StepId } from '../site/journal';
+import { authorityFinding } from '../site/rules/certificates';
+import { keptOffFinding } from '../site/rules/group';
+import { databaseToolFinding, toolFinding } from '../site/rules/host';
+import { joinedFinding, setsFinding, versionFinding } from '../site/rules/nodes';
+import { attributesFinding, siteFinding } from '../site/rules/xcat';
+import type { Look } from '../site/site';
+
+type CheckAlias = readonly [group: string, replacedBy: readonly [string, ...string[]], judge: former.FormerCheck];
+type StepAlias = readonly [replacedBy: StepId, title: string];
+
+/**
+ * Every id that a release has published and that has been replaced since. Scripts still find it in --json, with the key `replacedBy`; it
+ * is in no text output and has no part in an exit code. Entries are never removed.
+ */
+const aliases: { checks: Record<string, CheckAlias>; steps: Record<string, StepAlias> } = {
+  checks: {
+    'tools-required': ['host', ['tools-installed'], ({ tools }) => toolFinding(known(tools), requiredTools, true)],
+    'tools-useful': ['host', ['tools-installed'], ({ tools }) => toolFinding(known(tools), usefulTools, false)],
+    'tools-database': ['host', ['tools-installed'], databaseToolFinding],
+    'cluster-quorum': ['cluster', ['cluster-in-charge'], former.quorum],
+    'cluster-standby': ['cluster', ['cluster-nodes'], former.standby],
+    'cluster-maintenance': ['cluster', ['cluster-in-charge', 'cluster-nodes'], former.maintenance],
+    'fencing-running': ['fencing', ['fencing-failures'], former.fencingDevices],
+    'fencing-history': ['fencing', ['fencing-failures'], former.fencingHistory],
+    'group-kept-off': ['group', ['group-nodes'], keptOffFinding],
+    'group-managed': ['group', ['cluster-in-charge'], former.groupManaged],
+    'storage-writable': ['storage', ['storage-access'], former.storageWritable],
+    'data-paths': ['data', ['data-set'], former.dataPaths],
+    'data-detached': ['data', ['data-attached'], former.onPassiveNode],
+    'nodes-joined': ['nodes', ['group-nodes'], joinedFinding],
+    'nodes-set': ['nodes', ['nodes-agree'], setsFinding],
+    'nodes-xcat-version': ['nodes', ['nodes-versions'], (look) => versionFinding(look, 'xcatVersion')],
+    'nodes-distribution': ['nodes', ['nodes-versions'], (look) => versionFinding(look, 'distribution')],
+    'nodes-database-version': ['nodes', ['nodes-versions'], (look) => versionFinding(look, 'databaseVersion')],
+    'vip-absent': ['network', ['vip-held'], former.onPassiveNode],
+    'hosts-vip': ['names', ['names-resolution'], former.hostsEntry],
+    'cfgloc-engine': ['database', ['database-cfgloc'], former.cfglocEngine],
+    'cfgloc-host': ['database', ['database-cfgloc'], former.cfglocHost],
+    'site-master': ['xcat', ['tables-address'], (look) => siteFinding(look, 'master')],
+    'site-nameservers': ['xcat', ['tables-address'], (look) => siteFinding(look, 'nameservers')],
+    'site-dhcpinterfaces': ['xcat', ['tables-address'], (look) => siteFinding(look, 'dhcpinterfaces')],
+    'networks-tftpserver': ['xcat', ['tables-address'], columns('networks', 'tftpserver')],
+    'networks-servers': ['xcat', ['tables-address'], columns('networks', 'dhcpserver', 'nameservers')],
+    'noderes-servers': ['xcat', ['tables-address'], columns('noderes', 'xcatmaster', 'tftpserver', 'nfsserver')],
+    'services-stopped': ['services', ['services-running'], former.onPassiveNode],
+    'certificates-pair': ['certificates', ['certificates-there'], authorityFinding],
+  },
+  steps: {
+    hostname: ['vip', 'the virtual host name is set, for the time of the set-up'],
+    xcat: ['links', 'xcatd answers, for the time of the set-up'],
+  },
+};
+
+function columns(table: string, ...names: string[]): former.FormerCheck {
+  return (look) => attributesFinding(look, (wrong) => wrong.table === table && names.includes(wrong.attribute));
+}
+
+/** The results of the replaced checks. Never throws for what it finds. */
+export function checkAliases(look: Look): (Omit<Result, 'title'> & { readonly replacedBy: readonly string[] })[] {
+  return Object.entries(aliases.checks).map(([id, [group, replacedBy, judge]]) => {
+    const successor = checkNamed(replacedBy[0]);
+    return { ...findingOf(() => judge(look, successor.judge), look), id, group, replacedBy };
+  });
+}
+
+/** Steps of the set-up, each followed by the replaced steps whose work it does now. These take no time of their own. */
+export function withStepAliases(steps: readonly { readonly id: string }[]): object[] {
+  return steps.flatMap((step) => [
+    step,
+    ...Object.entries(aliases.steps)
+      .filter(([, [successor]]) => successor === step.id)
+      .map(([id, [, title]]) => ({
+        ...step,
+        id,
+        title,
+        ...('seconds' in step && { seconds: 0 }),
+        replacedBy: [step.id],
+      })),
+  ]);
+}

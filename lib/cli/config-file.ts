@@ -1,0 +1,178 @@
+import { type Stats, statSync } from 'node:fs';
+import type { Command, Option } from 'commander';
+import { decodeText, isGarbled, readSmallFile, textLines } from '../host/files/text-file';
+import { messageOf } from '../ocf/failure';
+import { Refusal } from '../site/refusal';
+import { allOptions, mayRepeat, warn } from './arguments';
+
+/** Where options may stand that are the same at every run. */
+export const configFile = '/etc/xcatha.conf';
+
+/** One line of the file that says something. */
+export interface Setting {
+  readonly key: string;
+  readonly value: string;
+  readonly line: number;
+}
+
+/** Monitoring calls these also where the default file is wrong, or as a user who may not read it: they read only a file that is named. */
+const monitoringCommands = ['status', 'check'];
+
+/** The values of these keys are added to those of the command line: a unit must not lose its directory to a further --share. */
+const cumulativeKeys = ['extra-vip', 'share', 'unit'];
+
+/** A file that is no configuration at all has a problem in every line. */
+const shownProblems = 20;
+
+/**
+ * Lets a program and the subcommands that it has by now take their options from a file too: `key = value`, where a key is a long option
+ * without its hyphens. The command line wins, except for `cumulativeKeys`. Returns what names the line of the file behind a problem
+ * with an option.
+ */
+export function addConfigFile(program: Command): (problem: string) => string {
+  const places = new Map<string, string>();
+  for (const command of [program, ...program.commands]) {
+    const usual = monitoringCommands.includes(command.name()) ? '' : ` (default: ${configFile}, if it exists)`;
+    command.option('--config <file>', `read options from a file with one "key = value" per line${usual}`);
+  }
+  program.hook('preAction', (_program, action) => {
+    const given: string | undefined = action.opts().config;
+    if (given === undefined && monitoringCommands.includes(action.name())) return;
+    const file = given ?? configFile;
+    try {
+      const settings = readSettings(file, given !== undefined);
+      requireKnownKeys(settings, program, file);
+      for (const setting of settings) apply(setting, action, file);
+      for (const { key, line } of settings) places.set(key, `${file} line ${line}`);
+      // The file describes a set-up, so the other subcommands are expected to use little of it.
+      if (action === program || action.name() === 'generate') warnOfUnused(settings, action, program, file);
+    } catch (error) {
+      const problems = error instanceof Refusal ? error.problems : [messageOf(error)];
+      const more = problems.length > shownProblems ? [`${file}: ${problems.length - shownProblems} more problems`] : [];
+      const lines = [...problems.slice(0, shownProblems), ...more].map((line) => `${program.name()}: ${line}\n`);
+      // Each command has its own exit code for wrong options.
+      action.configureOutput({ outputError: (_text, write) => write(lines.join('')) });
+      action.error('the configuration file cannot be used');
+    }
+  });
+  return (problem) => {
+    const key = /^--([a-z-]+) /.exec(problem)?.[1];
+    const place = key !== undefined && fromFile(program, key) ? places.get(key) : undefined;
+    return place ? `${place}: ${problem.slice(2)}` : problem;
+  };
+}
+
+function warnOfUnused(settings: readonly Setting[], action: Command, program: Command, file: string): void {
+  const keys = new Set(settings.map(({ key }) => key));
+  const unused = [...keys].filter((key) => !action.options.some((option) => option.name() === key));
+  const user = action === program ? 'the set-up' : action.name();
+  if (unused.length > 0) warn(program.name(), `${file}: ${user} does not use ${unused.join(', ')}`);
+}
+
+function fromFile(program: Command, key: string): boolean {
+  const option = program.options.find((candidate) => candidate.name() === key);
+  return option !== undefined && program.getOptionValueSource(option.attributeName()) === 'config';
+}
+
+/** The options that the file can have, of the program and its commands. */
+export function settableOptions(program: Command): Option[] {
+  return allOptions(program).filter((option) => !['version', 'config'].includes(option.name()));
+}
+
+/** Root reads it and does what it says: nobody else may write it. @throws Refusal. */
+function readSettings(file: string, isNeeded: boolean): Setting[] {
+  const stats = statSync(file, { throwIfNoEntry: false });
+  if (!stats && !isNeeded) return [];
+  if (!stats) throw new Refusal([`there is no file ${file}: correct --config`]);
+  if (!stats.isFile()) throw new Refusal([`${file} is not a regular file`]);
+  const problem = trustProblem(stats, process.getuid?.() ?? 0);
+  if (problem) throw new Refusal([`${file} ${problem}`]);
+  return parseSettings(decodeText(readSmallFile(file).bytes), file);
+}
+
+/** Why a file cannot be trusted by a user. */
+export function trustProblem({ uid, mode }: Pick<Stats, 'uid' | 'mode'>, user: number): string | undefined {
+  if (uid !== 0 && uid !== user)
+    return `belongs to user ${uid}, not to root: review its content, then run chown root on it`;
+  if ((mode & 0o022) !== 0) return 'is writable by group or others: review its content, then run chmod go-w on it';
+  return undefined;
+}
+
+/**
+ * Reads the lines. Letter case does not count in a key. `#` begins a comment, and so does `;` at the start of a line. Quotes hold a value
+ * with blanks or `#`. @throws Refusal naming every bad line.
+ */
+export function parseSettings(text: string, file: string): Setting[] {
+  if (text.includes('\0'))
+    throw new Refusal([`${file} is not a text file, or is UTF-16 without a BOM: save it as UTF-8`]);
+  const problems: string[] = [];
+  const settings = textLines(text).flatMap((raw, index): Setting[] => {
+    const line = raw.trim();
+    if (line === '' || /^[#;]/.test(line)) return [];
+    const [, name, rest = ''] = /^([\w-]+)\s*=\s*(.*)$/.exec(line) ?? [];
+    const key = name?.toLowerCase().replaceAll('_', '-');
+    const value = valueIn(rest);
+    if (key !== undefined && value && !isGarbled(value)) return [{ key, value, line: index + 1 }];
+    problems.push(`${file} line ${index + 1}: ${lineProblem(key, value)}`);
+    return [];
+  });
+  if (problems.length > 0) throw new Refusal(problems);
+  return settings;
+}
+
+/** What follows `key =`, without its comment and enclosing quotes. Inner quotes stay, as in `fence = mn1=agent:username="a #b"`. */
+function valueIn(text: string): string | undefined {
+  if (text.startsWith('"')) return /^"((?:[^"]|="[^"]*")*?)"\s*(?:#.*)?$/.exec(text)?.[1];
+  if (text.startsWith("'")) return /^'((?:[^']|='[^']*')*?)'\s*(?:#.*)?$/.exec(text)?.[1];
+  const comment = [...text.matchAll(/="[^"]*"|='[^']*'|(?<!\S)#/g)].find(([found]) => found === '#');
+  return text.slice(0, comment?.index).trimEnd();
+}
+
+function lineProblem(key: string | undefined, value: string | undefined): string {
+  if (key === undefined) return 'must be "key = value", or a comment that begins with #';
+  if (value === undefined) return `the value of ${key} has an unclosed quote, or text after the closing quote`;
+  if (value !== '') return `the value of ${key} is not UTF-8: save the file as UTF-8`;
+  return `${key} has no value: set one, or remove the line`;
+}
+
+function requireKnownKeys(settings: readonly Setting[], program: Command, file: string): void {
+  const options = settableOptions(program);
+  const firstLines = new Map(settings.toReversed().map(({ key, line }) => [key, line]));
+  const problems = settings.flatMap(({ key, line }) => {
+    const option = options.find((candidate) => candidate.name() === key);
+    if (!option && key.startsWith('-'))
+      return [`${file} line ${line}: write the key ${key} without its leading hyphens`];
+    if (!option)
+      return [`${file} line ${line}: unknown key ${key}: keys are the long options of ${program.name()} --help`];
+    const first = firstLines.get(key);
+    if (first === line || mayRepeat(option)) return [];
+    return [`${file} line ${line}: ${key} is already set in line ${first}`];
+  });
+  if (problems.length > 0) throw new Refusal(problems);
+}
+
+/** Gives a command the option, unless it has no such option or the command line has given it. @throws Refusal. */
+function apply({ key, value, line }: Setting, command: Command, file: string): void {
+  const option = command.options.find((candidate) => candidate.name() === key);
+  if (!option) return;
+  const name = option.attributeName();
+  const source = command.getOptionValueSource(name);
+  if (source === 'cli' && cumulativeKeys.includes(key)) {
+    command.setOptionValueWithSource(name, [...new Set([...command.getOptionValue(name), value])], source);
+  }
+  if (source !== undefined && source !== 'default' && source !== 'config') return;
+  const earlier = source === 'config' ? command.getOptionValue(name) : undefined;
+  try {
+    command.setOptionValueWithSource(name, optionValue(option, value, earlier), 'config');
+  } catch (error) {
+    throw new Refusal([`${file} line ${line}: ${key} "${value}": ${messageOf(error)}`]);
+  }
+}
+
+function optionValue(option: Option, text: string, earlier: unknown): unknown {
+  if (option.isBoolean() || option.negate) {
+    if (!/^(yes|no|true|false|on|off|1|0)$/i.test(text)) throw new Error('must be yes or no');
+    return /^(yes|true|on|1)$/i.test(text) !== option.negate;
+  }
+  return option.parseArg ? option.parseArg(text, earlier) : text;
+}

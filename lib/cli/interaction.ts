@@ -1,0 +1,125 @@
+import { openSyslog } from '../host/syslog';
+import { messageOf } from '../ocf/failure';
+import { type Log, noLog } from '../ocf/log';
+import { alone } from '../setup/setup';
+import { Interrupted, Refusal, SetupFailure } from '../site/refusal';
+import type { Checked } from '../steps/runner';
+import type { Finding } from '../steps/step';
+import { exit } from './command';
+import { ProgressReporter } from './progress';
+import { standardTerminal } from './terminal';
+
+/** Does the work of a command, says what went wrong, and sets the exit code. */
+export async function guarded(work: () => Promise<void>): Promise<void> {
+  const say = (text: string) => process.stderr.write(`xcatha-setup: ${text}\n`);
+  try {
+    await work();
+  } catch (error) {
+    process.exitCode = error instanceof Refusal ? exit.refused : exit.failed;
+    for (const line of error instanceof Refusal ? error.problems : [messageOf(error), ...standOf(error)]) say(line);
+  }
+}
+
+/** How things stand after a run that ended early, and how to go on. */
+function standOf(error: unknown): readonly string[] {
+  if (error instanceof Interrupted) {
+    const { doneSteps } = error;
+    const advice = 'run the same command again to continue, or undo it with xcatha-setup rollback';
+    return [`done so far: ${doneSteps.join(', ') || 'nothing'}`, ...(doneSteps.length > 0 ? [advice] : [])];
+  }
+  if (!(error instanceof SetupFailure)) return [];
+  if (error.leftovers.length > 0) {
+    return [...error.leftovers, 'fix the cause, then undo the rest with xcatha-setup rollback'];
+  }
+  return ['the run has been rolled back; fix the cause and run the same command again'];
+}
+
+/** Changes this node, as root, until `stop` is raised; nobody else does meanwhile. @throws Refusal. */
+export function changeNode(work: (stop: AbortSignal) => Promise<void>): Promise<void> {
+  if (process.getuid?.() !== 0) throw new Refusal(['this command changes the host and the cluster: run it as root']);
+  const stop = interruption();
+  return alone(() => work(stop));
+}
+
+/** Shows a run on the terminal, and keeps its lines in the system log. */
+export function newReporter(program = 'xcatha-setup', stream: NodeJS.WriteStream = process.stdout): ProgressReporter {
+  return new ProgressReporter(standardTerminal(stream, process.env), openSyslog(program));
+}
+
+/** Ctrl-C, kill and a lost connection: the step under way is finished or taken back, then the run ends. */
+export function interruption(
+  program = 'xcatha-setup',
+  signals: readonly NodeJS.Signals[] = ['SIGINT', 'SIGTERM', 'SIGHUP'],
+): AbortSignal {
+  const controller = new AbortController();
+  const stop = (signal: string) => {
+    if (!controller.signal.aborted)
+      process.stderr.write(`\n${program}: ${signal}: stopping after the current step has finished or been undone\n`);
+    controller.abort();
+  };
+  for (const signal of signals) process.on(signal, () => stop(signal));
+  return controller.signal;
+}
+
+/** A step of a plan, as it is shown. */
+export interface PlanLine {
+  /** Its name for machines. */
+  readonly id: string;
+  readonly title: string;
+  readonly finding: Finding;
+}
+
+export function linesOf<Context>(
+  checked: readonly Checked<{ readonly id: string; title(context: Context): string }>[],
+  context: Context,
+): PlanLine[] {
+  return checked.map(({ step, finding }) => ({ id: step.id, title: step.title(context), finding }));
+}
+
+/** The plan as --dry-run prints it: each step, what was found, and what would be done. */
+export function describePlan(plan: readonly PlanLine[]): string {
+  const lines = plan.flatMap(({ title, finding }, index) => [
+    `${String(index + 1).padStart(2)}/${plan.length} ${title} ${headline(finding)}`,
+    ...(finding.state === 'todo' ? finding.plan.map((line) => `        ${line}`) : []),
+  ]);
+  return `${lines.join('\n')}\n`;
+}
+
+function headline(finding: Finding): string {
+  switch (finding.state) {
+    case 'done':
+      return `[done] ${finding.found}`;
+    case 'todo':
+      return '[to do]';
+    case 'unneeded':
+      return `[not needed] ${finding.why}`;
+    case 'impossible':
+      return `[impossible] ${finding.problems.join('; ')}`;
+  }
+}
+
+/**
+ * Shows the plan to the person at the terminal and asks whether to go on. Where no terminal is, the command itself is the answer.
+ * @throws Refusal for every answer but yes, and when `stop` is raised meanwhile.
+ */
+export async function consent(plan: string, question: string, stop: AbortSignal): Promise<void> {
+  if (!process.stdin.isTTY || !process.stdout.isTTY) return;
+  process.stdout.write(plan);
+  const { createInterface } = await import('node:readline/promises');
+  // Not in terminal mode: Ctrl-C shall come as the signal that it is.
+  const lines = createInterface({ input: process.stdin, output: process.stdout, terminal: false });
+  try {
+    const gone = new Promise<string>((resolve) => lines.once('close', () => resolve('')));
+    const answer = await Promise.race([lines.question(`${question} [y/N] `, { signal: stop }).catch(() => ''), gone]);
+    if (!/^y(es)?$/i.test(answer.trim())) throw new Refusal(['not confirmed: nothing was changed']);
+  } finally {
+    lines.close();
+  }
+}
+
+/** The owner record's own remarks, which come rarely and matter. */
+export const warningLog: Log = {
+  ...noLog,
+  warning: (text) => process.stderr.write(`xcatha-setup: warning: ${text}\n`),
+  error: (text) => process.stderr.write(`xcatha-setup: ${text}\n`),
+};

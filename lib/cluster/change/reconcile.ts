@@ -1,0 +1,489 @@
+import { trimSlash } from '../../host/files/paths';
+import { Failure } from '../../ocf/failure';
+import {
+  type Cib,
+  childrenOf,
+  clusterProperty,
+  constraints,
+  findConstraint,
+  findResource,
+  isFalse,
+  plainSets,
+  propertyEntry,
+  settingsOf,
+  valuesOf,
+  type XmlElement,
+} from '../../pacemaker/cib';
+import { arbiterId, everyNode } from '../../pacemaker/fencing/devices';
+import { isExtraVipId } from '../configuration/extra-vips';
+import {
+  type AddressResource,
+  type Arbiter,
+  type ClusterModel,
+  type Connectivity,
+  type Constraint,
+  type Drbd,
+  type FenceDevice,
+  failureMeta,
+  filesystemId,
+  groupId,
+  locationPrefix,
+  type NetworkResource,
+  networkLocationPrefix,
+  type Operation,
+  provider,
+  type Resource,
+  type Setting,
+  type SettingSet,
+  settingSet,
+  sorted,
+  type UnitResource,
+} from '../configuration/model';
+import { services } from '../configuration/resources';
+import { unitPrefix } from '../configuration/site-units';
+import { arbiterResources, type Edits, editDevices, editLevels } from './fencing-changes';
+import { withSiteAttribute } from './ping-attribute';
+
+/** What is found out while the model is compared with the cluster. */
+interface Notes extends Edits {
+  /** What the administrator has set differently, and stays. */
+  readonly kept: string[];
+}
+
+/** The model as it is to be loaded into this very cluster, and how that differs from what is there. */
+export interface CarriedOver extends Notes {
+  readonly model: ClusterModel;
+  /** Nothing of ours is registered yet. */
+  readonly isNew: boolean;
+}
+
+/**
+ * Takes over what the administrator has set on our objects: meta attributes and the times and attributes of operations
+ * belong to the administrator once they are registered, and only missing ones are added. Parameters that were given are set, all others stay.
+ * @throws Failure `id-taken` when one of our ids belongs to something else, `partly-registered`.
+ */
+export function carryOver(model: ClusterModel, cib: Cib): CarriedOver {
+  const notes: Notes = { changes: [], kept: [], outdated: [], merges: [] };
+  const group = findResource(cib, model.id);
+  requireWholeGroup(model, cib, group);
+  if (!group) notes.changes.push(`add group ${model.id} of ${model.resources.map(({ id }) => id).join(', ')}`);
+  const meta = group ? keepSettings(model.meta, group, 'meta_attributes', model.id, notes) : model.meta;
+  const resources = model.resources.map((resource) => keepResource(resource, findResource(cib, resource.id), notes));
+  const network = keepNetwork(model.network, meta, cib, notes);
+  const addresses = model.addresses.map((address) => keepAddress(address, cib, notes));
+  const units = model.units.map((unit) => keepUnit(unit, cib, notes));
+  const drbd = model.drbd && keepDrbd(model.drbd, cib, notes);
+  const filesystem = model.filesystem && keepFilesystem(model.filesystem, cib, notes);
+  // Once registered, its meta attributes belong to the administrator.
+  const filesystemMeta = findResource(cib, filesystemId)
+    ? { ...model.filesystemMeta, settings: [] }
+    : model.filesystemMeta;
+  keepConstraint(model.order, orderText, cib, notes);
+  keepConstraint(model.colocation, colocationText, cib, notes);
+  keepLocations(model.locations, cib, notes);
+  keepConstraint(model.preference, preferenceText, cib, notes);
+  const fences = model.fences.filter((fence) => isNewFence(fence, cib, notes));
+  const arbiter = model.arbiter && keepArbiter(model.arbiter, cib, notes);
+  if (!arbiter && model.fences.length > 0) {
+    notes.kept.push(
+      `the fencing topology, without ${arbiterId}: nothing keeps a node that is cut off from fencing the other one`,
+    );
+  }
+  const connectivity = model.connectivity && keepConnectivity(withSiteAttribute(model.connectivity, cib), cib, notes);
+  const properties = keepProperties(model.properties, cib, notes);
+  const merged = {
+    ...model,
+    meta,
+    resources,
+    network,
+    addresses,
+    units,
+    filesystem,
+    filesystemMeta,
+    drbd,
+    fences,
+    arbiter,
+    connectivity,
+    properties,
+  };
+  return { model: merged, isNew: group === undefined, ...notes };
+}
+
+/** @throws Failure unless the cluster has all of our resources, each in its place, or none of them: `id-taken`, `partly-registered`. */
+function requireWholeGroup(model: ClusterModel, cib: Cib, group: XmlElement | undefined): void {
+  if (group && group.name !== 'group') throw idTaken(model.id, `a ${group.name}`);
+  const found = model.resources.flatMap((resource) => ownResource(resource, cib) ?? []);
+  for (const { attributes, parent } of found) {
+    if (parent !== group) throw idTaken(attributes.id ?? '', `a resource outside the group ${model.id}`);
+  }
+  const beside = ownResource(model.network.resource, cib);
+  if (beside && (!group || beside.parent?.name !== 'resources')) {
+    throw idTaken(model.network.resource.id, `a resource that does not stand beside the group ${model.id}`);
+  }
+  if (!group) return;
+  const missing = model.resources.filter((resource) => !found.some((element) => element.attributes.id === resource.id));
+  if (missing.length === 0) return;
+  const names = missing.map((resource) => resource.id).join(', ');
+  throw new Failure(
+    'partly-registered',
+    `the cluster's group ${model.id} lacks ${names}, and one added now would be in the wrong place of the order: add it by hand, or remove the group and register it again`,
+  );
+}
+
+/** The resource in the cluster that has this id. @throws Failure `id-taken` where that is something else. */
+function ownResource({ id, type: wanted }: Resource, cib: Cib): XmlElement | undefined {
+  const found = findResource(cib, id);
+  if (!found) return undefined;
+  const { class: kind, provider: from, type } = found.attributes;
+  if (found.name !== 'primitive') throw idTaken(id, `a ${found.name}`);
+  if (from !== provider || type !== wanted) throw idTaken(id, `a resource ${kind}:${from ?? ''}:${type}`);
+  return found;
+}
+
+function idTaken(id: string, what: string): Failure {
+  return new Failure(
+    'id-taken',
+    `the cluster already has ${what} of the name ${id}, which the management node needs: rename it`,
+  );
+}
+
+function keepResource(resource: Resource, live: XmlElement | undefined, notes: Notes): Resource {
+  if (!live) return resource;
+  for (const pair of settingsOf(live, 'meta_attributes')) notes.kept.push(`${resource.id} ${pairText(pair)}`);
+  return mergeResource(resource, live, notes);
+}
+
+function mergeResource(resource: Resource, live: XmlElement, notes: Notes): Resource {
+  const operations = childrenOf(live, 'operations').flatMap((set) => childrenOf(set, 'op'));
+  return {
+    ...resource,
+    params: setParameters(resource, live, notes),
+    operations: resource.operations.map((wanted) => keepOperation(resource.id, wanted, operations, notes)),
+  };
+}
+
+/** In a group that was registered without it, xcat-services has run its services too. */
+function keepNetwork(wanted: NetworkResource, groupMeta: SettingSet, cib: Cib, notes: Notes): NetworkResource {
+  const { resource, meta, afterData, withData, stopsLast } = wanted;
+  const live = findResource(cib, resource.id);
+  if (!live) notes.changes.push(`add resource ${resource.id} beside the group, where ${withData['with-rsc']} is`);
+  // Of a new resource its constraints go without saying.
+  const about = live ? notes : { ...notes, changes: [] };
+  keepConstraint(afterData, orderText, cib, about);
+  keepConstraint(withData, colocationText, cib, about);
+  keepConstraint(stopsLast, orderText, cib, about);
+  if (live) {
+    const kept = keepSettings(meta, live, 'meta_attributes', resource.id, notes);
+    return { ...wanted, resource: mergeResource(resource, live, notes), meta: kept };
+  }
+  const former = findResource(cib, services.name);
+  // What an administrator has told the group about failures holds here too.
+  const told = groupMeta.settings.filter(({ name }) => name in failureMeta);
+  const settings = [...meta.settings, ...told].map(({ name, value }) => [name, value]);
+  return {
+    ...wanted,
+    resource: former ? withParametersOf(resource, former) : resource,
+    meta: settingSet(meta.id, Object.fromEntries(settings)),
+  };
+}
+
+function keepAddress(wanted: AddressResource, cib: Cib, notes: Notes): AddressResource {
+  const { resource, meta, withVip, beforeNetwork } = wanted;
+  const live = ownResource(resource, cib);
+  if (!live) {
+    notes.changes.push(`add resource ${resource.id} beside the group, where ${withVip['with-rsc']} is`);
+    return wanted;
+  }
+  keepConstraint(withVip, colocationText, cib, notes);
+  keepConstraint(beforeNetwork, orderText, cib, notes);
+  const kept = keepSettings(meta, live, 'meta_attributes', resource.id, notes);
+  return { ...wanted, resource: mergeResource(resource, live, notes), meta: kept };
+}
+
+/** A unit can be made critical later. Only an administrator takes that back. */
+function keepUnit(wanted: UnitResource, cib: Cib, notes: Notes): UnitResource {
+  const { resource, critical, orders, colocation } = wanted;
+  const live = liveHelper(resource, cib);
+  const effect = critical ? 'moves' : 'does not move';
+  if (!live)
+    notes.changes.push(`add resource ${resource.id} (systemd:${resource.type}), whose failure ${effect} ${groupId}`);
+  const about = live ? notes : { ...notes, changes: [] };
+  for (const order of orders) keepConstraint(order, orderText, cib, about);
+  keepConstraint(colocation, colocationText, cib, about);
+  if (!live) return wanted;
+  const isRaised = critical && isFalse(valuesOf(live, 'meta_attributes').critical);
+  if (isRaised) notes.changes.push(`set ${resource.id} critical=true`);
+  const meta = keepSettings(
+    wanted.meta,
+    live,
+    'meta_attributes',
+    resource.id,
+    isRaised ? { ...notes, kept: [] } : notes,
+  );
+  const settings = meta.settings.map((one) => (isRaised && one.name === 'critical' ? { ...one, value: 'true' } : one));
+  return { ...wanted, resource: mergeResource(resource, live, notes), meta: { ...meta, settings } };
+}
+
+/** Parameters that an administrator has set on the former resource, such as a list of services, apply to this one too. */
+function withParametersOf(resource: Resource, former: XmlElement): Resource {
+  const { database: _, ...given } = valuesOf(former, 'instance_attributes');
+  const own = Object.fromEntries(resource.params.settings.map(({ name, value }) => [name, value]));
+  return { ...resource, params: settingSet(resource.params.id, sorted({ ...given, ...own })) };
+}
+
+/** A given parameter is always set. One that was given with its default value is written only where the cluster has another value. */
+function setParameters(resource: Resource, live: XmlElement, notes: Notes): SettingSet {
+  const id = setId(live, 'instance_attributes', resource.params.id);
+  const pairs = settingsOf(live, 'instance_attributes');
+  const pairOf = (name: string) => pairs.find(({ attributes }) => attributes.name === name)?.attributes;
+  const wanted = [...resource.params.settings, ...resource.givenDefaults.filter(({ name }) => pairOf(name))];
+  const settings = wanted.map(({ name, value }) => {
+    const { id: ownId = `${id}-${name}`, value: before } = pairOf(name) ?? {};
+    const isTheirs = before !== undefined && resource.initial.includes(name);
+    // One directory, however it is spelled: a change would restart the group.
+    const isSame = before !== undefined && trimSlash(before) === trimSlash(value);
+    if (before === undefined) notes.changes.push(`set ${resource.id} ${name}=${value}`);
+    else if (isTheirs && before !== value) notes.kept.push(`${resource.id} ${name}=${before}`);
+    else if (!isSame) notes.changes.push(`change ${resource.id} ${name} from ${before} to ${value}`);
+    return { id: ownId, name, value: isTheirs || isSame ? before : value };
+  });
+  return { id, settings };
+}
+
+/** An operation is the same one by its id, or by its name, depth and role: its times may have been changed, and so may its id. */
+function keepOperation(resource: string, wanted: Operation, live: readonly XmlElement[], notes: Notes): Operation {
+  const same =
+    live.find((op) => op.attributes.id === wanted.id) ??
+    live.find(
+      (op) =>
+        op.attributes.name === wanted.name &&
+        depthOf(op) === depthIn(wanted.attributes.settings) &&
+        isPromotedRole(op.attributes.role) === isPromotedRole(wanted.role),
+    );
+  const title = `${resource} ${wanted.name}${wanted.name === 'monitor' ? ` (depth ${depthIn(wanted.attributes.settings)})` : ''}`;
+  if (!same) {
+    notes.changes.push(`add operation ${title} interval=${wanted.interval} timeout=${wanted.timeout}`);
+    return wanted;
+  }
+  const { id = wanted.id, interval = wanted.interval, timeout } = same.attributes;
+  if (interval !== wanted.interval) notes.kept.push(`${title} interval=${interval}`);
+  if (timeout !== undefined && timeout !== wanted.timeout) notes.kept.push(`${title} timeout=${timeout}`);
+  if (timeout === undefined) notes.changes.push(`set ${title} timeout=${wanted.timeout}`);
+  const attributes = keepSettings(wanted.attributes, same, 'instance_attributes', title, notes);
+  const role = wanted.role && { role: same.attributes.role ?? wanted.role };
+  return { id, name: wanted.name, interval, timeout: timeout ?? wanted.timeout, attributes, ...role };
+}
+
+/** Present settings stay, with their values and ids; missing ones are added. */
+function keepSettings(wanted: SettingSet, live: XmlElement, setName: string, title: string, notes: Notes): SettingSet {
+  const id = setId(live, setName, wanted.id);
+  const pairs = settingsOf(live, setName);
+  for (const pair of pairs) {
+    const ours = wanted.settings.find((setting) => setting.name === pair.attributes.name);
+    if (ours?.value !== pair.attributes.value) notes.kept.push(`${title} ${pairText(pair)}`);
+  }
+  const settings = wanted.settings.map((setting): Setting => {
+    const pair = pairs.find((candidate) => candidate.attributes.name === setting.name);
+    if (pair) return { id: pair.attributes.id ?? setting.id, name: setting.name, value: pair.attributes.value ?? '' };
+    notes.changes.push(`set ${title} ${setting.name}=${setting.value}`);
+    return { ...setting, id: `${id}-${setting.name}` };
+  });
+  return { id, settings };
+}
+
+/** A device that is there belongs to the administrator and is not loaded again. Its parameters are not shown: they may be passwords. */
+function isNewFence({ device, node }: FenceDevice, cib: Cib, notes: Notes): boolean {
+  const live = findResource(cib, device.id);
+  if (live && live.attributes.class !== 'stonith') throw idTaken(device.id, `a ${live.name}`);
+  if (live) notes.kept.push(`fencing device ${device.id}`);
+  else notes.changes.push(`add fencing device ${device.id} (${device.type}) for ${nodeText(node)}`);
+  return !live;
+}
+
+function nodeText(node: string): string {
+  return node === everyNode ? 'every node' : node;
+}
+
+/** Release 3e3a6b7 decided a tie by this property and this priority of the group. Without that priority, the property is the site's own. */
+function formerDelay(cib: Cib): XmlElement | undefined {
+  const group = findResource(cib, groupId);
+  const delay = propertyEntry(cib, 'priority-fencing-delay');
+  const isOurs = group !== undefined && valuesOf(group, 'meta_attributes').priority === '10';
+  return isOurs && delay?.attributes.value === '15s' ? delay : undefined;
+}
+
+function keepArbiter({ devices, levels, guarded }: Arbiter, cib: Cib, notes: Notes): Arbiter {
+  for (const { id, type } of devices.filter((device) => !liveHelper(device, cib))) {
+    const purpose =
+      id === arbiterId ? 'which decides whether a node may fence another one' : 'the same for a further level';
+    notes.changes.push(`add ${id} (${type}), ${purpose}`);
+  }
+  const delay = findResource(cib, arbiterId) ? undefined : formerDelay(cib);
+  if (delay) {
+    notes.changes.push(`remove the cluster property priority-fencing-delay=15s, which ${arbiterId} replaces`);
+    notes.outdated.push(delay);
+  }
+  const added = editLevels(levels, cib, notes);
+  editDevices(guarded, cib, notes);
+  for (const live of arbiterResources(cib)) {
+    const { id } = live.attributes;
+    const wanted = devices.find((device) => device.id === id);
+    const listed = settingsOf(live, 'instance_attributes').find(({ attributes }) => attributes.name === hostList);
+    if (!wanted) {
+      notes.changes.push(`remove ${id}, which no fencing level needs`);
+      notes.outdated.push(live);
+    } else if (listed && !wanted.params.settings.some(({ name }) => name === hostList)) {
+      notes.changes.push(`remove ${id} ${hostList}=${listed.attributes.value}, since a level is for all nodes`);
+      notes.outdated.push(listed);
+    }
+  }
+  return {
+    devices: devices.map((device) => keepResource(device, findResource(cib, device.id), notes)),
+    levels: added,
+    guarded,
+  };
+}
+
+const hostList = 'pcmk_host_list';
+
+function keepFilesystem(wanted: Resource, cib: Cib, notes: Notes): Resource {
+  const live = liveHelper(wanted, cib);
+  if (!live) {
+    const { device, directory } = Object.fromEntries(wanted.params.settings.map(({ name, value }) => [name, value]));
+    notes.changes.push(`add resource ${wanted.id} (${wanted.type}), which mounts ${device} at ${directory}`);
+  }
+  return keepResource(wanted, live, notes);
+}
+
+function keepDrbd(wanted: Drbd, cib: Cib, notes: Notes): Drbd {
+  const { resource, clone, meta, order, colocation } = wanted;
+  const live = liveHelper(resource, cib);
+  const liveClone = findResource(cib, clone);
+  if (live?.parent !== liveClone) throw idTaken(live ? resource.id : clone, 'another resource');
+  if (!live) notes.changes.push(`add promotable clone ${clone} of ${resource.id} (ocf:linbit:drbd)`);
+  keepConstraint(order, orderText, cib, notes);
+  keepConstraint(colocation, colocationText, cib, notes);
+  const kept = liveClone ? keepSettings(meta, liveClone, 'meta_attributes', clone, notes) : meta;
+  return { ...wanted, resource: keepResource(resource, live, notes), meta: kept };
+}
+
+function isPromotedRole(role: string | undefined): boolean {
+  return role === 'Promoted' || role === 'Master';
+}
+
+function keepConnectivity(wanted: Connectivity, cib: Cib, notes: Notes): Connectivity {
+  const live = liveHelper(wanted.ping, cib);
+  if (!live) notes.changes.push(`add clone ${wanted.clone} of ${wanted.ping.id}`);
+  keepConstraint(wanted.rule, connectivityText, cib, notes);
+  const clone = live?.parent?.name === 'clone' ? (live.parent.attributes.id ?? wanted.clone) : wanted.clone;
+  return { ...wanted, clone, ping: keepResource(wanted.ping, live, notes) };
+}
+
+/** As ownResource, for a resource whose agent is not of the provider "xcat". @throws Failure `id-taken`. */
+function liveHelper({ id, type }: Resource, cib: Cib): XmlElement | undefined {
+  const live = findResource(cib, id);
+  if (live && (live.name !== 'primitive' || live.attributes.type !== type)) throw idTaken(id, `a ${live.name}`);
+  return live;
+}
+
+/** Properties that are set already stay, except that fencing is turned off on explicit request. */
+function keepProperties(wanted: SettingSet, cib: Cib, notes: Notes): SettingSet {
+  // Where both are set, Pacemaker 3.0.2 goes by the new name.
+  const fencing = ['fencing-enabled', 'stonith-enabled'];
+  const there = fencing.flatMap((name) => propertyEntry(cib, name) ?? [])[0]?.attributes;
+  const named = wanted.settings.map((one) =>
+    fencing.includes(one.name) ? { ...one, ...there, value: one.value } : one,
+  );
+  const settings = named.filter(({ name, value }) => {
+    const before = clusterProperty(cib, name.replace('stonith-', 'fencing-')) ?? clusterProperty(cib, name);
+    if (before === value || (isFalse(before) && value === 'false')) return false;
+    if (before !== undefined && !fencing.includes(name)) {
+      notes.kept.push(`cluster property ${name}=${before}`);
+      return false;
+    }
+    notes.changes.push(
+      `set the cluster property ${name}=${value}${before === undefined ? '' : `, which is ${before} now`}`,
+    );
+    return true;
+  });
+  return { id: wanted.id, settings };
+}
+
+function setId(live: XmlElement, setName: string, ours: string): string {
+  return plainSets(live, setName)[0]?.attributes.id ?? ours;
+}
+
+function depthOf(op: XmlElement): string {
+  return valuesOf(op, 'instance_attributes').OCF_CHECK_LEVEL ?? '0';
+}
+
+function depthIn(settings: readonly Setting[]): string {
+  return settings.find((setting) => setting.name === 'OCF_CHECK_LEVEL')?.value ?? '0';
+}
+
+function pairText(pair: XmlElement): string {
+  return `${pair.attributes.name}=${pair.attributes.value}`;
+}
+
+type Attributes = XmlElement['attributes'];
+
+/** A constraint of ours follows the request; without a request, the present one stays. */
+function keepConstraint(
+  wanted: Constraint | undefined,
+  textOf: (attributes: Attributes, rule?: Attributes) => string,
+  cib: Cib,
+  notes: Notes,
+): void {
+  if (!wanted) return;
+  const live = findConstraint(cib, wanted.id);
+  const [text, before] = [textOf(wanted), live && textOf(live.attributes, childrenOf(live, 'rule')[0]?.attributes)];
+  if (before === text) return;
+  notes.changes.push(live ? `change: ${before} becomes ${text}` : `add ${text}`);
+  if (live) notes.outdated.push(live);
+}
+
+/** A ban is removed when its node has been set up meanwhile, or has left the cluster. */
+function keepLocations(wanted: readonly Constraint[] | undefined, cib: Cib, notes: Notes): void {
+  if (!wanted) return;
+  for (const live of constraints(cib)) {
+    const { id = '' } = live.attributes;
+    const isOurs =
+      id.startsWith(locationPrefix) ||
+      id.startsWith(networkLocationPrefix) ||
+      isExtraVipId(/^(.*?)-not-on-/.exec(id)?.[1] ?? '') ||
+      (id.startsWith(unitPrefix) && id.includes('-not-on-'));
+    if (!isOurs || wanted.some((location) => location.id === id)) continue;
+    notes.changes.push(`remove ${locationText(live.attributes)}`);
+    notes.outdated.push(live);
+  }
+  for (const location of wanted) keepConstraint(location, locationText, cib, notes);
+}
+
+// Constraints in words, ours and the cluster's.
+
+function orderText(attributes: Attributes): string {
+  const { first, then, next = then, 'first-action': action = 'start', kind = 'Mandatory' } = attributes;
+  const nextAction = action === 'stop' ? 'stop' : 'start';
+  return `order: ${action} ${first}, then ${nextAction} ${next}${kind === 'Mandatory' ? '' : ` (${kind})`}`;
+}
+
+function colocationText(attributes: Attributes): string {
+  const { rsc, 'with-rsc': other, 'with-rsc-role': role = 'Started', score = 'INFINITY' } = attributes;
+  const promoted = isPromotedRole(role) ? ' promoted' : '';
+  return `colocation: ${rsc} where ${other} is${promoted}${score === 'INFINITY' ? '' : ` (score ${score})`}`;
+}
+
+function preferenceText({ rsc, node = 'nodes by a rule', score = 'by a rule' }: Attributes): string {
+  return `location: ${rsc} prefers ${node} (score ${score})`;
+}
+
+/** In the cluster the attribute that decides stands in a rule. */
+function connectivityText({ rsc, 'score-attribute': own = 'nothing' }: Attributes, rule?: Attributes): string {
+  return `location: ${rsc} prefers nodes with a higher ${rule?.['score-attribute'] ?? own}`;
+}
+
+function locationText(attributes: Attributes): string {
+  const { rsc, node = 'nodes by a rule', score = '', 'resource-discovery': discovery = 'always' } = attributes;
+  if (score === '-INFINITY' && discovery === 'never') return `location: ${rsc} never on ${node}`;
+  return `location: ${rsc} on ${node} (score ${score || 'by a rule'}, resource-discovery ${discovery})`;
+}

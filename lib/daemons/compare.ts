@@ -1,0 +1,59 @@
+import { mkdirSync } from 'node:fs';
+import type { Answered } from '../check/readiness/answer';
+import { uptimeSeconds } from '../host/clock';
+import { bootId } from '../host/run-state';
+import { Deadline } from '../ocf/deadline';
+import { attempt } from '../ocf/failure';
+import { recallState } from '../readiness/cache';
+import { refreshReport, stateDirectory } from '../readiness/comparison/refresh';
+import { readDemands, readRequests, readVerdicts, staleSeconds, type Verdict } from '../readiness/messages';
+import { attachedSet } from '../xcat/attached';
+import { isSetUp } from '../xcat/manifest';
+
+/** Seconds from the start of one test to the next. With the waits for both nodes' timers, a fault shows within five minutes. */
+const periodSeconds = { ready: 220, notReady: 100 };
+/** Below TimeoutStartSec of the unit. */
+const limitMs = 170_000;
+
+/** One run of xcatha-compare.timer. Most runs find nothing due, and load none of the test. `say` logs a line. */
+export async function runCompareTimer(say: (line: string) => void): Promise<void> {
+  if (!isSetUp()) return;
+  attempt(() => mkdirSync(stateDirectory, { recursive: true, mode: 0o700 }));
+  const deadline = Deadline.in(limitMs);
+  const attached = attachedSet();
+  try {
+    if (attached) await answerIfAsked(attached.since ?? 0, deadline);
+    else await testIfDue(say, deadline);
+  } finally {
+    await refreshReport();
+  }
+}
+
+async function testIfDue(say: (line: string) => void, deadline: Deadline): Promise<void> {
+  const last = [...(await readVerdicts(deadline)).values()].find(({ boot }) => boot === bootId());
+  const demands = await readDemands(deadline);
+  if (isTestDue(last, demands, uptimeSeconds()))
+    await (await import('../check/readiness/test.js')).testReadiness(last, demands, say, deadline);
+}
+
+export function isTestDue(last: Verdict | undefined, demands: readonly string[], uptime: number): boolean {
+  if (!last || demands.some((demand) => !last.demands.includes(demand))) return true;
+  const isSettled = last.reasons.length === 0 && last.activeAt !== undefined;
+  return uptime - last.uptime >= periodSeconds[isSettled ? 'ready' : 'notReady'];
+}
+
+/** `activeSince` tells one term of this node as the active one from the next. */
+async function answerIfAsked(activeSince: number, deadline: Deadline): Promise<void> {
+  const saved = recallState<Answered>('answered');
+  const last = saved?.activeSince === activeSince ? saved : undefined;
+  const requests = await readRequests(deadline);
+  const fresh = new Map([...requests].filter(([node, { id }]) => last?.nodes[node]?.id !== id));
+  const silent = Object.entries(last?.nodes ?? {})
+    .filter(
+      ([node, { uptime, isStale }]) =>
+        !isStale && requests.has(node) && !fresh.has(node) && uptimeSeconds() - uptime > staleSeconds,
+    )
+    .map(([node]) => node);
+  if (last && fresh.size + silent.length === 0) return;
+  await (await import('../check/readiness/answer.js')).answerRequests({ activeSince, last, fresh, silent }, deadline);
+}

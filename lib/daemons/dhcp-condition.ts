@@ -1,0 +1,34 @@
+import { registeredParameters } from '../cluster/state/group';
+import { lockHolder } from '../host/lock';
+import { isEnabledAtBoot } from '../host/programs/units';
+import { attachmentState } from '../host/storage/attachment';
+import { Deadline } from '../ocf/deadline';
+import { savedCib } from '../pacemaker/access';
+import { pacemakerRuns } from '../pacemaker/installation';
+import { askedByParameters, serviceResources } from '../services/role-services';
+import { settingsKnown } from '../site/facts/settings';
+import { lockFile } from '../site/journal';
+import { attachedSet } from '../xcat/attached';
+import { isSetUp } from '../xcat/manifest';
+
+/**
+ * The ExecCondition of the DHCP server: exit code 1 makes systemd skip the start. Package upgrades start the server, and on Ubuntu so does
+ * xcatd. On a passive node it would answer compute nodes from that node's own, old data. In doubt it may start.
+ */
+export async function dhcpConditionCode(say: (line: string) => void): Promise<0 | 1> {
+  if (!(await isLeftToActiveNode().catch(() => false))) return 0;
+  say('xcatha: not started, because this node is passive and the cluster runs DHCP on the active node');
+  return 1;
+}
+
+async function isLeftToActiveNode(): Promise<boolean> {
+  if (attachedSet() !== undefined || !isSetUp()) return false;
+  // A rollback or removal restarts the node's own services.
+  if (lockHolder(lockFile) !== undefined) return false;
+  if (!pacemakerRuns() && !(await isEnabledAtBoot('pacemaker', Deadline.in(10_000)))) return false;
+  const cib = await savedCib();
+  // The agents' memory is elsewhere if Pacemaker has HA_RSCTMP set.
+  if (settingsKnown(cib)?.attachments.some((one) => attachmentState(one) === 'attached')) return false;
+  const parameters = (cib && registeredParameters(cib)) ?? {};
+  return serviceResources.some((id) => id in parameters && askedByParameters(parameters[id]).includes('dhcpd'));
+}

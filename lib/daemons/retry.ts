@@ -1,0 +1,109 @@
+import { network, shareddata } from '../cluster/configuration/resources';
+import { retriedResources } from '../cluster/state/group';
+import { withFields } from '../host/files/json';
+import { recall, remember } from '../host/run-state';
+import { ReturnCode } from '../ocf/return-codes';
+import { clusterAtRest, queryCib, runToolOk, thisNode } from '../pacemaker/access';
+import { type ClusterState, clusterState, type ResourceStatus } from '../pacemaker/crm-mon';
+import { secondsOf } from '../pacemaker/time';
+import { isTransient } from './permanent-failures';
+
+// The one job of xcatha-retry.timer. A failed start bans a resource from its node until failure-timeout, which must be longer than any
+// operation. So a switch that restarts for a few minutes would leave the management node down for an hour (test/cluster/comeback.test.ts).
+
+/** How old a failure must be before it is cleared, in seconds. It doubles with each retry that could interrupt DNS and DHCP. */
+const firstPause = 15;
+const longestPause = 600;
+/** A failure this many seconds after the last retry belongs to a new incident. */
+const incidentSeconds = 900;
+
+/** The retries of this incident, and the time of the last one in seconds since 1970. */
+export interface Retries {
+  readonly count: number;
+  readonly at: number;
+}
+
+/** A fail count that has reached the migration threshold. */
+export interface Ban {
+  readonly resource: string;
+  readonly node: string;
+  /** Empty where Pacemaker has none, as after a restart of the node's controller. */
+  readonly exitReason: string;
+  readonly at: number;
+}
+
+/** Clears the bans that are due on this node's account, and logs each. @throws Failure `cluster-refused`, ... */
+export async function retryFailedResources(log: (line: string) => void): Promise<void> {
+  // With operations, crm_mon omits the fail counts of a resource that has none on record.
+  const state = await clusterState(['--inactive', '--exclude=operations']).catch(() => undefined);
+  if (!state || state.failCounts.length === 0) return;
+  const [cib, node, now] = [await queryCib(), await thisNode(), Date.now() / 1000];
+  const earlier = withFields<Retries>(recall('retry'), { count: 'number', at: 'number' });
+  const { bans, count } = dueRetry(state, retriedResources(cib), node, now, earlier);
+  // A cluster that is not idle may still start the resource elsewhere.
+  if (bans.length === 0 || !(await clusterAtRest(1000))) return;
+  remember('retry', { count, at: now } satisfies Retries);
+  for (const ban of bans) {
+    const reason = ban.exitReason || 'no exit reason on record';
+    log(`clearing the fail count of ${ban.resource} on ${ban.node}; the failure may be transient: ${reason}`);
+    // Without --force, the fail counts of the whole group would be cleared, permanent ones too.
+    const args = ['--cleanup', '--force', '--resource', ban.resource, '--node', ban.node];
+    await runToolOk('crm_resource', args, {}, { timeoutMs: 30_000 });
+  }
+}
+
+/**
+ * The bans that `node` has to clear now, and the number of this retry. There are none unless one of the resources `ids`, which are in
+ * start order, is stopped and banned.
+ */
+export function dueRetry(
+  state: ClusterState,
+  ids: readonly string[],
+  node: string,
+  now: number,
+  earlier?: Retries,
+): { readonly bans: readonly Ban[]; readonly count: number } {
+  const nothing = { bans: [], count: 0 };
+  const resources = ids.flatMap((id) => state.resources.find((resource) => resource.id === id) ?? []);
+  if (!state.mayAct || state.maintenanceMode || resources.some(({ managed }) => !managed)) return nothing;
+  const all = bansOf(state, ids);
+  const dataNode = resources.find(({ id }) => id === shareddata.name)?.nodes[0];
+  const stopped = stoppedResources(resources, dataNode !== undefined);
+  if (!all.some(({ resource }) => stopped.includes(resource))) return nothing;
+  const transient = all.filter(({ exitReason }) => isTransient(exitReason));
+  // A failure in the future comes from a wrong clock, and must not delay anything.
+  const isOlder = (at: number, pause: number): boolean => now - at >= pause || at > now;
+  // Nothing is being served, so a retry disturbs nothing: each node clears its own bans.
+  if (dataNode === undefined) {
+    return { bans: transient.filter((ban) => ban.node === node && isOlder(ban.at, firstPause)), count: 0 };
+  }
+  // A move would interrupt what still runs. So retries are in place, and only the second one lets the group try the other node.
+  const newest = Math.max(...all.map(({ at }) => at));
+  const count = earlier && newest - earlier.at < incidentSeconds ? earlier.count : 0;
+  if (node !== dataNode || !isOlder(newest, Math.min(firstPause * 2 ** count, longestPause))) return nothing;
+  const inPlace = transient.filter((ban) => ban.node === node);
+  return { bans: inPlace.length === 0 || count === 1 ? transient : inPlace, count: count + 1 };
+}
+
+/** The bans of these resources on the nodes that could run them. */
+function bansOf({ failCounts, failures, nodes }: ClusterState, ids: readonly string[]): Ban[] {
+  const available = nodes.filter((one) => one.online && !one.standby && !one.maintenance && !one.unclean);
+  const newestFirst = failures
+    .filter(({ code }) => code !== ReturnCode.degraded)
+    .toSorted((one, other) => secondsOf(other.at) - secondsOf(one.at));
+  return failCounts
+    .filter(({ count, migrationThreshold }) => migrationThreshold > 0 && count >= migrationThreshold)
+    .filter(({ resource, node }) => ids.includes(resource) && available.some(({ name }) => name === node))
+    .map(({ resource, node, lastFailure }) => {
+      const failure = newestFirst.find((one) => one.resource === resource && one.node === node);
+      return { resource, node, exitReason: failure?.reason ?? '', at: secondsOf(lastFailure) || 0 };
+    });
+}
+
+/** The resources that should run and do not, without those that only wait for another one. */
+function stoppedResources(resources: readonly ResourceStatus[], hasData: boolean): string[] {
+  const stopped = resources.filter(({ role }) => role === 'Stopped');
+  const first = stopped.find(({ id }) => id !== network.name);
+  const beside = hasData ? stopped.find(({ id }) => id === network.name) : undefined;
+  return [first, beside].flatMap((resource) => (resource && !resource.disabled ? [resource.id] : []));
+}

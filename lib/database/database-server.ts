@@ -1,0 +1,304 @@
+import { localAccounts } from '../host/accounts';
+import { listeningPorts } from '../host/network/ports';
+import { errorLine } from '../host/programs/error-line';
+import { releaseUnits, takeOverUnits } from '../host/programs/owned-units';
+import { commandLine, isSuspended, killProcess, parentOf, processesBelow } from '../host/programs/processes';
+import { unitError } from '../host/programs/unit-log';
+import { unitProcesses } from '../host/programs/unit-processes';
+import { disableAtBoot, killUnit, startUnit, stopUnit } from '../host/programs/units';
+import { ResourceMemory } from '../host/run-state';
+import { programOnStorage } from '../host/storage/storage';
+import { type Deadline, waitUntil } from '../ocf/deadline';
+import { Failure, messageOf } from '../ocf/failure';
+import {
+  attachedPlaces,
+  namesOfPath,
+  predatesSharedData,
+  requireOnSharedData,
+  sharedStorageAnswers,
+} from '../xcat/attached';
+import { type Connection, parseConnection, readCfgloc } from '../xcat/cfgloc';
+import { placesOf } from '../xcat/database-servers';
+import { isSetUp, storageLimitMs } from '../xcat/manifest';
+import type { Database, DatabaseContext, Degradation } from './database';
+import { type Answer, ask, failureOf, type Server, type ServerKind } from './server-kind';
+
+/** The id that xcatha-setup gives the resource. */
+const registered = 'xcat-db';
+/** What start set out to run, written before it is touched: stop must know it when the storage is gone. */
+const memory = new ResourceMemory<Server>('db-server', registered, { unit: 'string', data: 'string' });
+
+/** How long a server may take to end by itself, as a part of what is left of the action's time. */
+const politePart = 0.5;
+const suspendedMs = 1000;
+/** How long systemd may take to notice that it has been killed, ms. */
+const killedMs = 5000;
+
+/** How long a server may not answer at xCAT's address although it listens on the port, ms. */
+const deafLimitMs = 15_000;
+const pollMs = 300;
+
+/** A database with a server: what all such servers have in common. */
+export function databaseServer(kind: ServerKind): Database {
+  return {
+    start: (context) => start(kind, context),
+    stop: (context) => stop(kind, context),
+    check: (context) => check(kind, context),
+    isSilent: (context) => isSilent(kind, context),
+    checkDeeply: (context) => checkDeeply(kind, context),
+    version: kind.version,
+    bootUnits: kind.bootUnits,
+    runningUnits: kind.runningUnits,
+  };
+}
+
+async function start(kind: ServerKind, context: DatabaseContext): Promise<void> {
+  const { resource = registered, deadline } = context;
+  const connection = await xcatConnection(deadline);
+  const server = await kind.find(connection, context);
+  requireOnSharedData(server.data);
+  memory.remember(resource, server);
+  await takeOverUnits([{ unit: server.unit, settings: kind.unitSettings() }], deadline);
+  // One that came up before the virtual address does not listen there, and never will; one from before the data works on other.
+  const there = unitProcesses(server.unit);
+  const mayStay = there.length > 0 && !there.some(predatesSharedData);
+  const runsWell = mayStay && (await ask(kind, connection, context)).ok;
+  if (!runsWell) {
+    await end(kind, server, deadline);
+    const { awaitDatabaseFiles } = await import('../host/storage/delegations.js');
+    await awaitDatabaseFiles(server.data, deadline);
+    await kind.requireFittingVersion(server, context);
+    await kind.removeStaleFiles?.(server, context);
+    await giveDataToServer(kind, server, context);
+    const began = Date.now();
+    // It may only be slow: recovering a long log outlasts the patience of some units' own start commands.
+    const error = await startUnit(server.unit, deadline).then(() => undefined, messageOf);
+    if (error !== undefined && unitProcesses(server.unit).length === 0) context.log.warning(error);
+    await waitForTables(kind, server, connection, { began, error }, context);
+  }
+  // pgsqlsetup has it start at boot.
+  if (!context.keepsBoot) await disableAtBoot(kind.bootUnits(server.unit), deadline);
+}
+
+/**
+ * Gives a server's data to the account that it runs as on this node. Debian numbers its system accounts in the order in which
+ * packages are installed, so that postgres is 104 on one host and 190 on the other, and files know numbers alone. Nothing is done
+ * where they are right, which one look at the top tells: it is given away last. No server works on the data meanwhile.
+ * @throws Failure `db-owner`, `storage-*`.
+ */
+async function giveDataToServer(
+  { engine, account }: ServerKind,
+  { data }: Server,
+  { deadline, log }: DatabaseContext,
+): Promise<void> {
+  const { users, groups } = localAccounts();
+  const [user, group] = [users[account], groups[account]];
+  const { shared } = placesOf(engine);
+  const top = shared.find((path) => data.startsWith(`${path}/`)) ?? data;
+  // With the slash a path that is a link stands for what it leads to.
+  const trees = [...shared.filter((path) => path !== top), top].map((path) => `${path}/`);
+  const look = ['/usr/bin/stat', '--format=%u %g', '--', `${data}/`, ...trees];
+  const seen = await programOnStorage(data, look, deadline, storageLimitMs);
+  const owners = seen.stdout.split('\n').map((line) => line.split(' ').map(Number));
+  // What is root's is meant to be.
+  const former = (at: 0 | 1, own: number | undefined) =>
+    own === undefined ? undefined : owners.map((numbers) => numbers[at]).find((number) => number && number !== own);
+  const changes = [
+    { from: former(0, user), words: (from: number) => [`--from=${from}`, `${user}`] },
+    { from: former(1, group), words: (from: number) => [`--from=:${from}`, `:${group}`] },
+  ];
+  for (const { from, words } of changes) {
+    if (from === undefined) continue;
+    log.info(`the data is owned by id ${from}, which is not ${account} on this node: changing its owner`);
+    const command = ['/bin/chown', '--recursive', '--no-dereference', ...words(from), '--', ...trees];
+    const { code, stderr } = await programOnStorage(data, command, deadline, deadline.remaining());
+    if (code === 0) continue;
+    throw new Failure(
+      'db-owner',
+      `${data} is owned by id ${from}, not ${account}, and chown failed: ${errorLine(stderr)}`,
+    );
+  }
+}
+
+interface StartAttempt {
+  /** When the unit was started, ms since the epoch. */
+  readonly began: number;
+  /** Why systemd reported the start as failed, if it did. */
+  readonly error: string | undefined;
+}
+
+/**
+ * Waits until xCAT's tables answer over the connection that cfgloc describes: a server that recovers its log after a crash may take all
+ * of the deadline, as long as it runs. @throws Failure `db-*` that says why it never will, or what it answered last.
+ */
+async function waitForTables(
+  kind: ServerKind,
+  server: Server,
+  connection: Connection,
+  attempt: StartAttempt,
+  context: DatabaseContext,
+): Promise<void> {
+  const { deadline } = context;
+  let deafSince: number | undefined;
+  for (;;) {
+    const answer = await ask(kind, connection, context);
+    if (answer.ok) return;
+    if (unitProcesses(server.unit).length === 0) throw await whyItEnded(kind, server, attempt, context);
+    if (answer.id === 'db-access' || answer.id === 'db-tables') throw failureOf(answer);
+    const isDeaf = answer.id === 'db-silent' && listeningPorts().has('tcp', connection.port);
+    deafSince = isDeaf ? (deafSince ?? performance.now()) : undefined;
+    if (deafSince !== undefined && performance.now() - deafSince > deafLimitMs) {
+      throw whyItIsDeaf(kind, server, connection, answer);
+    }
+    // Another question might outlast the deadline.
+    if (deadline.remaining() < context.statementTimeoutMs + pollMs) throw failureOf(answer);
+    await deadline.sleep(pollMs);
+  }
+}
+
+async function whyItEnded(
+  kind: ServerKind,
+  server: Server,
+  attempt: StartAttempt,
+  { deadline }: DatabaseContext,
+): Promise<Failure> {
+  const { unit } = server;
+  const logFile = (await kind.ownLog(server, deadline)).split('\n');
+  // The file has earlier starts too. What ended the server before it wrote there is in the journal.
+  const lastStart = logFile.findLastIndex((line) => /starting (PostgreSQL|MariaDB|as process)/i.test(line));
+  const error = await unitError(unit, attempt.began, deadline, logFile.slice(lastStart + 1).join('\n'));
+  if (/No space left on device|disk (is )?full/i.test(error)) {
+    return new Failure('db-disk-full', `${kind.name} has no space left on the shared directory (${error}); make room`);
+  }
+  // A unit that is masked or unknown logs nothing.
+  if (error === '' && attempt.error !== undefined) return new Failure('db-down', attempt.error);
+  return new Failure('db-down', `${kind.name} (unit ${unit}) ended after its start${error && `: ${error}`}`);
+}
+
+function whyItIsDeaf(
+  kind: ServerKind,
+  { unit }: Server,
+  { host, port }: Connection,
+  answer: Answer & { readonly ok: false },
+): Failure {
+  const suspended = unitProcesses(unit).find(isSuspended);
+  if (suspended !== undefined) {
+    return hung(kind, suspended);
+  }
+  const text = `${kind.name} listens on tcp port ${port} but does not answer at ${host}: ${answer.text}`;
+  return new Failure('db-not-on-vip', `${text}; check ${kind.listenSetting}`);
+}
+
+async function stop(kind: ServerKind, { resource = registered, deadline, log }: DatabaseContext): Promise<void> {
+  const started = memory.recall(resource);
+  const units = new Set([...(started ? [started.unit] : []), ...unitsOnSharedData(kind)]);
+  // Another resource stops its own servers.
+  for (const { unit } of memory.all(resource)) units.delete(unit);
+  const storageAnswers = units.size === 0 || (await sharedStorageAnswers());
+  for (const unit of units) {
+    // A shutdown in order writes, and would hang beyond SIGKILL; without one the log is recovered at the next start.
+    if (!storageAnswers) await killUnit(unit, deadline);
+    await end(kind, { unit, data: started?.data }, deadline, storageAnswers ? undefined : killedMs);
+  }
+  try {
+    // Where xcatha-setup has run, the cluster keeps the units: a reload of systemd would slow down each takeover.
+    if (!isSetUp()) await releaseUnits([...units], deadline, storageAnswers);
+  } catch (error) {
+    // Remembered, so that the next stop tries again.
+    log.warning(`not everything was cleaned up: ${messageOf(error)}`);
+    return;
+  }
+  memory.forget(resource);
+}
+
+/** Running servers whose data is the management node's; what else this node may run is none of ours. */
+function unitsOnSharedData(kind: ServerKind): string[] {
+  const inside = new Set(processesBelow(attachedPlaces()));
+  return kind.runningUnits().filter((unit) => unitProcesses(unit).some((pid) => inside.has(pid)));
+}
+
+/** Ends the server: politely, at once, by force; proves that it has left its data. @throws Failure `unit-stop`, `db-stays`. */
+async function end(
+  kind: ServerKind,
+  { unit, data }: { unit: string; data?: string | undefined },
+  deadline: Deadline,
+  politeMs = deadline.remaining() * politePart,
+): Promise<void> {
+  // A stopped process (SIGSTOP) reacts to no signal but SIGKILL.
+  if (unitProcesses(unit).some(isSuspended)) await stopUnit(unit, deadline, suspendedMs);
+  else await stopUnit(unit, deadline, politeMs, kind.hurry);
+  if (data === undefined) return;
+  const holders = () => processesBelow(namesOfPath(data)).filter((pid) => kind.isServer(commandLine(pid)));
+  for (const pid of holders()) killProcess(pid);
+  if (await waitUntil(() => holders().length === 0, deadline.within(10_000))) return;
+  const pids = holders().join(', ');
+  throw new Failure(
+    'db-stays',
+    `${kind.name} still works in ${data} after SIGKILL (process ${pids}); the storage may be dead`,
+  );
+}
+
+/** Older log entries do not explain why a server has just ended, ms. */
+const recentLogMs = 120_000;
+
+/** By what /proc shows: the server's processes, and that the main one is not stopped (SIGSTOP). Starts no program unless it is down. */
+async function check(kind: ServerKind, { resource, deadline }: DatabaseContext): Promise<undefined> {
+  const { unit } = requireStarted(kind, resource);
+  const pids = unitProcesses(unit);
+  const main = pids.find((pid) => kind.isServer(commandLine(pid)) && !pids.includes(parentOf(pid) ?? 0));
+  if (main === undefined) {
+    const error = await unitError(unit, Date.now() - recentLogMs, deadline);
+    throw new Failure('db-down', `${kind.name} (unit ${unit}) does not run${error && `: ${error}`}`);
+  }
+  if (isSuspended(main)) throw hung(kind, main);
+  return undefined;
+}
+
+async function isSilent(kind: ServerKind, context: DatabaseContext): Promise<boolean> {
+  try {
+    const answer = await ask(kind, await xcatConnection(context.deadline), context);
+    return !answer.ok && answer.id === 'db-silent';
+  } catch {
+    // The storage or the client program is missing, which says nothing of the server.
+    return false;
+  }
+}
+
+/** How long a server may be overloaded, or recover from the loss of one of its processes, until it counts as silent, ms. */
+const recoveryMs = 30_000;
+
+async function checkDeeply(kind: ServerKind, context: DatabaseContext): Promise<Degradation | undefined> {
+  const connection = await xcatConnection(context.deadline);
+  const question = async () => {
+    await check(kind, context);
+    return ask(kind, connection, context);
+  };
+  let answer = await question();
+  const isOver = async () => {
+    if (answer.ok || !['db-starting', 'db-silent'].includes(answer.id)) return true;
+    answer = await question();
+    return answer.ok;
+  };
+  // A restart would only have it begin anew.
+  await waitUntil(isOver, context.deadline.within(recoveryMs), 1000);
+  if (answer.ok) return undefined;
+  // xCAT works on with the connections that it has; if it does not, the resource after this one reports it. No restart and no other
+  // node would help.
+  if (answer.id === 'db-connections' || answer.id === 'db-access') return { id: answer.id, reason: answer.text };
+  throw failureOf(answer);
+}
+
+function requireStarted(kind: ServerKind, resource = registered): Server {
+  const started = memory.recall(resource);
+  if (started) return started;
+  throw new Failure('db-down', `${kind.name} was not started on this node`);
+}
+
+function hung({ name }: ServerKind, pid: number): Failure {
+  return new Failure('db-hung', `${name} hangs: its process ${pid} is stopped (SIGSTOP)`);
+}
+
+/** How xCAT reaches its database. @throws Failure `storage-*`. */
+async function xcatConnection(deadline: Deadline): Promise<Connection> {
+  return parseConnection((await readCfgloc(deadline)) ?? '');
+}

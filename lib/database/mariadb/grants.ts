@@ -1,0 +1,45 @@
+import { databaseName } from '../provision';
+
+/** What `GRANT ALL` gives on a database in every supported release. An account can only grant what it has. */
+const databasePrivileges = [
+  ...[
+    'SELECT',
+    'INSERT',
+    'UPDATE',
+    'DELETE',
+    'CREATE',
+    'DROP',
+    'REFERENCES',
+    'INDEX',
+    'ALTER',
+    'CREATE TEMPORARY TABLES',
+  ],
+  ...['LOCK TABLES', 'EXECUTE', 'CREATE VIEW', 'SHOW VIEW', 'CREATE ROUTINE', 'ALTER ROUTINE', 'EVENT', 'TRIGGER'],
+];
+
+/** The privileges that the set-up needs and that an account lacks, from its `SHOW GRANTS`. */
+export function missingPrivileges(showGrants: string): string[] {
+  const grants = [...showGrants.matchAll(/^GRANT (.+?) ON (?:\*|`(.+?)`)\.\* TO (.*)$/gm)].map(
+    ([, list = '', pattern, rest = '']) => ({
+      privileges: list.split(', '),
+      pattern,
+      mayGrant: /\bGRANT OPTION\b/.test(rest),
+    }),
+  );
+  const on = (database?: string) =>
+    grants.filter(({ pattern }) => pattern === undefined || (database !== undefined && isLike(database, pattern)));
+  const has = (privilege: string, database?: string) =>
+    on(database).some(({ privileges }) => privileges.includes(privilege) || privileges.includes('ALL PRIVILEGES'));
+  const needs: readonly (readonly [text: string, isMet: boolean])[] = [
+    ['CREATE USER', has('CREATE USER')],
+    ['SELECT on mysql.*', has('SELECT', 'mysql')],
+    [`ALL on ${databaseName}.*`, databasePrivileges.every((privilege) => has(privilege, databaseName))],
+    [`GRANT OPTION on ${databaseName}.*`, on(databaseName).some(({ mayGrant }) => mayGrant)],
+  ];
+  return needs.filter(([, isMet]) => !isMet).map(([text]) => text);
+}
+
+/** SQL's LIKE, for a name of letters only: a pattern with any other character cannot match it. */
+function isLike(name: string, pattern: string): boolean {
+  return /^[\w%]+$/.test(pattern) && new RegExp(`^${pattern.replaceAll('%', '.*').replaceAll('_', '.')}$`).test(name);
+}

@@ -1,0 +1,160 @@
+import { join } from 'node:path';
+import { withSecretFile } from '../../host/files/secret-file';
+import { type CommandResult, isInstalled, type RunOptions, run } from '../../host/programs/run';
+import { runningUnits } from '../../host/programs/unit-processes';
+import { installedUnit } from '../../host/programs/units';
+import { onStorage } from '../../host/storage/storage';
+import type { Deadline } from '../../ocf/deadline';
+import { Failure } from '../../ocf/failure';
+import { ReturnCode } from '../../ocf/return-codes';
+import type { Connection } from '../../xcat/cfgloc';
+import { databaseServers, placesOf } from '../../xcat/database-servers';
+import { type UnitNames, unitNames } from '../../xcat/distribution';
+import { storageLimitMs } from '../../xcat/manifest';
+import type { DatabaseContext } from '../database';
+import type { Server, ServerKind } from '../server-kind';
+
+const namesOfUnit: UnitNames = {
+  debian: ['mariadb', 'mysql'],
+  redHat: ['mariadb', 'mysqld'],
+  suse: ['mariadb', 'mysql'],
+  unknown: ['mariadb', 'mysqld', 'mysql'],
+};
+
+/** MariaDB, as mysqlsetup leaves it. */
+export const mariadb: ServerKind = {
+  engine: 'mariadb',
+  name: databaseServers.mariadb.title,
+  account: 'mysql',
+  client: { names: ['mariadb', 'mysql'], from: 'mariadb-client (mariadb)' },
+  isServer: (words) => /^\S*(mariadbd|mysqld)(\s|$)/.test(words),
+  unitSettings: () => [],
+  listenSetting: 'bind-address in its configuration on this node',
+  bootUnits: (unit) => [unit ?? installedUnit(mariadbUnits()) ?? 'mariadb'],
+  runningUnits: () => runningUnits((unit) => mariadbUnits().includes(unit)),
+  find,
+  dataBelow: async (directory) => [{ unit: 'mariadb', data: `${directory}${placesOf('mariadb').data}` }],
+  version: async (context) => (await installedVersion(context))?.join('.'),
+  requireFittingVersion,
+  ownLog,
+  query,
+  keyColumn: '`key`',
+  // Without the log on the disk at each commit, or in tables of another engine, what was written last is not there after a crash.
+  risks: `SELECT CONCAT('innodb_flush_log_at_trx_commit=', @@innodb_flush_log_at_trx_commit) FROM DUAL WHERE @@innodb_flush_log_at_trx_commit = 0 OR @@innodb_flush_log_at_trx_commit = 2
+    UNION ALL SELECT CONCAT('table ', table_name, ' has ENGINE=', engine) FROM information_schema.tables WHERE table_schema = DATABASE() AND engine <> 'InnoDB'`,
+  // By number, whatever the language of the words behind it.
+  meanings: [
+    [/ERROR (1040|1203|1226)\b/, 'db-connections'],
+    [/ERROR (1044|1045|1049|1130|1142|1698)\b/, 'db-access'],
+    [/ERROR 1146\b/, 'db-tables'],
+  ],
+};
+
+/** The units that may run it on this distribution. */
+export function mariadbUnits(): readonly string[] {
+  return unitNames(namesOfUnit);
+}
+
+async function find(_connection: Connection, context: DatabaseContext): Promise<Server> {
+  const unit = context.unit ?? installedUnit(mariadbUnits());
+  if (unit) return { unit, data: placesOf('mariadb').data };
+  throw new Failure(
+    'db-no-server',
+    `MariaDB is not installed on this node (no unit ${mariadbUnits().join(' or ')})`,
+    ReturnCode.installed,
+  );
+}
+
+/** A server may work on the data of an older one, which it upgrades, but never on that of a newer one. */
+async function requireFittingVersion({ data }: Server, context: DatabaseContext): Promise<void> {
+  const { deadline } = context;
+  const { kinds } = await onStorage(data, { op: 'kinds', paths: [join(data, 'mysql')] }, deadline, storageLimitMs);
+  if (kinds[0] !== 'directory') {
+    throw new Failure(
+      'db-no-data',
+      `${data} is not a data directory of MariaDB (no ${data}/mysql); is the right data attached?`,
+    );
+  }
+  const ofData = await versionOfData(data, context);
+  const installed = await installedVersion(context);
+  if (!ofData || !installed || compare(installed, ofData) >= 0) return;
+  const text = `${data} is of MariaDB ${ofData.join('.')}, this node has ${installed.join('.')}`;
+  throw new Failure('db-version', `${text}; install the same version on both nodes`, ReturnCode.installed);
+}
+
+/** The upgrade of the system tables that is due because the installed server is of a newer series than the data. @throws Failure `storage-*`. */
+export async function pendingUpgrade(
+  data: string,
+  context: DatabaseContext,
+): Promise<Readonly<Record<'server' | 'data' | 'command', string>> | undefined> {
+  const ofData = await versionOfData(data, context);
+  const installed = await installedVersion(context);
+  if (!ofData || !installed || compare(installed, ofData) <= 0) return undefined;
+  const command = isInstalled('mariadb-upgrade') ? 'mariadb-upgrade' : 'mysql_upgrade';
+  return { server: installed.join('.'), data: ofData.join('.'), command };
+}
+
+const ownLogFile = '/var/log/mariadb/mariadb.log';
+
+async function ownLog(_server: Server, deadline: Deadline): Promise<string> {
+  return (await run('tail', ['--lines=20', ownLogFile], { deadline, timeoutMs: 2000 })).stdout;
+}
+
+type Version = readonly [major: number, minor: number];
+
+/** What mariadb-upgrade noted in the data, under the name that it has in this release or had in older ones. */
+async function versionOfData(data: string, { deadline }: DatabaseContext): Promise<Version | undefined> {
+  for (const name of ['mariadb_upgrade_info', 'mysql_upgrade_info']) {
+    const { text } = await onStorage(data, { op: 'read', path: join(data, name) }, deadline, storageLimitMs);
+    const version = versionIn(text ?? '');
+    if (version) return version;
+  }
+  return undefined;
+}
+
+function versionIn(text: string): Version | undefined {
+  const [, major, minor] = /(\d+)\.(\d+)\.\d+/.exec(text) ?? [];
+  return major === undefined ? undefined : [Number(major), Number(minor)];
+}
+
+function compare([major, minor]: Version, [otherMajor, otherMinor]: Version): number {
+  return major - otherMajor || minor - otherMinor;
+}
+
+async function installedVersion({ deadline }: DatabaseContext): Promise<Version | undefined> {
+  return versionIn((await runEither(['mariadbd', 'mysqld'], ['--version'], { deadline, timeoutMs: 5000 })).stdout);
+}
+
+/** Runs the client under its name of today, or the former one. */
+export function runMariadb(args: readonly string[], options: RunOptions): Promise<CommandResult> {
+  return runEither(['mariadb', 'mysql'], args, options);
+}
+
+export async function runEither(
+  [name, former]: readonly [string, string],
+  args: readonly string[],
+  options: RunOptions,
+): Promise<CommandResult> {
+  const result = await run(name, args, options);
+  return result.missing ? run(former, args, options) : result;
+}
+
+/** Puts a question over xCAT's connection, under a time limit. */
+async function query(question: string, connection: Connection, context: DatabaseContext): Promise<CommandResult> {
+  const { deadline, statementTimeoutMs } = context;
+  const { host, port, user, database, password } = connection;
+  const seconds = Math.max(1, Math.ceil(statementTimeoutMs / 1000));
+  const secret = `[client]\nuser=${quoted(user)}\npassword=${quoted(password)}\n`;
+  const limited = `SET STATEMENT max_statement_time=${seconds} FOR ${question}`;
+  return withSecretFile(secret, async (file) => {
+    // The file has to come first; it also keeps root's own settings out.
+    const words = [`--defaults-file=${file}`, '--batch', '--skip-column-names', '--protocol=tcp'];
+    const place = [`--connect-timeout=${seconds}`, '-h', host, '-P', String(port), '-e', limited, database];
+    return runMariadb([...words, ...place], { deadline, timeoutMs: statementTimeoutMs + 1000 });
+  });
+}
+
+/** A value in an option file (MariaDB's documentation, "Configuring MariaDB with Option Files"). */
+function quoted(value: string): string {
+  return `"${value.replace(/[\\"]/g, '\\$&')}"`;
+}

@@ -1,0 +1,295 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { readLocalFile } from '../../host/files/local-file';
+import { failureCause, failureText, isInstalled, run } from '../../host/programs/run';
+import { unitProcesses } from '../../host/programs/unit-processes';
+import { restartUnit, startUnit } from '../../host/programs/units';
+import type { Deadline } from '../../ocf/deadline';
+import { Failure, messageOf } from '../../ocf/failure';
+import { noLog } from '../../ocf/log';
+import { type Connection, parseCfgloc, parseConnection, readCfgloc } from '../../xcat/cfgloc';
+import {
+  databaseName,
+  type FileLocation,
+  type Provision,
+  runStatements,
+  type ServerBefore,
+  type WantedDatabase,
+} from '../provision';
+import type { Server } from '../server-kind';
+import { fillTables } from '../sqlite-migration';
+import { pgdgProgram, pgdgVersionOf, pgdgVersions, psqlProgram } from './installed-servers';
+import { hasClusters, postgresql } from './server';
+
+const account = 'xcatadm';
+/** Marks our lines in pg_hba.conf: those of the set-up, and those that stay after its removal. */
+const mark = ' # made by xcatha-setup';
+const localMark = ' # made by xcatha-setup remove';
+
+/** PostgreSQL for xCAT. pgsqlsetup knows no release after 9 on Debian, and leaves one that xCAT cannot use from 15 on. */
+export const postgresqlProvision: Provision = {
+  account,
+  passwordVariable: 'XCATPGPW',
+  missing,
+  plan: ({ address, clients }) => [
+    'start PostgreSQL',
+    `ALTER SYSTEM SET listen_addresses = '${listening(address)}'; ALTER SYSTEM SET lc_messages = 'C'`,
+    `pg_hba.conf: let ${account} in from ${[address, ...clients].join(', ')}`,
+    `CREATE ROLE ${account}; CREATE DATABASE ${databaseName} OWNER ${account}`,
+  ],
+  location: ({ address, password }) => `Pg:dbname=${databaseName};host=${address}|${account}|${password}`,
+  before,
+  isInitialized: async (deadline) => existsSync(join((await localServer(deadline)).data, 'PG_VERSION')),
+  rightsProblem,
+  fileLocations,
+  // Its configuration moves with the data.
+  locallyConfiguredFiles: async () => [],
+  start,
+  open,
+  // It keeps that in pg_hba.conf, which is `open`'s.
+  hosts: async () => [],
+  admit,
+  withoutAccess,
+  close: (before, _hosts, deadline) => close(before, deadline),
+  localize: (wanted, before, _hosts, deadline) => localize(wanted, before, deadline),
+  exists,
+  create,
+  fill: (tables, _wanted, deadline, stop) =>
+    fillTables(tables, {
+      schema: 'CURRENT_SCHEMA()',
+      settings: 'SET standard_conforming_strings = on',
+      name: (name) => `"${name}"`,
+      text,
+      sql: (statements) => sql(statements, deadline, databaseName, stop),
+    }),
+  withdraw,
+};
+
+function missing(): string[] {
+  const program = hasClusters() ? '/usr/bin/pg_lsclusters' : '/usr/bin/postgres';
+  const packages = hasClusters() ? 'postgresql' : 'postgresql-server';
+  const problems: string[] = [];
+  if (!existsSync(program) && (hasClusters() || pgdgVersions().length === 0))
+    problems.push(`PostgreSQL is not installed (no ${program}): install the package ${packages}`);
+  if (!isInstalled(psqlProgram())) problems.push('psql is not installed: install the package postgresql-client');
+  return problems;
+}
+
+/** xCAT's connection to PostgreSQL; one to the default port while xCAT uses another engine. */
+export async function xcatConnection(deadline: Deadline): Promise<Connection> {
+  const cfgloc = (await readCfgloc(deadline)) ?? '';
+  return parseConnection(parseCfgloc(cfgloc).engine === 'postgresql' ? cfgloc : 'Pg:');
+}
+
+export async function localServer(deadline: Deadline): Promise<Server> {
+  return postgresql.find(await xcatConnection(deadline), { deadline, log: noLog, statementTimeoutMs: 0 });
+}
+
+async function before(deadline: Deadline): Promise<ServerBefore> {
+  const { unit, data } = await localServer(deadline);
+  const own = /^listen_addresses = '(.*)'/m.exec(readLocalFile(join(data, 'postgresql.auto.conf')) ?? '')?.[1];
+  return { unit, ...(own === undefined ? {} : { listens: own }) };
+}
+
+async function rightsProblem(deadline: Deadline): Promise<string | undefined> {
+  try {
+    if ((await sql('SHOW is_superuser', deadline)) === 'on') return undefined;
+    return 'the role postgres is not a superuser of PostgreSQL: make it one (ALTER ROLE postgres SUPERUSER)';
+  } catch (error) {
+    const advice = 'let it in without a password, with "local all postgres peer" as the first rule of pg_hba.conf';
+    return `the user postgres cannot log in to PostgreSQL (${messageOf(error)}): ${advice}`;
+  }
+}
+
+/** The WAL directory has no setting: it is a symbolic link in the data directory, as tablespaces are. */
+async function fileLocations(deadline: Deadline): Promise<FileLocation[]> {
+  const { unit, data } = await localServer(deadline);
+  const configured = { what: 'data directory', path: data };
+  if (unitProcesses(unit).length === 0) return [configured];
+  const answer = await sql(
+    `SELECT 'tablespace ' || spcname, pg_tablespace_location(oid) FROM pg_tablespace;
+      SELECT name, setting FROM pg_settings WHERE name IN ('data_directory', 'config_file', 'hba_file')`,
+    deadline,
+  );
+  return [...[...answer.matchAll(/^(.+?)\|(\/.*)$/gm)].map(([, what = '', path = '']) => ({ what, path })), configured];
+}
+
+async function exists(deadline: Deadline): Promise<boolean> {
+  const names = `SELECT datname FROM pg_database UNION SELECT rolname FROM pg_roles`;
+  return (await sql(names, deadline)).split('\n').some((name) => name === databaseName || name === account);
+}
+
+async function start({ unit }: ServerBefore, deadline: Deadline): Promise<void> {
+  await initialize(deadline);
+  await startUnit(unit, deadline);
+}
+
+async function open({ address, clients }: WantedDatabase, { unit }: ServerBefore, deadline: Deadline): Promise<void> {
+  const listens = (await sql('SHOW listen_addresses', deadline)).split(',').map((each) => each.trim());
+  if (!listens.includes('*') && !listens.includes(address)) {
+    await sql(`ALTER SYSTEM SET listen_addresses = '${listening(address)}'`, deadline);
+  }
+  // Monitors have to understand why it refuses a connection, and it says so in its own language.
+  await sql("ALTER SYSTEM SET lc_messages = 'C'", deadline);
+  await letIn([address, ...clients], mark, deadline);
+  await restartUnit(unit, deadline);
+}
+
+/** Beside those that are let in already. */
+async function admit({ address, clients }: WantedDatabase, deadline: Deadline): Promise<void> {
+  const lines = await admissions([address, ...clients], mark, deadline);
+  await editAdmissions(lines, lines, deadline);
+  await sql('SELECT pg_reload_conf()', deadline);
+}
+
+/** By the lines of pg_hba.conf as the server reads them: the first one that fits counts, and xCAT has a password alone. */
+async function withoutAccess(addresses: readonly string[], deadline: Deadline): Promise<string[]> {
+  if (addresses.length === 0) return [];
+  const isAddress = (column: string) => `${column} ~ '^[0-9a-f.:]+$'`;
+  const inNetwork = `(client & netmask::inet) = (address::inet & netmask::inet)`;
+  const first = `SELECT auth_method FROM pg_hba_file_rules
+    WHERE type LIKE 'host%' AND type <> 'hostssl' AND error IS NULL
+      AND database && '{all,${databaseName}}' AND user_name && '{all,${account}}'
+      AND (address = 'all' OR CASE WHEN ${isAddress('address')} AND family(address::inet) = family(client) THEN ${inNetwork} ELSE false END)
+    ORDER BY line_number LIMIT 1`;
+  const clients = addresses.map((address) => `('${address}'::inet)`).join(', ');
+  const open = `('md5', 'scram-sha-256', 'password', 'trust')`;
+  const answer = await sql(
+    `SELECT host(client) FROM (VALUES ${clients}) AS them (client) WHERE COALESCE((${first}) NOT IN ${open}, true)`,
+    deadline,
+  );
+  return answer.split('\n').filter(Boolean);
+}
+
+function listening(address: string): string {
+  return `localhost,${address}`;
+}
+
+async function letIn(addresses: readonly string[], ours: string, deadline: Deadline): Promise<void> {
+  await editAdmissions([mark, ours], await admissions(addresses, ours, deadline), deadline);
+}
+
+async function admissions(addresses: readonly string[], ours: string, deadline: Deadline): Promise<string[]> {
+  // An account that is older than the server's present way keeps its password as it was stored.
+  const stored = `SELECT 'md5' FROM pg_authid WHERE rolname = '${account}' AND rolpassword LIKE 'md5%'`;
+  const method = (await sql(stored, deadline)) || (await sql('SHOW password_encryption', deadline));
+  if (!['md5', 'scram-sha-256'].includes(method)) {
+    throw new Failure('db-provision', `PostgreSQL uses an unknown password encryption: ${method.slice(0, 40)}`);
+  }
+  return addresses.map((address) => admission(account, address, method, ours));
+}
+
+async function editAdmissions(dropped: readonly string[], added: readonly string[], deadline: Deadline): Promise<void> {
+  // Under the account of the server, which says where the file is: root must not follow that.
+  const file = await sql('SHOW hba_file', deadline);
+  const next = `${file}.xcatha-next`;
+  const input = withAdmissions(`${await doneByPostgres(['cat', file], deadline)}\n`, dropped, added);
+  await doneByPostgres(['dd', `of=${next}`, 'status=none', 'conv=fsync'], deadline, input);
+  await doneByPostgres(['chmod', '600', next], deadline);
+  await doneByPostgres(['mv', next, file], deadline);
+}
+
+/** Returns what the command has written, without its final newline. @throws Failure `db-provision`. */
+async function doneByPostgres(words: readonly string[], deadline: Deadline, input = ''): Promise<string> {
+  const [program = '', ...args] = asPostgres(...words);
+  const result = await run(program, args, { deadline, timeoutMs: 15_000, input });
+  if (result.code === 0) return result.stdout;
+  throw new Failure('db-provision', `the account postgres cannot do this: ${failureText(result)}`);
+}
+
+/** A line of pg_hba.conf that lets an account into xCAT's database from one address, or from the host of a name; `mark` ends it. */
+export function admission(account: string, from: string, method: string, mark: string): string {
+  return `host ${databaseName} ${account} ${sourceOf(from)} ${method}${mark}`;
+}
+
+/** PostgreSQL's documentation, "The pg_hba.conf File": an address needs its mask, a name must have none. */
+function sourceOf(from: string): string {
+  if (from.includes(':')) return `${from}/128`;
+  return /^[\d.]+$/.test(from) ? `${from}/32` : from;
+}
+
+/** The text of a pg_hba.conf without the lines that end with one of these marks, and with others before all that stay: the first line that fits counts. */
+export function withAdmissions(text: string, dropped: readonly string[], added: readonly string[]): string {
+  const kept = text.split('\n').filter((line) => !dropped.some((mark) => line.endsWith(mark)));
+  return [...new Set(added), ...kept].join('\n');
+}
+
+/** What the package leaves to the administrator on Red Hat's systems; everywhere else it is done. */
+async function initialize(deadline: Deadline): Promise<void> {
+  if (hasClusters()) return;
+  const server = await localServer(deadline);
+  const { data } = server;
+  if (existsSync(join(data, 'PG_VERSION'))) return;
+  const [program = '', ...args] = initdbCommand(server);
+  const result = await run(program, args, { deadline, timeoutMs: 120_000 });
+  if (result.code === 0) return;
+  throw new Failure('db-provision', `${data} cannot be made: ${failureCause(result)}`);
+}
+
+/** The package's own script where it has one, since that also sets the SELinux labels. */
+function initdbCommand({ unit, data }: Server): string[] {
+  const version = pgdgVersionOf(unit);
+  const script = version === undefined ? '/usr/bin/postgresql-setup' : pgdgProgram(version, `${unit}-setup`);
+  if (existsSync(script)) return [script, version === undefined ? '--initdb' : 'initdb'];
+  return asPostgres(version === undefined ? 'initdb' : pgdgProgram(version, 'initdb'), '--auth=ident', '-D', data);
+}
+
+/** Owned by its account, so that xCAT may make its tables: nobody else may from PostgreSQL 15 on. */
+async function create({ password }: WantedDatabase, deadline: Deadline): Promise<void> {
+  await drop(deadline);
+  await sql(`CREATE ROLE ${account} LOGIN PASSWORD ${text(password)}`, deadline);
+  await sql(`CREATE DATABASE ${databaseName} OWNER ${account}`, deadline);
+}
+
+/** Whoever works in it, such as what a run that was killed has left behind, is disconnected: it could not be dropped otherwise. */
+async function drop(deadline: Deadline): Promise<void> {
+  await sql(`SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = '${databaseName}'`, deadline);
+  await sql(`DROP DATABASE IF EXISTS ${databaseName}`, deadline);
+  await sql(`DROP ROLE IF EXISTS ${account}`, deadline);
+}
+
+function text(value: string): string {
+  return `'${value.replaceAll("'", "''")}'`;
+}
+
+async function withdraw(before: ServerBefore, deadline: Deadline): Promise<void> {
+  await start(before, deadline);
+  await drop(deadline);
+  await close(before, deadline);
+}
+
+async function close(before: ServerBefore, deadline: Deadline): Promise<void> {
+  await start(before, deadline);
+  await listenAt(before.listens, deadline);
+  await editAdmissions([mark], [], deadline);
+  await restartUnit(before.unit, deadline);
+}
+
+async function localize({ address }: WantedDatabase, before: ServerBefore, deadline: Deadline): Promise<void> {
+  await start(before, deadline);
+  const now = await sql('SHOW listen_addresses', deadline);
+  const known = before.listens === listening(address) ? undefined : before.listens;
+  if (now === listening(address)) await listenAt(known, deadline);
+  // Red Hat's package asks there for the account of the system, which is root's and not xcatadm's.
+  await letIn(['127.0.0.1', '::1'], localMark, deadline);
+  await restartUnit(before.unit, deadline);
+}
+
+/** Takes back what `open` has set. Undefined: as postgresql.conf has it. */
+async function listenAt(listens: string | undefined, deadline: Deadline): Promise<void> {
+  const setting = listens === undefined ? 'RESET listen_addresses' : `SET listen_addresses = '${listens}'`;
+  // Neither may be in a transaction, as two statements for one call are.
+  for (const each of [setting, 'RESET lc_messages']) await sql(`ALTER SYSTEM ${each}`, deadline);
+}
+
+/** Runs statements as the server's superuser. */
+async function sql(statements: string, deadline: Deadline, database = 'postgres', stop?: AbortSignal): Promise<string> {
+  const { port } = await xcatConnection(deadline);
+  const flags = ['-X', '-w', '-q', '-A', '-t', '-v', 'ON_ERROR_STOP=1'];
+  const [program = '', ...args] = asPostgres(psqlProgram(), ...flags, '-p', String(port), '-d', database);
+  return runStatements('PostgreSQL', (options) => run(program, args, options), statements, deadline, stop);
+}
+
+export function asPostgres(...words: string[]): string[] {
+  return ['runuser', '-u', 'postgres', '--', ...words];
+}

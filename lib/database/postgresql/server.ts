@@ -1,0 +1,200 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { withSecretFile } from '../../host/files/secret-file';
+import { errorLine } from '../../host/programs/error-line';
+import { identify } from '../../host/programs/processes';
+import { type CommandResult, run } from '../../host/programs/run';
+import { runningUnits } from '../../host/programs/unit-processes';
+import { onStorage, programOnStorage } from '../../host/storage/storage';
+import type { Deadline } from '../../ocf/deadline';
+import { Failure } from '../../ocf/failure';
+import { ReturnCode } from '../../ocf/return-codes';
+import { type Connection, cfglocFile, parseConnection } from '../../xcat/cfgloc';
+import { databaseServers, placesOf } from '../../xcat/database-servers';
+import { readShared, storageLimitMs } from '../../xcat/manifest';
+import type { DatabaseContext } from '../database';
+import type { Server, ServerKind } from '../server-kind';
+import { chooseServer, pgdgProgram, pgdgVersionOf, psqlProgram, serverOf, serverUnits } from './installed-servers';
+
+const template = 'postgresql';
+
+/** PostgreSQL, as pgsqlsetup leaves it. */
+export const postgresql: ServerKind = {
+  engine: 'postgresql',
+  name: databaseServers.postgresql.title,
+  account: 'postgres',
+  get client() {
+    return { names: [psqlProgram()], from: 'postgresql-client (postgresql)' };
+  },
+  isServer: (words) => /^\S*(postgres|postmaster)(:|\s|$)/.test(words),
+  // An "immediate" shutdown (PostgreSQL's documentation, "Shutting Down the Server"); TERM and INT wait for clients or checkpoints.
+  hurry: 'QUIT',
+  // Debian's unit stops the server by a program that reads its configuration, which hangs where the storage does. A signal
+  // asks for the same "fast" shutdown; so does Red Hat's unit by itself.
+  unitSettings: () => ['ExecStop=', 'KillMode=mixed', 'KillSignal=SIGINT'],
+  listenSetting: 'listen_addresses in postgresql.conf',
+  bootUnits,
+  runningUnits: () => runningUnits((unit) => unit.startsWith(template), template),
+  find: (connection, context) => (hasClusters() ? findCluster(connection, context) : findByUnit(connection, context)),
+  dataBelow,
+  version,
+  requireFittingVersion,
+  ownLog,
+  removeStaleFiles,
+  query,
+  keyColumn: '"key"',
+  risks: `SELECT name || '=off' FROM pg_settings WHERE name IN ('fsync', 'synchronous_commit', 'full_page_writes') AND setting = 'off'`,
+  // Whom psql asked, and where it has the password from.
+  phrases:
+    /psql: error: |connection to server at "[^"]*"( \([^)]*\))?, port \d+ failed: |password retrieved from file "[^"]*"/g,
+  // In the server's own language (lc_messages).
+  meanings: [
+    [/too many clients|too many connections|remaining connection slots/i, 'db-connections'],
+    [/is starting up|shutting down|not yet accepting|in recovery mode/i, 'db-starting'],
+    [/relation "site" does not exist/i, 'db-tables'],
+    [
+      /authentication failed|no pg_hba.conf entry|(role|database) "[^"]*" does not exist|permission denied/i,
+      'db-access',
+    ],
+  ],
+};
+
+/** Whether several servers stand side by side, as on Debian. */
+export function hasClusters(): boolean {
+  return placesOf('postgresql').data === '';
+}
+
+function bootUnits(unit?: string): string[] {
+  // Debian's own unit starts all servers at boot. An administrator may have enabled this one by itself as well; the others are not ours.
+  if (hasClusters()) return unit === undefined ? [template] : [template, unit];
+  // The data of all PGDG versions is in the one directory that is shared.
+  return unit === undefined ? serverUnits() : [unit];
+}
+
+async function dataBelow(directory: string, deadline: Deadline): Promise<Server[]> {
+  if (!hasClusters()) {
+    const cfgloc = await readShared(directory, `${directory}${cfglocFile}`, deadline);
+    const { unit, data } = await chooseServer(parseConnection(cfgloc ?? '').port, deadline, directory);
+    return [{ unit, data: `${directory}${data}` }];
+  }
+  const top = `${directory}${placesOf('postgresql').shared[0]}`;
+  const words = ['/usr/bin/find', top, '-mindepth', '3', '-maxdepth', '3', '-name', 'PG_VERSION'];
+  const found = await programOnStorage(directory, words, deadline, storageLimitMs);
+  return found.stdout.split('\n').flatMap((file) => {
+    const [, version, name] = /\/([\d.]+)\/([^/]+)\/PG_VERSION$/.exec(file) ?? [];
+    return version ? [{ unit: `${template}@${version}-${name}`, data: `${top}/${version}/${name}` }] : [];
+  });
+}
+
+/** Several servers side by side: the one that holds the port of xCAT's connection, or runs under the unit that was named. */
+async function findCluster({ port }: Connection, { unit, deadline }: DatabaseContext): Promise<Server> {
+  const program = '/usr/bin/pg_lsclusters';
+  if (!existsSync(program))
+    throw new Failure('db-no-server', 'PostgreSQL is not installed on this node', ReturnCode.installed);
+  const answer = await programOnStorage('/etc/postgresql', [program, '--no-header'], deadline, storageLimitMs * 2);
+  const clusters = answer.stdout.split('\n').map((line) => line.trim().split(/\s+/));
+  const found = clusters.find(([version, name, itsPort]) =>
+    unit === undefined ? itsPort === String(port) : unit === `${template}@${version}-${name}`,
+  );
+  const [version = '', name = ''] = found ?? [];
+  // The column before it is empty where the owner's number is nobody's on this node.
+  const data = found?.find((word) => word.startsWith('/')) ?? '';
+  if (found) return { unit: `${template}@${version}-${name}`, data };
+  const wanted = unit === undefined ? `with port ${port}, which /etc/xcat/cfgloc names` : `with the unit ${unit}`;
+  const error = errorLine(answer.stderr);
+  throw new Failure(
+    'db-no-server',
+    `there is no cluster of PostgreSQL ${wanted} (pg_lsclusters${error && `: ${error}`})`,
+  );
+}
+
+function findByUnit({ port }: Connection, { unit, deadline }: DatabaseContext): Promise<Server> {
+  return unit === undefined ? chooseServer(port, deadline) : serverOf(unit, deadline);
+}
+
+async function version(context: DatabaseContext, expected?: string): Promise<string | undefined> {
+  const units = hasClusters() ? [] : serverUnits();
+  // With several installed, this node's own data does not say which one the shared data needs.
+  for (const unit of expected !== undefined && units.length > 1 ? units : []) {
+    if ((await installedVersion(unit, context)) === expected) return expected;
+  }
+  const { unit } = await postgresql.find(parseConnection('Pg:'), context);
+  return installedVersion(unit, context);
+}
+
+/** PostgreSQL of one major version cannot work on the data of another. */
+async function requireFittingVersion({ unit, data }: Server, context: DatabaseContext): Promise<void> {
+  const file = join(data, 'PG_VERSION');
+  const { text } = await onStorage(data, { op: 'read', path: file }, context.deadline, storageLimitMs);
+  if (text === null) {
+    throw new Failure(
+      'db-no-data',
+      `${data} is not a data directory of PostgreSQL (no PG_VERSION); is the right data attached?`,
+    );
+  }
+  const ofData = text.trim();
+  const installed = await installedVersion(unit, context);
+  if (installed === undefined || installed === ofData) return;
+  // SUSE installs versions side by side; its unit starts the one that fits the data.
+  if (existsSync(`/usr/lib/postgresql${ofData}/bin/postgres`)) return;
+  throw new Failure(
+    'db-version',
+    `${data} is of PostgreSQL ${ofData}, this node has ${installed}; install the same version on both nodes`,
+    ReturnCode.installed,
+  );
+}
+
+/** The newest of the files that its logging collector writes, one for each day of the week. */
+async function ownLog({ data }: Server, deadline: Deadline): Promise<string> {
+  const onData = (...words: string[]) =>
+    programOnStorage(data, words, deadline, storageLimitMs).then(
+      ({ stdout }) => stdout,
+      () => '',
+    );
+  const [newest] = (await onData('/bin/ls', '-t', join(data, 'log'))).split('\n');
+  return newest ? onData('/usr/bin/tail', '--lines=20', join(data, 'log', newest)) : '';
+}
+
+/**
+ * The major version of the server behind a unit. Where it is not installed: "no server of version N", which fits no data and completes the
+ * message. Undefined when the server does not say.
+ */
+async function installedVersion(unit: string, { deadline }: DatabaseContext): Promise<string | undefined> {
+  const ofCluster = /@([\d.]+)-/.exec(unit)?.[1];
+  const named = ofCluster ?? pgdgVersionOf(unit);
+  if (named !== undefined) {
+    const program = ofCluster ? `/usr/lib/postgresql/${named}/bin/postgres` : pgdgProgram(named, 'postgres');
+    return existsSync(program) ? named : `no server of version ${named}`;
+  }
+  const answer = await run('postgres', ['--version'], { deadline, timeoutMs: 5000 });
+  return /\) (\d+)/.exec(answer.stdout)?.[1];
+}
+
+/**
+ * PostgreSQL starts over the pid file of a crash unless a process of that number is there: it cannot know that the number
+ * was given out anew. We do: no server process works in the directory, and this node alone has the data attached.
+ */
+async function removeStaleFiles({ data }: Server, { deadline, log }: DatabaseContext): Promise<void> {
+  const path = join(data, 'postmaster.pid');
+  const { text } = await onStorage(data, { op: 'read', path }, deadline, storageLimitMs);
+  const pid = Number(text?.split('\n')[0]);
+  if (!(pid > 0) || identify(pid) === undefined) return;
+  log.info(`${path} names process ${pid}, which is not PostgreSQL's (a crash left it): removing it`);
+  await onStorage(data, { op: 'remove', path }, deadline, storageLimitMs);
+}
+
+/** Puts a question over xCAT's connection, read-only and under a time limit. */
+function query(question: string, connection: Connection, context: DatabaseContext): Promise<CommandResult> {
+  const { deadline, statementTimeoutMs } = context;
+  const { host, port, user, database, password } = connection;
+  const words = ['-X', '-w', '-q', '-A', '-t', '-h', host, '-p', String(port), '-U', user, '-d', database];
+  const settings = `-c statement_timeout=${statementTimeoutMs} -c default_transaction_read_only=on`;
+  const secret = `*:*:*:*:${password.replace(/[\\:]/g, '\\$&')}\n`;
+  return withSecretFile(secret, (file) =>
+    run(psqlProgram(), [...words, '-c', question], {
+      deadline,
+      timeoutMs: statementTimeoutMs + 1000,
+      env: { PGPASSFILE: file, PGOPTIONS: settings, PGCONNECT_TIMEOUT: String(Math.ceil(statementTimeoutMs / 1000)) },
+    }),
+  );
+}

@@ -1,0 +1,108 @@
+import { type CommandResult, failureCause } from '../host/programs/run';
+import type { Deadline } from '../ocf/deadline';
+import { Failure } from '../ocf/failure';
+import { ReturnCode } from '../ocf/return-codes';
+import type { Connection } from '../xcat/cfgloc';
+import type { ServerEngine } from '../xcat/database-servers';
+import type { DatabaseContext } from './database';
+
+/** A database server of this node. */
+export interface Server {
+  /** The unit that runs it, without `.service`. */
+  readonly unit: string;
+  /** Its data directory, by the path that the server is told. */
+  readonly data: string;
+}
+
+/** Why a server did not answer: not in time, still starting, no connection left, xCAT is not let in, or xCAT's tables are not there. */
+export type Silence = 'db-silent' | 'db-starting' | 'db-connections' | 'db-access' | 'db-tables';
+
+/** How a server answered a question for xCAT's tables. */
+export type Answer = { readonly ok: true } | { readonly ok: false; readonly id: Silence; readonly text: string };
+
+/** The failure that an answer other than ok means. */
+export function failureOf({ id, text }: Answer & { readonly ok: false }): Failure {
+  return failures[id](text);
+}
+
+/** Written out, since test/unit/exit-reasons.test.ts looks for each id as the literal of a Failure. */
+const failures: Readonly<Record<Silence, (text: string) => Failure>> = {
+  'db-silent': (text) => new Failure('db-silent', text),
+  'db-starting': (text) => new Failure('db-starting', text),
+  'db-connections': (text) => new Failure('db-connections', text),
+  'db-access': (text) => new Failure('db-access', text),
+  'db-tables': (text) => new Failure('db-tables', text),
+};
+
+/** What one database server differs in from another. */
+export interface ServerKind {
+  readonly engine: ServerEngine;
+  /** For messages. */
+  readonly name: string;
+  /** The account that it runs as, and its group. */
+  readonly account: string;
+  /** The program that asks it, under any of its names, and the package that usually has it. */
+  readonly client: { readonly names: readonly string[]; readonly from: string };
+  /** Whether a command line is that of the server's program. */
+  readonly isServer: (commandLine: string) => boolean;
+  /** The signal that ends it at once, leaving its log to be recovered; none where there is nothing gentler than SIGKILL. */
+  readonly hurry?: string;
+  /** Lines for the [Service] section of its unit while the cluster owns it. */
+  readonly unitSettings: () => readonly string[];
+  /** Where the server's configuration says on which addresses it listens, for advice. */
+  readonly listenSetting: string;
+  /** Units that start it at boot where they are enabled; `unit` is the one that the administrator named. */
+  readonly bootUnits: (unit?: string) => readonly string[];
+  /** Units of it that run on this node now. */
+  readonly runningUnits: () => readonly string[];
+  /** The installed server's version, as far as its data depends on it. */
+  readonly version: (context: DatabaseContext, expected?: string) => Promise<string | undefined>;
+  /** The server that `connection` leads to. @throws Failure `db-no-server`. */
+  readonly find: (connection: Connection, context: DatabaseContext) => Promise<Server>;
+  /** The servers that this node would run on the data below a shared directory, attached or not. @throws Failure `storage-*`. */
+  readonly dataBelow: (directory: string, deadline: Deadline) => Promise<Server[]>;
+  /** Looks whether the installed server can work on the data. @throws Failure `db-version`, `db-no-data`. */
+  readonly requireFittingVersion: (server: Server, context: DatabaseContext) => Promise<void>;
+  /** The last lines of a log file of its own, which it has instead of the journal on Red Hat. Never throws. */
+  readonly ownLog: (server: Server, deadline: Deadline) => Promise<string>;
+  /** Removes files of a crash that would keep the server from starting. Called when no process uses the data. */
+  readonly removeStaleFiles?: (server: Server, context: DatabaseContext) => Promise<void>;
+  /** Puts a question over the connection, read-only and time-limited. */
+  readonly query: (question: string, connection: Connection, context: DatabaseContext) => Promise<CommandResult>;
+  /** The column `key`, as the server wants it written. */
+  readonly keyColumn: string;
+  /** The question for settings under which a power cut or a kill loses what the server has acknowledged. */
+  readonly risks: string;
+  /** Text that the client adds to its error messages and that explains nothing. */
+  readonly phrases?: RegExp;
+  /** What the words of a failure mean; those that are not understood count as silence. */
+  readonly meanings: readonly (readonly [RegExp, Silence])[];
+}
+
+/** Reads a row of xCAT's site table over the connection. @throws Failure `missing-program` (5). */
+export async function ask(kind: ServerKind, connection: Connection, context: DatabaseContext): Promise<Answer> {
+  const { host, database } = connection;
+  const question = `SELECT COUNT(*) FROM site WHERE ${kind.keyColumn} = 'xcatdport'`;
+  const result = await kind.query(question, connection, context);
+  if (result.missing) {
+    const [program] = kind.client.names;
+    throw new Failure('missing-program', `${program} is not installed on this node`, ReturnCode.installed);
+  }
+  if (result.code === 0 && result.stdout.trim() === '1') return { ok: true };
+  if (result.code === 0) return { ok: false, id: 'db-tables', text: `table site of database ${database} is empty` };
+  // The cluster keeps little of it.
+  const words = failureCause({ ...result, stderr: result.stderr.replace(kind.phrases ?? '', '') });
+  const said = result.timedOut ? `no answer within ${context.statementTimeoutMs} ms` : words;
+  const id = kind.meanings.find(([meant]) => meant.test(result.stderr))?.[1] ?? 'db-silent';
+  return { ok: false, id, text: `${kind.name} at ${host}: ${said}` };
+}
+
+/** The settings under which a power cut or a kill loses what the server has acknowledged, in words; none: it loses nothing. Never throws. */
+export async function riskySettings(
+  kind: ServerKind,
+  connection: Connection,
+  context: DatabaseContext,
+): Promise<string[]> {
+  const { code, stdout } = await kind.query(kind.risks, connection, context);
+  return code === 0 ? stdout.split('\n').filter(Boolean) : [];
+}

@@ -1,0 +1,197 @@
+import { groupId } from '../cluster/configuration/model';
+import { resourceDefinitions } from '../cluster/configuration/resources';
+import { unitTimeouts } from '../cluster/configuration/site-units';
+import { isSameMove, moveConstraints } from '../cluster/state/group';
+import { unitStates } from '../cluster/state/site-units';
+import { clusterSituation, failedText, isInTransition, type Situation } from '../cluster/state/situation';
+import { Deadline } from '../ocf/deadline';
+import { Failure } from '../ocf/failure';
+import { clusterAtRest, queryCib } from '../pacemaker/access';
+import { readReadiness } from '../readiness/exchange';
+import { readinessText } from '../readiness/verdict';
+import { findingText } from '../site/finding';
+import { unitFindings } from '../site/rules/site-units';
+import {
+  ask,
+  clear,
+  clearCommand,
+  clearConstraint,
+  moveCommand,
+  type OwnConstraint,
+  requireNoOtherMove,
+  requireOnlyMove,
+} from './constraint';
+import { destinations, type Found, isAsWanted, lookAround, opposingMoves } from './failover-state';
+import { requireRoomForTakeover } from './free-space';
+import { incidents, newFailures, requireCleanMove } from './incidents';
+import { requireServicesOn } from './missing-services';
+import type { Direction, FailoverOptions, FailoverPlan, FailoverWork } from './plan';
+
+const silenceMs = 30_000;
+const progressMs = 5000;
+/** The time for all resources to stop and to start, and for the cluster to decide, ms. */
+const limitMs = resourceDefinitions
+  .flatMap(({ actions }) => actions)
+  .filter(({ name }) => name === 'start' || name === 'stop')
+  .reduce((sum, { timeout }) => sum + 1000 * timeout, 60_000 + 1000 * (unitTimeouts.start + unitTimeouts.stop));
+
+/**
+ * The failover where Pacemaker runs: Pacemaker is asked to move the group, and waited for. The constraint is cleared in any case: one
+ * that stays would keep the group from failing over. Anybody else's constraint is left alone.
+ * @throws Failure as lookAround, destinations, requireRoomForTakeover and requireServicesOn.
+ */
+export async function byCluster(
+  direction: Direction,
+  deadline: Deadline,
+  { force, dryRun = false }: FailoverOptions,
+): Promise<FailoverPlan> {
+  const found = await lookAround(deadline);
+  const { node, parameters, leftovers, situation } = found;
+  const standing = standingText(node, situation);
+  const cleared = leftovers.map(({ id }) => `clear ${id}, left by an earlier move`);
+  const clearLeftovers = async ({ show }: FailoverWork) => {
+    for (const constraint of leftovers) {
+      await clearConstraint(constraint);
+      show.say(`cleared: ${constraint.id}, left by an earlier move`);
+    }
+    return standing;
+  };
+  if (isAsWanted(found, direction)) {
+    requireNoOtherMove(opposingMoves(found, direction));
+    return { parameters, plan: cleared, standing, go: clearLeftovers };
+  }
+  const targets = destinations(found, direction);
+  if (!force) await requireRoomForTakeover(found, parameters, deadline);
+  const unchecked = force ? [] : await requireServicesOn(targets, found, dryRun, deadline);
+  const own: OwnConstraint = { resource: groupId, way: direction === 'activate' ? 'to' : 'from', node };
+  const plan = [...cleared, moveCommand(own).join(' '), clearCommand(own).join(' ')];
+  const go = async (work: FailoverWork) => {
+    for (const target of unchecked) work.show.say(`${target} does not report its packages: it may lack a service`);
+    await clearLeftovers(work);
+    const now = await move(found, own, targets, work);
+    const findings = now.units.length > 0 ? unitFindings({ cib: found.cib, situation: now }) : [];
+    for (const finding of findings) work.show.warn(findingText(finding));
+    requireCleanMove(situation, now);
+    return standingText(node, now);
+  };
+  const from =
+    direction === 'deactivate' ? node : situation.resources.flatMap(({ nodes }) => nodes).find((one) => one !== node);
+  const stops = from === undefined ? undefined : { node: from, isHere: from === node };
+  return { parameters, plan, standing, stops, warnings: await readinessWarnings(found, targets, deadline), go };
+}
+
+/** A bad verdict refuses no move: it may be minutes old, and the repair already done. */
+async function readinessWarnings(found: Found, targets: readonly string[], deadline: Deadline): Promise<string[]> {
+  const ofTargets = (await readReadiness(found, deadline)).filter(({ node }) => targets.includes(node));
+  return ofTargets.flatMap((one) => one.reasons.map((reason) => `${readinessText(one)}: ${findingText(reason)}`));
+}
+
+/** Moves the group, and returns how the cluster is then. @throws Failure `failover-failed`, `failover-interrupted`, as ask and clear. */
+async function move(found: Found, own: OwnConstraint, targets: readonly string[], work: FailoverWork) {
+  const { show, stop } = work;
+  const stage = async <T>(number: number, title: string, act: () => Promise<T>): Promise<T> => {
+    show.begin(number, 3, title);
+    try {
+      const result = await act();
+      show.end('passed', '');
+      return result;
+    } catch (error) {
+      show.end(stop.aborted ? 'stopped' : 'failed', '');
+      throw error;
+    }
+  };
+  await stage(1, `the cluster is asked to move ${groupId} ${own.way} ${own.node}`, () => ask(own));
+  try {
+    try {
+      await requireOnlyMove(own);
+      return await stage(2, `${targets.join(' or ')} takes over`, async () => {
+        const now = await settledShowing(work);
+        if (now.activeNode !== undefined && targets.includes(now.activeNode)) return now;
+        throw await moveFailure(found, now, own, targets);
+      });
+    } finally {
+      // Not to be interrupted: it is what an interruption waits for.
+      await stage(3, 'constraint cleared', () => clear(own));
+    }
+  } catch (error) {
+    if (!(error instanceof Failure) || error.id !== 'failover-failed') throw error;
+    show.say('waiting for the cluster to start the group where it can run');
+    throw new Failure('failover-failed', `${error.message}; ${standingText(own.node, await settled(stop))}`);
+  }
+}
+
+/** Waits until the cluster has done all that it can. @throws Failure `failover-interrupted`, `cluster-down`. */
+export async function settled(stop: AbortSignal): Promise<Situation> {
+  const deadline = Deadline.in(limitMs);
+  let silence: Deadline | undefined;
+  for (;;) {
+    const rests = await clusterAtRest(deadline.remaining(), stop);
+    if (stop.aborted) {
+      throw new Failure('failover-interrupted', 'interrupted; the cluster finishes its transition: see crm_mon -1');
+    }
+    try {
+      const now = await clusterSituation();
+      if ((rests && !now.resources.some(isInTransition)) || deadline.passed()) return now;
+      silence = undefined;
+    } catch (error) {
+      // It may be silent for a while, as while it elects who decides.
+      silence ??= Deadline.in(silenceMs);
+      if (silence.passed()) throw error;
+    }
+    await deadline.sleep(1000);
+  }
+}
+
+/** The same, and shows meanwhile what the cluster is doing. */
+async function settledShowing({ show, stop }: FailoverWork): Promise<Situation> {
+  let isOver = false;
+  const look = async (): Promise<void> => {
+    const now = await clusterSituation().catch(() => undefined);
+    if (isOver) return;
+    if (now) show.progress(waitingText(now));
+    timer.refresh();
+  };
+  const timer = setTimeout(look, progressMs);
+  try {
+    return await settled(stop);
+  } finally {
+    isOver = true;
+    clearTimeout(timer);
+  }
+}
+
+export function waitingText({ allResources }: Situation): string {
+  const texts = allResources
+    .filter(isInTransition)
+    .map(({ id, role, nodes }) => `${id} is ${role.toLowerCase()} on ${nodes.join(' and ')}`);
+  return texts.join(', ') || 'waiting for the cluster';
+}
+
+/** Why the group is not where it was wanted: what has failed since it was looked at first, in the agents' words. */
+export async function moveFailure(
+  before: Found,
+  now: Situation,
+  own: OwnConstraint,
+  targets: readonly string[],
+): Promise<Failure> {
+  const why = newFailures(before.situation, now)
+    .filter(({ resource, task }) => task !== 'stop' && now.resources.some(({ id }) => id === resource))
+    .map(failedText);
+  why.push(...incidents(before.situation, now));
+  const critical = unitStates(before.cib, now).filter((unit) => unit.critical);
+  why.push(
+    ...critical.flatMap(({ failures }) => failures.filter(({ node }) => targets.includes(node)).map(failedText)),
+  );
+  if (!moveConstraints(await queryCib()).some((constraint) => isSameMove(constraint, own))) {
+    why.push('the move constraint was cleared or replaced by someone else');
+  }
+  const reasons = why.length > 0 ? why.join('; ') : 'crm_mon -1 shows what the cluster is waiting for';
+  return new Failure('failover-failed', `${targets.join(' or ')} did not become the management node: ${reasons}`);
+}
+
+function standingText(node: string, { activeNode }: Situation): string {
+  if (activeNode === undefined) return `${node} is not the management node, and no other node is`;
+  return activeNode === node
+    ? `${node} is the management node`
+    : `${activeNode} is the management node, ${node} is not`;
+}

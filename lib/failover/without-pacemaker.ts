@@ -1,0 +1,173 @@
+import { type AgentSetting, agentCommand, runAgent } from '../cluster/change/agent-run';
+import { extraVipDefinition, extraVipParameters } from '../cluster/configuration/extra-vips';
+import { parametersFor, type ResourceDefinition, resourceDefinitions } from '../cluster/configuration/resources';
+import type { SiteUnit } from '../cluster/configuration/site-units';
+import { registeredExtraVipParameters } from '../cluster/state/extra-vips';
+import { registeredParameters } from '../cluster/state/group';
+import { registeredUnits } from '../cluster/state/site-units';
+import type { Deadline } from '../ocf/deadline';
+import { Failure, messageOf } from '../ocf/failure';
+import { ReturnCode } from '../ocf/return-codes';
+import { savedCib } from '../pacemaker/access';
+import { packagesText } from '../services/required-services';
+import { claimantFor, readOwner } from '../shared-data/owner';
+import { Journal } from '../site/journal';
+import { standardPaths } from '../xcat/layout';
+import { type NodeRecord, readManifest, readNodeRecord } from '../xcat/manifest';
+import { missingHere, refuseMissing } from './missing-services';
+import type { Direction, FailoverOptions, FailoverPlan, FailoverWork } from './plan';
+import { startSiteUnits, stopSiteUnits, unitsToChange } from './site-units';
+
+/**
+ * The failover where Pacemaker does not run on this node: the agents' own start actions, in order, or their stop actions, in reverse.
+ * The agents keep two nodes from being the management node at once, by a look for the address and by the owner record. Without a
+ * cluster no monitor renews that record, so the administrator has to confirm that its owner is off: `ownerOff` is that node.
+ * @throws Failure as recorded; `owner-held`, `not-mounted-here`, `target-incomplete`.
+ */
+export async function byHand(
+  direction: Direction,
+  deadline: Deadline,
+  { ownerIsOff: ownerOff, force }: FailoverOptions,
+): Promise<FailoverPlan> {
+  const record = await recorded(deadline);
+  const { parameters } = record;
+  // Those that the cluster had, where it ever ran.
+  const resources = resourceDefinitions.filter(({ name }) => name in parameters);
+  resources.splice(1, 0, ...record.extraVips.map(extraVipDefinition));
+  const isThere = await areActive(resources, record);
+  const activates = direction === 'activate';
+  if (activates && !isThere) await requireNoOwner(record, ownerOff, deadline);
+  const lacking = activates && !isThere ? await missingHere(parameters, deadline) : [];
+  // Taking over from a node that is off is no planned move.
+  if (!force && ownerOff === undefined) refuseMissing(record.node ?? 'this node', lacking);
+  const missing = isThere ? [] : resources;
+  // All are stopped, also where nothing is active: what a crash has left here goes too, and every agent proves that nothing is left.
+  const order = activates ? missing : [...resources].reverse();
+  const action = activates ? 'start' : 'stop';
+  const standing = (active: boolean) => `this node is ${active ? '' : 'not '}the management node`;
+  const units = await unitsToChange(action, record.units, deadline);
+  const go = async (work: FailoverWork) => {
+    if (!activates) await stopSiteUnits(units, work);
+    await actOnAll(action, order, record, work);
+    if (activates) await startSiteUnits(units, work);
+    return lacking.length > 0 ? `${standing(activates)}, without ${packagesText(lacking)}` : standing(activates);
+  };
+  const stops = activates ? undefined : { node: record.node ?? 'this node', isHere: true };
+  const ofAgents = order.map((one) => agentCommand(one, action));
+  const ofUnits = units.map(({ name }) => `systemctl ${action} ${name}`);
+  return {
+    parameters,
+    plan: activates ? [...ofAgents, ...ofUnits] : [...ofUnits, ...ofAgents],
+    standing: standing(isThere),
+    stops,
+    go,
+  };
+}
+
+async function requireNoOwner({ node, parameters }: AgentSetting, ownerOff: string | undefined, deadline: Deadline) {
+  const directory = parameters['xcat-shareddata']?.directory;
+  if (directory === undefined) return;
+  if (!(await readManifest(directory, deadline))) {
+    throw new Failure(
+      'not-mounted-here',
+      `${directory} holds no data set: mount the shared storage, but only if you are sure that the other node is powered off or has unmounted it; then run this again`,
+    );
+  }
+  const owner = await readOwner(directory, deadline);
+  if (owner?.state !== 'held' || owner.node === claimantFor(node).node || owner.node === ownerOff) return;
+  throw new Failure(
+    'owner-held',
+    `${directory} is owned by ${owner.node}, and without Pacemaker it is unknown whether that node still uses it: if the cluster is running there, start it here too (systemctl start corosync pacemaker) and run this again; otherwise run xcatha-failover --deactivate on ${owner.node}, or, if you are sure that it is powered off, add --owner-is-off ${owner.node} here`,
+  );
+}
+
+/** Whether all are active. One whose probe fails does not count: start and stop report what is wrong. */
+async function areActive(resources: readonly ResourceDefinition[], record: AgentSetting): Promise<boolean> {
+  for (const definition of resources) {
+    const code = await runAgent(definition, 'monitor', record).catch(() => ReturnCode.generic);
+    if (code !== ReturnCode.success && code !== ReturnCode.degraded) return false;
+  }
+  return true;
+}
+
+/**
+ * Runs an action of one agent after another. Where a resource does not start, those started before it are stopped again; where one does
+ * not stop, those that it depends on are left running, as in the cluster. @throws Failure `agent-failed`, `failover-interrupted`.
+ */
+async function actOnAll(
+  action: 'start' | 'stop',
+  resources: readonly ResourceDefinition[],
+  record: Recorded,
+  { show, stop }: FailoverWork,
+): Promise<void> {
+  for (const [index, definition] of resources.entries()) {
+    if (index > 0 && stop.aborted) {
+      const advice = 'run it again to continue, or the opposite command to undo it';
+      throw new Failure('failover-interrupted', `interrupted: ${advice}`);
+    }
+    show.begin(index + 1, resources.length, `${action} of ${definition.name}`);
+    try {
+      await runAgent(definition, action, record);
+      show.end('passed', '');
+    } catch (error) {
+      show.end('failed', '');
+      // As in the cluster, the management node serves the other networks without it.
+      if (action === 'start' && record.extraVips.includes(definition.name)) {
+        show.warn(`continuing without ${definition.name}: ${messageOf(error)}; fix that and run this command again`);
+        await takeBack([definition], record, show);
+        continue;
+      }
+      const left = action === 'start' && (await takeBack(resources.slice(0, index + 1), record, show));
+      if (!left) throw error;
+      throw new Failure('agent-failed', `${messageOf(error)}; the rollback failed too: ${left}`);
+    }
+  }
+}
+
+/** Stops what was started. Returns why one could not be stopped, which ends it. */
+async function takeBack(begun: readonly ResourceDefinition[], record: AgentSetting, show: FailoverWork['show']) {
+  for (const definition of [...begun].reverse()) {
+    show.undoing(`start of ${definition.name}`);
+    const problem = await runAgent(definition, 'stop', record).then(() => undefined, messageOf);
+    if (problem !== undefined) return problem;
+  }
+  return undefined;
+}
+
+/**
+ * What was registered on this node last, with all that an administrator has changed since; where the group was never registered,
+ * what this node said of itself when it was set up. @throws Failure `not-set-up`, `storage-*`.
+ */
+async function recorded(deadline: Deadline): Promise<Recorded & { readonly units: readonly SiteUnit[] }> {
+  const journal = Journal.read();
+  const cib = await savedCib();
+  const registered = cib && registeredParameters(cib);
+  if (registered)
+    return {
+      ...withExtraVips(journal?.node, registered, registeredExtraVipParameters(cib)),
+      units: registeredUnits(cib),
+    };
+  const record = journal && (await readNodeRecord(journal.options.directory, journal.node, deadline));
+  if (!record) throw new Failure('not-set-up', 'this node has not been set up: run xcatha-setup on both nodes first');
+  const manifest = await readManifest(record.directory, deadline);
+  const shares = manifest?.paths.filter((path) => !standardPaths(manifest.database).includes(path));
+  const setting = withExtraVips(record.node, parametersOf(record, shares), extraVipParameters(record.extraVips ?? []));
+  return { ...setting, units: record.units ?? [] };
+}
+
+interface Recorded extends AgentSetting {
+  /** The ids of the resources of further addresses. */
+  readonly extraVips: readonly string[];
+}
+
+function withExtraVips(node: string | undefined, own: AgentSetting['parameters'], extra: typeof own): Recorded {
+  return { node, parameters: { ...own, ...extra }, extraVips: Object.keys(extra) };
+}
+
+/** The parameters that the group would be registered with for this node. */
+export function parametersOf(
+  { prefix, ...record }: NodeRecord,
+  shares: readonly string[] = [],
+): AgentSetting['parameters'] {
+  return parametersFor({ ...record, netmask: String(prefix), shareList: shares.join(',') });
+}

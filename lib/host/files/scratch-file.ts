@@ -1,0 +1,53 @@
+import { closeSync, fstatSync, ftruncateSync, mkdirSync, openSync, readSync, unlinkSync, writeSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { attempt, errnoOf } from '../../ocf/failure';
+import { runStateDirectory } from '../run-state';
+import { requireSize } from './local-file';
+import { decodeLossless } from './lossless-text';
+
+/**
+ * A nameless file in memory, open for reading and writing, with `text` to be read. The caller closes it. Where the run state
+ * has no room another place in memory does: what a monitor watches is well although /run is full. Throws system errors.
+ */
+export function scratchFile(text = ''): number {
+  const file = attempt(() => filledFile(join(runStateDirectory(), `.scratch.${process.pid}`), text), 'ENOSPC');
+  return file ?? filledFile(join('/dev/shm', `.xcatha.${crypto.randomUUID()}`), text);
+}
+
+/** Writes `text`; without one, writes a blank and removes it, to see whether there is room. */
+function filledFile(path: string, text: string): number {
+  const file = openNew(path);
+  unlinkSync(path);
+  try {
+    const bytes = Buffer.from(text === '' ? ' ' : text);
+    // Where there is room for a part, only the next write fails.
+    for (let at = 0; at < bytes.length; ) at += writeSync(file, bytes, at, bytes.length - at, at);
+    if (text === '') ftruncateSync(file);
+    return file;
+  } catch (error) {
+    closeSync(file);
+    throw error;
+  }
+}
+
+/** Opens first and repairs on failure: a monitor opens several of these. */
+function openNew(path: string): number {
+  try {
+    return openSync(path, 'wx+', 0o600);
+  } catch (error) {
+    if (errnoOf(error) === 'ENOENT') mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+    else if (errnoOf(error) === 'EEXIST')
+      unlinkSync(path); // of a process with our number that was killed just here
+    else throw error;
+    return openSync(path, 'wx+', 0o600);
+  }
+}
+
+/** All that is in an open file, whatever its position. Throws system errors, and as requireSize. */
+export function contentOf(file: number): string {
+  const { size } = fstatSync(file);
+  if (size === 0) return '';
+  requireSize('the answer from the storage', size);
+  const buffer = Buffer.alloc(size);
+  return decodeLossless(buffer.subarray(0, readSync(file, buffer, 0, buffer.length, 0)));
+}

@@ -1,0 +1,35 @@
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { onFile } from '../../ocf/failure';
+import { dropLeftovers, runStateDirectory } from '../run-state';
+import { isGarbled, readSmallFile, textLines } from './text-file';
+
+/**
+ * Lets `work` give a program a secret in a file: in memory, for root's eyes only, gone when the work is done. What a process
+ * that was killed left behind is taken away by the next one, and by the agent's stop. Throws system errors and what `work` throws.
+ */
+export async function withSecretFile<T>(text: string, work: (path: string) => Promise<T>): Promise<T> {
+  const directory = runStateDirectory();
+  mkdirSync(directory, { recursive: true, mode: 0o700 });
+  dropLeftovers();
+  const path = join(directory, `.secret.${crypto.randomUUID()}.${process.pid}`);
+  try {
+    onFile(path, () => writeFileSync(path, text, { mode: 0o600, flag: 'wx' }));
+    return await work(path);
+  } finally {
+    rmSync(path, { force: true });
+  }
+}
+
+/**
+ * The secret in the first line of a file that is for its owner alone: without a BOM and the line end, and otherwise byte for byte.
+ * @throws Error with a sentence that begins with the file.
+ */
+export function readSecretLine(file: string): string {
+  const { bytes, stats } = readSmallFile(file);
+  if ((stats.mode & 0o077) !== 0) throw new Error(`${file} can be read by others: chmod 600 ${file}`);
+  const [line = ''] = textLines(bytes.toString('utf8'));
+  if (isGarbled(line)) throw new Error(`${file} is not UTF-8 text: save it as UTF-8`);
+  if (line.trim() === '') throw new Error(`${file} has nothing in its first line`);
+  return line;
+}

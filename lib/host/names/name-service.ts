@@ -1,0 +1,228 @@
+import type { Deadline } from '../../ocf/deadline';
+import { attempt, Failure, messageOf } from '../../ocf/failure';
+import { ReturnCode } from '../../ocf/return-codes';
+import { foreignForm, textLines } from '../files/text-file';
+import { familyOf, sameIp } from '../network/ip-address';
+import { type HostsLine, hostsFile, namesInLine, parseHostsLine, readHosts } from './hosts-file';
+import { filesComeFirst, hostsLine } from './nsswitch';
+import {
+  addResolvedServer,
+  nameserversOf,
+  removeResolvedServer,
+  resolvConfKeeper,
+  resolved,
+  resolvedAsks,
+} from './resolver';
+import { editNameFile, linesInBlock, readNameFile, withBlockFirst, withLineReplaced, withoutBlock } from './text-block';
+
+/** One thing that makes this node resolve names as the management node does: in a file of its own, or in a program. */
+export type NameSetting = NameEdit | ResolvedServer;
+
+/** An edit of a name-service file, which can be recognised and taken back. Those of all addresses of a node stand in one block. */
+interface NameEdit {
+  /** The file. */
+  readonly where: string;
+  readonly what: string;
+  /** The program that keeps the file and would write over our edit: then it is not ours to make. */
+  readonly keeper?: string | undefined;
+  readonly edited: (text: string | undefined) => string;
+  readonly present: (text: string) => boolean;
+}
+
+/** A name server of an interface in systemd-resolved. */
+interface ResolvedServer {
+  readonly where: typeof resolved;
+  readonly what: string;
+  readonly keeper?: undefined;
+  readonly ip: string;
+  readonly nic: string;
+}
+
+const owner = 'xcat-vip';
+export const resolvFile = '/etc/resolv.conf';
+const nsswitchFile = '/etc/nsswitch.conf';
+
+/** What of a node's name resolution is to be set, in the order in which it is done. Throws system errors. */
+export function nameSettings(
+  { ip, nic }: { readonly ip: string; readonly nic: string },
+  hostname: string | undefined,
+  setNameserver: boolean,
+): NameSetting[] {
+  const hosts = hostname === undefined ? [] : [hostsEntry(ip, hostname)];
+  if (!setNameserver) return hosts;
+  const keeper = resolvConfKeeper();
+  const server: NameSetting =
+    keeper === resolved
+      ? { where: resolved, what: `name server ${ip} on ${nic}`, ip, nic }
+      : { ...firstNameserver(ip), keeper };
+  return [...hosts, server, filesBeforeDns()];
+}
+
+/** The entry of the address in /etc/hosts; first, because the first entry that fits is the one that is used. */
+export function hostsEntry(ip: string, hostname: string, path = hostsFile): NameEdit {
+  const short = hostname.split('.')[0] ?? hostname;
+  const line = short === hostname ? `${ip} ${hostname}` : `${ip} ${hostname} ${short}`;
+  return {
+    where: path,
+    what: `the entry of ${hostname}`,
+    edited: (text) => (text !== undefined && namesAddress(text, ip, hostname) ? text : withLineInBlock(text, line)),
+    present: (text) => namesAddress(text, ip, hostname),
+  };
+}
+
+/** The address as the first nameserver; one of several stands beside the others. */
+export function firstNameserver(ip: string, path = resolvFile): NameEdit {
+  const line = `nameserver ${ip}`;
+  const present = (text: string) => {
+    const servers = nameserversOf(text);
+    const at = servers.findIndex((server) => sameIp(server, ip));
+    const ours = nameserversOf(linesInBlock(text, owner).join('\n'));
+    return at >= 0 && servers.slice(0, at).every((server) => ours.includes(server));
+  };
+  return {
+    where: path,
+    what: line,
+    edited: (text) => (text !== undefined && present(text) ? text : withLineInBlock(text, line)),
+    present,
+  };
+}
+
+/** Host names are looked up in files before DNS. */
+export function filesBeforeDns(path = nsswitchFile): NameEdit {
+  const line = 'hosts: files dns';
+  return {
+    where: path,
+    what: line,
+    edited: (text) => (filesComeFirst(text ?? '') ? (text ?? '') : withLineReplaced(text, owner, hostsLine, line)),
+    present: filesComeFirst,
+  };
+}
+
+function withLineInBlock(text: string | undefined, line: string): string {
+  return withBlockFirst(text, owner, [...linesInBlock(text ?? '', owner), line]);
+}
+
+/** Whether a setting is in place; one that cannot be read is not. */
+export function isInPlace(setting: NameSetting): boolean {
+  try {
+    if ('nic' in setting) return resolvedAsks(setting.ip);
+    const text = readNameFile(setting.where);
+    return text !== undefined && setting.present(text);
+  } catch {
+    return false;
+  }
+}
+
+/** A missing setting, as text. */
+export function lossText({ where, what, keeper }: NameSetting): string {
+  if (keeper === undefined) {
+    const form = where === resolved ? undefined : foreignForm(attempt(() => readNameFile(where)) ?? '');
+    return `${where} has lost ${what}${form === undefined ? '' : `; the file ${form}`}`;
+  }
+  return `${where}, kept by ${keeper}, has to begin with ${what}; or set set_nameserver=false`;
+}
+
+/** Puts in place what is not, beside those of this node's other addresses. Returns what was done and what could not be. Never throws. */
+export async function putNameSettings(
+  settings: readonly NameSetting[],
+  deadline: Deadline,
+  others: readonly NameSetting[],
+): Promise<{ done: string[]; left: string[] }> {
+  const done: string[] = [];
+  const left: string[] = [];
+  for (const setting of settings) {
+    const { where, what, keeper } = setting;
+    const isThere = isInPlace(setting);
+    if (keeper !== undefined) {
+      if (!isThere) left.push(lossText(setting));
+      continue;
+    }
+    // A file may also have lines of an address that a crash has left there.
+    if (isThere && 'nic' in setting) continue;
+    const work = 'nic' in setting ? addResolvedServer(setting.ip, setting.nic, deadline) : makeEdit(setting, others);
+    const problem = await work.catch(messageOf);
+    if (problem !== undefined) left.push(`${where} was not given ${what}: ${problem}`);
+    else if (!isThere) done.push(`${where}: ${what}`);
+  }
+  return { done, left };
+}
+
+/** Makes an edit, unless it is there already, beside `others` that are to be in force too. Throws system errors. */
+export async function makeEdit(edit: NameEdit, others: readonly NameSetting[] = []): Promise<void> {
+  await makeOnly([...others, edit], edit.where);
+}
+
+/** Leaves just these edits in a file: any other one is taken back, and a file that was not there before goes with the last. */
+async function makeOnly(settings: readonly NameSetting[], path: string): Promise<void> {
+  const edits = settings.filter((one): one is NameEdit => one.where === path && one.keeper === undefined);
+  await editNameFile(path, (text) => edits.reduce((made, edit) => edit.edited(made), withoutBlock(text, owner)));
+}
+
+/** Takes back all but the settings of `others`, this node's other addresses: each, also when another one cannot be. @throws one error. */
+export async function undoNameSettings(ip: string, deadline: Deadline, others: readonly NameSetting[]): Promise<void> {
+  const results = await Promise.allSettled([undoNameEdits(others), removeResolvedServer(ip, deadline)]);
+  const left = results.flatMap((result) => (result.status === 'rejected' ? [result.reason] : []));
+  if (left.length > 0) throw new Error(left.map(messageOf).join('; '));
+}
+
+/** Takes back all edits but those `kept`, whoever made them, in each file that can be changed. @throws Error naming the others. */
+export async function undoNameEdits(kept: readonly NameSetting[] = []): Promise<void> {
+  const problems: string[] = [];
+  for (const path of [nsswitchFile, resolvFile, hostsFile]) {
+    await makeOnly(kept, path).catch((error: unknown) => problems.push(`${path}: ${messageOf(error)}`));
+  }
+  if (problems.length > 0) throw new Error(problems.join('; '));
+}
+
+/** The host name of an address: the given one, else the first in /etc/hosts, in its short form. @throws Failure `no-hostname` (2). */
+export function hostnameOf(ip: string, given: string | undefined): string {
+  const name = given ?? ownNameOf(ip);
+  if (name) return name;
+  const advice = 'add it there, set the parameter hostname, or set set_hostname=false';
+  throw new Failure('no-hostname', `/etc/hosts has no name for ${ip}; ${advice}`, ReturnCode.arguments);
+}
+
+/** The first name that /etc/hosts gives an address, in its short form. */
+export function ownNameOf(ip: string, hosts = readHosts()): string | undefined {
+  return namesOfAddress(hosts, ip)[0]?.split('.')[0];
+}
+
+/** The names that a hosts file gives an address, in its order. */
+export function namesOfAddress(text: string, ip: string): string[] {
+  return entriesOf(textLines(text)).flatMap(({ address, names }) => (sameIp(address, ip) ? names : []));
+}
+
+/** The addresses that a hosts file gives a name, in its order. */
+export function addressesOfName(text: string, name: string): string[] {
+  return addressesInLines(textLines(text), name);
+}
+
+/** An address of the same family as `ip` that a hosts file gives the name too, or instead: the resolver gives all of them. */
+export function strayAddress(text: string, name: string, ip: string): string | undefined {
+  return addressesOfName(text, name).find((address) => familyOf(address) === familyOf(ip) && !sameIp(address, ip));
+}
+
+/** Whether the address is the first of its family that glibc finds for the name. For glibc only LF ends a line. */
+function namesAddress(text: string, ip: string, hostname: string): boolean {
+  const first = addressesInLines(text.split('\n'), hostname).find((address) => familyOf(address) === familyOf(ip));
+  return first !== undefined && sameIp(first, ip);
+}
+
+/** Every monitor asks this, of a file that holds all nodes of the cluster: only lines that may name the host are taken apart. */
+function addressesInLines(lines: readonly string[], hostname: string): string[] {
+  const name = hostname.toLowerCase();
+  const naming = lines.filter((line) => line.toLowerCase().includes(name) && namesInLine(line).includes(name));
+  return entriesOf(naming).map(({ address }) => address);
+}
+
+function entriesOf(lines: readonly string[]): HostsLine[] {
+  return lines.flatMap((line) => parseHostsLine(line) ?? []);
+}
+
+/** How /etc/hosts was saved, if glibc misses entries because of it; CRLF does no harm there. Throws system errors. */
+export function misreadHosts(): string | undefined {
+  const text = (readNameFile(hostsFile) ?? '').replace(/\r+(\n|$)/g, '\n');
+  // A BOM hides the line that it stands in, also below a block of ours.
+  const [hiddenEntry] = /^\xEF\xBB\xBF[ \t]*[^\s#]/m.exec(text) ?? [];
+  return foreignForm(hiddenEntry ?? text.replace(/^\xEF\xBB\xBF/, ''));
+}

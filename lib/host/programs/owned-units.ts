@@ -1,0 +1,122 @@
+import { existsSync, mkdirSync, readdirSync, rmdirSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Deadline } from '../../ocf/deadline';
+import { removeFile, replaceFile } from '../files/atomic-file';
+import { jsonValue, withFields } from '../files/json';
+import { namesIn, readLocalFile } from '../files/local-file';
+import { run, runOk } from './run';
+import { hasUnitFile } from './units';
+
+const runtimeDirectory = '/run/systemd/system';
+const dropInName = '50-xcatha.conf';
+
+/** pacemaker.service is ordered after this target of the resource-agents package, which systemd stops only at shutdown. */
+export const stopOrderTarget = 'resource-agents-deps.target';
+
+/** While the cluster owns a unit, systemd restarts it only if its settings say so (xcatd's own unit has Restart=on-failure). */
+const noRestart = 'Restart=no';
+
+/**
+ * At shutdown an owned unit outlives Pacemaker, which stops it in order. With Before=pacemaker.service every job of the unit would also wait
+ * during a plain `systemctl stop pacemaker`, while Pacemaker waits for the agent that asked for the job. Ordered through the target, jobs
+ * wait only at shutdown (shutdown.ts).
+ */
+function dropInText(settings: readonly string[]): string {
+  const order = hasUnitFile(stopOrderTarget)
+    ? [`Wants=${stopOrderTarget}`, `Before=${stopOrderTarget}`]
+    : ['Before=pacemaker.service'];
+  return `${['[Unit]', ...order, '[Service]', noRestart, ...settings].join('\n')}\n`;
+}
+
+/** A unit that the cluster controls, with lines for its [Service] section while it does. */
+export interface OwnedUnit {
+  readonly unit: string;
+  readonly settings?: readonly string[];
+}
+
+/** What systemd has read, by unit: asking it is slow in a takeover. Not with the agents' memories, which show that one was at work. */
+const loadedUnitsFile = '/run/xcatha-units.json';
+
+/** Puts units under the cluster's control, until releaseUnits or the next boot. @throws Failure as runOk; system errors. */
+export async function takeOverUnits(units: readonly OwnedUnit[], deadline: Deadline): Promise<void> {
+  const wanted = units.map(({ unit, settings = [] }) => ({ unit, text: dropInText(settings) }));
+  const toWrite = wanted.filter(({ unit, text }) => readLocalFile(dropInFile(unit)) !== text);
+  for (const { unit, text } of toWrite) {
+    mkdirSync(dropInDirectory(unit), { recursive: true, mode: 0o755 });
+    await replaceFile(dropInFile(unit), text);
+  }
+  const known = withFields<Readonly<Record<string, string>>>(jsonValue(readLocalFile(loadedUnitsFile)), {}) ?? {};
+  const unread = wanted.filter(({ unit, text }) => known[unit] !== text);
+  if (toWrite.length === 0 && unread.length === 0) return;
+  const names = unread.map(({ unit }) => unit);
+  if (toWrite.length > 0 || (await needReload(names, deadline))) await reloadUnits(deadline);
+  const read = { ...known, ...Object.fromEntries(unread.map(({ unit, text }) => [unit, text])) };
+  await replaceFile(loadedUnitsFile, JSON.stringify(read));
+}
+
+/** Updates the drop-ins that an earlier release has written. Units that are not `known` keep their settings. @throws as takeOverUnits. */
+export function updateOwnedUnits(deadline: Deadline, known: readonly OwnedUnit[] = []): Promise<void> {
+  const units = ownedUnitsNow().map((unit) => {
+    const lines = (readLocalFile(dropInFile(unit)) ?? '').trimEnd().split('\n');
+    return known.find((one) => one.unit === unit) ?? { unit, settings: lines.slice(lines.indexOf(noRestart) + 1) };
+  });
+  return takeOverUnits(units, deadline);
+}
+
+/** Whether `updateOwnedUnits` would rewrite a drop-in. */
+export function hasOutdatedDropIns(): boolean {
+  return ownedUnitsNow().some((unit) => !readLocalFile(dropInFile(unit))?.startsWith(dropInText([])));
+}
+
+/**
+ * Returns units to systemd, and removes what a killed action has left. Without `reload` systemd
+ * learns of it at its next reload: a reload runs systemd's generators, and Debian's one for PostgreSQL reads /etc/postgresql, so
+ * that on dead storage systemd itself would hang. @throws Failure as runOk; system errors.
+ */
+export async function releaseUnits(units: readonly string[], deadline: Deadline, reload = true): Promise<void> {
+  const owned = units.filter((unit) => existsSync(dropInFile(unit)));
+  for (const unit of units.filter((each) => existsSync(dropInDirectory(each)))) {
+    removeFile(dropInFile(unit));
+    if (readdirSync(dropInDirectory(unit)).length === 0) rmdirSync(dropInDirectory(unit));
+  }
+  if (reload && (owned.length > 0 || (await needReload(units, deadline)))) await reloadUnits(deadline);
+}
+
+/** The units that the cluster controls now. */
+export function ownedUnitsNow(): string[] {
+  const names = namesIn(runtimeDirectory);
+  const units = names.flatMap((name) => /^(.+)\.service\.d$/.exec(name)?.[1] ?? []);
+  return units.filter((unit) => existsSync(dropInFile(unit)));
+}
+
+/** Gives a unit lines for its [Service] section for good. Returns the file. @throws Failure as runOk; system errors. */
+export async function configureUnit(unit: string, settings: readonly string[], deadline: Deadline): Promise<string> {
+  const directory = `/etc/systemd/system/${unit}.service.d`;
+  mkdirSync(directory, { recursive: true, mode: 0o755 });
+  const file = join(directory, 'xcat.conf');
+  await replaceFile(file, `${['[Service]', ...settings].join('\n')}\n`);
+  await reloadUnits(deadline);
+  return file;
+}
+
+/** Whether systemd has not read yet what is on the disk: an action may have been killed before the reload. */
+async function needReload(units: readonly string[], deadline: Deadline): Promise<boolean> {
+  if (units.length === 0) return false;
+  const names = units.map((unit) => `${unit}.service`);
+  const args = ['show', '--property=NeedDaemonReload', ...names];
+  const answer = await run('systemctl', args, { deadline, timeoutMs: 10_000 });
+  return answer.code !== 0 || answer.stdout.includes('=yes');
+}
+
+function dropInDirectory(unit: string): string {
+  return join(runtimeDirectory, `${unit}.service.d`);
+}
+
+function dropInFile(unit: string): string {
+  return join(dropInDirectory(unit), dropInName);
+}
+
+/** @throws Failure as runOk. */
+export async function reloadUnits(deadline: Deadline): Promise<void> {
+  await runOk('systemctl', ['daemon-reload'], { deadline, timeoutMs: 30_000 });
+}

@@ -1,0 +1,113 @@
+import { readLocalFile } from '../host/files/local-file';
+import { type CommandResult, failureText, type RunOptions, run } from '../host/programs/run';
+import { Deadline } from '../ocf/deadline';
+import { Failure } from '../ocf/failure';
+import { ReturnCode } from '../ocf/return-codes';
+import { type Cib, parseCib } from './cib';
+
+/** Which configuration is meant: that of the running cluster, or a file in its place (Pacemaker's CIB_file). */
+export interface ClusterAccess {
+  readonly cibFile?: string;
+  readonly deadline?: Deadline;
+  /** Where tools keep what they keep in a home directory: crm makes .cache and .config wherever it is only asked. */
+  readonly home?: string;
+}
+
+/** Runs one of Pacemaker's tools, or a shell over them, on the configuration that is meant. */
+export function runTool(
+  program: string,
+  args: readonly string[],
+  access: ClusterAccess,
+  options: Pick<RunOptions, 'input' | 'timeoutMs'> = {},
+): Promise<CommandResult> {
+  return run(program, args, {
+    ...options,
+    ...(access.deadline ? { deadline: access.deadline } : {}),
+    env: {
+      ...(access.cibFile ? { CIB_file: access.cibFile } : {}),
+      ...(access.home ? { HOME: access.home } : {}),
+    },
+  });
+}
+
+/** The same for a tool that has to succeed. @throws Failure `missing-program` (5), `cluster-refused` with the tool's last words. */
+export async function runToolOk(
+  program: string,
+  args: readonly string[],
+  access: ClusterAccess,
+  options: Pick<RunOptions, 'input' | 'timeoutMs'> = {},
+): Promise<CommandResult> {
+  const result = await runTool(program, args, access, options);
+  if (result.code === 0) return result;
+  throw toolFailure(program, result);
+}
+
+/** What a tool that did not succeed has said last. */
+export function toolFailure(program: string, result: CommandResult): Failure {
+  return result.missing ? missingTool(program) : new Failure('cluster-refused', plainText(failureText(result)));
+}
+
+/** A node alone gets no quorum, and Pacemaker would stop what runs. */
+export const startAdvice =
+  'systemctl start corosync pacemaker; if the management node still runs here, wait until another node is back';
+
+/** Reads the configuration. @throws Failure `missing-program` (5), `cluster-down` when the cluster does not answer. */
+export async function queryCib(access: ClusterAccess = {}): Promise<Cib> {
+  const result = await runTool('cibadmin', ['--query'], access, { timeoutMs: 15_000 });
+  if (result.missing) throw missingTool('cibadmin');
+  if (result.code !== 0) {
+    throw new Failure(
+      'cluster-down',
+      `the cluster does not answer on this node (${plainText(failureText(result))}): ${startAdvice}`,
+    );
+  }
+  return parseCib(result.stdout);
+}
+
+/** This node's name in the cluster, which need not be its host name. @throws Failure `missing-program` (5), `cluster-refused`. */
+export async function thisNode(access: ClusterAccess = {}): Promise<string> {
+  return (await runToolOk('crm_node', ['--name'], access, { timeoutMs: 15_000 })).stdout.trim();
+}
+
+/** What crm_resource exits with when its time is up. */
+const timedOut = 124;
+const longestWaitSeconds = 5;
+
+/**
+ * Waits for about `limitMs` at most until the cluster is idle. Returns whether it is. A monitor whose first result is "degraded" stays on
+ * record as pending, and newer releases of crm_resource wait for that forever: so the controller is asked in between.
+ */
+export async function clusterAtRest(limitMs: number, stop?: AbortSignal): Promise<boolean> {
+  const deadline = Deadline.in(limitMs);
+  const args = ['--wait', `--timeout=${Math.min(Math.ceil(limitMs / 1000), longestWaitSeconds)}s`];
+  do {
+    const { code } = await run('crm_resource', args, { timeoutMs: deadline.remaining() + 5000, ...(stop && { stop }) });
+    if (code !== timedOut) return code === 0;
+    const dc = /: (\S+)$/m.exec((await run('crmadmin', ['--dc_lookup'], { timeoutMs: 5000 })).stdout)?.[1];
+    if (dc !== undefined && (await isIdleDc(dc))) return true;
+  } while (deadline.remaining() > 0);
+  return false;
+}
+
+/** Whether a node is the cluster's Designated Controller (DC), and has nothing to do. */
+async function isIdleDc(node: string): Promise<boolean> {
+  return /\bS_IDLE\b/.test((await run('crmadmin', ['--status', node], { timeoutMs: 15_000 })).stdout);
+}
+
+/** Where Pacemaker keeps the configuration while it does not run. */
+const savedFile = '/var/lib/pacemaker/cib/cib.xml';
+
+/** The configuration that the cluster had when it last ran on this node; undefined where none ever did. Throws when it cannot be read. */
+export async function savedCib(): Promise<Cib | undefined> {
+  const text = readLocalFile(savedFile);
+  return text === undefined ? undefined : parseCib(text);
+}
+
+function missingTool(program: string): Failure {
+  return new Failure('missing-program', `${program} is not installed on this node`, ReturnCode.installed);
+}
+
+/** Without the colours that crm puts into its messages even where nobody can see them. */
+function plainText(text: string): string {
+  return text.replace(/\x1b\[[\d;]*m/g, '');
+}

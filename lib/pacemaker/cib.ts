@@ -1,0 +1,183 @@
+import { Failure } from '../ocf/failure';
+
+/** An XML element without its text: the CIB and the answers of Pacemaker's tools say all in attributes. */
+export interface XmlElement {
+  readonly name: string;
+  readonly attributes: Readonly<Record<string, string>>;
+  readonly children: readonly XmlElement[];
+  readonly parent: XmlElement | undefined;
+}
+
+interface RawElement {
+  '#name': string;
+  $?: Record<string, string>;
+  $$?: RawElement[];
+}
+
+/** Reads a document in its order. @throws Failure `unreadable-xml` naming what `source` gave. */
+export async function parseXml(text: string, source: string): Promise<XmlElement> {
+  const { parseStringPromise } = await import('xml2js');
+  try {
+    const options = { explicitChildren: true, preserveChildrenOrder: true, explicitRoot: false };
+    return toElement(await parseStringPromise(text, options), undefined);
+  } catch {
+    throw new Failure('unreadable-xml', `${source} did not answer in XML: ${text.slice(0, 80) || 'no output'}`);
+  }
+}
+
+function toElement(raw: RawElement, parent: XmlElement | undefined): XmlElement {
+  const children: XmlElement[] = [];
+  const element = { name: raw['#name'], attributes: raw.$ ?? {}, children, parent };
+  for (const child of raw.$$ ?? []) children.push(toElement(child, element));
+  return element;
+}
+
+/** All elements of one name at any depth, in document order. */
+export function descendants(element: XmlElement, name: string): XmlElement[] {
+  return element.children.flatMap((child) => [...(child.name === name ? [child] : []), ...descendants(child, name)]);
+}
+
+/** The direct children of one name. */
+export function childrenOf(element: XmlElement, name: string): XmlElement[] {
+  return element.children.filter((child) => child.name === name);
+}
+
+/** The only child of that name; an empty one where there is none. */
+function childOf(parent: XmlElement, name: string): XmlElement {
+  return childrenOf(parent, name)[0] ?? { name, attributes: {}, children: [], parent };
+}
+
+/** The element with this id at any depth, or undefined. */
+export function elementById(element: XmlElement, id: string): XmlElement | undefined {
+  for (const child of element.children) {
+    const found = child.attributes.id === id ? child : elementById(child, id);
+    if (found) return found;
+  }
+  return undefined;
+}
+
+/** The cluster's configuration, as read at one moment. */
+export interface Cib {
+  /** The document as it came, for the backup and for comparing. */
+  readonly text: string;
+  readonly configuration: XmlElement;
+  /** The schema that it obeys, such as pacemaker-3.0. A cluster keeps its first schema until it is upgraded. */
+  readonly schema: string;
+}
+
+/** Reads a CIB document. @throws Failure `unreadable-xml`. */
+export async function parseCib(text: string): Promise<Cib> {
+  const root = await parseXml(text, 'cibadmin --query');
+  return { text, configuration: childOf(root, 'configuration'), schema: root.attributes['validate-with'] ?? '' };
+}
+
+/** The resource (primitive, group, clone, bundle, ...) with this id, or undefined. */
+export function findResource(cib: Cib, id: string): XmlElement | undefined {
+  return elementById(childOf(cib.configuration, 'resources'), id);
+}
+
+/** The constraint with this id, or undefined. */
+export function findConstraint(cib: Cib, id: string): XmlElement | undefined {
+  return constraints(cib).find((constraint) => constraint.attributes.id === id);
+}
+
+/** All constraints. */
+export function constraints(cib: Cib): readonly XmlElement[] {
+  return childOf(cib.configuration, 'constraints').children;
+}
+
+/** The nodes that have an entry of their own: cluster nodes, and others that have been given attributes. */
+export function listedNodes(cib: Cib): XmlElement[] {
+  return childrenOf(childOf(cib.configuration, 'nodes'), 'node');
+}
+
+/** The names of all nodes that resources could run on. Remote and guest nodes are resources, and seldom listed as nodes. */
+export function allNodes(cib: Cib): string[] {
+  const listed = listedNodes(cib).map(({ attributes: { uname = '' } }) => uname);
+  const remote = primitives(cib).flatMap((primitive) => {
+    const { id = '', provider, type } = primitive.attributes;
+    const guest = valuesOf(primitive, 'meta_attributes')['remote-node'];
+    return [...(provider === 'pacemaker' && type === 'remote' ? [id] : []), ...(guest ? [guest] : [])];
+  });
+  return [...new Set([...listed, ...remote])];
+}
+
+/** The names of the cluster nodes, also of those that are down; without remote and guest nodes. */
+export function clusterNodes(cib: Cib): string[] {
+  return listedNodes(cib).flatMap(({ attributes: { type = 'member', uname = '' } }) =>
+    type === 'member' ? [uname] : [],
+  );
+}
+
+/** A cluster property such as stonith-enabled, or undefined where it is not set. */
+export function clusterProperty(cib: Cib, name: string): string | undefined {
+  return propertyEntry(cib, name)?.attributes.value;
+}
+
+/** The nvpair that sets a cluster property, or undefined. */
+export function propertyEntry(cib: Cib, name: string): XmlElement | undefined {
+  const pairs = settingsOf(childOf(cib.configuration, 'crm_config'), 'cluster_property_set');
+  return pairs.find((pair) => pair.attributes.name === name);
+}
+
+/** Whether failed nodes are fenced, as configured; and the property that turns it off, if so. */
+export function fencingState(cib: Cib): { readonly enabled: boolean; readonly offBy: string } {
+  // Pacemaker 3.0.2 has renamed the property and reads the old name too.
+  const off = ['fencing-enabled', 'stonith-enabled'].find((name) => isFalse(clusterProperty(cib, name)));
+  return { enabled: off === undefined, offBy: off ?? 'stonith-enabled' };
+}
+
+/** Whether a time is set, and not to nothing. */
+export function isTime(text = '0'): boolean {
+  return !/^0\D*$/.test(text);
+}
+
+/** All primitives, wherever they are. */
+export function primitives(cib: Cib): XmlElement[] {
+  return descendants(childOf(cib.configuration, 'resources'), 'primitive');
+}
+
+/** Whether a constraint keeps a resource, or the group or clone that it is in, off a node. */
+export function isBarred(cib: Cib, resource: XmlElement, node: string): boolean {
+  const isBan = ({ name, attributes: { rsc, node: where, score } }: XmlElement) =>
+    name === 'rsc_location' && rsc === resource.attributes.id && where === node && score === '-INFINITY';
+  return constraints(cib).some(isBan) || (resource.parent !== undefined && isBarred(cib, resource.parent, node));
+}
+
+/** Whether a resource, or the group or clone that it is in, is stopped on purpose. */
+export function isDisabled(resource: XmlElement): boolean {
+  return isStoppedByRole(resource) || (resource.parent !== undefined && isDisabled(resource.parent));
+}
+
+/** Whether its own target-role stops a resource. */
+export function isStoppedByRole(resource: XmlElement): boolean {
+  return /^stopped$/i.test(valuesOf(resource, 'meta_attributes')['target-role'] ?? '');
+}
+
+/** The nvpairs in an element's own sets of one kind (`instance_attributes`, `meta_attributes`, ...), those under a rule left out. */
+export function settingsOf(element: XmlElement, setName: string): XmlElement[] {
+  return plainSets(element, setName).flatMap((set) => childrenOf(set, 'nvpair'));
+}
+
+/** The same as plain names and values. Of several values of one name the first counts, as for Pacemaker. */
+export function valuesOf(element: XmlElement, setName: string): Record<string, string> {
+  const pairs = settingsOf(element, setName).map(({ attributes: { name = '', value = '' } }) => [name, value]);
+  return Object.fromEntries(pairs.reverse());
+}
+
+/** An element's own sets of one kind that hold always, not only under a rule or by reference. */
+export function plainSets(element: XmlElement, setName: string): XmlElement[] {
+  return childrenOf(element, setName).filter(
+    (set) => set.attributes.id !== undefined && childrenOf(set, 'rule').length === 0,
+  );
+}
+
+/** Truth as Pacemaker reads it. */
+export function isTrue(text: string | undefined): boolean {
+  return /^(true|on|yes|y|1)$/i.test(text ?? '');
+}
+
+/** Falsehood as Pacemaker reads it: not the same as "not true", since an unset property has its own default. */
+export function isFalse(text: string | undefined): boolean {
+  return /^(false|off|no|n|0)$/i.test(text ?? '');
+}

@@ -1,0 +1,200 @@
+import { failureText } from '../host/programs/run';
+import { Failure } from '../ocf/failure';
+import { type ClusterAccess, runTool } from './access';
+import { childrenOf, descendants, isTrue, parseXml, type XmlElement } from './cib';
+
+// The only reader of crm_mon's XML. It knows nothing about xCAT.
+
+/** A node as the cluster sees it now. */
+export interface NodeStatus {
+  readonly name: string;
+  /** Its id in the CIB. */
+  readonly id: string;
+  readonly online: boolean;
+  /** Online, or only in corosync's membership: joining, leaving, or with Pacemaker stopped. */
+  readonly isMember: boolean;
+  readonly standby: boolean;
+  readonly maintenance: boolean;
+  /** Failed, and not yet known to be off. */
+  readonly unclean: boolean;
+}
+
+/** A primitive, or one instance of it, as the cluster sees it now. */
+export interface ResourceStatus {
+  readonly id: string;
+  readonly group: string | undefined;
+  /** Stopped by its target-role. */
+  readonly disabled: boolean;
+  /** Started, Stopped, Starting, Stopping, ... */
+  readonly role: string;
+  /** Its last action has failed, and the cluster neither ignores that nor has dealt with it yet. */
+  readonly failed: boolean;
+  readonly managed: boolean;
+  /** It has failed to stop, and without fencing the cluster does nothing with it any more. */
+  readonly blocked: boolean;
+  /** The cluster waits for an operation of it, on whichever node. */
+  readonly pending: boolean;
+  /** Where it is active; more than one node is a serious error. */
+  readonly nodes: readonly string[];
+}
+
+/** A failed action of a resource; also a monitor that returned "degraded" (190). */
+export interface FailedAction {
+  readonly resource: string;
+  readonly node: string;
+  /** start, stop, monitor, ... */
+  readonly task: string;
+  readonly code: number;
+  /** What the cluster calls the code, such as `not running`. */
+  readonly meaning: string;
+  /** The exit reason of the agent; may be empty. */
+  readonly reason: string;
+  /** As the cluster writes it. */
+  readonly at: string;
+  /** Of a recurring operation, in ms; 0 for one that is done once. */
+  readonly interval: number;
+  /** Tells a failure from a later one of the same action on that node. */
+  readonly call: string;
+}
+
+/** The fail count of a resource on a node. */
+export interface FailCount {
+  readonly resource: string;
+  readonly node: string;
+  /** INFINITY is 1000000. */
+  readonly count: number;
+  readonly migrationThreshold: number;
+  /** As the cluster writes it. */
+  readonly lastFailure: string;
+}
+
+/** A fencing action that the cluster remembers. */
+export interface FencingEvent {
+  readonly target: string;
+  /** reboot, off, on. */
+  readonly action: string;
+  /** success, failed or pending. */
+  readonly status: string;
+  /** The node that did it, and who asked for it. */
+  readonly by: string;
+  readonly client: string;
+  /** As the cluster writes it; empty while it is pending. */
+  readonly at: string;
+}
+
+/** What one call of crm_mon reports. */
+export interface ClusterState {
+  /** Cluster nodes, without remote and guest nodes. */
+  readonly nodes: readonly NodeStatus[];
+  /** Stopped ones only with --inactive. */
+  readonly resources: readonly ResourceStatus[];
+  /** It has quorum, or ignores its loss. */
+  readonly mayAct: boolean;
+  /** The DC's release, such as 2.1.5. */
+  readonly release: string | undefined;
+  readonly maintenanceMode: boolean;
+  readonly fencingEnabled: boolean;
+  readonly failures: readonly FailedAction[];
+  /** Unless called with --exclude=operations, crm_mon omits those of a resource that has no operation on record. */
+  readonly failCounts: readonly FailCount[];
+  /** The newest first. Successful events only with --fence-history=2. */
+  readonly fencing: readonly FencingEvent[];
+}
+
+/** Runs crm_mon with further options. @throws Failure `cluster-down`, `unreadable-xml`. */
+export async function clusterState(options: readonly string[] = [], access: ClusterAccess = {}): Promise<ClusterState> {
+  const result = await runTool('crm_mon', ['-1', '--output-as=xml', ...options], access, { timeoutMs: 15_000 });
+  if (result.code !== 0) throw new Failure('cluster-down', `the cluster does not answer: ${failureText(result)}`);
+  return parseClusterState(result.stdout);
+}
+
+/** Reads the output of `crm_mon --output-as=xml`. @throws Failure `unreadable-xml`. */
+export async function parseClusterState(text: string): Promise<ClusterState> {
+  const root = await parseXml(text, 'crm_mon');
+  const dc = descendants(root, 'current_dc')[0]?.attributes ?? {};
+  const options = descendants(root, 'cluster_options')[0]?.attributes ?? {};
+  return {
+    nodes: childrenOf(root, 'nodes')
+      .flatMap((nodes) => childrenOf(nodes, 'node'))
+      .filter(({ attributes: { type = 'member' } }) => type === 'member')
+      .map(nodeStatus),
+    resources: descendants(root, 'resource').map(resourceStatus),
+    mayAct: dc.with_quorum === 'true' || options['no-quorum-policy'] === 'ignore',
+    release: dc.version?.split('-')[0],
+    maintenanceMode: isTrue(options['maintenance-mode']),
+    // Pacemaker 3.0.2 renamed the property.
+    fencingEnabled: isTrue(options['fencing-enabled'] ?? options['stonith-enabled']),
+    failures: descendants(root, 'failure').map(failedAction),
+    failCounts: descendants(root, 'resource_history')
+      .map(failCount)
+      .filter(({ count }) => count > 0),
+    fencing: fencingEvents(root),
+  };
+}
+
+function nodeStatus({ attributes }: XmlElement): NodeStatus {
+  // A node that joins or leaves is "pending": Pacemaker reports it as online and in standby, whether it is or not.
+  const pending = attributes.pending === 'true';
+  return {
+    name: attributes.name ?? '',
+    id: attributes.id ?? '',
+    online: attributes.online === 'true' && !pending,
+    isMember: attributes.online === 'true',
+    standby: attributes.standby === 'true' && !pending,
+    maintenance: attributes.maintenance === 'true',
+    unclean: attributes.unclean === 'true',
+  };
+}
+
+function resourceStatus(resource: XmlElement): ResourceStatus {
+  const { id = '', role = '', failed, failure_ignored: ignored, managed, blocked, pending } = resource.attributes;
+  const nodes = descendants(resource, 'node').map((node) => node.attributes.name ?? '');
+  const hasFailed = failed === 'true' && ignored !== 'true';
+  const is = { managed: managed === 'true', blocked: blocked === 'true', pending: pending !== undefined };
+  const group = resource.parent?.name === 'group' ? resource.parent.attributes.id : undefined;
+  const disabled = resource.attributes.target_role?.toLowerCase() === 'stopped';
+  return { id, group, disabled, role, failed: hasFailed, ...is, nodes };
+}
+
+/** Names of operations are RESOURCE_TASK_INTERVAL; a resource's name may have underscores of its own. */
+function failedAction({ attributes }: XmlElement): FailedAction {
+  const key = attributes.op_key ?? attributes.id ?? '';
+  const [, resource = key, task = '', interval = '0'] = /^(.*)_([a-z-]+)_(\d+)$/.exec(key) ?? [];
+  return {
+    resource,
+    node: attributes.node ?? '',
+    task: attributes.task ?? task,
+    interval: Number(interval),
+    code: Number(attributes.exitcode),
+    meaning: attributes.exitstatus ?? '',
+    reason: unescaped(attributes.exitreason ?? ''),
+    at: attributes['last-rc-change'] ?? '',
+    call: attributes.call ?? '',
+  };
+}
+
+const characters: Readonly<Record<string, string>> = { quot: '"', apos: "'", lt: '<', gt: '>', amp: '&' };
+
+/** Pacemaker 2.1 escapes exit reasons for XML twice. */
+function unescaped(text: string): string {
+  return text.replace(/&(quot|apos|lt|gt|amp);/g, (whole, name: string) => characters[name] ?? whole);
+}
+
+function failCount({ attributes, parent }: XmlElement): FailCount {
+  const score = (name: string) => Number(attributes[name]?.replace('INFINITY', '1000000'));
+  return {
+    resource: attributes.id ?? '',
+    node: parent?.attributes.name ?? '',
+    count: score('fail-count'),
+    migrationThreshold: score('migration-threshold'),
+    lastFailure: attributes['last-failure'] ?? '',
+  };
+}
+
+/** stonith_admin --history writes the same elements. */
+export function fencingEvents(root: XmlElement): FencingEvent[] {
+  return descendants(root, 'fence_event').map(({ attributes }) => {
+    const { target = '', action = '', status = '', delegate = '', client = '', completed = '' } = attributes;
+    return { target, action, status, by: delegate, client: client.replace(/\.\d+$/, ''), at: completed };
+  });
+}

@@ -1,0 +1,165 @@
+import {
+  type Cib,
+  clusterNodes,
+  clusterProperty,
+  isBarred,
+  isDisabled,
+  isTime,
+  isTrue,
+  primitives,
+  valuesOf,
+} from '../cib';
+
+/** In place of a node's name: the device fences every node, and knows by itself which is which (pcmk_host_map helps it). */
+export const everyNode = 'all';
+
+export const arbiterId = 'fence-xcatha';
+
+/** Pacemaker runs a device only once in each fencing, so every further level of a node needs its own copy of the arbiter. */
+export function nthArbiterId(nth: number): string {
+  return nth === 1 ? arbiterId : `${arbiterId}-${nth}`;
+}
+
+/** Whether an id is that of the arbiter, or of one of its copies. */
+export function isArbiterId(id: string): boolean {
+  return id.replace(/-[2-9]$/, '') === arbiterId;
+}
+
+/** Pacemaker's name for self-fencing by diskless SBD. A level can name it even if no such resource exists. */
+export const watchdogId = 'watchdog';
+
+/** The id of the device that the set-up registers for a node. */
+export function fenceId(node: string): string {
+  return `fence-${node}`;
+}
+
+/**
+ * What a device's success proves.
+ *
+ * - `power`: the target is off, or has been reset
+ * - `watchdog`: the same, because the target has had the time to reset itself
+ * - `kdump`: the target's kernel has crashed; for any other fault the device fails
+ * - `storage`: the target cannot reach the shared storage, but still runs
+ * - `arbiter`: nothing; it only decides whether the next device of its level may act
+ */
+export type DeviceKind = 'power' | 'watchdog' | 'kdump' | 'storage' | 'arbiter';
+
+/** What a device's agent, or its disk, says of it. */
+export interface Traits {
+  readonly cutsStorage: boolean;
+  /** A node has to register with the storage before it may use it. */
+  readonly needsUnfencing: boolean;
+  /** How long SBD waits after it has written its message. */
+  readonly msgwaitMs?: number | undefined;
+}
+
+/** The traits of the devices whose agents could be asked, by their ids. */
+export type KnownTraits = Readonly<Record<string, Traits | undefined>>;
+
+/** A fencing device, registered or about to be. */
+export interface Device {
+  readonly id: string;
+  readonly agent: string;
+  readonly kind: DeviceKind;
+  readonly params: Readonly<Record<string, string>>;
+  readonly traits: Traits;
+  readonly isEnabled: boolean;
+  /** It has the meta attribute provides=unfencing. */
+  readonly providesUnfencing: boolean;
+  /** The cluster nodes that a constraint keeps from using it. */
+  readonly bannedFrom: readonly string[];
+}
+
+/** The cluster's fencing devices, with the implicit one of diskless SBD. */
+export function readDevices(cib: Cib, traits: KnownTraits = {}): Device[] {
+  const configured = primitives(cib)
+    .filter(({ attributes }) => attributes.class === 'stonith')
+    .map((element): Device => {
+      const { id = '', type = '' } = element.attributes;
+      const params = valuesOf(element, 'instance_attributes');
+      const providesUnfencing = { ...params, ...valuesOf(element, 'meta_attributes') }.provides === 'unfencing';
+      const device = newDevice(id, type, params, traits[id] ?? assumedTraits(type, providesUnfencing));
+      return {
+        ...device,
+        providesUnfencing,
+        isEnabled: !isDisabled(element) && (device.kind !== 'watchdog' || hasWatchdog(cib)),
+        bannedFrom: clusterNodes(cib).filter((node) => isBarred(cib, element, node)),
+      };
+    });
+  const isImplicit = hasWatchdog(cib) && !configured.some(({ id }) => id === watchdogId);
+  return isImplicit ? [...configured, newDevice(watchdogId, 'fence_watchdog', {})] : configured;
+}
+
+/** A device as it is right after its registration. */
+export function newDevice(
+  id: string,
+  agent: string,
+  params: Device['params'],
+  traits: Traits = assumedTraits(agent),
+): Device {
+  return {
+    id,
+    agent,
+    params,
+    traits,
+    kind: kindOf(agent, traits),
+    isEnabled: true,
+    providesUnfencing: false,
+    bannedFrom: [],
+  };
+}
+
+/** For an agent whose meta-data has not been read. */
+function assumedTraits(agent: string, providesUnfencing = false): Traits {
+  const needsUnfencing = providesUnfencing || agent === 'fence_scsi' || agent === 'fence_mpath';
+  return { cutsStorage: needsUnfencing, needsUnfencing };
+}
+
+function kindOf(agent: string, { cutsStorage }: Traits): DeviceKind {
+  if (agent === 'fence_xcatha' || agent.startsWith('fence_heuristics_')) return 'arbiter';
+  if (agent === 'fence_kdump' || agent === 'external/kdumpcheck') return 'kdump';
+  if (agent === 'fence_watchdog') return 'watchdog';
+  return cutsStorage ? 'storage' : 'power';
+}
+
+export function isSbd({ agent }: Pick<Device, 'agent'>): boolean {
+  return agent === 'fence_sbd' || agent === 'external/sbd';
+}
+
+/** Without unfencing no node registers with the storage, so there is no access to take away. */
+export function lacksUnfencing({ traits, providesUnfencing }: Device): boolean {
+  return traits.needsUnfencing && !providesUnfencing;
+}
+
+/** A cluster property by the end of its name: Pacemaker 3.0.2 has renamed stonith-* to fencing-*, and reads both. */
+export function fencingProperty(cib: Cib, name: string): string | undefined {
+  return clusterProperty(cib, `fencing-${name}`) ?? clusterProperty(cib, `stonith-${name}`);
+}
+
+export function hasWatchdog(cib: Cib): boolean {
+  const time = fencingProperty(cib, 'watchdog-timeout');
+  return isTrue(clusterProperty(cib, 'have-watchdog')) && isTime(time);
+}
+
+/** Whether a device does anything to its target when it is asked for "off", as every device behind the arbiter is. */
+export function actsOnTarget({ kind, params }: Device): boolean {
+  return kind !== 'arbiter' && !/^(monitor|metadata|status|list|on)$/i.test(params.pcmk_off_action ?? '');
+}
+
+/** The nodes that a device is configured to fence; undefined where the device finds out itself. */
+export function hostsOf({ params }: Device): string[] | undefined {
+  const { pcmk_host_list: list = '', pcmk_host_map: map = '', pcmk_host_check: check = 'static-list' } = params;
+  const mapped = map.split(/[\s;]+/).map((pair) => pair.split(/[:=]/)[0] ?? '');
+  const hosts = [...list.split(/[\s,;]+/), ...mapped].filter((host) => host !== '');
+  return hosts.length > 0 && check.toLowerCase() !== 'none' ? hosts : undefined;
+}
+
+/** Whether a device may fence a node, as far as its configuration says. */
+export function mayFence(device: Device, node: string): boolean {
+  return hostsOf(device)?.some((host) => isSameNode(host, node)) ?? true;
+}
+
+/** Pacemaker ignores letter case in node names. */
+export function isSameNode(one: string, other: string): boolean {
+  return one.toLowerCase() === other.toLowerCase();
+}

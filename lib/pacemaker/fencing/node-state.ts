@@ -1,0 +1,51 @@
+import { run } from '../../host/programs/run';
+import { Deadline } from '../../ocf/deadline';
+import { thisNode } from '../access';
+import { parseXml } from '../cib';
+import { type ClusterState, clusterState, fencingEvents } from '../crm-mon';
+import { secondsOf } from '../time';
+
+// What Pacemaker knows about the fencing of a node. Nothing here throws: a cluster that does not answer proves nothing.
+
+/** Undefined when the cluster does not answer. */
+export function stateIfKnown(deadline: Deadline): Promise<ClusterState | undefined> {
+  return clusterState([], { deadline: deadline.within(10_000) }).catch(() => undefined);
+}
+
+/** Whether this node is to be fenced although it is online, as after a failed stop. */
+export async function isToBeFenced(): Promise<boolean> {
+  const deadline = Deadline.in(5000);
+  const [self, state] = await Promise.all([thisNode({ deadline }).catch(() => undefined), stateIfKnown(deadline)]);
+  return state?.nodes.some(({ name, isMember, unclean }) => name === self && isMember && unclean) ?? false;
+}
+
+/** What a cluster with fencing can guarantee about one of its nodes. */
+export type Vouched =
+  /** It is not online, and no fencing of it is pending. */
+  | 'dead'
+  /** It has nothing of a resource that is just starting here: its stop on every other node has succeeded, or that one was fenced. */
+  | 'clear';
+
+/** Whether the cluster guarantees that. Never without fencing. */
+export async function clusterVouches(node: string, that: Vouched, deadline: Deadline): Promise<boolean> {
+  const state = await stateIfKnown(deadline);
+  return state !== undefined && vouches(state, node, that);
+}
+
+export function vouches({ fencingEnabled, nodes }: ClusterState, node: string, that: Vouched): boolean {
+  return (
+    fencingEnabled && nodes.some((one) => one.name === node && !one.unclean && (that === 'clear' || !one.isMember))
+  );
+}
+
+/** When a node was last fenced, or confirmed to be off by an administrator, in seconds since 1970; undefined where none is on record. */
+export async function lastFenced(node: string, deadline: Deadline): Promise<number | undefined> {
+  const words = ['--history', node, '--verbose', '--output-as=xml'];
+  const { code, stdout } = await run('stonith_admin', words, { deadline, timeoutMs: 5000, env: { TZ: 'UTC' } });
+  if (code !== 0) return undefined;
+  const times = (await parseXml(stdout, 'stonith_admin').then(fencingEvents, () => []))
+    .filter(({ target, status, action }) => target === node && status === 'success' && action !== 'on')
+    .map(({ at }) => secondsOf(at))
+    .filter((time) => !Number.isNaN(time));
+  return times.length === 0 ? undefined : Math.max(...times);
+}

@@ -1,0 +1,174 @@
+import {
+  allNodes,
+  type Cib,
+  childrenOf,
+  clusterNodes,
+  clusterProperty,
+  descendants,
+  listedNodes,
+  valuesOf,
+  type XmlElement,
+} from '../cib';
+import { durationMs } from '../time';
+import { actsOnTarget, type Device, fencingProperty, isSameNode, type KnownTraits, readDevices } from './devices';
+
+/** A fencing level: it succeeds when all its devices have succeeded, one after the other. If it fails, Pacemaker tries the next index. */
+export interface Level {
+  readonly id: string;
+  readonly index: number;
+  /** The attribute that selects the nodes. */
+  readonly by: 'target' | 'target-pattern' | 'target-attribute';
+  /** A node name, a regular expression, or NAME=VALUE of a node attribute. */
+  readonly target: string;
+  readonly devices: readonly string[];
+}
+
+/** How a cluster fences its nodes. */
+export interface Fencing {
+  readonly devices: readonly Device[];
+  readonly levels: readonly Level[];
+  /** All nodes, remote ones too. */
+  readonly nodes: readonly FencedNode[];
+  /** Whether a fenced node is to be rebooted, not powered off (stonith-action). */
+  readonly reboots: boolean;
+  /** How long a device may take unless it says otherwise (stonith-timeout). */
+  readonly timeoutMs: number;
+  /** priority-fencing-delay, if any resource has the priority that brings it into effect. */
+  readonly priorityDelayMs: number;
+}
+
+/** A cluster of which nothing is known, with Pacemaker's defaults. */
+export const unknownCluster: Fencing = {
+  devices: [],
+  levels: [],
+  nodes: [],
+  reboots: true,
+  timeoutMs: 60_000,
+  priorityDelayMs: 0,
+};
+
+export interface FencedNode {
+  readonly name: string;
+  /** Only cluster nodes run fence agents. */
+  readonly isClusterNode: boolean;
+  /** Its permanent attributes. */
+  readonly attributes: Readonly<Record<string, string>>;
+}
+
+export function readFencing(cib: Cib, traits: KnownTraits = {}): Fencing {
+  const nodes = allNodes(cib).map((name): FencedNode => {
+    const entry = listedNodes(cib).find(({ attributes }) => attributes.uname === name);
+    const attributes = entry ? valuesOf(entry, 'instance_attributes') : {};
+    return { name, isClusterNode: clusterNodes(cib).includes(name), attributes };
+  });
+  const levels = levelElements(cib)
+    .map(readLevel)
+    .sort((one, other) => one.index - other.index);
+  const hasPriorities = descendants(cib.configuration, 'meta_attributes')
+    .flatMap((set) => childrenOf(set, 'nvpair'))
+    .some(({ attributes: { name, value } }) => name === 'priority' && value !== '0');
+  return {
+    devices: readDevices(cib, traits),
+    levels,
+    nodes,
+    reboots: (fencingProperty(cib, 'action') ?? 'reboot') === 'reboot',
+    timeoutMs: durationMs(fencingProperty(cib, 'timeout') ?? '') || unknownCluster.timeoutMs,
+    priorityDelayMs: hasPriorities ? (durationMs(clusterProperty(cib, 'priority-fencing-delay') ?? '') ?? 0) : 0,
+  };
+}
+
+export function levelElements(cib: Cib): XmlElement[] {
+  return childrenOf(cib.configuration, 'fencing-topology').flatMap((topology) => childrenOf(topology, 'fencing-level'));
+}
+
+function readLevel({ attributes }: XmlElement): Level {
+  const { id = '', index, devices = '', target, 'target-pattern': pattern } = attributes;
+  const level = { id, index: Number(index), devices: devices.split(/[\s,]+/).filter((device) => device !== '') };
+  if (target !== undefined) return { ...level, by: 'target', target };
+  if (pattern !== undefined) return { ...level, by: 'target-pattern', target: pattern };
+  const attribute = `${attributes['target-attribute']}=${attributes['target-value']}`;
+  return { ...level, by: 'target-attribute', target: attribute };
+}
+
+export function deviceOf({ devices }: Fencing, id: string): Device | undefined {
+  return devices.find((device) => device.id === id);
+}
+
+/**
+ * The levels that Pacemaker may use for a node: those that name it, or else those that match it. A node that has levels is fenced by
+ * their devices only. A node that has none is fenced by any one device.
+ */
+export function levelsFor(fencing: Fencing, node: string): Level[] {
+  const matching = fencing.levels.filter((level) => selects(fencing, level, node));
+  const named = matching.filter(({ by, target }) => by === 'target' && target === node);
+  return named.length > 0 ? named : matching;
+}
+
+function selects({ nodes }: Fencing, { by, target }: Level, node: string): boolean {
+  if (by === 'target') return isSameNode(target, node);
+  if (by === 'target-pattern') return posixPattern(target)?.test(node) ?? false;
+  const attributes = nodes.find(({ name }) => isSameNode(name, node))?.attributes ?? {};
+  return Object.entries(attributes).some((pair) => pair.join('=') === target);
+}
+
+const posixClasses: Readonly<Record<string, string>> = {
+  alnum: 'A-Za-z0-9',
+  alpha: 'A-Za-z',
+  digit: '0-9',
+  xdigit: '0-9A-Fa-f',
+  lower: 'a-z',
+  upper: 'A-Z',
+  punct: '._\\-',
+  graph: '!-~',
+  print: ' -~',
+};
+
+/** A POSIX extended regular expression, for node names; undefined where it is invalid. In POSIX, \d is the letter d, and (?…) is an error. */
+function posixPattern(pattern: string): RegExp | undefined {
+  if (pattern.includes('(?')) return undefined;
+  const translated = pattern
+    .replace(/\[:(\w+):\]/g, (_class, name: string) => posixClasses[name] ?? '\\s')
+    .replace(/\\[<>]/g, '\\b')
+    .replace(/\\([^\WwWsSbB])/g, '$1');
+  try {
+    return new RegExp(translated);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Whether a level has a device that only decides. */
+export function hasArbiter(fencing: Fencing, level: Level): boolean {
+  return level.devices.some((id) => deviceOf(fencing, id)?.kind === 'arbiter');
+}
+
+/** The ids that follow the level's first arbiter. */
+function behindArbiter(fencing: Fencing, { devices }: Level): string[] {
+  return devices.slice(devices.findIndex((id) => deviceOf(fencing, id)?.kind === 'arbiter') + 1);
+}
+
+/** Whether a level can succeed with an arbiter's consent as its last word. A device that does not exist makes its level fail. */
+export function isVoid(fencing: Fencing, level: Level): boolean {
+  const isIdle = (device: Device | undefined): boolean => device !== undefined && !actsOnTarget(device);
+  return hasArbiter(fencing, level) && behindArbiter(fencing, level).every((id) => isIdle(deviceOf(fencing, id)));
+}
+
+/**
+ * Why the arbiter, running on `self`, must not consent to the fencing of a node: Pacemaker could take that consent for the fencing itself. The arbiter is not
+ * told in which level it is asked, so one void level is enough.
+ */
+export function whyConsentIsUnsafe(fencing: Fencing, node: string, self: string): string | undefined {
+  // When a node fences itself, Pacemaker takes the result of the first device for that of the whole level.
+  if (isSameNode(node, self)) return 'no node fences itself; another one has to';
+  const levels = levelsFor(fencing, node).filter((level) => hasArbiter(fencing, level));
+  if (levels.length === 0) return `${node} has no fencing level in which a device follows the arbiter`;
+  const isReal = (device: Device | undefined): boolean => device?.isEnabled === true && actsOnTarget(device);
+  const hasDevice = (level: Level): boolean =>
+    behindArbiter(fencing, level).some((id) => isReal(deviceOf(fencing, id)));
+  const empty = levels.find((level) => isVoid(fencing, level)) ?? (levels.some(hasDevice) ? undefined : levels[0]);
+  return empty && noDeviceText(empty, node);
+}
+
+export function noDeviceText({ index, devices }: Level, node: string): string {
+  return `level ${index} of ${node} (${devices.join(',')}) has no fencing device after the arbiter`;
+}

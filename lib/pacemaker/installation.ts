@@ -1,0 +1,19 @@
+import { readLocalFile } from '../host/files/local-file';
+import { findProcesses } from '../host/programs/processes';
+import { run } from '../host/programs/run';
+
+/** Whether Pacemaker runs on this node; also while it is just starting or stopping, when the cluster may not answer. */
+export function pacemakerRuns(): boolean {
+  return findProcesses((words) => /^(\S*\/)?pacemakerd( |$)/.test(words)).length > 0;
+}
+
+/** Whether Pacemaker's fencer has started this process. The kernel keeps 15 characters of a program's name. */
+export function isChildOfFencer(): boolean {
+  return readLocalFile(`/proc/${process.ppid}/comm`)?.trim() === 'pacemaker-fence';
+}
+
+/** Whether a node is in this node's partition; false also when the cluster cannot be asked. */
+export async function isInPartition(node: string): Promise<boolean> {
+  const { stdout } = await run('crm_node', ['--partition'], { timeoutMs: 2000 });
+  return stdout.split(/\s+/).includes(node);
+}

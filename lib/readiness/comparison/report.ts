@@ -1,0 +1,110 @@
+import { createECDH, createHmac } from 'node:crypto';
+import { anyText, fields, line, listOf, mapOf, number, word } from '../../host/files/shape';
+import type { Deadline } from '../../ocf/deadline';
+import {
+  publishAttribute,
+  publishRecord,
+  readAttribute,
+  readRecords,
+  withdrawAttribute,
+} from '../../pacemaker/private-attributes';
+import { type Digests, type Values, valuesOf } from './measure';
+import type { Scope } from './scope';
+
+// Nodes exchange their reports in private node attributes, which are not secret. So each digest is keyed with a secret that two nodes derive
+// from each other's public keys.
+
+const reportAttribute = 'xcatha-compare';
+/** Apart from the report, which is long and seldom changes: Pacemaker logs every new value. */
+const timeAttribute = 'xcatha-compare-time';
+const curve = 'prime256v1';
+
+/** What a node tells the others about its local files and settings. */
+export interface Report {
+  /** When the node made it, or last confirmed it, in seconds since 1970. */
+  readonly at: number;
+  /** Its public key, new with each boot. */
+  readonly key: string;
+  readonly scope: Scope;
+  /** Counts the changes of the scope: all nodes adopt the one with the highest version. */
+  readonly version: number;
+  readonly forwarding: Values;
+  /** Keyed digests for each other node, by its public key. */
+  readonly digests: Readonly<Record<string, Digests>>;
+}
+
+const values = mapOf(line);
+
+/** The names of users become arguments of getent. */
+const reportShape = fields<Report>({
+  at: number,
+  key: line,
+  scope: fields({ sources: listOf(anyText), users: listOf(word), following: listOf(anyText) }),
+  version: number,
+  forwarding: values,
+  digests: mapOf(fields({ synclists: values, plugins: values, credentials: values })),
+});
+
+export interface NodeReport extends Report {
+  readonly node: string;
+}
+
+export interface KeyPair {
+  readonly private: string;
+  readonly public: string;
+}
+
+export function newKeyPair(): KeyPair {
+  const ecdh = createECDH(curve);
+  ecdh.generateKeys();
+  return { private: ecdh.getPrivateKey('base64'), public: ecdh.getPublicKey('base64') };
+}
+
+/** Digests that equal those which the owner of `peerKey` makes for us of the same files, and that tell nobody else anything. */
+export function keyedDigests(digests: Digests, own: KeyPair, peerKey: string): Digests {
+  const ecdh = createECDH(curve);
+  ecdh.setPrivateKey(own.private, 'base64');
+  const secret = ecdh.computeSecret(peerKey, 'base64');
+  const keyed = (values: Values) =>
+    valuesOf(Object.keys(values), (name) =>
+      createHmac('sha256', secret).update(`${name}\0${values[name]}`).digest('base64url').slice(0, 8),
+    );
+  return {
+    synclists: keyed(digests.synclists),
+    plugins: keyed(digests.plugins),
+    credentials: keyed(digests.credentials),
+  };
+}
+
+/** Whether two reports can be compared. */
+export function areComparable(own: Report, other: Report): boolean {
+  return own.version === other.version && other.key in own.digests && own.key in other.digests;
+}
+
+/** The reports of all nodes that have one, this node's included; none where Pacemaker does not run. */
+export async function readReports(deadline: Deadline): Promise<NodeReport[]> {
+  const [reports, times] = await Promise.all([
+    readRecords(reportAttribute, reportShape, deadline),
+    readAttribute(timeAttribute, deadline),
+  ]);
+  return [...reports].map(([node, report]) => ({
+    ...report,
+    node,
+    at: Math.max(report.at, Number(times.get(node)) || 0),
+  }));
+}
+
+/** @throws Failure as runOk. */
+export function publishReport(report: Report, deadline: Deadline): Promise<void> {
+  return publishRecord(reportAttribute, report, deadline);
+}
+
+/** Says that this node's report was true at a time, in seconds since 1970. @throws Failure as runOk. */
+export function confirmReport(at: number, deadline: Deadline): Promise<void> {
+  return publishAttribute(timeAttribute, String(at), deadline);
+}
+
+/** For a node that leaves the pair. Never throws. */
+export function withdrawReport(deadline: Deadline): Promise<void> {
+  return withdrawAttribute(reportAttribute, deadline);
+}

@@ -1,0 +1,92 @@
+import { join } from 'node:path';
+import { isBelow } from '../../host/files/paths';
+import { programOnStorage } from '../../host/storage/storage';
+import type { Deadline } from '../../ocf/deadline';
+import { catalogue } from '../../services/catalogue';
+import { timeConfigFiles } from '../../services/ntp/time-config';
+import { attachedSets } from '../../xcat/attached';
+import { synclistSources } from '../../xcat/files/synclist';
+import { storageLimitMs } from '../../xcat/manifest';
+import { enabledRows, type TableRows } from '../../xcat/references/rows';
+
+/** What xCAT's tables add to the comparison. Only the active node can find that out; it tells the others in its report. */
+export interface Scope {
+  /** Synclists and their sources, with wildcards. */
+  readonly sources: readonly string[];
+  /** The names in the policy table that may be users other than root. */
+  readonly users: readonly string[];
+  /** Paths that follow the management node, and so differ on a passive node. */
+  readonly following: readonly string[];
+}
+
+export const emptyScope: Scope = { sources: [], users: [], following: [] };
+
+/** Local files that the agents change on the active node. */
+const roleFiles = [
+  ...['/etc/hosts', '/etc/resolv.conf', '/etc/nsswitch.conf', '/etc/exports', '/etc/exports.d'],
+  ...['rsa', 'ecdsa', 'ed25519'].flatMap((type) =>
+    ['', '.pub'].flatMap((half) => [`/root/.ssh/id_${type}${half}`, `/root/.ssh/.id_${type}${half}.xcatha-local`]),
+  ),
+  ...Object.values(timeConfigFiles),
+];
+
+/** Finds the scope on the active node, from the rows of three tables. @throws Failure `storage-*`. */
+export async function readScope(tables: TableRows, directory: string, deadline: Deadline): Promise<Scope> {
+  const installdir = enabledRows(tables, 'site').find(({ key }) => key === 'installdir')?.value || '/install';
+  const defaults = (await defaultSynclists(installdir, directory, deadline)).map((path) => ({ path, environment: '' }));
+  const texts = new Map<string, string>();
+  const sources: string[] = [];
+  for (const { path, environment } of [...imageSynclists(tables), ...defaults]) {
+    const text = texts.get(path) ?? (await readSynclist(path, directory, deadline));
+    texts.set(path, text);
+    sources.push(path, ...synclistSources(text, environment));
+  }
+  const following = followingPaths();
+  const local = sources.filter((path) => !isBelow(path, following));
+  return { sources: sorted(local), users: sorted(policyUsers(tables)), following };
+}
+
+/** The synclists of the enabled images, each with the variables of its image. */
+export function imageSynclists(tables: TableRows): { readonly path: string; readonly environment: string }[] {
+  return enabledRows(tables, 'osimage')
+    .flatMap(({ synclists = '', environvar: environment = '' }) =>
+      synclists.split(',').map((path) => ({ path: path.trim(), environment })),
+    )
+    .filter(({ path }) => path.startsWith('/'));
+}
+
+/** Names of hosts are among them, but have no account and so no credentials. */
+export function policyUsers(tables: TableRows): string[] {
+  return enabledRows(tables, 'policy')
+    .filter(({ rule = '' }) => !/deny/i.test(rule))
+    .flatMap(({ name = '' }) => (name !== 'root' && /^\w[\w.@-]*$/.test(name) ? [name] : []));
+}
+
+/** Where xCAT looks for the synclist of a node that has no image. */
+async function defaultSynclists(installdir: string, directory: string, deadline: Deadline): Promise<string[]> {
+  const places = ['install', 'netboot'].map((method) => join('/', installdir, 'custom', method));
+  const words = ['/usr/bin/find', '-L', ...places, '-maxdepth', '2', '-name', '*.synclist', '-type', 'f'];
+  return (await programOnStorage(directory, words, deadline, storageLimitMs)).stdout.split('\n').filter(Boolean);
+}
+
+/** xCAT fails on a synclist that is missing or is no file; here it names nothing. */
+async function readSynclist(path: string, directory: string, deadline: Deadline): Promise<string> {
+  return (await programOnStorage(directory, ['/bin/cat', '--', path], deadline, storageLimitMs)).stdout;
+}
+
+/** What is attached now, and what the agents carry to the next active node. */
+export function followingPaths(): string[] {
+  const shared = attachedSets().flatMap(({ directory, attachments }) => [
+    directory,
+    ...attachments.map(({ path }) => path),
+  ]);
+  const ofServices = Object.values(catalogue).flatMap(({ data }) => [
+    ...(data?.directories ?? []),
+    ...(data?.files ?? []),
+  ]);
+  return sorted([...shared, ...ofServices, ...roleFiles]);
+}
+
+function sorted(words: readonly string[]): string[] {
+  return [...new Set(words)].sort();
+}

@@ -1,0 +1,47 @@
+import { randomUUID } from 'node:crypto';
+import { type Deadline, waitUntil } from '../ocf/deadline';
+import { publishAttribute, readAttribute } from '../pacemaker/private-attributes';
+import { supportAttribute } from '../pacemaker/readiness-support';
+import type { Cluster } from '../site/facts/cluster';
+import { readinessAttributes } from './attributes';
+import { readVerdicts } from './messages';
+import { type Published, type Readiness, readinessOf, silence } from './verdict';
+
+/** Enough for a test that is under way to end, and for the timers of both nodes to run once more. */
+const freshMs = 150_000;
+
+/** The readiness of the passive nodes, by their last verdicts. */
+export async function readReadiness(cluster: Cluster, deadline: Deadline): Promise<Readiness[]> {
+  return readinessOf(cluster, await readPublished(deadline), Date.now() / 1000);
+}
+
+/** Has the passive nodes test themselves now, and waits for their verdicts: usually for less than a minute. @throws Failure as runOk. */
+export async function freshReadiness(cluster: Cluster, deadline: Deadline): Promise<Readiness[]> {
+  const demand = randomUUID().slice(0, 8);
+  await publishAttribute(readinessAttributes.demand, demand, deadline);
+  const before = await readPublished(deadline);
+  const isOnline = (node: string) => cluster.situation.nodes.some(({ name, online }) => name === node && online);
+  let awaited = readinessOf(cluster, before, Date.now() / 1000)
+    .map(({ node }) => node)
+    .filter((node) => isOnline(node) && (before.testing.includes(node) || before.verdicts.has(node)));
+  const haveAllAnswered = async () => {
+    const verdicts = await readVerdicts(deadline);
+    awaited = awaited.filter((node) => !verdicts.get(node)?.demands.includes(demand));
+    return awaited.length === 0;
+  };
+  await waitUntil(haveAllAnswered, deadline.keeping(5000).within(freshMs), 2000);
+  return (await readReadiness(cluster, deadline)).map((one) => {
+    if (!awaited.includes(one.node)) return one;
+    return {
+      ...one,
+      state: one.ageSeconds === undefined ? 'untested' : 'stale',
+      reasons: [silence(one.node)],
+      remarks: [],
+    };
+  });
+}
+
+async function readPublished(deadline: Deadline): Promise<Published> {
+  const [verdicts, testing] = await Promise.all([readVerdicts(deadline), readAttribute(supportAttribute, deadline)]);
+  return { verdicts, testing: [...testing.keys()] };
+}

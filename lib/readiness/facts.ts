@@ -1,0 +1,186 @@
+import { accessSync, constants, existsSync, statSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { neededPrimitives } from '../cluster/state/dependencies';
+import { filesystemResources } from '../cluster/state/storage';
+import { readLocalFile } from '../host/files/local-file';
+import { interfaceNames, kernelNic, linkState } from '../host/network/interfaces';
+import { isSamePort, listeningSockets } from '../host/network/sockets';
+import type { LoadedModules } from '../host/programs/perl';
+import { programName } from '../host/programs/processes';
+import { failureCause, isInstalled, run } from '../host/programs/run';
+import { startCommands } from '../host/programs/units';
+import type { Deadline } from '../ocf/deadline';
+import { attempt } from '../ocf/failure';
+import { valuesOf } from '../pacemaker/cib';
+import { isConsoleServer } from '../services/consoles';
+import { programOf } from '../services/packages';
+import { installedServices } from '../services/required-services';
+import { type Answers, fact, NotApplicable, once } from '../site/fact';
+import type { Cluster } from '../site/facts/cluster';
+import type { Settings } from '../site/facts/settings';
+import { localUnits } from '../site/facts/site-units';
+import type { Look } from '../site/site';
+import { loadForXcatd } from '../xcat/perl-modules';
+import { cached } from './cache';
+import type { ServicePort } from './messages';
+import { comparedVersions, type Needs, portsOf } from './needs';
+
+/** What the exchange with the active node has given. */
+export interface Exchanged {
+  readonly activeNode: string;
+  /** Undefined if it has published none. */
+  readonly needs: Needs | undefined;
+  readonly blocked: readonly ServicePort[];
+  /** How far this node's clock is at least ahead of the active node's, in seconds; negative if it is behind. */
+  readonly clockAhead: number;
+  /** For how long the active node has answered no test, although its release can. */
+  readonly unansweredSeconds?: number;
+}
+
+/** All that the readiness test judges by. */
+export type StandbyLook = Look & Answers<ReturnType<typeof standbyQuestions>>;
+
+const limitMs = 15_000;
+
+/** What a passive node finds on itself, besides the site's questions. No answer changes anything. */
+export function standbyQuestions(exchanged: Exchanged, cluster: Cluster, settings: Settings, deadline: Deadline) {
+  const ofNeeds = <T>(look: (needs: Needs) => T | Promise<T>) => fact(() => look(theNeeds(exchanged)));
+  return {
+    exchanged: once(() => exchanged),
+    needs: ofNeeds((needs) => needs),
+    versions: fact(() => comparedVersions(settings.database, exchanged.needs?.versions.databaseVersion, deadline)),
+    neededUnits: ofNeeds(({ services }) =>
+      localUnits(
+        services.flatMap(({ units }) => units),
+        deadline,
+      ),
+    ),
+    consoleServers: once(() =>
+      installedServices()
+        .map(({ name }) => name)
+        .filter(isConsoleServer),
+    ),
+    programFaults: ofNeeds((all) => programFaults(all, deadline)),
+    webServerError: ofNeeds((all) => webServerError(all, settings, deadline)),
+    moduleFailure: ofNeeds(({ modules = [] }) => moduleFailure(modules, deadline)),
+    missingLocales: ofNeeds(({ locales = [] }) => missingLocales(locales, deadline)),
+    portHolders: ofNeeds((all) => portHolders(all, deadline)),
+    /** The interface of the virtual address. */
+    link: fact(async () =>
+      settings.nic === undefined ? undefined : linkState(await kernelNic(settings.nic, deadline)),
+    ),
+    linksDown: once(() => interfaceNames().filter((nic) => linkState(nic) !== 'up')),
+    mountNeeds: fact(() => mountNeeds(cluster, settings, deadline)),
+  };
+}
+
+function theNeeds({ activeNode, needs }: Exchanged): Needs {
+  if (needs) return needs;
+  throw new NotApplicable(`${activeNode} has not said what it needs`);
+}
+
+/** The daemons and start commands that cannot run here, by service. */
+async function programFaults({ services }: Needs, deadline: Deadline) {
+  const wanted = services.flatMap(({ name, units, programs }) => {
+    const starters = units.flatMap(startCommands).flatMap((command) => /^[@+!:]*(\/\S+)/.exec(command)?.[1] ?? []);
+    return [...new Set([...programs, ...starters])].map((program) => ({ service: name, program }));
+  });
+  const daemons = [...new Set(services.flatMap(({ programs }) => programs))].filter(isExecutable).filter(isOfRoot);
+  // ldd names each file only if it gets more than one.
+  const { stdout } = await run('ldd', ['/bin/true', ...daemons], { deadline, timeoutMs: limitMs });
+  return wanted.flatMap(({ service, program }) => {
+    if (!isExecutable(program))
+      return [{ service, fault: `${program} is ${existsSync(program) ? 'not executable' : 'missing'}` }];
+    const libraries = stdout.split(/^(?=\/.*:$)/m).find((part) => part.startsWith(`${program}:`));
+    const missing = libraries?.match(/\S+(?= => not found)/g);
+    return missing ? [{ service, fault: `${program} lacks ${[...new Set(missing)].join(', ')}` }] : [];
+  });
+}
+
+/** Whether only root can have put a file there. ldd is not safe on other programs, and any member of haclient can name one. */
+function isOfRoot(path: string): boolean {
+  const stats = attempt(() => statSync(path));
+  return stats?.uid === 0 && (stats.mode & constants.S_IWOTH) === 0 && (path === '/' || isOfRoot(dirname(path)));
+}
+
+function isExecutable(path: string): boolean {
+  return attempt(() => accessSync(path, constants.X_OK) ?? true) ?? false;
+}
+
+/** The web server is the one service whose configuration stays on each host. */
+async function webServerError({ services }: Needs, { attachments }: Settings, deadline: Deadline) {
+  const program = programOf(services.find(({ name }) => name === 'http')?.units[0] ?? '');
+  if (program === undefined || !isInstalled(program)) return undefined;
+  const result = await run(program, ['-t'], { deadline, timeoutMs: limitMs });
+  // It may refer to files that only the active node has.
+  const isShared = attachments.some(({ path }) =>
+    new RegExp(`(^|[\\s'"])${path.replace(/\W/g, '\\$&')}\\b`).test(result.stderr),
+  );
+  return result.code === 0 || isShared ? undefined : { command: result.command, error: failureCause(result) };
+}
+
+/** Loading xCAT's modules takes seconds. So a success stands until a file changes, and a module that failed is tried first. */
+async function moduleFailure(names: readonly string[], deadline: Deadline) {
+  const load = async (former?: Loading): Promise<Loading> => {
+    const first = names.filter((name) => name === former?.failure?.name);
+    const { failure, files } = await loadForXcatd([...first, ...names], deadline);
+    return { failure, files, stamps: stampsOf(files) };
+  };
+  const isCurrent = (last: Loading) => !last.failure && last.stamps === stampsOf(last.files);
+  return (await cached('modules-loaded', load, { key: names.join(), isCurrent })).failure;
+}
+
+interface Loading extends Pick<LoadedModules, 'failure' | 'files'> {
+  readonly stamps: string;
+}
+
+function stampsOf(files: readonly string[]): string {
+  return files.map((file) => attempt(() => statSync(file).ctimeMs)).join();
+}
+
+async function missingLocales(locales: readonly string[], deadline: Deadline): Promise<string[]> {
+  const missing: string[] = [];
+  for (const locale of locales) {
+    const { stderr } = await run('locale', ['charmap'], { env: { LC_ALL: locale }, deadline, timeoutMs: limitMs });
+    if (stderr.includes('Cannot set')) missing.push(locale);
+  }
+  return missing;
+}
+
+/** The processes that listen at the ports of the services, each with the unit that it runs in. */
+async function portHolders(needs: Needs, deadline: Deadline) {
+  const ports = portsOf(needs);
+  return (await listeningSockets(deadline)).flatMap(({ pids, ...socket }) => {
+    if (pids.length === 0 || !ports.some((port) => isSamePort(port, socket))) return [];
+    const pid = Math.min(...pids);
+    const unit = /([^/]+)\.service$/m.exec(attempt(() => readLocalFile(`/proc/${pid}/cgroup`)) ?? '')?.[1];
+    return [{ ...socket, pid, program: programName(pid), unit }];
+  });
+}
+
+/** What this node lacks for the resources that provide the shared directory. Pacemaker probes them once, and opens no device for that. */
+async function mountNeeds({ cib, replications }: Cluster, { directory }: Settings, deadline: Deadline) {
+  const below = neededPrimitives(cib).filter(({ attributes }) => attributes.provider !== 'xcat');
+  const agents = below.flatMap(({ attributes: { provider, type } }) =>
+    provider ? [`/usr/lib/ocf/resource.d/${provider}/${type}`] : [],
+  );
+  const mounts = filesystemResources(cib, directory).map((one) => valuesOf(one, 'instance_attributes'));
+  // DRBD, LVM or iSCSI may create the device only at the takeover.
+  const hasFixedDevice = replications.length === 0 && below.every(({ attributes }) => attributes.type === 'Filesystem');
+  const types: string[] = [];
+  for (const { fstype } of mounts) if (fstype && !(await canMount(fstype, deadline))) types.push(fstype);
+  return {
+    agents: agents.filter((agent) => !isExecutable(agent)),
+    devices: mounts.flatMap(({ device = '' }) =>
+      hasFixedDevice && device.startsWith('/dev/') && !existsSync(device) ? [device] : [],
+    ),
+    types,
+  };
+}
+
+async function canMount(type: string, deadline: Deadline): Promise<boolean> {
+  if (type === 'none' || isInstalled(`mount.${type}`)) return true;
+  if (/^(nfs4?|cifs)$/.test(type)) return false;
+  if (readLocalFile('/proc/filesystems')?.split(/\s+/).includes(type)) return true;
+  return (await run('modprobe', ['--dry-run', '--quiet', `fs-${type}`], { deadline, timeoutMs: limitMs })).code === 0;
+}

@@ -1,0 +1,110 @@
+import {
+  anyText,
+  anything,
+  fields,
+  line,
+  listOf,
+  number,
+  oneOf,
+  optional,
+  type Shape,
+  word,
+} from '../host/files/shape';
+import { isIPv4 } from '../host/network/ip-address';
+import type { Port } from '../host/network/sockets';
+import type { Deadline } from '../ocf/deadline';
+import { publishAttribute, publishRecord, readAttribute, readRecords } from '../pacemaker/private-attributes';
+import { type Finding, severities } from '../site/finding';
+import { readinessAttributes } from './attributes';
+
+// What the nodes send each other for the readiness test. Every run of the timer reads some of it, so this file loads little.
+
+/** A test has been missed, or has not finished, when a verdict is this old, in seconds. */
+export const staleSeconds = 450;
+
+export interface ServicePort extends Port {
+  readonly service: string;
+}
+
+/** The result of a passive node's test. */
+export interface Verdict {
+  /** Tells a node which verdict is its own, and when the next is due: its boot id, and the seconds after that boot. */
+  readonly boot: string;
+  readonly uptime: number;
+  /** When it was made, in seconds since 1970: by the node's own clock, and by the active node's if that has answered. */
+  readonly at: number;
+  readonly activeAt?: number | undefined;
+  /** The uptime at the first of the tests in a row that the active node should have answered, and has not. */
+  readonly unansweredSince?: number | undefined;
+  /** The demands that it meets. */
+  readonly demands: readonly string[];
+  readonly reasons: readonly Finding[];
+  readonly remarks: readonly string[];
+  /** The ports that the firewall blocked when it could last be tested. */
+  readonly blocked: readonly ServicePort[];
+}
+
+export const portFields = { protocol: oneOf(['tcp', 'udp']), port: number };
+
+const verdictShape = fields<Verdict>({
+  boot: line,
+  uptime: number,
+  at: number,
+  activeAt: optional(number),
+  unansweredSince: optional(number),
+  demands: listOf(line),
+  reasons: listOf(
+    fields<Finding>({
+      id: optional(word),
+      severity: oneOf(severities),
+      evidence: anyText,
+      remedy: anything as Shape<Finding['remedy']>,
+    }),
+  ),
+  remarks: listOf(anyText),
+  blocked: listOf(fields({ ...portFields, service: word })),
+});
+
+export function readVerdicts(deadline: Deadline): Promise<Map<string, Verdict>> {
+  return readRecords(readinessAttributes.verdict, verdictShape, deadline);
+}
+
+/** @throws Failure as runOk. */
+export function publishVerdict(verdict: Verdict, deadline: Deadline): Promise<void> {
+  return publishRecord(readinessAttributes.verdict, verdict, deadline);
+}
+
+/** The last demand for a test from each node. */
+export async function readDemands(deadline: Deadline): Promise<string[]> {
+  return [...(await readAttribute(readinessAttributes.demand, deadline)).values()].sort();
+}
+
+export interface TestRequest {
+  readonly id: string;
+  /** Where to send the probes; undefined if the node cannot receive any. */
+  readonly address: string | undefined;
+}
+
+export async function readRequests(deadline: Deadline): Promise<Map<string, TestRequest>> {
+  const requests = [...(await readAttribute(readinessAttributes.request, deadline))].map(([node, text]) => {
+    const [id = '', address = ''] = text.split(',');
+    return [node, { id, address: isIPv4(address) ? address : undefined }] as const;
+  });
+  return new Map(requests);
+}
+
+/** @throws Failure as runOk. */
+export function publishRequest({ id, address = '' }: TestRequest, deadline: Deadline): Promise<void> {
+  return publishAttribute(readinessAttributes.request, `${id},${address}`, deadline);
+}
+
+/** When `node` answered a request, by its own clock; undefined if it has not. */
+export async function readAnswer(node: string, request: string, deadline: Deadline): Promise<number | undefined> {
+  const [at, ...ids] = (await readAttribute(readinessAttributes.answer, deadline)).get(node)?.split(',') ?? [];
+  return ids.includes(request) ? Number(at) : undefined;
+}
+
+/** @throws Failure as runOk. */
+export function publishAnswer(requests: readonly string[], deadline: Deadline): Promise<void> {
+  return publishAttribute(readinessAttributes.answer, [Math.round(Date.now() / 1000), ...requests].join(), deadline);
+}

@@ -1,0 +1,271 @@
+import { readlinkSync } from 'node:fs';
+import { databaseFor, serverKinds } from '../database/engines';
+import { hasClusters } from '../database/postgresql/server';
+import { type Accounts, localAccounts } from '../host/accounts';
+import { readLocalFile } from '../host/files/local-file';
+import { fields, line, listOf, matching, optional, word } from '../host/files/shape';
+import { heldAddresses } from '../host/network/addresses';
+import { isSamePort, type ListeningSocket, listeningSockets, type Port } from '../host/network/sockets';
+import { unitProcesses } from '../host/programs/unit-processes';
+import type { Deadline } from '../ocf/deadline';
+import { attempt } from '../ocf/failure';
+import { publishRecord, readRecords } from '../pacemaker/private-attributes';
+import { catalogue, type ServiceName } from '../services/catalogue';
+import { running } from '../services/running';
+import { tftpPort } from '../services/xcatd';
+import {
+  accountsShape,
+  addressShape,
+  interfacesShape,
+  ownersFields,
+  versionsFields,
+} from '../shared-data/record-shapes';
+import { namedInterfaces } from '../site/facts/node-differences';
+import type { Settings } from '../site/facts/settings';
+import { fileOwners, storageFacts } from '../site/facts/shared-directory';
+import { type Versions, versionsHere } from '../site/facts/versions';
+import { databaseContext } from '../site/local-services';
+import { parseConnection, readCfgloc } from '../xcat/cfgloc';
+import { readTable, type Site, serviceNodes } from '../xcat/client';
+import type { DatabaseEngine } from '../xcat/layout';
+import type { FileOwners, NamedInterfaces, OwnAddress } from '../xcat/manifest';
+import { modulesInUse } from '../xcat/perl-modules';
+import { readinessAttributes } from './attributes';
+import { cached } from './cache';
+import { portFields, readDemands, type ServicePort } from './messages';
+
+/** A service or database server, as it runs on the active node. */
+export interface NeededService {
+  readonly name: string;
+  readonly units: readonly string[];
+  readonly sockets: readonly (Port & { readonly address: string })[];
+  /** The executables of the processes that hold these sockets, and the local accounts that they run as. */
+  readonly programs: readonly string[];
+  readonly users: readonly string[];
+  readonly groups: readonly string[];
+}
+
+/**
+ * What the management node needs of a host, as the active node finds it. A passive node can read neither xCAT's tables nor, with DRBD, the
+ * shared directory. A part that the active node could not find out is undefined.
+ */
+export interface Needs {
+  readonly services: readonly NeededService[];
+  /** The database server, if no service node needs to reach it. */
+  readonly localService?: string | undefined;
+  readonly versions: Versions;
+  /** The active node's own. */
+  readonly addresses: readonly OwnAddress[];
+  readonly modules?: readonly string[] | undefined;
+  readonly locales?: readonly string[] | undefined;
+  readonly interfaces?: NamedInterfaces | undefined;
+  /** The owners of shared files, and the active node's names for them. */
+  readonly owners?: (FileOwners & { readonly accounts: Accounts }) | undefined;
+}
+
+/** These names reach perl, ldd, systemctl and the C library on the passive node, as root. */
+const needsShape = fields<Needs>({
+  services: listOf(
+    fields({
+      name: word,
+      units: listOf(word),
+      sockets: listOf(fields({ ...portFields, address: line })),
+      programs: listOf(matching(/^\/[^\p{Cc}]+$/u)),
+      users: listOf(line),
+      groups: listOf(line),
+    }),
+  ),
+  localService: optional(word),
+  versions: fields<Versions>(versionsFields),
+  addresses: listOf(addressShape),
+  modules: optional(listOf(matching(/^\w+(::\w+)*$/))),
+  locales: optional(listOf(word)),
+  interfaces: optional(interfacesShape),
+  owners: optional(fields({ ...ownersFields, accounts: accountsShape })),
+});
+
+export async function readNeeds(node: string, deadline: Deadline): Promise<Needs | undefined> {
+  return (await readRecords(readinessAttributes.needs, needsShape, deadline)).get(node);
+}
+
+/** On the active node. Pacemaker passes on and logs the attribute only if it has changed. @throws Failure as runOk. */
+export async function publishNeeds(settings: Settings, deadline: Deadline): Promise<Needs> {
+  const { database, directory } = settings;
+  const accounts = localAccounts();
+  const virtual = [settings, ...settings.extraVips].map(({ ip }) => ip);
+  const ifKnown = <T>(part: Promise<T>) => part.catch(() => undefined);
+  // After a demand for a test, nothing is taken from an earlier run.
+  const key = (await readDemands(deadline)).join();
+  const limit = () => deadline.within(20_000);
+  const owners = await ifKnown(
+    cached('owners', async () => fileOwners(directory, await storageFacts(directory, limit()), limit()), { key }),
+  );
+  const hasServiceNodes = async () => (await serviceNodes(limit())).length > 0;
+  const isLocal =
+    database !== 'sqlite' &&
+    (await ifKnown(cached('service-nodes', hasServiceNodes, { key, maxSeconds: 600 }))) === false;
+  const needs: Needs = {
+    services: await neededServices(database, accounts, deadline),
+    localService: isLocal ? database : undefined,
+    versions: await comparedVersions(database, undefined, deadline),
+    addresses: (await heldAddresses(deadline)).flatMap(({ nic, ip, prefix }) =>
+      virtual.includes(ip) ? [] : [{ nic, ip, prefix }],
+    ),
+    modules: await ifKnown(cached('modules-in-use', () => modulesInUse(database, deadline), { key })),
+    locales: database === 'postgresql' ? await ifKnown(databaseLocales(limit())) : [],
+    interfaces: await ifKnown(cached('interfaces', () => interfacesInTables(limit()), { key, maxSeconds: 600 })),
+    owners: owners && {
+      users: owners.users,
+      groups: owners.groups,
+      accounts: {
+        users: withNumbers(accounts.users, owners.users),
+        groups: withNumbers(accounts.groups, owners.groups),
+      },
+    },
+  };
+  await publishRecord(readinessAttributes.needs, needs, deadline);
+  return needs;
+}
+
+/** What cannot be tested, because the active node could not find it out. */
+export function unknownNeeds({ modules, locales, interfaces, owners }: Needs): string[] {
+  const parts = {
+    'Perl modules': modules,
+    locales,
+    "the interfaces in xCAT's tables": interfaces,
+    'the owners of shared files': owners,
+  };
+  return Object.entries(parts).flatMap(([name, part]) => (part === undefined ? [name] : []));
+}
+
+/** Each port of the services once. */
+export function portsOf({ services }: Needs): ServicePort[] {
+  const ports = services.flatMap(({ name, sockets }) =>
+    sockets.map(({ protocol, port }) => ({ protocol, port, service: name })),
+  );
+  return ports.filter((port, at) => ports.findIndex((other) => isSamePort(port, other)) === at);
+}
+
+/** The ports that the firewall has to let in. */
+export function publicPorts(needs: Needs): ServicePort[] {
+  return portsOf(needs).filter(({ service }) => service !== needs.localService);
+}
+
+/** Debian installs PostgreSQL's versions side by side. There the server's program, whose path has the version, is compared instead. */
+export async function comparedVersions(
+  database: DatabaseEngine,
+  expected: string | undefined,
+  deadline: Deadline,
+): Promise<Versions> {
+  const versions = await versionsHere('sqlite', deadline, undefined);
+  if (database === 'postgresql' && hasClusters()) return versions;
+  const databaseVersion = await databaseFor(database).version({ ...databaseContext(), deadline }, expected);
+  return { ...versions, ...(databaseVersion && { databaseVersion }) };
+}
+
+async function neededServices(
+  database: DatabaseEngine,
+  accounts: Accounts,
+  deadline: Deadline,
+): Promise<NeededService[]> {
+  const listening = await listeningSockets(deadline);
+  const started = running.all().flatMap(({ services, idle = [], site }) =>
+    // xCAT starts an idle console server when the first console is defined.
+    [...services.map(({ name }) => name), ...idle].map((name) => ({
+      name,
+      units: catalogue[name].units(),
+      ports: servicePorts(name, site),
+    })),
+  );
+  const servers =
+    database === 'sqlite'
+      ? []
+      : [{ name: database, units: databaseFor(database).runningUnits(), ports: [await databasePort(deadline)] }];
+  return [...new Map([...started, ...servers].map((one) => [one.name, one])).values()]
+    .map(({ name, units, ports }) => {
+      const sockets = listening.filter((socket) => ports.some((port) => isSamePort(port, socket)));
+      return neededService(name, units, sockets, accounts);
+    })
+    .filter(({ units }) => units.length > 0);
+}
+
+/** Of the installed units, those that run; of the sockets at its ports, its own. */
+function neededService(
+  name: string,
+  installed: readonly string[],
+  atPorts: readonly ListeningSocket[],
+  accounts: Accounts,
+): NeededService {
+  const isInKernel = name === 'nfs' && atPorts.length > 0;
+  const units = installed.filter((unit, at) => unitProcesses(unit).length > 0 || (isInKernel && at === 0));
+  const processes = units.flatMap(unitProcesses);
+  const sockets = atPorts.filter(({ pids }) => isInKernel || pids.some((pid) => processes.includes(pid)));
+  const holders = distinct(sockets.flatMap(({ pids }) => pids));
+  const idsOf = (key: string) =>
+    holders.map((pid) =>
+      Number(
+        new RegExp(`^${key}:\\s+\\d+\\s+(\\d+)`, 'm').exec(
+          attempt(() => readLocalFile(`/proc/${pid}/status`)) ?? '',
+        )?.[1],
+      ),
+    );
+  return {
+    name,
+    units,
+    sockets: distinct(sockets.map(({ protocol, port, address }) => JSON.stringify({ protocol, port, address }))).map(
+      (text) => JSON.parse(text),
+    ),
+    // An upgrade may have replaced the file.
+    programs: distinct(
+      holders.flatMap((pid) => attempt(() => readlinkSync(`/proc/${pid}/exe`))?.replace(/ \(deleted\)$/, '') ?? []),
+    ),
+    users: Object.keys(withNumbers(accounts.users, idsOf('Uid'))),
+    groups: Object.keys(withNumbers(accounts.groups, idsOf('Gid'))),
+  };
+}
+
+function servicePorts(name: ServiceName, site: Site): Port[] {
+  const {
+    tcp = [],
+    udp = [],
+    portOf,
+  } = name === 'xcatd'
+    ? { ...catalogue.xcatd, tcp: [site.xcatdPort, site.installPort], udp: [site.xcatdPort, tftpPort] }
+    : catalogue[name];
+  const named = portOf?.(site);
+  return [
+    ...(named === undefined ? tcp : [named]).map((port) => ({ protocol: 'tcp', port }) as const),
+    ...udp.map((port) => ({ protocol: 'udp', port }) as const),
+  ];
+}
+
+async function databasePort(deadline: Deadline): Promise<Port> {
+  return { protocol: 'tcp', port: parseConnection((await readCfgloc(deadline)) ?? '').port };
+}
+
+/** PostgreSQL does not start without the locales of its settings, and opens no database without that database's. */
+async function databaseLocales(deadline: Deadline): Promise<string[]> {
+  const question = `SELECT unnest(ARRAY[datcollate::text, datctype::text]) FROM pg_database WHERE datname = current_database()
+    UNION SELECT setting FROM pg_settings WHERE name IN ('lc_messages', 'lc_monetary', 'lc_numeric', 'lc_time')`;
+  const connection = parseConnection((await readCfgloc(deadline)) ?? '');
+  const { code, stdout } = await serverKinds.postgresql.query(question, connection, { ...databaseContext(), deadline });
+  if (code !== 0) throw new Error('the database does not answer');
+  return distinct(stdout.split('\n').filter(Boolean));
+}
+
+async function interfacesInTables(deadline: Deadline): Promise<NamedInterfaces> {
+  return namedInterfaces(await readTable('site', deadline), await readTable('networks', deadline));
+}
+
+/** The first name of each of these numbers. */
+function withNumbers(accounts: Accounts['users'], numbers: readonly number[]): Accounts['users'] {
+  const entries = Object.entries(accounts);
+  return Object.fromEntries(
+    distinct(numbers).flatMap((number) => entries.filter(([, its]) => its === number).slice(0, 1)),
+  );
+}
+
+/** Sorted, so that the attribute changes only with its content. */
+function distinct<T>(items: readonly T[]): T[] {
+  return [...new Set(items)].sort();
+}

@@ -1,0 +1,173 @@
+import { isSamePort, portText } from '../host/network/sockets';
+import { isConsoleServer } from '../services/consoles';
+import { known, seen } from '../site/fact';
+import { accountDifferences, interfaceDifferences } from '../site/facts/node-differences';
+import { ageText, type Finding, listText, problem, warning } from '../site/finding';
+import { clockToleranceSeconds, versionProblems } from '../site/rules/agreement';
+import { interfaceFinding } from '../site/rules/extra-vips';
+import { theCluster, theSettings } from '../site/site';
+import type { StandbyLook } from './facts';
+import { staleSeconds } from './messages';
+import type { NeededService } from './needs';
+import { timerAdvice } from './verdict';
+
+/**
+ * The rules that only the readiness test has: they compare a passive node with what the active one runs now. Each returns what is wrong.
+ * Those named nodes-* judge the present state, where the check of that name judges what the nodes recorded at their set-up.
+ */
+export const standbyRules: Readonly<Record<string, (look: StandbyLook) => Finding[]>> = {
+  'standby-units': unitFindings,
+  'standby-programs': programFindings,
+  'standby-web-server': (look) => {
+    const found = known(look.webServerError);
+    return found
+      ? [
+          problem(
+            `the web server rejects its configuration: ${found.error}`,
+            `correct it until ${found.command} succeeds`,
+          ),
+        ]
+      : [];
+  },
+  'standby-modules': (look) => {
+    const failure = known(look.moduleFailure);
+    return failure
+      ? [problem(`xcatd cannot load the Perl module ${failure.name}: ${failure.error}`, 'install its package')]
+      : [];
+  },
+  'standby-locales': (look) =>
+    known(look.missingLocales).map((locale) =>
+      problem(
+        `PostgreSQL needs the locale ${locale}, which is not installed`,
+        'generate it (locale-gen), or install its glibc-langpack',
+      ),
+    ),
+  'standby-accounts': accountFindings,
+  'standby-ports': portFindings,
+  'standby-firewall': ({ exchanged: { activeNode, blocked } }) => {
+    if (blocked.length === 0) return [];
+    const ports = listText(blocked.map((port) => `${portText(port)} (${port.service})`));
+    return [
+      problem(
+        `the firewall blocks ${ports}`,
+        `let in the compute nodes, and ${activeNode}, which sends the test packets`,
+      ),
+    ];
+  },
+  'standby-link': (look) => [interfaceFinding(theSettings(look), known(look.link)) ?? []].flat(),
+  'standby-mount': (look) => {
+    const { agents, devices, types } = known(look.mountNeeds);
+    return [
+      ...agents.map((agent) => problem(`the resource agent ${agent} is missing`, 'install its package')),
+      ...devices.map((device) =>
+        problem(`the shared device ${device} is missing`, 'check the connection to the storage'),
+      ),
+      ...types.map((type) =>
+        problem(
+          `${type} file systems cannot be mounted`,
+          `install mount.${type}, or the modules of the running kernel`,
+        ),
+      ),
+    ];
+  },
+  'standby-clock': ({ exchanged: { activeNode, clockAhead } }) => {
+    if (Math.abs(clockAhead) <= clockToleranceSeconds) return [];
+    const how = `${Math.round(Math.abs(clockAhead))} s ${clockAhead > 0 ? 'ahead of' : 'behind'}`;
+    return [warning(`the clock is at least ${how} that of ${activeNode}`, 'correct both clocks (chronyc makestep)')];
+  },
+  'nodes-reporting': ({ exchanged: { activeNode, unansweredSeconds = 0 } }) => {
+    if (unansweredSeconds < staleSeconds) return [];
+    const evidence = `the test is incomplete, because ${activeNode} has not answered for ${ageText(unansweredSeconds)}`;
+    return [warning(evidence, timerAdvice(activeNode))];
+  },
+  'nodes-versions': (look) =>
+    versionProblems(known(look.versions), known(look.needs).versions, look.exchanged.activeNode),
+  'nodes-accounts': ownerFindings,
+  'nodes-interfaces': tableInterfaceFindings,
+};
+
+/** The services to judge: not those that services-installed reports, nor a console server that the other one replaces here. */
+function servicesHere(look: StandbyLook): NeededService[] {
+  const missing = seen(look.roleServices)?.missing ?? [];
+  const isReplaced = ({ name }: NeededService) => isConsoleServer(name) && !look.consoleServers.includes(name);
+  return known(look.needs).services.filter((one) => !missing.some(({ name }) => name === one.name) && !isReplaced(one));
+}
+
+function unitFindings(look: StandbyLook): Finding[] {
+  const needed = servicesHere(look).flatMap(({ units }) => units);
+  const units = [...known(look.neededUnits).filter(({ name }) => needed.includes(name)), ...known(look.siteUnits)];
+  return units
+    .filter(({ installed }) => !installed)
+    .map(({ name }) =>
+      problem(
+        `the unit ${name} is masked, missing or invalid`,
+        `unmask it, or install its package; systemctl status ${name} says which`,
+      ),
+    );
+}
+
+function programFindings(look: StandbyLook): Finding[] {
+  const names = servicesHere(look).map(({ name }) => name);
+  return known(look.programFaults)
+    .filter(({ service }) => names.includes(service))
+    .map(({ service, fault }) =>
+      problem(`${service} cannot start: ${fault}`, `install the packages that ${look.exchanged.activeNode} has`),
+    );
+}
+
+/** Their numbers may differ: a start gives the data of DNS, DHCP and the database to this node's accounts. */
+function accountFindings(look: StandbyLook): Finding[] {
+  const accounts = known(look.accounts);
+  return servicesHere(look).flatMap((service) => {
+    const missing = [
+      ...service.users.filter((name) => !(name in accounts.users)).map((name) => `the user ${name}`),
+      ...service.groups.filter((name) => !(name in accounts.groups)).map((name) => `the group ${name}`),
+    ];
+    return missing.length === 0 ? [] : [problem(`${service.name} lacks ${listText(missing)}`, 'reinstall its package')];
+  });
+}
+
+/** A start stops the management node's own units, and replaces an in.tftpd. */
+function portFindings(look: StandbyLook): Finding[] {
+  const { nic } = theSettings(look);
+  const own = known(look.units).map(({ unit }) => unit);
+  const holders = known(look.portHolders).filter(
+    (holder) => !own.includes(holder.unit ?? '') && holder.program !== 'in.tftpd' && (holder.nic ?? nic) === nic,
+  );
+  return holders.flatMap((holder) => {
+    const collides = ({ address }: { readonly address: string }) =>
+      [address, holder.address].includes('*') || address === holder.address;
+    const service = known(look.needs).services.find(({ sockets }) =>
+      sockets.some((one) => isSamePort(one, holder) && collides(one)),
+    );
+    if (!service) return [];
+    const who = `process ${holder.pid} (${holder.program}${holder.unit ? `, unit ${holder.unit}` : ''})`;
+    return [problem(`${portText(holder)} of ${service.name} is held by ${who}`, 'stop it, or give it another port')];
+  });
+}
+
+function ownerFindings(look: StandbyLook): Finding[] {
+  const { owners } = known(look.needs);
+  if (!owners) return [];
+  const nodes = [
+    { node: look.exchanged.activeNode, accounts: owners.accounts },
+    { node: theCluster(look).node, accounts: known(look.accounts) },
+  ];
+  return accountDifferences(owners, nodes, theSettings(look).directory).map(({ text, advice }) =>
+    warning(text, advice),
+  );
+}
+
+/** An interface that the active node lacks too makes no difference in a failover. */
+function tableInterfaceFindings(look: StandbyLook): Finding[] {
+  const { interfaces, addresses } = known(look.needs);
+  if (!interfaces) return [];
+  const { hostname, ip } = theSettings(look);
+  const { node } = theCluster(look);
+  const active = { node: look.exchanged.activeNode, addresses };
+  const own = { node, addresses: known(look.addresses).filter(({ nic }) => !look.linksDown.includes(nic)) };
+  const anyway = interfaceDifferences(interfaces, [active, { node, addresses }], hostname, ip).map(({ text }) => text);
+  return interfaceDifferences(interfaces, [active, own], hostname, ip)
+    .filter(({ text }) => text.includes(`on ${node}`) && !anyway.includes(text))
+    .map(({ text, advice }) => problem(text, `bring it up with its address, or name another one: ${advice}`));
+}

@@ -1,0 +1,102 @@
+import { locationPrefix } from '../cluster/configuration/model';
+import { operations } from '../cluster/state/history';
+import { findConstraint } from '../pacemaker/cib';
+import type { Cluster } from '../site/facts/cluster';
+import { ageText, type Finding, warning } from '../site/finding';
+import { unfitness } from '../site/rules/takeover-obstacles';
+import { compareTimer } from './comparison/refresh';
+import { staleSeconds, type Verdict } from './messages';
+
+/** A node's first verdict is due this long after it has joined the cluster or the group has started, in seconds. */
+const firstVerdictSeconds = 300;
+
+/** Whether a passive node can take over, by its last test and by the state of the cluster. */
+export interface Readiness {
+  readonly node: string;
+  readonly state: 'ready' | 'not-ready' | 'stale' | 'untested';
+  /** Of the verdict, if there is one. */
+  readonly ageSeconds: number | undefined;
+  /** What needs an administrator. None for a node that is ready, whose first verdict is not due yet, or whose release has no test. */
+  readonly reasons: readonly Finding[];
+  /** What was not tested, and why. */
+  readonly remarks: readonly string[];
+}
+
+/** What the nodes have published. */
+export interface Published {
+  readonly verdicts: ReadonlyMap<string, Verdict>;
+  /** The nodes that have a release with the test. */
+  readonly testing: readonly string[];
+}
+
+/** One entry for each node that is meant to take over; none unless the group runs. `now`: seconds since 1970. */
+export function readinessOf(cluster: Cluster, published: Published, now: number): Readiness[] {
+  const { cib, clusterNodes, situation } = cluster;
+  if (situation.activeNode === undefined) return [];
+  return clusterNodes
+    .filter((node) => node !== situation.activeNode && !findConstraint(cib, `${locationPrefix}${node}`))
+    .map((node) => {
+      const tested = byTest(cluster, node, published, now);
+      const unfit = unfitness(cluster, node);
+      if (!unfit) return tested;
+      const found = tested.state === 'not-ready' ? tested.reasons : [];
+      return { ...tested, state: 'not-ready', reasons: [{ ...unfit, id: 'cluster-nodes' }, ...found], remarks: [] };
+    });
+}
+
+function byTest(cluster: Cluster, node: string, { verdicts, testing }: Published, now: number): Readiness {
+  const verdict = verdicts.get(node);
+  const ageSeconds = verdict && ageOf(verdict, node === cluster.node, now);
+  if (verdict && ageSeconds !== undefined && ageSeconds < staleSeconds) {
+    const { reasons, remarks } = verdict;
+    return { node, state: reasons.length > 0 ? 'not-ready' : 'ready', ageSeconds, reasons, remarks };
+  }
+  const untested = { node, state: 'untested', ageSeconds: undefined, reasons: [], remarks: [] } as const;
+  const since = passiveSince(cluster, node);
+  // A node says that it has the test when it is probed.
+  if (!verdict && since !== undefined && !testing.includes(node))
+    return { ...untested, remarks: ['its release of xcatha has no readiness test: run xcatha-setup check there'] };
+  if (Math.abs(now - (since ?? now)) < firstVerdictSeconds)
+    return { ...untested, remarks: ['its first test is due within a few minutes'] };
+  if (!verdict) return { ...untested, reasons: [silence(node)] };
+  return { node, state: 'stale', ageSeconds, reasons: [silence(node), ...verdict.reasons], remarks: [] };
+}
+
+/** By the reader's own clock, since the nodes' clocks may differ. A clock that was set back must not keep a verdict fresh. */
+function ageOf({ at, activeAt }: Verdict, isOwn: boolean, now: number): number {
+  return Math.round(Math.abs(now - (isOwn ? at : (activeAt ?? at))));
+}
+
+/** The later of the group's last start and the node's first probe; undefined if it is yet to be probed. */
+function passiveSince({ cib, situation }: Cluster, node: string): number | undefined {
+  const history = operations(cib).filter(({ resource }) => situation.resources.some(({ id }) => id === resource));
+  const starts = history.filter(({ task }) => task === 'start').map(({ ended }) => ended);
+  const own = history.filter((one) => one.node === node).map(({ ended }) => ended);
+  return own.length === 0 ? undefined : Math.max(...starts, Math.min(...own));
+}
+
+/** Whether a node has no current verdict, and none can be expected of it yet. */
+export function isExcused({ state, reasons }: Readiness): boolean {
+  return state === 'untested' && reasons.length === 0;
+}
+
+/** For a node whose test does not run or does not finish. */
+export function silence(node: string): Finding {
+  return { ...warning(`${node} does not report its readiness`, timerAdvice(node)), id: 'nodes-reporting' };
+}
+
+export function timerAdvice(node: string): string {
+  return `on ${node}, start ${compareTimer}, and see journalctl -u ${compareTimer.replace('.timer', '')}`;
+}
+
+/** The verdict in a line, without its reasons. */
+export function readinessText({ node, state, ageSeconds }: Readiness): string {
+  const age = ageSeconds === undefined ? '' : ` (tested ${ageText(ageSeconds)} ago)`;
+  const texts = {
+    ready: 'is ready to fail over',
+    'not-ready': 'is not ready',
+    stale: 'has a stale verdict',
+    untested: 'has not been tested',
+  };
+  return `${node} ${texts[state]}${age}`;
+}

@@ -1,0 +1,137 @@
+import { hostname } from 'node:os';
+import { withFields } from '../host/files/json';
+import { familyOfEntry, parseHostsLine } from '../host/names/hosts-file';
+import { staticHostname } from '../host/names/static-hostname';
+import { definedNodes } from '../xcat/client';
+import { looksGenerated, mayBeGenerated, namingOneOf } from './makehosts-lines';
+import { type OwnNames, staysOnHost } from './own-names';
+import type { RoleState } from './role-state';
+
+/*
+ * A host's own /etc/hosts may have lines of nodes from before the set-up. Once a node is removed, xCAT no longer knows that such a line
+ * was its own. So the role state keeps every line of a node that was ever saved: one that the saved list lacks now has been removed.
+ */
+
+export const historyName = 'hosts-history';
+/** The oldest lines beyond this number are forgotten. */
+const mostLines = 1_000_000;
+
+interface History {
+  readonly lines: readonly string[];
+  /** The hosts that have been the management node. The saved list lacks a host's own lines, although nobody has removed them. */
+  readonly hosts: Readonly<Record<string, Host>>;
+}
+
+interface Host {
+  readonly addresses: readonly string[];
+  readonly names: readonly string[];
+  /** A start has added the lines of its own file that are older than the history. */
+  readonly isChecked: boolean;
+}
+
+/** A change of the saved list. */
+interface Change {
+  readonly before: readonly string[];
+  readonly after: readonly string[];
+  /** If a start has restored the list: what `outdatedLines` has found. */
+  readonly outdated?: readonly string[] | undefined;
+}
+
+/** Adds the lines that makehosts may have written, or that name one of `nodes`. @throws Failure `storage-*`. */
+export async function extendHistory(
+  { before, after, outdated }: Change,
+  nodes: readonly string[],
+  own: OwnNames,
+  roleState: RoleState,
+): Promise<void> {
+  const history = await readHistory(roleState);
+  const lines = new Set(history.lines);
+  const namesNode = namingOneOf(nodes);
+  // An older release saves the list without a history.
+  for (const line of before.concat(after, outdated ?? []))
+    if (!lines.has(line) && (mayBeGenerated(line) || namesNode(line))) lines.add(line);
+  // A start removes nothing: a line that it leaves out gives way to this host's own entry for the name.
+  if (outdated) for (const line of filterByPairs(before, lostPairs(before, after))) lines.delete(line);
+  const isChecked = outdated !== undefined || history.hosts[thisHost()]?.isChecked === true;
+  const host = { addresses: [...own.addresses].sort(), names: [...own.names].sort(), isChecked };
+  await roleState.write(historyName, {
+    lines: [...lines].slice(-mostLines),
+    hosts: { ...history.hosts, [thisHost()]: host },
+  });
+}
+
+/**
+ * Those of this host's `lines` that the management node has removed or changed: they would win over the `saved` ones.
+ * @throws Failure `storage-*`.
+ */
+export async function outdatedLines(
+  lines: readonly string[],
+  saved: readonly string[],
+  roleState: RoleState,
+): Promise<string[]> {
+  const current = new Set(saved);
+  const unsaved = lines.filter((line) => !current.has(line));
+  if (unsaved.length === 0) return [];
+  const history = await readHistory(roleState);
+  const hosts = Object.values(history.hosts).map(({ addresses, names }) => ({
+    addresses: new Set(addresses),
+    names: new Set(names),
+  }));
+  const candidates = unsaved.filter((line) => {
+    const entry = parseHostsLine(line);
+    return entry !== undefined && !hosts.some((host) => staysOnHost(entry, host));
+  });
+  const former = new Set(history.lines);
+  // A host's first start may find lines that are older than the history. Later ones are by hand: makehosts needs xcatd.
+  const isFirstStart = !history.hosts[thisHost()]?.isChecked;
+  const outdated = new Set(candidates.filter((line) => former.has(line) || (isFirstStart && looksGenerated(line))));
+  const others = candidates.filter((line) => !outdated.has(line));
+  if (others.length === 0) return [...outdated];
+  const removed = filterByPairs(others, lostPairs(history.lines, saved));
+  return [...new Set([...outdated, ...removed, ...(await ofMovedNodes(others, saved, roleState))])];
+}
+
+/** The lines that give a node another address than the saved one. For other names the host's line counts, so xCAT is asked. */
+async function ofMovedNodes(
+  lines: readonly string[],
+  saved: readonly string[],
+  { deadline }: RoleState,
+): Promise<string[]> {
+  const savedPairs = saved.flatMap(pairsIn);
+  const names = new Set(savedPairs.map(({ family, name }) => `${family} ${name}`));
+  const keys = new Set(savedPairs.map(({ key }) => key));
+  const differing = lines
+    .flatMap(pairsIn)
+    .filter(({ family, name, key }) => names.has(`${family} ${name}`) && !keys.has(key));
+  if (differing.length === 0) return [];
+  const nodes = new Set((await definedNodes(deadline)).map((node) => node.toLowerCase()));
+  const ofNodes = differing.filter(({ name }) => nodes.has(name) || nodes.has(name.replace(/\..*/, '')));
+  return filterByPairs(lines, new Set(ofNodes.map(({ key }) => key)));
+}
+
+/** Each name of a line with its address. */
+function pairsIn(line: string): { readonly family: number; readonly name: string; readonly key: string }[] {
+  const entry = parseHostsLine(line.toLowerCase());
+  return entry?.names.map((name) => ({ family: familyOfEntry(entry), name, key: `${entry.address} ${name}` })) ?? [];
+}
+
+/** The keys of the pairs that `before` has and `after` lacks. */
+function lostPairs(before: readonly string[], after: readonly string[]): Set<string> {
+  const kept = new Set(after);
+  const lost = new Set(before.flatMap((line) => (kept.has(line) ? [] : pairsIn(line).map(({ key }) => key))));
+  if (lost.size > 0) for (const { key } of after.flatMap(pairsIn)) lost.delete(key);
+  return lost;
+}
+
+function filterByPairs(lines: readonly string[], keys: ReadonlySet<string>): string[] {
+  return keys.size === 0 ? [] : lines.filter((line) => pairsIn(line).some(({ key }) => keys.has(key)));
+}
+
+async function readHistory(roleState: RoleState): Promise<History> {
+  const history = withFields<History>(await roleState.read(historyName), { lines: 'list', hosts: 'object' });
+  return history ?? { lines: [], hosts: {} };
+}
+
+function thisHost(): string {
+  return staticHostname() ?? hostname();
+}

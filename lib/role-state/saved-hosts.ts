@@ -1,0 +1,156 @@
+import { endOfLinks, replaceFile } from '../host/files/atomic-file';
+import { freeName } from '../host/files/paths';
+import { textLines } from '../host/files/text-file';
+import { familyOfEntry, type HostsLine, hostsFile, parseHostsLine } from '../host/names/hosts-file';
+import { among, withoutLines } from '../host/names/line-edits';
+import type { Deadline } from '../ocf/deadline';
+import { definedNodes, make, type Site } from '../xcat/client';
+import {
+  editForGood,
+  hostsText,
+  makeNodeLines,
+  notedNodes,
+  noteNodes,
+  setRoleLines,
+  wholeHostsText,
+} from './hosts-entries';
+import { extendHistory, historyName, outdatedLines } from './hosts-history';
+import { namingOneOf } from './makehosts-lines';
+import { type OwnNames, ownNames, staysOnHost } from './own-names';
+import type { RoleState } from './role-state';
+
+const savedName = 'hosts';
+/** What the set-up has saved, for the first start. */
+const firstName = 'names';
+
+interface FirstNames {
+  readonly lines: readonly string[];
+  /** The lines are of the host on which the tables were in use, and include those of makehosts. */
+  readonly fitTables?: boolean;
+}
+
+/**
+ * Restores the names in /etc/hosts: the lines that makehosts made, and those of an administrator. DNS and DHCP take all names from
+ * there, and silently drop a missing one (docs/xcat.md, section 5). `makehosts` is run always, only where no complete list was saved, or
+ * never. `settled`: they were restored here before, and this node has been the management node since.
+ * @throws Failure `make-failed`, `storage-*`; Error for too large a file; system errors.
+ */
+export async function restoreNames(
+  site: Site,
+  makehosts: 'always' | 'auto' | 'never',
+  settled: boolean,
+  roleState: RoleState | undefined,
+  deadline: Deadline,
+): Promise<void> {
+  const own = ownNames(site);
+  const { lines, isComplete, nodes } = await readSavedNames(roleState);
+  const saved = settled ? linesToSave(wholeHostsText(), own) : lines;
+  const text = hostsText();
+  const outdated =
+    roleState && isComplete && !settled ? await outdatedLines(linesToSave(text, own), saved, roleState) : [];
+  if (makehosts === 'always' || (makehosts === 'auto' && !isComplete)) {
+    await setRoleLines({ hidden: outdated });
+    await makeNodeLines(nodes ?? (await definedNodes(deadline)), () => make(['makehosts'], deadline));
+    await setRoleLines({ restored: linesToAdd(hostsText(), saved, own) });
+  } else {
+    await setRoleLines({ hidden: outdated, restored: linesToAdd(withoutLines(text, outdated), saved, own) });
+    if (nodes) await noteNodes(nodes);
+  }
+  if (roleState) await save(wholeHostsText(), own, roleState, settled ? undefined : outdated);
+}
+
+/**
+ * The saved lines, and whether those of the nodes are among them; with the nodes, if xCAT had to be asked. On a site that has its nodes
+ * in /etc/hosts, makehosts would change the form of their lines, and bring back those that `makehosts -d` has removed.
+ */
+async function readSavedNames(
+  roleState: RoleState | undefined,
+): Promise<{ readonly lines: readonly string[]; readonly isComplete: boolean; readonly nodes?: readonly string[] }> {
+  const saved = asLines(await roleState?.read(savedName));
+  if (saved) return { lines: saved, isComplete: true };
+  const first = (await roleState?.read(firstName)) as Partial<FirstNames> | undefined;
+  const lines = asLines(first?.lines) ?? [];
+  if (!roleState || !first?.fitTables) return { lines, isComplete: false };
+  const nodes = await definedNodes(roleState.deadline);
+  return { lines, isComplete: lines.some(namingOneOf(nodes)), nodes };
+}
+
+/** Saves the present names for the next node, and returns the saved lines. @throws as restoreNames. */
+export async function saveNames(site: Site, roleState: RoleState, text?: string): Promise<string[]> {
+  return save(text ?? wholeHostsText(), ownNames(site), roleState);
+}
+
+async function save(
+  text: string,
+  own: OwnNames,
+  roleState: RoleState,
+  outdated?: readonly string[],
+): Promise<string[]> {
+  // A makehosts that was killed has emptied the file.
+  if (text === '') return [];
+  const before = asLines(await roleState.read(savedName));
+  // Restored lines come first in the file: sorted, they are the same text on each node.
+  const after = linesToSave(text, own).sort();
+  // The history first: it must have a line before the list loses it.
+  await extendHistory({ before: before ?? [], after, outdated }, notedNodes(), own, roleState);
+  if (before?.length !== after.length || after.some((line, at) => line !== before[at]))
+    await roleState.write(savedName, after);
+  return after;
+}
+
+/** Saves the names of a host with xCAT that has not been the cluster's management node yet. @throws as saveNames. */
+export async function saveFirstNames(site: Site, roleState: RoleState, fitTables = false): Promise<void> {
+  const own = ownNames(site);
+  // The other host may start first, and must know which lines are this one's.
+  await extendHistory({ before: [], after: [] }, [], own, roleState);
+  await roleState.write(firstName, { lines: linesToSave(wholeHostsText(), own), fitTables } satisfies FirstNames);
+}
+
+/** Removes the saved names. @throws Failure `storage-*`. */
+export async function dropNames(roleState: RoleState): Promise<void> {
+  for (const name of [savedName, firstName, historyName]) await roleState.remove(name);
+}
+
+/**
+ * Writes the management node's names permanently on a node that goes on with xCAT on its own disk. If outdated lines have to go, returns
+ * where the former file is kept. @throws as restoreNames.
+ */
+export async function keepNames(site: Site, roleState: RoleState): Promise<string | undefined> {
+  const own = ownNames(site);
+  const { lines, isComplete } = await readSavedNames(roleState);
+  const text = wholeHostsText();
+  const outdated = isComplete ? await outdatedLines(linesToSave(text, own), lines, roleState) : [];
+  const copy = outdated.length > 0 ? freeName(`${endOfLinks(hostsFile)}.xcatha-before`) : undefined;
+  if (copy) await replaceFile(copy, Buffer.from(text, 'latin1'));
+  if (!isComplete) await make(['makehosts'], roleState.deadline);
+  await editForGood(outdated, linesToAdd(withoutLines(wholeHostsText(), outdated), lines, own));
+  return copy;
+}
+
+function asLines(value: unknown): string[] | undefined {
+  return Array.isArray(value) ? value.map(String) : undefined;
+}
+
+/** What of a hosts text the management node takes with it: all entries that speak neither of this host nor of what every host has. */
+export function linesToSave(text: string, own: OwnNames): string[] {
+  return textLines(text).filter((line) => {
+    const entry = parseHostsLine(line);
+    return entry !== undefined && !staysOnHost(entry, own);
+  });
+}
+
+/** The saved lines that a hosts text lacks. A name for which the text has a line of its own stays what it is there. */
+export function linesToAdd(text: string, saved: readonly string[], own: OwnNames): string[] {
+  const here = text.split('\n');
+  const [isHere, isSaved] = [among(here), among(saved)];
+  const keyOf = (entry: HostsLine, name: string) => `${familyOfEntry(entry)} ${name.toLowerCase()}`;
+  const ownEntries = here.flatMap((line) => (isSaved(line) ? [] : (parseHostsLine(line) ?? [])));
+  const known = new Set(ownEntries.flatMap((entry) => entry.names.map((name) => keyOf(entry, name))));
+  return saved.flatMap((line) => {
+    const entry = isHere(line) ? undefined : parseHostsLine(line);
+    if (!entry || staysOnHost(entry, own)) return [];
+    const lacking = entry.names.filter((name) => !known.has(keyOf(entry, name)));
+    if (lacking.length === entry.names.length) return [line];
+    return lacking.length > 0 ? [`${entry.address} ${lacking.join(' ')}`] : [];
+  });
+}

@@ -1,0 +1,41 @@
+import { forget, recall, remember } from '../host/run-state';
+import { type Site, unknownSite } from '../xcat/client';
+import type { RoleState } from './role-state';
+
+// A copy of the site table's settings on the shared directory. DNS, DHCP and the web server start before the database does, and a passive
+// node never reads the tables. The set-up saves the first copy, and the active node keeps it current.
+
+const name = 'site';
+/** What this node has saved since it became the active one. */
+const memory = 'xcat-site-saved';
+
+/** xCAT's defaults where nothing is saved. @throws Failure `storage-*`. */
+export async function readSavedSite(roleState: RoleState | undefined): Promise<Site> {
+  return { ...unknownSite, ...((await roleState?.read(name)) as Partial<Site> | undefined) };
+}
+
+/** @throws Failure `storage-*`; system errors. */
+export async function saveSite(site: Site, roleState: RoleState): Promise<void> {
+  await roleState.write(name, site);
+  remember(memory, site);
+}
+
+/** The same for the set-up, which leaves no state on the node. @throws Failure `storage-*`. */
+export function saveFirstSite(site: Site, roleState: RoleState): Promise<void> {
+  return roleState.write(name, site);
+}
+
+/** Whether the settings differ from those that this node has saved last. Does not access the storage. */
+export function differsFromSaved(site: Site): boolean {
+  const saved = recall(memory);
+  return saved !== undefined && JSON.stringify(saved) !== JSON.stringify(site);
+}
+
+export function forgetSavedSite(): void {
+  forget(memory);
+}
+
+/** @throws Failure `storage-*`. */
+export function dropSavedSite(roleState: RoleState): Promise<void> {
+  return roleState.remove(name);
+}

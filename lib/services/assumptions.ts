@@ -1,0 +1,34 @@
+import { recall, remember } from '../host/run-state';
+import type { Log } from '../ocf/log';
+import { databaseServers, placesOf, serverEngines } from '../xcat/database-servers';
+import { thisDistribution } from '../xcat/distribution';
+import { catalogue, type ServiceName, serviceNames, unitsOf } from './catalogue';
+
+/** What is assumed of this node because its distribution is not in the table, for a person to check; undefined of one that is. */
+export function assumptions(): string | undefined {
+  const { name, assumed } = thisDistribution();
+  if (!assumed) return undefined;
+  const isMissing = (service: ServiceName) => unitsOf(service).length === 0;
+  const there = serviceNames.filter((service) => !isMissing(service));
+  const found = there.map((service) => `${service} is unit ${unitsOf(service).join(' + ')}`);
+  const missing = serviceNames.filter(isMissing);
+  const looked = missing.map((service) => `${service} (no ${catalogue[service].candidates().join(', ')})`);
+  const databases = serverEngines.map(
+    (engine) => `${databaseServers[engine].title} would be in ${placesOf(engine).shared.join(' and ')}`,
+  );
+  return [
+    `distribution ${name} is unknown to xcatha, which assumes: ${found.join(', ') || 'no service'}`,
+    ...(looked.length > 0 ? [`not installed: ${looked.join(', ')}`] : []),
+    databases.join(', '),
+  ].join('; ');
+}
+
+const memory = 'distribution';
+
+/** Says in the log what is assumed of this node, once in each boot. Throws system errors. */
+export function logAssumptions(log: Log): void {
+  const { name, assumed } = thisDistribution();
+  if (!assumed || recall(memory) === name) return;
+  log.warning(assumptions() ?? '');
+  remember(memory, name);
+}

@@ -1,0 +1,52 @@
+import type { Site } from '../xcat/client';
+import { conserver, goconserver } from './consoles';
+import { dhcpd } from './dhcp/dhcpd';
+import { named } from './dns/named';
+import { http } from './http';
+import { exportsBelongToRole, nfs } from './nfs/service';
+import { ntp } from './ntp/service';
+import { tftp } from './tftp';
+import { xcatd } from './xcatd';
+
+/** All services by their names: the one list of them, which parameters and texts follow. */
+export const catalogue = { xcatd, named, dhcpd, conserver, goconserver, http, nfs, ntp, tftp } as const;
+
+export type ServiceName = keyof typeof catalogue;
+
+export const serviceNames = Object.keys(catalogue) as readonly ServiceName[];
+
+/** Whether a service needs software of its own on a node: xcatd cannot provide it. */
+export function isIndependent(name: ServiceName): boolean {
+  return !catalogue[name].replacesXcatds;
+}
+
+export function unitsOf(name: ServiceName): string[] {
+  return catalogue[name].units();
+}
+
+/** Whether a service is the management node's own, so that the cluster alone starts and stops it, and no boot. */
+export function belongsToRole(name: ServiceName): boolean {
+  return name === 'nfs' ? exportsBelongToRole() : catalogue[name].supervisor !== 'node';
+}
+
+/** All units of this node that are the management node's own, in starting order. */
+export function roleUnits(): string[] {
+  return serviceNames.filter(belongsToRole).flatMap(unitsOf);
+}
+
+/** All files of a host that xCAT's commands write for its services while it is the management node, and what they put aside. */
+export function madeFiles({ bindConfig }: Pick<Site, 'bindConfig'> = {}): string[] {
+  const usual = Object.values(catalogue).flatMap(({ making, data }) => [
+    ...(making?.writes ?? []),
+    ...(data?.files ?? []),
+  ]);
+  const written = [...new Set([...usual, ...(bindConfig === undefined ? [] : [bindConfig])])];
+  return [...written.flatMap((path) => [path, `${path}.xcatbak`]), '/etc/hosts.xcatbak'];
+}
+
+/** The units that must not run while a service does: they would hold its ports, or xCAT would refuse to configure it. */
+export function rivalsOf({ name, units }: { readonly name: ServiceName; readonly units: readonly string[] }): string[] {
+  if (name === 'dhcpd') return unitsOf('dhcpd').filter((unit) => !units.includes(unit));
+  if (name === 'conserver') return unitsOf('goconserver');
+  return name === 'goconserver' ? unitsOf('conserver') : [];
+}

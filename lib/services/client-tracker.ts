@@ -1,0 +1,149 @@
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { acceptedCount, atOwnAddresses, type Connection, openConnections, tickle } from '../host/network/connections';
+import { onStorage } from '../host/storage/storage';
+import { Deadline } from '../ocf/deadline';
+import { messageOf } from '../ocf/failure';
+import { pacemakerRuns } from '../pacemaker/installation';
+import { roleStateDirectory } from '../role-state/role-state';
+import { attachedSet } from '../xcat/attached';
+import { readShared, storageLimitMs } from '../xcat/manifest';
+import { nfsChangeSaver } from './nfs/saved-clients';
+import { noRequests, publishRequests, runningRequests } from './requests';
+
+// The program of xcatha-clients.service. A monitor would be too slow for this: in a boot storm, nearly every open connection is
+// younger than a monitor's interval.
+
+const connectionsEveryMs = 200;
+const requestsEveryMs = 1000;
+const nfsEveryMs = 500;
+/** The pause after each round of tickles. A peer may miss one, or still send its answer to the previous node. */
+const ticklePausesMs = [600, 1000, 2000, 4000, 0];
+
+type Say = (line: string) => void;
+
+/** Resets the previous active node's connections, and tracks this node's connections, requests and NFS clients until `stop`. */
+export async function trackClients(stop: AbortSignal, say: Say): Promise<void> {
+  const directory = attachedSet()?.directory;
+  if (directory === undefined) return;
+  const list = new ConnectionList(directory, say);
+  let inherited = await list.read();
+  const reset = resetConnections(inherited, stop, say).then(() => {
+    if (!stop.aborted) inherited = [];
+  });
+  // Until they are reset they stay listed, in case the management node moves on at once.
+  await Promise.all([reset, trackConnections(list, () => inherited, stop), trackRequests(stop), trackNfs(stop, say)]);
+}
+
+async function resetConnections(connections: readonly Connection[], stop: AbortSignal, say: Say): Promise<void> {
+  const count = atOwnAddresses(connections).length;
+  if (count > 0) say(`resetting up to ${count} connections of the previous active node`);
+  try {
+    for (const pauseMs of ticklePausesMs) {
+      // A further virtual address may arrive between two rounds.
+      const own = atOwnAddresses(connections);
+      if (own.length > 0) await tickle(own);
+      if (!(await pause(pauseMs, stop))) return;
+    }
+  } catch (error) {
+    say(`connections were not reset, so their clients wait for a timeout: ${messageOf(error)}`);
+  }
+}
+
+async function trackConnections(list: ConnectionList, inherited: () => Connection[], stop: AbortSignal): Promise<void> {
+  let seen = '';
+  for (let isLast = false; ; ) {
+    const now = `${acceptedCount()} ${inherited().length}`;
+    let scanMs = 0;
+    if (now !== seen || isLast) {
+      const began = performance.now();
+      const connections = [...new Set([...inherited(), ...openConnections()])];
+      scanMs = performance.now() - began;
+      if (await list.save(connections)) seen = now;
+    }
+    if (isLast) return;
+    // With many thousand connections, scanning takes a tenth of the time at most.
+    isLast = !(await pause(Math.max(connectionsEveryMs, 10 * scanMs), stop));
+  }
+}
+
+async function trackRequests(stop: AbortSignal): Promise<void> {
+  let published: string | undefined;
+  let requests = noRequests;
+  let seen: number[] = [];
+  do {
+    // A request gets its title some time after its connection was accepted.
+    seen = [...seen.slice(-10), acceptedCount()];
+    if (published === undefined || requests.count > 0 || seen[0] !== seen.at(-1)) requests = runningRequests();
+    const key = [requests.count, ...requests.oldest.map(({ pid }) => pid)].join();
+    if (key !== published && pacemakerRuns()) {
+      await publishRequests(requests);
+      published = key;
+    }
+  } while (await pause(requestsEveryMs, stop));
+  if (requests.count > 0) await publishRequests(noRequests);
+}
+
+async function trackNfs(stop: AbortSignal, say: Say): Promise<void> {
+  const saveChanges = nfsChangeSaver();
+  let isFailing = false;
+  do {
+    try {
+      await saveChanges();
+      isFailing = false;
+    } catch (error) {
+      if (!isFailing) say(`NFS exports and clients are not saved for the next active node: ${messageOf(error)}`);
+      isFailing = true;
+    }
+  } while (await pause(isFailing ? 10 * nfsEveryMs : nfsEveryMs, stop));
+}
+
+/** Returns false if it was ended by `stop`. */
+function pause(ms: number, stop: AbortSignal): Promise<boolean> {
+  return sleep(ms, true, { signal: stop }).catch(() => false);
+}
+
+/** The file with a connection on each line. It is overwritten in place, which is cheap, so an empty line marks its end. */
+class ConnectionList {
+  private readonly path: string;
+  private saved: string | undefined;
+  private isFailing = false;
+
+  constructor(
+    private readonly directory: string,
+    private readonly say: Say,
+  ) {
+    this.path = join(roleStateDirectory(directory), 'connections');
+  }
+
+  async read(): Promise<Connection[]> {
+    const text = await readShared(this.directory, this.path, Deadline.in(storageLimitMs)).catch((error: unknown) =>
+      this.say(`the connections of the previous active node are unknown: ${messageOf(error)}`),
+    );
+    const lines = `${text ?? ''}\n`.split('\n');
+    return lines.slice(0, lines.indexOf(''));
+  }
+
+  /** Returns whether the list is on the disk. */
+  async save(connections: readonly Connection[]): Promise<boolean> {
+    const { directory, path } = this;
+    const text = [...connections, '', ''].join('\n');
+    if (text === this.saved) return true;
+    const deadline = Deadline.in(storageLimitMs);
+    try {
+      const { found } = await onStorage(
+        directory,
+        { op: 'overwrite', path, text, sync: true },
+        deadline,
+        storageLimitMs,
+      );
+      if (!found) await onStorage(directory, { op: 'write', path, text }, deadline, storageLimitMs);
+      this.saved = text;
+      this.isFailing = false;
+    } catch (error) {
+      if (!this.isFailing) this.say(`open connections are not saved for the next active node: ${messageOf(error)}`);
+      this.isFailing = true;
+    }
+    return !this.isFailing;
+  }
+}

@@ -1,0 +1,149 @@
+import { existsSync, statSync } from 'node:fs';
+import { networkInterfaces } from 'node:os';
+import { uptimeSeconds } from '../host/clock';
+import { replaceFile } from '../host/files/atomic-file';
+import { readLocalFile } from '../host/files/local-file';
+import { beganAt, killProcess, parentOf } from '../host/programs/processes';
+import { unitProcesses } from '../host/programs/unit-processes';
+import type { Deadline } from '../ocf/deadline';
+import type { RoleState } from '../role-state/role-state';
+import { make } from '../xcat/client';
+import { configurationDirectory } from '../xcat/layout';
+import { readShared } from '../xcat/manifest';
+import { isOfXcat, runBy, type Service } from './service';
+
+/** What makeconservercf writes. */
+const conserverFile = '/etc/conserver.cf';
+/** What makegocons writes; its first line says so. */
+const goconserverFile = '/etc/goconserver/server.conf';
+
+/** They have nothing to finish but connections, and wait seconds for BMCs that do not answer. */
+const common = { family: 'consoles', supervisor: 'cluster', politeMs: 200 } as const;
+
+export const conserver: Service = {
+  ...runBy({
+    debian: ['conserver', 'conserver-server'],
+    redHat: ['conserver'],
+    suse: ['conserver'],
+    unknown: ['conserver', 'conserver-server'],
+  }),
+  ...common,
+  tcp: [782],
+  // Debian's own package reads another file than the one that makeconservercf writes, as a user that may not see xCAT's key.
+  settings: {
+    'conserver-server': ['User=root', 'ExecStart=', `ExecStart=/usr/sbin/conserver -d -C ${conserverFile} -p 782`],
+  },
+  data: { directories: [], files: [conserverFile], accounts: [] },
+  making: { writes: [conserverFile], before: [['makeconservercf']] },
+  // It ends at once when its configuration names no console; xCAT names those of the nodes that have one.
+  idle: () => (/^\s*console\s/m.test(readLocalFile(conserverFile) ?? '') ? undefined : 'no node has a console'),
+  prepare: trustThisNode,
+};
+
+/** rcons connects from the node's own address, and makeconservercf trusts only the addresses of the node on which it ran. */
+async function trustThisNode(): Promise<undefined> {
+  const text = readLocalFile(conserverFile) ?? '';
+  const own = Object.values(networkInterfaces())
+    .flatMap((nic) => nic ?? [])
+    .flatMap(({ address, family }) => (family === 'IPv4' ? address : []));
+  const changed = withTrusted(text, own);
+  if (changed !== text) await replaceFile(conserverFile, changed);
+}
+
+/** Adds the addresses that are missing to the access block that makeconservercf writes. Any other configuration stays as it is. */
+export function withTrusted(text: string, addresses: readonly string[]): string {
+  return text.replace(/^access \* \{\n\s*trusted 127\.0\.0\.1;\n[^}]*/m, (block) => {
+    const listed = block.split(/[\s,;]+/);
+    const missing = addresses.filter((address) => !listed.includes(address));
+    return missing.length === 0 ? block : `${block}  trusted ${missing.join(',')};\n`;
+  });
+}
+
+export const goconserver: Service = {
+  ...runBy(['goconserver']),
+  ...common,
+  tcp: [12429, 12430],
+  data: { directories: ['/etc/goconserver', '/var/lib/goconserver'], accounts: [] },
+  making: { writes: [goconserverFile], before: [['makegocons']], nothing: /not get any console request entry/ },
+  // With the configuration that its package ships, any local user could run commands as root.
+  idle: () => (isOfXcat(readLocalFile(goconserverFile)) ? undefined : 'no node has a console'),
+};
+
+/** The two console servers; xCAT refuses to configure one while the other runs (docs/xcat.md, section 5). */
+const consoleServers = { goconserver, conserver };
+export type ConsoleServer = keyof typeof consoleServers;
+const names = ['goconserver', 'conserver'] as const;
+
+const savedName = 'console';
+/** What the older xcatha.py noted at its last deactivation: the console server's lines of `ps`. */
+const consoleLock = `${configurationDirectory}/console.lock`;
+
+export function isConsoleServer(name: string): name is ConsoleServer {
+  return name in consoleServers;
+}
+
+/**
+ * The console server of this management node, undefined where none is installed. Where both are: the one that runs, else the
+ * one that last ran on the management node, else the one that this node has a configuration for.
+ * @throws Failure `storage-*`.
+ */
+export async function consoleServerInUse(
+  roleState: RoleState | undefined,
+  deadline: Deadline,
+): Promise<ConsoleServer | undefined> {
+  const installed = names.filter((name) => consoleServers[name].units().length > 0);
+  if (installed.length < 2) return installed[0];
+  const running = runningConsoleServer();
+  if (running) return running;
+  const saved = roleState && (await savedConsoleServer(roleState));
+  if (saved) return saved;
+  const lock = await readShared(configurationDirectory, consoleLock, deadline);
+  if (lock) return /^.*goconserver/.test(lock) ? 'goconserver' : 'conserver';
+  if (isOfXcat(readLocalFile(goconserverFile))) return 'goconserver';
+  return existsSync(conserverFile) ? 'conserver' : 'goconserver';
+}
+
+/** The console server that runs now, if any: the administrator may have changed from one to the other meanwhile. */
+function runningConsoleServer(): ConsoleServer | undefined {
+  return names.find((name) => consoleServers[name].units().some((unit) => unitProcesses(unit).length > 0));
+}
+
+/** The console server that last ran on the management node, if any did. @throws Failure `storage-*`. */
+export async function savedConsoleServer(roleState: RoleState): Promise<ConsoleServer | undefined> {
+  const saved = await roleState.read(savedName);
+  return names.find((name) => name === saved);
+}
+
+/** Saves which console server runs, for the next node. @throws Failure `storage-*`. */
+export async function saveConsoleServer(
+  roleState: RoleState,
+  name: ConsoleServer | undefined = runningConsoleServer(),
+): Promise<void> {
+  if (name) await roleState.write(savedName, name);
+}
+
+/** Has xCAT write its consoles again. It would also replace the site's list of trusted hosts. @throws Failure `make-failed`; system errors. */
+export async function remakeConserverEntries(deadline: Deadline): Promise<void> {
+  const accessBlock = /^access \*[^}]*\}/m;
+  const [access] = accessBlock.exec(readLocalFile(conserverFile) ?? '') ?? [];
+  await make(['makeconservercf'], deadline);
+  const made = readLocalFile(conserverFile) ?? '';
+  if (access !== undefined)
+    await replaceFile(
+      conserverFile,
+      made.replace(accessBlock, () => access),
+    );
+  renewConserver();
+}
+
+/**
+ * Has conserver read its configuration where that has changed since it started: on Debian makeconservercf does not tell the server. Open
+ * consoles stay.
+ */
+export function renewConserver(): void {
+  const changedAt = (statSync(conserverFile, { throwIfNoEntry: false })?.mtimeMs ?? 0) / 1000;
+  const bootedAt = Date.now() / 1000 - uptimeSeconds();
+  const pids = conserver.units().flatMap(unitProcesses);
+  const main = pids.find((pid) => !pids.includes(parentOf(pid) ?? 0));
+  if (main !== undefined && changedAt - bootedAt > (beganAt(main) ?? 0)) killProcess(main, 'SIGHUP');
+}

@@ -1,0 +1,40 @@
+import { readHosts } from '../../host/names/hosts-file';
+import type { ActionContext } from '../../ocf/agent';
+import type { RoleState } from '../../role-state/role-state';
+import { readTable } from '../../xcat/client';
+import { resolvedNames } from '../../xcat/references/addressing';
+import { applyChanges } from '../../xcat/references/change';
+import { hasPartsByName, wrongInterfaces } from './attributes';
+import { activePlacement } from './placement';
+
+/**
+ * Enters this node's interface names in xCAT's tables. The set-up cannot: when the second node joins, no xcatd runs. Between nodes with the
+ * same names, xCAT is asked only at the first start, and before it regenerates the DHCP configuration. Needs a running xcatd.
+ * @throws Failure `xcat-table`, `xcat-change`, `storage-*`.
+ */
+export async function adoptInterfaces(
+  roleState: RoleState,
+  regeneratesDhcp: boolean,
+  { node, deadline, log }: ActionContext,
+): Promise<void> {
+  const placement = await activePlacement(node, roleState.directory, deadline);
+  if (!placement) return;
+  const { hosts, probed, bridges } = placement;
+  const names = hosts.map((host) =>
+    [host.node, ...host.addresses.map(({ nic, ip }) => `${nic}=${ip}`).sort()].join(' '),
+  );
+  const now = [probed, ...bridges, ...names.sort()].join('; ');
+  if (!regeneratesDhcp && now === (await roleState.read('interfaces'))) return;
+  const read = (table: string) => readTable(table, deadline);
+  const tables = { site: await read('site'), networks: await read('networks'), noderes: await read('noderes') };
+  const changes = hasPartsByName(tables)
+    ? wrongInterfaces({ ...tables, nodelist: await read('nodelist') }, placement, resolvedNames(readHosts()))
+    : wrongInterfaces(tables, placement);
+  // One at a time, to keep their order.
+  for (const wrong of changes) {
+    const edited = await applyChanges([wrong], { progress: (text) => log.info(text) }, deadline);
+    // The next start tries again.
+    if (edited.length > 0) return;
+  }
+  await roleState.write('interfaces', now);
+}

@@ -1,0 +1,116 @@
+import { talk } from '../../host/network/service-requests';
+import type { Deadline } from '../../ocf/deadline';
+import { Failure } from '../../ocf/failure';
+import type { Site } from '../../xcat/client';
+import {
+  type DhcpBackend,
+  type Distribution,
+  thisDistribution,
+  type UnitNames,
+  unitNames,
+} from '../../xcat/distribution';
+import { hookCommand, installedUnits, type Service } from '../service';
+import { kea } from './kea';
+
+const iscUnit: UnitNames = {
+  debian: ['isc-dhcp-server'],
+  redHat: ['dhcpd'],
+  suse: ['dhcpd'],
+  unknown: ['dhcp3-server', 'dhcpd', 'isc-dhcp-server'],
+};
+
+const iscFiles = [
+  '/etc/dhcp/dhcpd.conf',
+  '/etc/dhcp/dhcpd6.conf',
+  '/etc/dhcpd.conf',
+  '/etc/sysconfig/dhcpd',
+  '/etc/default/isc-dhcp-server',
+];
+
+/** ISC dhcpd or Kea: which of them xCAT works with is known once its site table can be read. */
+export const dhcpd: Service = {
+  units: () => [...dhcpUnits('isc'), ...dhcpUnits('kea')],
+  candidates: (on) => [iscUnit, kea.server].flatMap((names) => unitNames(names, on)),
+  family: 'network',
+  supervisor: 'systemd',
+  critical: true,
+  udp: [67],
+  // Debian's unit is an init script. systemd would not notice the daemon's end, and a stop would signal only a process that it knows: not
+  // the IPv6 server, and not one that was started without these settings.
+  settings: { 'isc-dhcp-server': ['PIDFile=/run/dhcpd.pid', 'RemainAfterExit=no', 'KillMode=control-group'] },
+  hooks: serverHooks,
+  data: {
+    directories: ['/etc/dhcp', '/var/lib/dhcp', '/var/lib/dhcpd', ...kea.directories],
+    // ISC dhcpd flushes its leases itself.
+    unflushed: kea.directories,
+    madeByUnit: kea.madeByUnit,
+    files: ['/etc/dhcpd.conf', '/etc/default/isc-dhcp-server', '/etc/sysconfig/dhcpd'],
+    namesNode: ['/etc/dhcp/dhcpd.conf', '/etc/dhcpd.conf', ...kea.namesNode],
+    discovery: ['xcat/xnba/nets', 'pxelinux.cfg', 'pxelinux.cfg/p', 'etc'].map((path) => `/tftpboot/${path}`),
+    accounts: ['dhcpd', ...kea.accounts],
+  },
+  making: {
+    writes: [...iscFiles, ...kea.files],
+    before: [['makedhcp', '-n']],
+    test: (unit) => (unitNames(iscUnit).includes(unit) ? ['dhcpd', '-t'] : ['kea-dhcp4', '-t', kea.namesNode[0]]),
+    after: [['makedhcp', '-a']],
+    runsUnmade: true,
+  },
+  elsewhere: ({ externalDhcp }) => (externalDhcp ? 'site.externaldhcpservers is set' : undefined),
+  beside: kea.beside,
+  ask: silence,
+};
+
+/**
+ * The server does not start on a passive node. makedhcp restarts ISC dhcpd and reloads Kea: before either reads its configuration, the
+ * virtual addresses are put into it.
+ */
+function serverHooks(unit: string): string[] {
+  const condition = `ExecCondition=${hookCommand('dhcp-condition')}`;
+  // -: the server starts even if this fails.
+  const correct = (backend: DhcpBackend) => `-${hookCommand('dhcp', backend)}`;
+  if (unitNames(iscUnit).includes(unit)) return [condition, `ExecStartPre=${correct('isc')}`];
+  if (!unitNames(kea.server).includes(unit)) return [];
+  const reload = ['', correct('kea'), '/bin/kill -HUP $MAINPID'];
+  return [condition, `ExecStartPre=${correct('kea')}`, ...reload.map((line) => `ExecReload=${line}`)];
+}
+
+/** The units of a DHCP server that this node has, the one that serves IPv4 first; none when that one is not installed. */
+export function dhcpUnits(backend: DhcpBackend): string[] {
+  return installedUnits(backend === 'isc' ? [iscUnit] : kea.units);
+}
+
+/** Where makedhcp talks to ISC dhcpd, which greets whoever connects (omapi). */
+const omapi = { host: '127.0.0.1', port: 7911 };
+/** While makedhcp adds thousands of hosts, ISC dhcpd waits for the disk at each of them. */
+const answerMs = 30_000;
+
+/** Asks both servers of this node where xCAT's own commands reach them. */
+export function askControlPorts(limitMs: number): Promise<(Awaited<ReturnType<typeof talk>> | undefined)[]> {
+  return Promise.all([talk(omapi, '', limitMs), kea.ask(limitMs)]);
+}
+
+/** Whether the server hangs; nothing is known of one that has no control port. */
+async function silence(_site: Site, deadline: Deadline, limitMs = answerMs): Promise<Failure | undefined> {
+  if (!(await askControlPorts(deadline.limit(limitMs))).includes('silent')) return undefined;
+  return new Failure('dhcp-silent', 'dhcpd accepts connections of makedhcp and does not answer: it hangs');
+}
+
+/** The DHCP server that site.dhcpbackend (`asked`: auto, isc, kea or nothing) means on this node. */
+export function wantedDhcp(asked: string | undefined, usual: DhcpBackend = thisDistribution().dhcp): DhcpBackend {
+  const word = asked?.trim().toLowerCase();
+  return word === 'isc' || word === 'kea' ? word : usual;
+}
+
+/** The same, but where that one is not installed and the other is, the other; `note` says why. */
+export function chooseDhcp(
+  asked: string | undefined,
+  { name, dhcp }: Pick<Distribution, 'name' | 'dhcp'> = thisDistribution(),
+  isInstalled = (backend: DhcpBackend) => dhcpUnits(backend).length > 0,
+): { readonly backend: DhcpBackend; readonly note?: string } {
+  const wanted = wantedDhcp(asked, dhcp);
+  const other = wanted === 'isc' ? 'kea' : 'isc';
+  if (isInstalled(wanted) || !isInstalled(other)) return { backend: wanted };
+  const why = asked?.trim().toLowerCase() === wanted ? 'site.dhcpbackend says so' : `usual on ${name}`;
+  return { backend: other, note: `DHCP by ${other}: ${wanted} (${why}) is not installed on this node` };
+}

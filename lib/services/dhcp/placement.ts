@@ -1,0 +1,90 @@
+import { existsSync } from 'node:fs';
+import { readLocalFile } from '../../host/files/local-file';
+import { type HeldAddress, heldAddresses } from '../../host/network/addresses';
+import { splitAlias } from '../../host/network/interfaces';
+import { isIPv4 } from '../../host/network/ip-address';
+import { run } from '../../host/programs/run';
+import type { Deadline } from '../../ocf/deadline';
+import { corosyncNodes } from '../../pacemaker/corosync';
+import { claimantFor } from '../../shared-data/owner';
+import { hostnamesOf, vipState, virtualAddressesHere } from '../../vip/state';
+import type { DhcpBackend } from '../../xcat/distribution';
+import { readNodeRecord } from '../../xcat/manifest';
+import type { Host } from '../../xcat/references/host-naming';
+import { chooseDhcp } from './dhcpd';
+
+/** The interfaces of the cluster's nodes, as xCAT sees them while this node is active. */
+export interface Placement {
+  /** This node first. */
+  readonly hosts: readonly [Host, ...Host[]];
+  /** The main address first. */
+  readonly virtual: readonly [HeldAddress, ...HeldAddress[]];
+  readonly hostname: string | undefined;
+  /** The interface or alias on which xcatprobe finds the main address. */
+  readonly probed: string;
+  /** The bridges that makedhcp recognises: none without brctl. */
+  readonly bridges: readonly string[];
+  readonly forwards: boolean;
+  /** The DHCP server that runs for each value of site.dhcpbackend. */
+  readonly backends: Readonly<Record<DhcpBackend | 'auto', DhcpBackend>>;
+}
+
+/**
+ * `directory`: the shared one. The virtual addresses need not be up. Of the nodes that are not set up, only the `expected` ones count.
+ * @throws Failure `storage-*`, or as runOk.
+ */
+export async function readPlacement(
+  { node, directory, hostname }: { node: string; directory: string; hostname?: string | undefined },
+  virtual: Placement['virtual'],
+  deadline: Deadline,
+  expected: readonly string[] = [],
+): Promise<Placement> {
+  const peers = corosyncNodes().flatMap(({ name }) => (name === undefined || name === node ? [] : [name]));
+  const hostOf = async (peer: string) => ({
+    node: peer,
+    addresses: (await readNodeRecord(directory, peer, deadline))?.addresses ?? [],
+  });
+  const [held, listing, others] = await Promise.all([
+    heldAddresses(deadline),
+    run('ip', ['-4', '-o', 'address'], { deadline, timeoutMs: 5000 }),
+    Promise.all(peers.map(hostOf)),
+  ]);
+  const addresses = held
+    .filter(({ ip, nic, secondary }) => isIPv4(ip) && nic !== 'lo' && !secondary)
+    .filter(({ ip }) => !virtual.some((other) => other.ip === ip))
+    .map(({ nic, ip, prefix }) => ({ nic, ip, prefix }));
+  const hasBrctl = ['/usr/sbin/brctl', '/sbin/brctl'].some((path) => existsSync(path));
+  const backendFor = (asked: string) => chooseDhcp(asked).backend;
+  return {
+    hosts: [{ node, addresses }, ...others.filter((host) => host.addresses.length > 0 || expected.includes(host.node))],
+    virtual,
+    hostname,
+    probed: probedInterface(listing.stdout, virtual[0]),
+    bridges: addresses.map(({ nic }) => nic).filter((nic) => hasBrctl && existsSync(`/sys/class/net/${nic}/bridge`)),
+    forwards: forwardsPackets(),
+    backends: { isc: backendFor('isc'), kea: backendFor('kea'), auto: backendFor('auto') },
+  };
+}
+
+/** The same with the addresses that the agents have started here; undefined where there is none. @throws as readPlacement. */
+export async function activePlacement(
+  node: string | undefined,
+  directory: string,
+  deadline: Deadline,
+): Promise<Placement | undefined> {
+  const [main, ...extra] = virtualAddressesHere();
+  const [hostname] = hostnamesOf(vipState.all());
+  return main && readPlacement({ node: claimantFor(node).node, directory, hostname }, [main, ...extra], deadline);
+}
+
+/** Whether xCAT takes this host for a router. Throws system errors. */
+export function forwardsPackets(): boolean {
+  return readLocalFile('/proc/sys/net/ipv4/ip_forward')?.trim() === '1';
+}
+
+/** xcatprobe takes the label of the first line of `ip -4 -o address` that contains site.master, even as part of a longer address. */
+export function probedInterface(listing: string, { ip, nic, label }: HeldAddress): string {
+  const line = listing.split('\n').find((each) => each.includes(ip));
+  const name = line?.split('\\')[0]?.trim().split(/\s+/).at(-1);
+  return name !== undefined && splitAlias(name).nic === nic ? name : (label ?? nic);
+}

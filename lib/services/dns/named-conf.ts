@@ -1,0 +1,100 @@
+import { dirname, resolve } from 'node:path';
+import { type ConfigFiles, pathIn, readConfigFiles, statementsOf } from '../../host/files/config-files';
+import { readLocalFile } from '../../host/files/local-file';
+import { attempt } from '../../ocf/failure';
+import type { Site } from '../../xcat/client';
+
+// What xcatha reads of named's configuration.
+
+/** A statement with braces. */
+export interface Block {
+  /** What stands between the keyword and the brace. */
+  readonly head: string;
+  readonly body: string;
+  /** The position of the body. */
+  readonly at: number;
+}
+
+export interface Zone {
+  /** In lower case, with the final dot. */
+  readonly name: string;
+  readonly file: string | undefined;
+  /** named writes the file and a journal: the zone is dynamic, or transferred from another server. */
+  readonly isWritten: boolean;
+  /** The keys in its allow-update. */
+  readonly updateKeys: readonly string[];
+}
+
+/** The files that makedns may have written. */
+export function namedConfigurations({ bindConfig }: Pick<Site, 'bindConfig'>): string[] {
+  return bindConfig === undefined ? ['/etc/named.conf', '/etc/bind/named.conf'] : [bindConfig];
+}
+
+/** Throws system errors. */
+export function readNamedConf(site: Pick<Site, 'bindConfig'>): ConfigFiles {
+  return readConfigFiles(...namedConfigurations(site));
+}
+
+/** The blocks of one keyword, at any depth, in a text without comments. */
+export function blocksIn(statements: string, keyword: string): Block[] {
+  const heads = statements.matchAll(new RegExp(`(?<![\\w"./-])${keyword}(?![\\w-])([^;{}]*)\\{`, 'g'));
+  return [...heads].map(({ 0: whole, 1: head = '', index }) => {
+    const at = index + whole.length;
+    let end = at;
+    for (let depth = 1; end < statements.length; end++) {
+      if (statements[end] === '{') depth++;
+      if (statements[end] === '}' && --depth === 0) break;
+    }
+    return { head: head.trim(), body: statements.slice(at, end), at };
+  });
+}
+
+export function zonesIn(files: ConfigFiles): Zone[] {
+  const directory = workingDirectory(files);
+  return blocksIn(statementsOf(files), 'zone').map(({ head, body }) => {
+    const file = /(?<![\w-])file\s+"([^"]+)"/.exec(body)?.[1];
+    const updaters = blocksIn(body, 'allow-update')[0]?.body ?? 'none';
+    return {
+      name: absoluteName(nameIn(head)),
+      file: file && pathIn(resolve(directory, file)),
+      isWritten: !/^\s*none\b/.test(updaters) || /\b(update-policy|masters|primaries|dnssec-policy)\b/.test(body),
+      updateKeys: [...updaters.matchAll(/\bkey\s+"?([\w.-]+)/g)].map(([, key = '']) => key),
+    };
+  });
+}
+
+/** What these zones read through $INCLUDE, at any depth. Throws system errors. */
+export function zoneIncludes(zones: readonly Zone[], files: ConfigFiles): string[] {
+  const own = zones.flatMap(({ file }) => file ?? []);
+  const found = new Set(own);
+  // The iteration includes the paths that it adds.
+  for (const path of found) {
+    const text = attempt(() => readLocalFile(path, 'latin1'), 'EISDIR') ?? '';
+    for (const [, quoted, plain = ''] of text.matchAll(/^\$INCLUDE\s+(?:"([^"]+)"|([^\s;]+))/gim))
+      found.add(pathIn(resolve(workingDirectory(files), quoted ?? plain)));
+  }
+  return [...found].filter((path) => !own.includes(path));
+}
+
+function workingDirectory(files: ConfigFiles): string {
+  const [main = '/'] = files.keys();
+  return /(?<![\w-])directory\s+"([^"]+)"/.exec(statementsOf(files))?.[1] ?? dirname(main);
+}
+
+/** The keys by name, each as nsupdate's command `key` takes it. */
+export function keysIn(files: ConfigFiles): Map<string, string> {
+  return new Map(
+    blocksIn(statementsOf(files), 'key').map(({ head, body }) => {
+      const value = (option: string) => new RegExp(`\\b${option}\\s+"?([^";]+)`).exec(body)?.[1];
+      return [nameIn(head), `${value('algorithm')}:${nameIn(head)} ${value('secret')}`];
+    }),
+  );
+}
+
+export function absoluteName(name: string): string {
+  return name.toLowerCase().replace(/\.?$/, '.');
+}
+
+function nameIn(head: string): string {
+  return /[^"\s]+/.exec(head)?.[0] ?? '';
+}

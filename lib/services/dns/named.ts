@@ -1,0 +1,88 @@
+import { existsSync } from 'node:fs';
+import { isBelow } from '../../host/files/paths';
+import { askNameServer } from '../../host/network/service-requests';
+import { run } from '../../host/programs/run';
+import { type Deadline, waitUntil } from '../../ocf/deadline';
+import { Failure } from '../../ocf/failure';
+import { standingAttachments } from '../../xcat/attached';
+import type { Site } from '../../xcat/client';
+import { hookCommand, runBy, type Service } from '../service';
+import { namedConfigurations } from './named-conf';
+
+const configurations = namedConfigurations({});
+/** Red Hat's manual has sites add their zones to the second. */
+const files = ['/etc/named.conf', '/etc/named.rfc1912.zones'];
+/** Where Debian has sites put listen-on. */
+const debianOptions = '/etc/bind/named.conf.options';
+const answerLimitMs = 8000;
+/** How long to wait at most for the zones to load, ms. */
+const loadingMs = 2000;
+
+/** The options that name addresses of the node itself. Other lists of hosts are an administrator's. */
+export const listenLists = /\blisten-on\b(?!-)[^{;]*\{[^}]*\}/g;
+export const sourceOptions = /\b(?:notify|transfer|query)-source\s[^;]*;/g;
+
+export const named: Service = {
+  ...runBy({ debian: ['named', 'bind9'], redHat: ['named'], suse: ['named'], unknown: ['named', 'bind9'] }),
+  family: 'network',
+  supervisor: 'systemd',
+  critical: true,
+  tcp: [53],
+  udp: [53],
+  // -: named starts even if the correction fails.
+  hooks: () => [`ExecStartPre=-${hookCommand('dns')}`],
+  data: {
+    // The first is the configuration; the zones are where makedns looks for a place (docs/xcat.md, section 5). The last ones are where
+    // Red Hat and SUSE keep what it includes (site.namedincludes).
+    directories: ['/etc/bind', '/var/named', '/var/lib/named', '/var/lib/bind', '/etc/named', '/etc/named.d'],
+    files,
+    // With site.dnsinterfaces, xCAT writes the addresses of its own node there.
+    namesNode: configurations,
+    serversIn: sourceOptions,
+    listenersIn: listenLists,
+    accounts: ['bind', 'named'],
+  },
+  dataAt: (site) => ({
+    siteDirectories: site.zoneDirectories ?? [],
+    files: [...files, ...unsharedBindConfig(site)],
+    namesNode: [...namedConfigurations(site), debianOptions],
+  }),
+  making: {
+    writes: configurations,
+    before: [['makedns', '-n']],
+    test: (_unit, site) => ['named-checkconf', '-z', '-j', ...namedConfigurations(site).filter(existsSync).slice(0, 1)],
+    impossible: ({ domain }) =>
+      domain === undefined ? 'site.domain is not set, so makedns has nothing to generate' : undefined,
+    // makedns fails on a single invalid name in /etc/hosts, which must not stop the management node.
+    runsUnmade: true,
+  },
+  elsewhere: ({ externalDns }) => (externalDns ? 'site.externaldns is set' : undefined),
+  finish: afterLoading,
+  ask: answerProblem,
+};
+
+/** The file that site.bindconf names, if it would not move with the management node otherwise. */
+export function unsharedBindConfig({ bindConfig }: Site): string[] {
+  const shared = [...files, ...(named.data?.directories ?? []), ...standingAttachments().map(({ path }) => path)];
+  return bindConfig === undefined || isBelow(bindConfig, shared) ? [] : [bindConfig];
+}
+
+async function afterLoading(deadline: Deadline, site: Site): Promise<void> {
+  if (site.master === '' || (await answerProblem(site, deadline, loadingMs))) return;
+  // Until named has loaded its zones it answers SERVFAIL, and it caches that answer for a second (servfail-ttl).
+  await run('rndc', ['flush'], { deadline, timeoutMs: 1000 });
+  const { updateOwnRecords } = await import('./own-records.js');
+  // named logs an update that it refuses, and serves without it.
+  await updateOwnRecords(site, deadline).catch(() => undefined);
+}
+
+/** Whether the name server at the management node's address answers, asked directly and not through the resolver. */
+async function answerProblem(
+  { master, domain = 'localhost' }: Site,
+  deadline: Deadline,
+  limitMs = answerLimitMs,
+): Promise<Failure | undefined> {
+  const answers = async () => (await askNameServer(master, domain, deadline)) !== undefined;
+  if (await waitUntil(answers, deadline.within(limitMs), 20)) return undefined;
+  return new Failure('dns-silent', `the name server at ${master} does not answer for ${domain}`);
+}

@@ -1,0 +1,138 @@
+import { hostname } from 'node:os';
+import { readHosts } from '../../host/names/hosts-file';
+import { addressesOfName } from '../../host/names/name-service';
+import { isIPv4 } from '../../host/network/ip-address';
+import { failureCause, run } from '../../host/programs/run';
+import type { Deadline } from '../../ocf/deadline';
+import { corosyncNodes } from '../../pacemaker/corosync';
+import { vipState } from '../../vip/state';
+import type { Site } from '../../xcat/client';
+import { absoluteName, keysIn, readNamedConf, zonesIn } from './named-conf';
+
+// The records that are about the management node itself. They change by dynamic updates, which leave the rest of a zone alone.
+
+interface DnsRecord {
+  readonly name: string;
+  readonly type: string;
+  readonly data: string;
+}
+
+/** Commands for nsupdate, about one name. */
+interface Update {
+  readonly name: string;
+  readonly commands: readonly string[];
+}
+
+const ttl = 86400;
+
+/**
+ * Enters the names of the virtual addresses, and makes this node the name server of the zones that name a former management node: makedns
+ * sends its updates there (docs/xcat.md, section 5). Costs one query where all is right. `formerNames`: beside those of the cluster nodes.
+ * Returns what has failed. Throws system errors.
+ */
+export async function updateOwnRecords(
+  site: Site,
+  deadline: Deadline,
+  formerNames: readonly string[] = [],
+): Promise<string[]> {
+  const { master, domain } = site;
+  if (domain === undefined) return [];
+  const limit = { deadline, timeoutMs: 5000 };
+  const ask = async (questions: readonly string[]) =>
+    recordsIn((await run('dig', [`@${master}`, '+noall', '+answer', '+norecurse', ...questions], limit)).stdout);
+  const fullName = (name: string) => absoluteName(name.includes('.') ? name : `${name}.${domain}`);
+  const virtual = vipState
+    .all()
+    .flatMap(({ address: { ip }, hostname: name, entry = name }) => (entry ? [{ ip, name: fullName(entry) }] : []));
+  const own = fullName(labelOf(hostname()));
+  const former = [...formerNames, ...corosyncNodes().flatMap(({ name }) => name ?? [])].map(labelOf);
+  const xcatZone = absoluteName(domain);
+
+  const found = await ask([...apexQuestions(xcatZone), ...virtual.flatMap(({ ip, name }) => [name, addressType(ip)])]);
+  const updates = virtual.filter(({ name }) => !found.some((record) => record.name === name)).flatMap(hostUpdates);
+  const isStale = serverUpdates(xcatZone, found, own, former).length > 0;
+  if (updates.length === 0 && !isStale) return [];
+
+  const files = readNamedConf(site);
+  const keys = keysIn(files);
+  const zones = zonesIn(files).map(({ name, updateKeys }) => ({
+    name,
+    key: updateKeys.map((key) => keys.get(key)).find(Boolean),
+  }));
+  if (isStale) {
+    // xCAT's own zone comes last: until it is right, the next start goes through all zones again.
+    const names = [...zones.flatMap(({ name, key }) => (key && name !== xcatZone ? name : [])), xcatZone];
+    const apexes = await ask(names.flatMap(apexQuestions));
+    const ip = addressesOfName(readHosts(), labelOf(own)).find((one) => isIPv4(one) && !one.startsWith('127.'));
+    // named refuses a name server without an address.
+    updates.push(...hostUpdates({ name: own, ip: ip ?? master }));
+    updates.push(...names.flatMap((name) => serverUpdates(name, apexes, own, former)));
+  }
+  const failures: string[] = [];
+  for (const { name, commands } of updates) {
+    const holding = zones.filter((zone) => `.${name}`.endsWith(`.${zone.name}`));
+    const [zone] = holding.sort((one, other) => other.name.length - one.name.length);
+    if (!zone?.key) continue;
+    const input = [`server ${master}`, `zone ${zone.name}`, `key ${zone.key}`, ...commands, 'send', ''].join('\n');
+    const result = await run('nsupdate', ['-t', '5'], { ...limit, input });
+    if (result.code !== 0 && !result.stderr.includes('YXDOMAIN')) failures.push(`${name}: ${failureCause(result)}`);
+  }
+  return failures;
+}
+
+/** Gives the records of a zone that name a former management node to `own`. Other name servers stay. */
+export function serverUpdates(
+  zone: string,
+  records: readonly DnsRecord[],
+  own: string,
+  former: readonly string[],
+): Update[] {
+  const dataOf = (type: string) =>
+    records.filter((one) => one.name === zone && one.type === type).map(({ data }) => data);
+  const [primary = '', contact, serial, ...times] = dataOf('SOA')[0]?.split(/\s+/) ?? [];
+  // makedns writes the name of its host as primary, and that host's root as contact.
+  const isByXcat = contact === `root.${primary}`;
+  const isFormer = (name: string) =>
+    labelOf(name) !== labelOf(own) && (former.includes(labelOf(name)) || (isByXcat && name === primary));
+  const stale = dataOf('NS').filter(isFormer);
+  if (stale.length === 0) return [];
+  const soa = [own, isByXcat ? `root.${own}` : contact, (Number(serial) + 1) % 2 ** 32, ...times].join(' ');
+  const commands = [
+    ...(isFormer(primary) ? [`update add ${zone} ${ttl} SOA ${soa}`] : []),
+    `update add ${zone} ${ttl} NS ${own}`,
+    ...stale.map((name) => `update delete ${zone} NS ${name}`),
+  ];
+  return [{ name: zone, commands }];
+}
+
+/** Adds a host's name and address, each unless it has a record. */
+function hostUpdates({ name, ip }: { readonly name: string; readonly ip: string }): Update[] {
+  const add = (owner: string, record: string) => ({
+    name: owner,
+    commands: [`prereq nxdomain ${owner}`, `update add ${owner} ${ttl} ${record}`],
+  });
+  const reverse = `${ip.split('.').reverse().join('.')}.in-addr.arpa.`;
+  return [add(name, `${addressType(ip)} ${ip}`), ...(isIPv4(ip) ? [add(reverse, `PTR ${name}`)] : [])];
+}
+
+/** The records in the answer section that dig prints. */
+export function recordsIn(answer: string): DnsRecord[] {
+  const lines = answer.matchAll(/^(\S+)\s+\d+\s+IN\s+(\w+)\s+(.*)$/gm);
+  return [...lines].map(([, name = '', type = '', data = '']) => ({
+    name: name.toLowerCase(),
+    type,
+    data: data.toLowerCase(),
+  }));
+}
+
+function apexQuestions(zone: string): string[] {
+  return [zone, 'SOA', zone, 'NS'];
+}
+
+function addressType(ip: string): string {
+  return isIPv4(ip) ? 'A' : 'AAAA';
+}
+
+function labelOf(name: string): string {
+  return name.toLowerCase().replace(/\..*/, '');
+}

@@ -1,0 +1,306 @@
+import { uptimeSeconds } from '../host/clock';
+import { type ListeningPorts, listeningPorts } from '../host/network/ports';
+import { takesConnections } from '../host/network/service-requests';
+import { commandLine, isSuspended, openFiles } from '../host/programs/processes';
+import { run } from '../host/programs/run';
+import { unitError } from '../host/programs/unit-log';
+import { unitProcesses } from '../host/programs/unit-processes';
+import { changingUnits } from '../host/programs/units';
+import { programOnStorage } from '../host/storage/storage';
+import type { ActionContext, Outcome } from '../ocf/agent';
+import { type Deadline, waitUntil } from '../ocf/deadline';
+import { Failure, messageOf } from '../ocf/failure';
+import { ReturnCode } from '../ocf/return-codes';
+import { corosyncNodes } from '../pacemaker/corosync';
+import { differsFromSaved } from '../role-state/saved-site';
+import { predatesSharedData } from '../xcat/attached';
+import { engineOf } from '../xcat/cfgloc';
+import { type DatabaseInUse, databaseInUse, readSite, type Site } from '../xcat/client';
+import { configurationDirectory } from '../xcat/layout';
+import { storageLimitMs } from '../xcat/manifest';
+import { catalogue, type ServiceName } from './catalogue';
+import { isStarting, type Running } from './running';
+import type { AskedServices, Chosen } from './selection';
+import { holderText, xcatdIsStarting, xcatdIsUp, xcatdProblem, xcatdProcesses, xcatdUnit } from './xcatd';
+
+/** Time of a monitor reserved for evaluating a request, ms. */
+const verdictMs = 2000;
+
+/** What a resource runs here, as it has to be; `database`: the engine of the parameter of that name. */
+type Watched = Running & { readonly database: string };
+
+/** Leaves out services that now belong to another resource, and those that wait for xcatd or a start to generate their configuration. */
+export function monitoredServices({ services, site, unmade = [] }: Running, asked: AskedServices): Chosen[] {
+  const arePending = unmade.length > 0 && (isStarting() || !xcatdIsUp(site));
+  return services.filter(({ name }) => asked.names.includes(name) && !(arePending && unmade.includes(name)));
+}
+
+/** What is wrong with a service by what /proc shows: its processes and ports. Starts no program. */
+export function serviceProblem(
+  { name, units }: Chosen,
+  { site, tftp }: Pick<Running, 'site' | 'tftp'>,
+  listening: ListeningPorts,
+): Failure | undefined {
+  if (name === 'xcatd') return xcatdProblem(site, tftp, listening);
+  const idle = (catalogue[name].inKernel ? units.slice(1) : units).find((unit) => unitProcesses(unit).length === 0);
+  if (idle) return new Failure('service-down', `${name}: unit ${idle} has no process`);
+  const stopped = units.flatMap((unit) => unitProcesses(unit).slice(0, 1)).find(isSuspended);
+  if (stopped !== undefined) {
+    return new Failure('service-hung', `${name} hangs: its process ${stopped} is stopped (SIGSTOP)`);
+  }
+  return portProblem({ name, units }, site, listening) ?? catalogue[name].problem?.();
+}
+
+/** Which port of a service is not held by it, if so. */
+export function portProblem(
+  { name, units }: Chosen,
+  site: Site,
+  listening: ListeningPorts = listeningPorts(),
+): Failure | undefined {
+  const { inKernel, tcp, udp, portOf } = catalogue[name];
+  const own = portOf?.(site);
+  const pids = units.flatMap(unitProcesses);
+  for (const [protocol, ports] of [
+    ['tcp', own === undefined ? tcp : [own]],
+    ['udp', udp],
+  ] as const) {
+    const isHeld = (port: number) =>
+      inKernel ? listening.has(protocol, port) : listening.heldBy(pids, protocol, port);
+    if (!ports || ports.some(isHeld)) continue;
+    const text = `${protocol} port ${ports.join(' or ')}`;
+    const holder = ports.map((port) => holderText(protocol, port)).find((found) => found !== undefined);
+    if (holder) return new Failure('port-taken', `${name}: ${text} is held by ${holder}; stop it`);
+    return new Failure('service-down', `${name}: no process listens on ${text}`);
+  }
+  return undefined;
+}
+
+/** Sends the service's own request, if it has one and the address of the management node is known. */
+export async function askService(
+  name: ServiceName,
+  site: Site,
+  deadline: Deadline,
+  limitMs?: number,
+): Promise<Failure | undefined> {
+  return site.master === '' ? undefined : catalogue[name].ask?.(site, deadline, limitMs);
+}
+
+/** Asks xcatd over TLS. */
+async function answerProblem({ site, ...expected }: Watched, limit: Deadline): Promise<Failure | undefined> {
+  const deadline = limit.keeping(verdictMs);
+  const wrongData = await wrongDataProblem(deadline);
+  if (wrongData) return wrongData;
+  // In parallel: on a busy xcatd each request waits.
+  const [inUse, told] = await Promise.all([databaseInUse(deadline), readSite(deadline)]);
+  const { master } = told;
+  // The next node starts on the saved settings, and no watched file changes with a table.
+  if (differsFromSaved({ ...told, master: site.master })) {
+    await run('systemctl', ['start', '--no-block', 'xcatha-carry.service'], { deadline, timeoutMs: 5000 });
+  }
+  const problem = databaseProblem(inUse, expected);
+  if (problem || master === site.master) return problem;
+  const text = `site.master is ${master}, but the virtual address is ${site.master}`;
+  return new Failure('master-changed', `${text}: chdef -t site master=${site.master}`);
+}
+
+/** What is wrong with the database that xcatd says it works on, if so. */
+export function databaseProblem(
+  inUse: DatabaseInUse,
+  { database, databaseHost }: Pick<Watched, 'database' | 'databaseHost'>,
+): Failure | undefined {
+  if (engineOf(inUse.engine) !== database) {
+    return new Failure('wrong-data', `xcatd works on ${inUse.engine}, expected ${database}; check /etc/xcat/cfgloc`);
+  }
+  if (databaseHost === undefined || inUse.host === databaseHost) return undefined;
+  const text = `xcatd works on the database of host ${inUse.host}, /etc/xcat/cfgloc says ${databaseHost}`;
+  return new Failure('wrong-data', text);
+}
+
+/**
+ * What shows that xcatd does not work on the data that is attached now. Its answers do not: it keeps the table files open that
+ * it started with, and answers from them, wherever /etc/xcat leads now (docs/xcat.md, section 4). So its own files are
+ * compared with those that are there. @throws Failure `storage-*`.
+ */
+export async function wrongDataProblem(deadline: Deadline): Promise<Failure | undefined> {
+  const pids = xcatdProcesses().filter((pid) => commandLine(pid).startsWith('xcatd: '));
+  if (pids.some(predatesSharedData)) {
+    const text = 'xcatd was started before the shared data was attached, and still uses the local data';
+    return new Failure('wrong-data', text);
+  }
+  const open = new Map(pids.flatMap(openTables));
+  const names = [...open.keys()];
+  // The directory itself is asked as well: where xcatd has no table open, storage that hangs would else look like a silent xcatd.
+  const asked = [configurationDirectory, ...names, ...new Set(open.values())];
+  const words = ['/usr/bin/stat', '-L', '--format=%d:%i %n', '--', ...asked];
+  const { stdout } = await programOnStorage(configurationDirectory, words, deadline, storageLimitMs);
+  const files = new Map(stdout.split('\n').map((line) => line.split(' ').reverse() as [string, string]));
+  // A file that was closed meanwhile has no line; a missing table shows in xcatd's own answer.
+  const isReplaced = (name: string) => {
+    const [own, there] = [files.get(name), files.get(open.get(name) ?? '')];
+    return own !== undefined && there !== undefined && own !== there;
+  };
+  const other = names.find(isReplaced);
+  if (other === undefined) return undefined;
+  const what = `${open.get(other)} has been replaced since it was opened`;
+  return new Failure('wrong-data', `xcatd is not using the tables in ${configurationDirectory}: ${what}`);
+}
+
+/** The table files that a process has open, each by its name in /proc, with where xCAT has that table now. */
+function openTables(pid: number): [open: string, table: string][] {
+  return openFiles(pid).flatMap(({ fd, target }) => {
+    const file = /([^/]+\.sqlite)( \(deleted\))?$/.exec(target)?.[1];
+    return file === undefined ? [] : [[`/proc/${pid}/fd/${fd}`, `${configurationDirectory}/${file}`]];
+  });
+}
+
+/** Time of a monitor reserved for a last look at services that were being restarted, ms. */
+const lastLookMs = 3000;
+
+type Problems = ReadonlyMap<ServiceName, Failure>;
+
+/**
+ * The state of the services: undefined when all is well. One that is just being restarted, by an administrator, a package or an xCAT
+ * command, gets the time of this action: a restart must not count as a failure, since the third within an hour moves the management
+ * node. `critical`: the services whose loss is a failure. @throws Failure of one of them; `service-down` for several problems.
+ */
+export async function watchServices(
+  known: Watched,
+  critical: readonly string[],
+  isDatabaseSilent: () => Promise<boolean>,
+  context: ActionContext,
+): Promise<Outcome | undefined> {
+  for (;;) {
+    const since = uptimeSeconds();
+    const problems = await problemsNow(known, isDatabaseSilent, context);
+    const units = known.services.filter(({ name }) => isLoss(problems.get(name))).flatMap((service) => service.units);
+    const change = async (after: number) =>
+      (units.includes(xcatdUnit) && xcatdIsStarting()) ||
+      (await changingUnits(units, after, context.deadline)).length > 0;
+    const patience = context.deadline.keeping(lastLookMs);
+    if (units.length === 0 || patience.passed() || !(await change(since)))
+      return verdict(await withCauses(problems, known, critical, context.deadline), critical);
+    await waitUntil(async () => !(await change(Number.POSITIVE_INFINITY)), patience, 300);
+  }
+}
+
+/** Older log entries do not explain why a service has just ended, ms. */
+const recentLogMs = 120_000;
+
+/** Adds the error from its journal to the problem of each critical service whose unit has ended. */
+async function withCauses(
+  problems: Problems,
+  { services }: Watched,
+  critical: readonly string[],
+  deadline: Deadline,
+): Promise<Problems> {
+  const explained = new Map(problems);
+  for (const { name, units } of services.filter((service) => critical.includes(service.name))) {
+    const problem = problems.get(name);
+    if (problem?.id !== 'service-down' || catalogue[name].inKernel) continue;
+    const unit = units.find((one) => unitProcesses(one).length === 0);
+    const cause = unit && (await unitError(unit, Date.now() - recentLogMs, deadline.keeping(verdictMs)));
+    if (cause) explained.set(name, new Failure('service-down', `${problem.message}: ${cause}`));
+  }
+  return explained;
+}
+
+/** Whether something is missing, as during a restart; a process that hangs is not. */
+function isLoss(problem: Failure | undefined): boolean {
+  return problem !== undefined && !['xcatd-hung', 'service-hung'].includes(problem.id);
+}
+
+async function problemsNow(
+  known: Watched,
+  isDatabaseSilent: () => Promise<boolean>,
+  { depth, deadline }: ActionContext,
+): Promise<Problems> {
+  const problems = new Map<ServiceName, Failure>();
+  const listening = listeningPorts(known.listeners);
+  for (const service of known.services) {
+    const problem = serviceProblem(service, known, listening);
+    if (problem) problems.set(service.name, problem);
+  }
+  if (depth < 10) return problems;
+  const well = known.services.filter(({ name }) => !problems.has(name));
+  const hung = well.some(({ name }) => name === 'http') ? await hungStorage(deadline) : undefined;
+  if (hung) problems.set(well.some(({ name }) => name === 'xcatd') ? 'xcatd' : 'http', hung);
+  await Promise.all(
+    (hung ? [] : well).map(async ({ name }) => {
+      const answer = name === 'xcatd' ? answerProblem(known, deadline) : askService(name, known.site, deadline);
+      const problem = await answer.catch((error: unknown) =>
+        error instanceof Failure ? error : new Failure('xcatd-silent', messageOf(error)),
+      );
+      if (problem) problems.set(name, problem);
+    }),
+  );
+  const why = well.some(({ name }) => name === 'xcatd') ? problems.get('xcatd') : undefined;
+  if (why && (await isDatabaseSilent())) {
+    // One failure, counted once: by the resource that can repair it.
+    const text = `${why.message}: its database does not answer, which xcat-db handles`;
+    problems.set('xcatd', new Failure('xcatd-waits', text));
+  }
+  return problems;
+}
+
+/** A web server that is asked while the storage hangs waits for it, perhaps beyond SIGKILL, and the stop would then fail. */
+async function hungStorage(deadline: Deadline): Promise<Failure | undefined> {
+  const words = ['/usr/bin/stat', '-L', '--', `${configurationDirectory}/.`];
+  try {
+    await programOnStorage(configurationDirectory, words, deadline, storageLimitMs);
+    return undefined;
+  } catch (error) {
+    return error instanceof Failure ? error : undefined;
+  }
+}
+
+/** Problems that neither a restart nor another node would solve: the management node goes on with them. */
+const tolerable = ['xcatd-busy', 'xcatd-waits', 'master-changed', 'storage-delayed'];
+
+function verdict(problems: Problems, critical: readonly string[]): Outcome | undefined {
+  if (problems.size === 0) return undefined;
+  const reason = [...problems.values()].map((problem) => problem.message).join('; ');
+  const failed = [...problems].find(
+    ([name, problem]) => critical.includes(name) && !tolerable.includes(problem.id),
+  )?.[1];
+  if (failed) throw problems.size === 1 ? failed : new Failure('service-down', reason);
+  const [only] = problems.size === 1 ? problems.values() : [];
+  if (only && tolerable.includes(only.id)) return { code: ReturnCode.degraded, id: only.id, reason };
+  return { code: ReturnCode.degraded, id: 'service-degraded', reason };
+}
+
+/** What could not be made or restored at the start: the services run without it. */
+export function outdatedOutcome({ services, lacking = [], replaced = [] }: Running): Outcome {
+  if (replaced.length > 0) return { code: ReturnCode.degraded, id: 'config-replaced', reason: replaced.join('; ') };
+  const made = services.filter(({ outdated }) => outdated !== undefined);
+  const reasons = made.map(({ name, outdated }) => `${name} may lack entries: ${outdated}`);
+  if (reasons.length > 0) {
+    return { code: ReturnCode.degraded, id: 'make-outdated', reason: [...reasons, ...lacking].join('; ') };
+  }
+  if (lacking.length === 0) return { code: ReturnCode.success };
+  const reason = `could not be restored on this node: ${lacking.join('; ')}`;
+  return { code: ReturnCode.degraded, id: 'luggage-lost', reason };
+}
+
+const lookMs = 1000;
+
+/**
+ * Whether xcatd runs on another node of the cluster too, where it works on that node's own tables: an upgrade of xCAT starts it on
+ * every node (docs/xcat.md, section 8). On a node without the role no monitor runs, so the management node looks, over the network.
+ */
+export async function xcatdElsewhere(
+  thisNode: string | undefined,
+  { services, site }: Running,
+): Promise<Outcome | undefined> {
+  if (thisNode === undefined || !services.some(({ name }) => name === 'xcatd')) return undefined;
+  const all = corosyncNodes();
+  const others = all.filter(({ name, address }) => name !== undefined && name !== thisNode && address !== undefined);
+  const answers = await Promise.all(
+    others.map(({ address = '' }) => takesConnections(address, site.xcatdPort, lookMs)),
+  );
+  const found = others.filter((_node, index) => answers[index]);
+  if (found.length === 0) return undefined;
+  const names = found.map(({ name }) => name).join(', ');
+  // The advice first: the cluster keeps 128 characters.
+  const reason = `on passive node ${names}, stop xcatd or whatever else listens on its port ${site.xcatdPort}; an upgrade of xCAT starts it`;
+  return { code: ReturnCode.degraded, id: 'xcatd-elsewhere', reason };
+}

@@ -1,0 +1,67 @@
+import { listeningPorts } from '../../host/network/ports';
+import { blockNfs, nfsPort, unblockNfs } from '../../host/nfs/ports';
+import { forget, recall, remember } from '../../host/run-state';
+import type { ActionContext } from '../../ocf/agent';
+import { messageOf } from '../../ocf/failure';
+import { virtualAddressesHere } from '../../vip/state';
+import { isSetUp } from '../../xcat/manifest';
+import { note, running } from '../running';
+import { needsNoXcatd } from '../selection';
+import { roleUsesNfs } from './service';
+
+// NFS clients of a virtual address get no answer for as long as the address is on a node that does not export the shared data. A failure
+// here is only logged.
+
+const heldName = (ip: string): string => `nfs-hold+${ip}`;
+
+/** For an address that is about to be added. The start of the network services releases it. */
+export async function holdUntilExported(ip: string, context: ActionContext): Promise<void> {
+  if (isServed() || !isSetUp() || !(roleUsesNfs() || listeningPorts().has('tcp', nfsPort))) return;
+  await holdNfsClients([ip], context);
+  if (isServed()) await releaseNfsClients([ip], context);
+}
+
+/** An earlier release recorded no stage. */
+function isServed(): boolean {
+  return running.all().some(({ nfs, services }) => (nfs ? nfs !== 'starting' : services.some(needsNoXcatd)));
+}
+
+export function virtualIps(): string[] {
+  return virtualAddressesHere().map(({ ip }) => ip);
+}
+
+export function isHeld(ip: string): boolean {
+  return recall(heldName(ip)) !== undefined;
+}
+
+export async function holdNfsClients(ips: readonly string[], { deadline, log }: ActionContext): Promise<void> {
+  const hold = async (ip: string) => {
+    try {
+      remember(heldName(ip), true);
+      await blockNfs(ip, deadline);
+    } catch (error) {
+      log.warning(`NFS clients of ${ip} may get errors: ${messageOf(error)}`);
+      // nft may have run out of time after it had made the table.
+      await unblockNfs(ip, deadline).catch(() => undefined);
+      forget(heldName(ip));
+    }
+  };
+  await Promise.all(ips.map(hold));
+}
+
+/** What cannot be released is recorded for the monitor of the resource. */
+export async function releaseNfsClients(
+  ips: readonly string[],
+  { instance, deadline, log }: ActionContext,
+): Promise<void> {
+  const release = async (ip: string) => {
+    await unblockNfs(ip, deadline);
+    forget(heldName(ip));
+  };
+  const warn = (ip: string, error: unknown) => {
+    const text = `NFS at ${ip} stays blocked: ${messageOf(error)}`;
+    log.warning(text);
+    note(instance, ({ lacking = [] }) => ({ lacking: [...lacking, text] }));
+  };
+  await Promise.all(ips.filter(isHeld).map((ip) => release(ip).catch((error: unknown) => warn(ip, error))));
+}

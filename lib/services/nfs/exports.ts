@@ -1,0 +1,156 @@
+import { mkdirSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { exportFiles, exportLines, exportsFile, parseExports } from '../../host/exports';
+import { withFields } from '../../host/files/json';
+import { isBelow } from '../../host/files/paths';
+import { editNameFile, readNameFile } from '../../host/names/text-block';
+import type { RoleState } from '../../role-state/role-state';
+import { exportsMark, hasExportsMark, rolePlaces } from './service';
+
+// The lines that export shared paths follow the management node. On the active node they stand in the files where xCAT and the
+// administrator wrote them. A node's own lines for those paths are commented out from the set-up until the removal.
+
+const recordName = 'nfs-exports';
+const disabled = `${exportsMark} `;
+const activeNote = `${exportsMark}: this node is active; changes to the exports of shared paths follow the management node\n`;
+const passiveNote = `${exportsMark}: shared paths are exported by the active node; edit their lines there\n`;
+
+/** Lines with their line ends, by file. Each character stands for a byte. */
+type Lines = Readonly<Record<string, readonly string[]>>;
+
+/** Saves the lines of the active node. @throws Failure `storage-*`; system errors. */
+export async function saveExports(roleState: RoleState): Promise<void> {
+  const files = linesFor(rolePlaces(), (line) => line);
+  if (Object.keys(files).length > 0 || (await readSaved(roleState))) await roleState.write(recordName, { files });
+}
+
+/** Saves the lines of the node whose data becomes the shared data. @throws as saveExports. */
+export async function saveFirstExports(places: readonly string[], roleState: RoleState): Promise<void> {
+  const files = linesFor(places, enable);
+  if (Object.keys(files).length > 0 && !(await readSaved(roleState))) await roleState.write(recordName, { files });
+}
+
+/**
+ * Puts the saved lines into this node's files; its own, if none were ever saved. Returns the lines that were in effect here and are not
+ * among them. @throws as saveExports.
+ */
+export async function installExports(roleState: RoleState): Promise<string[]> {
+  const places = rolePlaces();
+  const saved = await readSaved(roleState);
+  const found = isMarkedActive() ? [] : enabledExports(places);
+  await disableAll(places);
+  const files = saved ?? linesFor(places, enable);
+  // A path that is no longer shared gets this node's own line back.
+  await editAll((lines) => lines.map((line) => (exportsAny(enable(line), places) ? line : enable(line))));
+  await prepend(files, places, Object.keys(files).length > 0 ? activeNote : '');
+  const installed = enabledExports(places);
+  return found.filter((line) => !installed.includes(line));
+}
+
+/** Takes the exports of shared paths out of this node's files. Throws system errors. */
+export async function withdrawExports(places: readonly string[]): Promise<void> {
+  await disableAll(places);
+  if (hasExportsMark()) await prepend({}, places, passiveNote);
+}
+
+async function disableAll(places: readonly string[]): Promise<void> {
+  const wasActive = isMarkedActive();
+  await editAll((lines) =>
+    lines.flatMap((line) => {
+      if (line === activeNote) return passiveNote;
+      if (!exportsAny(line, places)) return line;
+      // An upgrade of xCAT adds its lines again.
+      return wasActive || lines.includes(disable(line)) ? [] : disable(line);
+    }),
+  );
+}
+
+/** Gives a passive node its own lines back. Throws system errors. */
+export function restoreOwnExports(): Promise<void> {
+  return editAll((lines) => lines.filter((line) => !isNote(line)).map(enable));
+}
+
+/** Makes the saved lines permanent on a node that goes on with xCAT alone. @throws as saveExports. */
+export async function keepExports(places: readonly string[], roleState: RoleState): Promise<void> {
+  const saved = await readSaved(roleState);
+  await restoreOwnExports();
+  if (!saved || JSON.stringify(saved) === JSON.stringify(linesFor(places, enable))) return;
+  await editAll((lines) => lines.filter((line) => !exportsAny(line, places)));
+  await prepend(saved, places, '');
+}
+
+/** The lines that export these places now, for messages. Throws system errors. */
+export function enabledExports(places: readonly string[]): string[] {
+  return Object.values(linesFor(places, (line) => line)).flatMap((lines) => lines.map((line) => decode(line).trim()));
+}
+
+async function readSaved(roleState: RoleState): Promise<Lines | undefined> {
+  return withFields<{ readonly files: Lines }>(await roleState.read(recordName), { files: 'object' })?.files;
+}
+
+function linesFor(places: readonly string[], view: (line: string) => string): Lines {
+  const entries = exportFiles().map((file) => {
+    const own = linesOf(readNameFile(file)).map(view);
+    const lines = own.filter((line) => exportsAny(line, places)).map((line) => line.replace(/\n?$/, '\n'));
+    return [file, [...new Set(lines)]] as const;
+  });
+  return Object.fromEntries(entries.filter(([, lines]) => lines.length > 0));
+}
+
+/** /etc/exports comes first, with the note that says whose lines they are. */
+async function prepend(files: Lines, places: readonly string[], note: string): Promise<void> {
+  for (const [file, saved] of Object.entries({ [exportsFile]: [], ...files })) {
+    const added = [file === exportsFile ? note : '', ...saved.filter((line) => exportsAny(line, places))];
+    await edit(file, (lines) => [...added, ...lines.filter((line) => !isNote(line))]);
+  }
+}
+
+/** /etc/exports comes last, so that its note is still true where this is killed. */
+async function editAll(change: (lines: readonly string[]) => string[]): Promise<void> {
+  for (const file of exportFiles().reverse()) await edit(file, change);
+}
+
+async function edit(file: string, change: (lines: readonly string[]) => string[]): Promise<void> {
+  const before = readNameFile(file) ?? '';
+  const text = change(linesOf(before)).join('');
+  if (text === before) return;
+  mkdirSync(dirname(file), { recursive: true, mode: 0o755 });
+  await editNameFile(file, () => (text === '' && file !== exportsFile ? undefined : text));
+}
+
+/** A disabled line that is continued stays one line. */
+function linesOf(text = ''): string[] {
+  const lines: string[] = [];
+  for (const line of exportLines(text)) {
+    const last = lines.at(-1) ?? '';
+    const goesOn =
+      [last, line].every((one) => one.startsWith(disabled)) && exportLines(enable(last + line)).length === 1;
+    lines.push(goesOn ? `${lines.pop()}${line}` : line);
+  }
+  return lines;
+}
+
+function exportsAny(line: string, places: readonly string[]): boolean {
+  const found = parseExports(decode(line));
+  return found.length > 0 && found.every(({ path }) => isBelow(path, places));
+}
+
+function decode(line: string): string {
+  return Buffer.from(line, 'latin1').toString();
+}
+
+function disable(line: string): string {
+  return line.replace(/[^\n]*\n|[^\n]+/g, `${disabled}$&`);
+}
+
+function enable(line: string): string {
+  return line.replace(new RegExp(`(?<=^|\\n)${disabled}`, 'g'), '');
+}
+
+function isNote(line: string): boolean {
+  return line === activeNote || line === passiveNote;
+}
+
+function isMarkedActive(): boolean {
+  return linesOf(readNameFile(exportsFile)).includes(activeNote);
+}

@@ -1,0 +1,75 @@
+import { statSync } from 'node:fs';
+import { exportFiles, exportsDirectory } from '../../host/exports';
+import { withFields } from '../../host/files/json';
+import { inTurn } from '../../host/lock';
+import { type ClientRecord, clientRecordsFile, readClientRecords } from '../../host/nfs/client-records';
+import { isInGracePeriod, lockHolders, lockHoldersDirectory } from '../../host/nfs/lock-holders';
+import { Deadline } from '../../ocf/deadline';
+import { openRoleState, type RoleState } from '../../role-state/role-state';
+import { running } from '../running';
+import { saveExports } from './exports';
+import { roleExportsNow } from './service';
+
+// The server keeps its lists of clients on the local disk, where they also serve the host's own exports and mounts, and where dead shared
+// storage cannot block them. xcatha-clients.service copies each change to the role state.
+
+const recordName = 'nfs-clients';
+const saveLimitMs = 30_000;
+
+/** Who may reclaim open files and locks on the next active node. */
+export interface NfsClients {
+  readonly v4: readonly ClientRecord[];
+  readonly v3: readonly string[];
+}
+
+export const noClients: NfsClients = { v4: [], v3: [] };
+
+/** Undefined where none were ever saved. @throws Failure `storage-*`. */
+export async function readSavedClients(roleState: RoleState): Promise<NfsClients | undefined> {
+  return withFields<NfsClients>(await roleState.read(recordName), { v4: 'list', v3: 'list' });
+}
+
+/** Does nothing unless the shared data is exported now. @throws Failure `storage-*`, or as runOk; system errors. */
+export async function saveClients(roleState: RoleState): Promise<void> {
+  if (roleExportsNow().length === 0) return;
+  // statd lists a client of the previous node only after it has reclaimed its locks.
+  const expected = isInGracePeriod() ? ((await readSavedClients(roleState))?.v3 ?? []) : [];
+  const v3 = sorted([...expected, ...lockHolders()]);
+  const v4 = sorted(await readClientRecords(roleState.deadline));
+  await roleState.write(recordName, { v4, v3 } satisfies NfsClients);
+}
+
+function sorted(list: readonly string[]): string[] {
+  return [...new Set(list)].sort();
+}
+
+/** Keeps the stop and xcatha-clients.service from saving at the same time. */
+export function inTurnToSave<T>(deadline: Deadline, save: () => Promise<T>): Promise<T> {
+  return inTurn('/run/xcatha-nfs.lock', deadline.within(5000), save);
+}
+
+/** Returns a function that saves the exports and clients if they have changed since its last call. It throws as saveClients. */
+export function nfsChangeSaver(): () => Promise<void> {
+  const serving = () => running.all().find(({ nfs }) => nfs === 'serving');
+  const lists = [clientRecordsFile(), lockHoldersDirectory()];
+  let saved: string | undefined;
+  return async () => {
+    const now = [isInGracePeriod(), ...[...lists, exportsDirectory, ...exportFiles()].map(versionOf)].join();
+    if (now === saved || !serving()) return;
+    const deadline = Deadline.in(saveLimitMs);
+    await inTurnToSave(deadline, async () => {
+      const known = serving();
+      const roleState = known && (await openRoleState(known.node, deadline));
+      if (!roleState) return;
+      await saveClients(roleState);
+      await saveExports(roleState);
+      saved = now;
+    });
+  };
+}
+
+/** A file that has just changed may not be complete, so it counts as changed once more a second later. */
+function versionOf(path: string): string {
+  const changed = statSync(path, { throwIfNoEntry: false })?.ctimeMs ?? 0;
+  return `${changed} ${Date.now() - changed < 1000}`;
+}

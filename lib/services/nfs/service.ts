@@ -1,0 +1,121 @@
+import { configuredExports, currentExports, exportFiles, type NfsExport } from '../../host/exports';
+import { readLocalFile } from '../../host/files/local-file';
+import { isBelow } from '../../host/files/paths';
+import { isActive, startCommands } from '../../host/programs/units';
+import { isForOneNode, mountOf, ownFileSystem, readMounts } from '../../host/storage/mounts';
+import { programOnStorage } from '../../host/storage/storage';
+import type { Deadline } from '../../ocf/deadline';
+import { Failure } from '../../ocf/failure';
+import { attachedPlaces, attachedSet, attachedSets, namesOfPath } from '../../xcat/attached';
+import { standardPaths } from '../../xcat/layout';
+import { runBy, type Service } from '../service';
+
+// The other files of this folder make the exports and the clients' locks follow the management node.
+
+export const nfs: Service = {
+  ...runBy(
+    {
+      debian: ['nfs-kernel-server', 'nfs-server'],
+      redHat: ['nfs-server'],
+      suse: ['nfsserver', 'nfs-server'],
+      unknown: ['nfsserver', 'nfs-server', 'nfs', 'nfs-kernel-server'],
+    },
+    ['nfs-mountd'],
+  ),
+  family: 'network',
+  supervisor: 'cluster',
+  tcp: [2049],
+  inKernel: true,
+  hooks: scopeHooks,
+  finish: reexport,
+  problem: exportsProblem,
+};
+
+/** exportfs looks at the paths that it exports, so that dead storage blocks it. ms. */
+const limitMs = 10_000;
+/** Begins the lines that xcatha has added to the exports files, or commented out. */
+export const exportsMark = '#xcatha';
+/** An NFSv4.1 client reclaims nothing from a server whose scope has changed. */
+const serverScope = 'xcat-management-node';
+
+/**
+ * The kernel takes the scope from the host name of the process that sets the number of threads, so that process gets a host name of its own.
+ * The last line sets the number again, for where another drop-in replaces ExecStart.
+ */
+function scopeHooks(unit: string): string[] {
+  const own = unit === nfs.units()[0] ? startCommands(unit) : [];
+  if (own.length === 0) return [];
+  const renamed = `/usr/bin/unshare --uts /bin/sh -c 'hostname ${serverScope} && exec "$$@"' sh `;
+  const commands = own.map((command) => command.replace(/^[-+!:]*/, (flags) => flags + renamed));
+  const threads = '/proc/fs/nfsd/threads';
+  return [
+    ...['', ...commands].map((command) => `ExecStart=${command}`),
+    `ExecStartPost=-${renamed}/bin/dd if=${threads} of=${threads} conv=notrunc,nocreat status=none`,
+  ];
+}
+
+/** Whether the NFS server runs now; it has no process that would say so. */
+export async function nfsRuns(deadline: Deadline): Promise<boolean> {
+  const [unit] = nfs.units();
+  return unit !== undefined && (await isActive(unit, deadline));
+}
+
+/**
+ * Exports what the files say. exportfs also fails for an unrelated path that is missing, so its exit code is ignored, and exportsProblem
+ * judges the result. @throws Failure `storage-hung`.
+ */
+export async function reexport(deadline: Deadline): Promise<void> {
+  await programOnStorage(attachedSet()?.directory ?? '/install', ['exportfs', '-ra'], deadline, limitMs);
+}
+
+/** Whether /etc/exports names a path of the management node's data. Reads local files only. */
+export function roleIsExported(): boolean {
+  return ofRole(configuredExports()).length > 0;
+}
+
+/** Whether xcatha has changed the exports files. */
+export function hasExportsMark(): boolean {
+  return exportFiles().some((file) => `\n${readLocalFile(file)}`.includes(`\n${exportsMark}`));
+}
+
+/** Whether the management node exports anything, as far as this node knows when it is passive. */
+export function roleUsesNfs(): boolean {
+  return roleIsExported() || hasExportsMark();
+}
+
+/** Whether the NFS server serves nothing but the management node's data on this node. */
+export function exportsBelongToRole(): boolean {
+  const all = configuredExports();
+  return roleUsesNfs() && ofRole(all).length === all.length;
+}
+
+/** What of the management node's data is exported now, and to whom. */
+export function roleExportsNow(): NfsExport[] {
+  return ofRole(currentExports()).filter(({ client }) => client !== '');
+}
+
+/** Which of the management node's paths in /etc/exports is not exported, if so. */
+function exportsProblem(): Failure | undefined {
+  const now = new Set(roleExportsNow().map(({ path }) => path));
+  // exportfs follows symbolic links: a path that is attached by one is exported under its name on the shared directory.
+  const configured = new Set(ofRole(configuredExports()).map(({ path }) => path));
+  const lost = [...configured].filter((path) => !namesOfPath(path).some((name) => now.has(name)));
+  return lost.length > 0 ? new Failure('nfs-exports', `nfs: no longer exported: ${lost.join(', ')}`) : undefined;
+}
+
+function ofRole(exports: readonly NfsExport[]): NfsExport[] {
+  const places = exports.length > 0 ? rolePlaces() : [];
+  return exports.filter(({ path }) => isBelow(path, places));
+}
+
+/** The shared paths under both their names, and all of a file system that moves with them. */
+export function rolePlaces(): readonly string[] {
+  const places = attachedPlaces();
+  if (places.length === 0) return standardPaths('sqlite');
+  const mounts = readMounts();
+  const moving = attachedSets().flatMap(({ directory }) => {
+    const mount = mountOf(mounts, directory);
+    return mount && isForOneNode(mount) && !ownFileSystem(mounts, directory) ? [mount.mountPoint] : [];
+  });
+  return [...places, ...moving];
+}

@@ -1,0 +1,102 @@
+import { hostname } from 'node:os';
+import { pauseNfs, resumeNfs } from '../../host/nfs/ports';
+import type { ActionContext } from '../../ocf/agent';
+import { messageOf } from '../../ocf/failure';
+import { type RoleState, restore } from '../../role-state/role-state';
+import { note, type Running, running, servesNfs } from '../running';
+import { type AskedServices, type Chosen, serviceNamesOf } from '../selection';
+import { holdNfsClients, isHeld, releaseNfsClients, virtualIps } from './block-clients';
+import { installExports, restoreOwnExports } from './exports';
+import { noClients, readSavedClients } from './saved-clients';
+import { announceRestart, expectClients, presentClients, stopServer } from './server';
+import { exportsBelongToRole, hasExportsMark, nfs, nfsRuns, reexport } from './service';
+
+// The NFS part of a start of xcat-services.
+
+/**
+ * Installs the management node's exports, which decide whether the server is started. Returns what the resource has to remember.
+ * @throws Failure `storage-*`.
+ */
+export async function prepareNfs(
+  asked: AskedServices,
+  except: readonly string[],
+  roleState: RoleState | undefined,
+  { instance, log }: ActionContext,
+): Promise<Pick<Running, 'nfs' | 'lacking'>> {
+  if (!asked.names.includes('nfs')) {
+    const isElsewhere = except.includes('network') || running.all(instance).some((other) => other.nfs);
+    return isElsewhere ? {} : { nfs: 'unmanaged' };
+  }
+  const known = running.recall(instance);
+  if (known && servesNfs(known) && running.resources().includes(instance)) return { nfs: 'serving' };
+  if (!roleState) await restoreOwnExports();
+  if (!roleState || nfs.units().length === 0) return { nfs: 'unmanaged' };
+  const install = async () => {
+    for (const line of await installExports(roleState))
+      log.warning(`nfs: the exports of the previous active node replace this node's line: ${line}`);
+  };
+  const lacking: string[] = [];
+  return (await restore('NFS exports', install(), lacking)) ? { nfs: 'starting' } : { nfs: 'unmanaged', lacking };
+}
+
+/** Where the resource has no server to take over, clients need not wait for one. Never throws. */
+export async function startWithoutNfs(asked: AskedServices, context: ActionContext): Promise<void> {
+  const { instance, deadline, log } = context;
+  const { nfs: stage, services = [] } = running.recall(instance) ?? {};
+  if (stage === undefined || (stage === 'starting' && serviceNamesOf(services).includes('nfs'))) return;
+  try {
+    if (stage === 'starting') note(instance, () => ({ nfs: 'serving' }));
+    // The site has taken the server out of the cluster's hands.
+    if (!asked.names.includes('nfs') && hasExportsMark()) {
+      await restoreOwnExports();
+      await reexport(deadline);
+    }
+  } catch (error) {
+    log.warning(`nfs: ${messageOf(error)}`);
+  }
+  await releaseNfsClients(virtualIps(), context);
+}
+
+/**
+ * Starts the server with `start`, so that the clients of the previous active node reclaim their files and locks. A server that runs for
+ * this host's own exports is restarted, and its clients do the same. @throws what `start` throws; Failure `unit-stop`, `nfs-stays`.
+ */
+export async function takeOverNfs<T>(
+  { units }: Chosen,
+  roleState: RoleState | undefined,
+  context: ActionContext,
+  start: () => Promise<T>,
+): Promise<T> {
+  const { instance, node = hostname(), deadline, log } = context;
+  const { nfs: stage, nfsRanBefore } = running.recall(instance) ?? {};
+  if (stage !== 'starting' || !roleState) return start();
+  const warn = (error: unknown) => void log.warning(`nfs: clients may lose their locks: ${messageOf(error)}`);
+  const ips = virtualIps();
+  const servesOwn = nfsRanBefore === true && !exportsBelongToRole();
+  const [saved, runs] = await Promise.all([
+    readSavedClients(roleState).catch(warn),
+    nfsRuns(deadline),
+    holdNfsClients(
+      ips.filter((ip) => !isHeld(ip)),
+      context,
+    ),
+    servesOwn && pauseNfs(deadline).catch(warn),
+  ]);
+  const { v4, v3 } = saved ?? noClients;
+  const own = servesOwn ? presentClients() : noClients;
+  const all = { v4: [...v4, ...own.v4], v3: [...v3, ...own.v3] };
+  try {
+    if (runs) await stopServer(units, deadline);
+    // Old records of this node would make the grace period wait for clients that have gone.
+    await expectClients(all, saved && !servesOwn ? 'replace' : 'add', deadline).catch(warn);
+    return await start();
+  } finally {
+    note(instance, () => ({ nfs: 'serving' }));
+    await Promise.all([releaseNfsClients(virtualIps(), context), servesOwn && resumeNfs(deadline).catch(warn)]);
+    // Nothing records which address a client has mounted. It ignores the others.
+    const holders = new Map([[node, own.v3], ...ips.map((ip) => [ip, v3] as const)]);
+    if (v4.length + v3.length > 0)
+      log.info(`nfs: ${v4.length} NFSv4 and ${v3.length} NFSv3 clients may reclaim their locks`);
+    await announceRestart(holders, deadline).catch(warn);
+  }
+}

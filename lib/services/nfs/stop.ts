@@ -1,0 +1,90 @@
+import { hostname } from 'node:os';
+import { listeningPorts } from '../../host/network/ports';
+import { announceUnderOwnName, cancelNotifications, forgetLockHolders } from '../../host/nfs/lock-holders';
+import { lockdRuns, nfsPort, pauseNfs, resumeNfs } from '../../host/nfs/ports';
+import { run } from '../../host/programs/run';
+import { startUnit } from '../../host/programs/units';
+import type { ActionContext } from '../../ocf/agent';
+import type { Deadline } from '../../ocf/deadline';
+import { attempt, messageOf } from '../../ocf/failure';
+import type { RoleState } from '../../role-state/role-state';
+import { type Running, running, servesNfs } from '../running';
+import { type Chosen, serviceNamesOf } from '../selection';
+import { holdNfsClients, virtualIps } from './block-clients';
+import { saveExports, withdrawExports } from './exports';
+import { inTurnToSave, type NfsClients, noClients, saveClients } from './saved-clients';
+import { announceRestart, dropLocks, expectClients, presentClients, stopServer } from './server';
+import { exportsBelongToRole, hasExportsMark, nfsRuns, roleExportsNow, rolePlaces, roleUsesNfs } from './service';
+
+// The NFS part of a stop of xcat-services.
+
+const startLimitMs = 60_000;
+
+/** Call it before the resource leaves `running`: a repeated stop would save the files without the lines. Never throws. */
+export async function saveExportsBeforeStop(roleState: RoleState | undefined, context: ActionContext): Promise<void> {
+  const { instance, deadline, log } = context;
+  const state = running.resources().includes(instance) ? running.recall(instance) : undefined;
+  if (!roleState || !state || !servesNfs(state)) return;
+  await inTurnToSave(deadline, () => saveExports(roleState)).catch((error: unknown) =>
+    log.warning(`the NFS exports were not saved for the next node: ${messageOf(error)}`),
+  );
+}
+
+/**
+ * Stops the server, so that no client keeps the shared directory busy, and takes the management node's exports away. Where the server ran
+ * before for this host's own exports, it is started again. @throws Failure `unit-stop`, `nfs-stays`.
+ */
+export async function handOverNfs(
+  { units }: Chosen,
+  state: Running | undefined,
+  roleState: RoleState | undefined,
+  context: ActionContext,
+): Promise<void> {
+  const { deadline, log } = context;
+  const warn = (error: unknown) => log.warning(`nfs: ${messageOf(error)}`);
+  await holdNfsClients(virtualIps(), context);
+  if (roleState && state && servesNfs(state)) await inTurnToSave(deadline, () => saveClients(roleState)).catch(warn);
+  const wasStarted = state !== undefined && serviceNamesOf(state.services).includes('nfs');
+  // On exports that cannot be read, the server stays stopped.
+  const servesOwn =
+    attempt(exportsBelongToRole) === false && (wasStarted ? state.nfsRanBefore : await nfsRuns(deadline));
+  if (servesOwn) await pauseNfs(deadline).catch(warn);
+  const own = servesOwn ? presentClients() : noClients;
+  await stopServer(units, deadline);
+  await withdrawExports(rolePlaces()).catch(warn);
+  const keepsLocks = await lockdRuns(deadline);
+  if (keepsLocks) await dropLocks(deadline).catch(warn);
+  if (servesOwn) return resumeOwnExports(units, own, context);
+  try {
+    await cancelNotifications(deadline);
+    if (!keepsLocks) forgetLockHolders();
+  } catch (error) {
+    warn(error);
+  }
+}
+
+/** A server that does not start is no reason to fence the node. @throws as stopServer. */
+async function resumeOwnExports(units: readonly string[], clients: NfsClients, context: ActionContext): Promise<void> {
+  const { node = hostname(), deadline, log } = context;
+  const warn = (error: unknown) => log.warning(`nfs: this node's own exports: ${messageOf(error)}`);
+  await expectClients(clients, 'add', deadline).catch(warn);
+  await startUnit(units[0] ?? '', deadline.within(Math.min(startLimitMs, deadline.remaining() / 2))).catch(warn);
+  if (roleExportsNow().length > 0) {
+    log.error(
+      "nfs: this node's own exports are stopped, because the shared paths could not be taken out of /etc/exports",
+    );
+    await stopServer(units, deadline);
+  }
+  await resumeNfs(deadline).catch(warn);
+  await announceRestart(new Map([[node, clients.v3]]), deadline).catch(warn);
+}
+
+/** For a boot, before the server starts: does what a crash has kept the stop from doing. Throws system errors. */
+export async function tidyNfs(places: readonly string[], deadline: Deadline): Promise<void> {
+  if (!roleUsesNfs()) return;
+  await announceUnderOwnName();
+  if (!hasExportsMark()) return;
+  await withdrawExports(places);
+  // The table of current exports has survived the crash.
+  if (!listeningPorts().has('tcp', nfsPort)) await run('exportfs', ['-au'], { deadline, timeoutMs: 5000 });
+}

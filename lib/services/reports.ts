@@ -1,0 +1,107 @@
+import { run } from '../host/programs/run';
+import { unitProcesses } from '../host/programs/unit-processes';
+import { ResourceMemory } from '../host/run-state';
+import type { ActionContext } from '../ocf/agent';
+import type { Deadline } from '../ocf/deadline';
+import { messageOf } from '../ocf/failure';
+import { wordsOf } from '../ocf/parameters';
+import { pacemakerRuns } from '../pacemaker/installation';
+import { openRoleState } from '../role-state/role-state';
+import { catalogue, isIndependent, serviceNames, unitsOf } from './catalogue';
+import { programOf } from './packages';
+import { installedServices, writeServiceRecord } from './required-services';
+import type { Running } from './running';
+import type { AskedServices, Expected } from './selection';
+
+// What one node tells the others about services, in private node attributes: Pacemaker keeps those out of the CIB, so that a change causes
+// no transition. The other node may not have the shared directory mounted.
+
+const installedAttribute = 'xcatha-installed-services';
+const runningAttribute = (resource: string) => `xcatha-running-${resource}`;
+/** An attribute cannot be empty. */
+const none = '-';
+const limitMs = 3000;
+
+/** What each resource has last recorded: a monitor writes only when that has changed. */
+export const lastRecorded = new ResourceMemory<{ readonly text: string }>('recorded-services', 'xcat-services', {
+  text: 'string',
+});
+
+/** Records the services of a resource for the next node, and reports those that run. Never throws: the next monitor tries again. */
+export async function recordServices(known: Running, asked: AskedServices, context: ActionContext): Promise<void> {
+  const { instance, node, deadline, log } = context;
+  const { expected, running } = servicesOf(known, asked);
+  const text = JSON.stringify([asked, expected, running]);
+  if (lastRecorded.recall(instance)?.text === text) return;
+  try {
+    const isReported = publish(runningAttribute(instance), running, deadline);
+    const roleState = await openRoleState(node, deadline);
+    if (roleState) await writeServiceRecord(instance, { asked, expected }, roleState);
+    if (await isReported) lastRecorded.remember(instance, { text });
+  } catch (error) {
+    log.warning(`the list of services was not saved for the next node: ${messageOf(error)}`);
+  }
+}
+
+/** For a probe: reports what is installed on this node, and what the resource runs here, if anything. Never throws. */
+export async function reportServices(
+  known: Running | undefined,
+  asked: AskedServices,
+  { instance, deadline }: ActionContext,
+): Promise<void> {
+  await Promise.all([
+    publish(installedAttribute, installedServices(), deadline),
+    known && publish(runningAttribute(instance), servicesOf(known, asked).running, deadline),
+  ]);
+}
+
+/** The services that `node` had installed when it was last probed; undefined where it has not reported them. */
+export function installedOn(node: string, deadline: Deadline): Promise<Expected[] | undefined> {
+  return query(installedAttribute, node, deadline);
+}
+
+/** The services that a resource runs on `node`; undefined where it has not reported them. */
+export function runningOn(node: string, resource: string, deadline: Deadline): Promise<Expected[] | undefined> {
+  return query(runningAttribute(resource), node, deadline);
+}
+
+function servicesOf(known: Running, asked: AskedServices): Record<'expected' | 'running', Expected[]> {
+  const { services, idle = [], unmade = [], missing = [] } = known;
+  const hasProcess = (unit: string) => unitProcesses(unit).length > 0;
+  const started = services.map(({ name, units: [unit = ''] }) => ({ name, unit }));
+  // A console server that had nothing to do at the start is started by xCAT when the first console is defined.
+  const later = idle.flatMap((name) =>
+    unitsOf(name)
+      .filter(hasProcess)
+      .slice(0, 1)
+      .map((unit) => ({ name, unit })),
+  );
+  const isAsked = ({ name }: Expected) => asked.names.includes(name) && isIndependent(name);
+  const runs = ({ name, unit }: Expected) => unmade.includes(name) || catalogue[name].inKernel || hasProcess(unit);
+  const own = [...started, ...later].filter(isAsked);
+  // Kea's DDNS server is a package of its own, which the next node needs too.
+  const beside = services.flatMap(({ name, units }) =>
+    name === 'dhcpd' ? units.slice(1).flatMap((unit) => (programOf(unit) ? [{ name, unit }] : [])) : [],
+  );
+  return { expected: [...own, ...missing.filter(isAsked)], running: [...own, ...beside.filter(isAsked)].filter(runs) };
+}
+
+/** Returns whether that is done. Without Pacemaker there is nobody to tell. */
+async function publish(attribute: string, services: readonly Expected[], deadline: Deadline): Promise<boolean> {
+  if (!pacemakerRuns()) return true;
+  const words = services.map(({ name, unit }) => `${name}:${unit}`);
+  const args = ['--name', attribute, '--private', `--update=${words.join(',') || none}`];
+  return (await run('attrd_updater', args, { deadline, timeoutMs: limitMs })).code === 0;
+}
+
+async function query(attribute: string, node: string, deadline: Deadline): Promise<Expected[] | undefined> {
+  const args = ['--name', attribute, '--query', '--all'];
+  const { stdout } = await run('attrd_updater', args, { deadline, timeoutMs: limitMs });
+  const value = [...stdout.matchAll(/ host="([^"]*)" value="([^"]+)"/g)].find(([, host]) => host === node)?.[2];
+  if (value === undefined) return undefined;
+  return wordsOf(value).flatMap((word) => {
+    const [service, unit = ''] = word.split(':');
+    const name = serviceNames.find((one) => one === service);
+    return name === undefined ? [] : [{ name, unit }];
+  });
+}

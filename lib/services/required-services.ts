@@ -1,0 +1,100 @@
+import { withFields } from '../host/files/json';
+import type { Outcome } from '../ocf/agent';
+import { ReturnCode } from '../ocf/return-codes';
+import type { RoleState } from '../role-state/role-state';
+import type { Site } from '../xcat/client';
+import { catalogue, isIndependent, type ServiceName, serviceNames, unitsOf } from './catalogue';
+import { isConsoleServer, savedConsoleServer } from './consoles';
+import { dhcpUnits, wantedDhcp } from './dhcp/dhcpd';
+import { packageOf, programOf } from './packages';
+import type { AskedServices, Expected } from './selection';
+import { configuredUnit } from './service-data';
+
+// A resource runs the services that its node has installed. So that none is dropped unnoticed on a node that lacks a package, the role
+// state records which ones it has been running. A site gives a service up with the parameter `except` or `services`.
+
+/** What is saved in the role state for each resource. */
+export interface ServiceRecord {
+  /** What its last valid parameters asked for; undefined where an earlier release ran it. */
+  readonly asked?: AskedServices | undefined;
+  readonly expected: readonly Expected[];
+}
+
+function recordName(resource: string): string {
+  return `resource-${encodeURIComponent(resource)}`;
+}
+
+/** The record of a resource. Earlier releases kept none: what they saved shows DNS, DHCP and consoles. @throws Failure `storage-*`. */
+export async function readServiceRecord(resource: string, roleState: RoleState): Promise<ServiceRecord> {
+  const record = withFields<ServiceRecord>(await roleState.read(recordName(resource)), { expected: 'list' });
+  if (record) return record;
+  const consoles = await savedConsoleServer(roleState);
+  const units = {
+    named: await configuredUnit('named', roleState),
+    dhcpd: await configuredUnit('dhcpd', roleState),
+    ...(consoles && { [consoles]: catalogue[consoles].candidates()[0] }),
+  } as Partial<Record<ServiceName, string>>;
+  return { expected: serviceNames.flatMap((name) => (units[name] ? [{ name, unit: units[name] }] : [])) };
+}
+
+/** @throws Failure `storage-*`. */
+export function writeServiceRecord(resource: string, record: ServiceRecord, roleState: RoleState): Promise<void> {
+  return roleState.write(recordName(resource), record);
+}
+
+/** The services that this node has the software for, once for each unit. */
+export function installedServices(): Expected[] {
+  return serviceNames.filter(isIndependent).flatMap((name) => unitsOf(name).map((unit) => ({ name, unit })));
+}
+
+/** The expected services that are still asked for and are not installed. */
+export function missingServices(
+  expected: readonly Expected[],
+  asked: readonly ServiceName[],
+  installed: readonly Expected[],
+): Expected[] {
+  const isAsked = ({ name }: Expected) => asked.includes(name);
+  return expected.filter(isAsked).filter((one) => !installed.some((other) => isAsked(other) && canRun(other, one)));
+}
+
+/** One console server can replace the other. One DHCP server cannot: xCAT configures only the one that its site table means. */
+function canRun(installed: Expected, { name, unit }: Expected): boolean {
+  if (isConsoleServer(name)) return isConsoleServer(installed.name);
+  return installed.name === name && (name !== 'dhcpd' || programOf(installed.unit) === programOf(unit));
+}
+
+/** Those that a start goes on without: not xcatd, and none that the site table has replaced, or leaves to other hosts, by now. */
+export function missingAtStart({ expected }: ServiceRecord, asked: AskedServices, site: Site): Expected[] {
+  const hasWantedDhcp = dhcpUnits(wantedDhcp(site.dhcpBackend)).length > 0;
+  const isReplaced = (name: ServiceName) =>
+    (name === 'dhcpd' && hasWantedDhcp) || catalogue[name].elsewhere?.(site) !== undefined;
+  const missing = missingServices(expected, asked.names, installedServices());
+  return missing.filter(({ name }) => name !== 'xcatd' && !isReplaced(name));
+}
+
+/** Such as `package bind9 (service named)`. */
+export function packagesText(missing: readonly Expected[]): string {
+  const list = (noun: string, words: readonly string[]) => {
+    const distinct = [...new Set(words)];
+    return `${noun}${distinct.length > 1 ? 's' : ''} ${distinct.join(', ')}`;
+  };
+  const packages = missing.map(({ unit }) => packageOf(unit));
+  const services = missing.map(({ name }) => name);
+  return `${list('package', packages)} (${list('service', services)})`;
+}
+
+/** Why services that were missing at the start of `resource` do not run, and what to do. */
+export function missingReason(missing: readonly Expected[], resource: string): string {
+  const restart = `restart ${resource}`;
+  if (missingServices(missing, serviceNames, installedServices()).length === 0) {
+    return `${packagesText(missing)}: installed after the start; ${restart}`;
+  }
+  return `not installed on this node: ${packagesText(missing)}; install and ${restart}, or add to its parameter except`;
+}
+
+/** Makes the result of a monitor "degraded" where services are missing. They come first: Pacemaker keeps 128 characters of a reason. */
+export function withMissing(outcome: Outcome, missing: readonly Expected[], resource: string): Outcome {
+  if (missing.length === 0) return outcome;
+  const reason = [missingReason(missing, resource), outcome.reason ?? []].flat().join('; ');
+  return { code: ReturnCode.degraded, id: 'service-missing', reason };
+}

@@ -1,0 +1,145 @@
+import { releaseUnits } from '../host/programs/owned-units';
+import { unitProcesses } from '../host/programs/unit-processes';
+import { stopTrigger } from '../host/programs/units';
+import type { ActionContext } from '../ocf/agent';
+import { attempt, Failure, messageOf } from '../ocf/failure';
+import { dropRoleLines } from '../role-state/hosts-entries';
+import { openRoleState, type RoleState } from '../role-state/role-state';
+import { restoreOwnRootKeys } from '../role-state/root-keys';
+import { saveNames } from '../role-state/saved-hosts';
+import { holdClients } from '../vip/drop-refusals';
+import { vipState } from '../vip/state';
+import { attachedSet, sharedStorageAnswers } from '../xcat/attached';
+import { isSetUp } from '../xcat/manifest';
+import { stopClientTracking } from './client-tracker-unit';
+import { removeFlushHook } from './flush-hook';
+import { handOverNfs, saveExportsBeforeStop } from './nfs/stop';
+import { restoreOwnTimeConfig, saveTimeConfig } from './ntp/time-config';
+import { lastRecorded } from './reports';
+import { requestsText, runningRequests } from './requests';
+import { forgetSite, type Running, recallRunning, running } from './running';
+import { saveBeforeStop, saveTrigger } from './save-state';
+import {
+  type AskedServices,
+  askedOf,
+  type Chosen,
+  ownedUnitNames,
+  type ServiceOptions,
+  serviceNamesOf,
+  servicesToStop,
+} from './selection';
+import { detachServiceData, saveServiceDirectories, saveServiceFiles } from './service-data';
+import { restartedMeanwhile, stopService } from './stop';
+import { runService, type ServiceContext, serviceContext } from './with-retries';
+
+// The steps of a stop of xcat-services. stop.ts has the stop of a single service.
+
+interface Shutdown {
+  readonly context: ActionContext;
+  readonly retry: ServiceContext;
+  readonly state: Running | undefined;
+  readonly roleState: RoleState | undefined;
+  readonly storageAnswers: boolean;
+  readonly asked: AskedServices;
+  /** What is to be stopped: xcatd (one or none), and the other services. */
+  readonly xcatd: readonly Chosen[];
+  readonly others: readonly Chosen[];
+  /** Those of them that this resource started and that still have processes. */
+  readonly active: readonly Chosen[];
+}
+
+/** Saves the role state for the next node while xcatd still runs, and finds out what has to be stopped. */
+export async function prepareStop(options: ServiceOptions, context: ActionContext): Promise<Shutdown> {
+  const { deadline, log, instance } = context;
+  // A process that waits for dead storage does not end by itself.
+  const [storageAnswers] = await Promise.all([sharedStorageAnswers(), holdClients(vipState.all(), context)]);
+  const retry = { ...serviceContext(options, context), hurried: !storageAnswers };
+  const state = recallRunning(instance);
+  if (serviceNamesOf(state?.services ?? []).includes('xcatd')) await stopTrigger(saveTrigger, deadline);
+  const roleState = storageAnswers ? await openRoleState(context.node, deadline).catch(() => undefined) : undefined;
+  if (state?.settled) await saveBeforeStop(state.site, roleState, log);
+  await saveExportsBeforeStop(roleState, context);
+  running.leave(instance);
+  const started = state?.services ?? [];
+  const ofOtherResources = running.all().flatMap((other) => other.services);
+  const asked = askedOf(options, context, state?.asked);
+  const services = servicesToStop(asked, started, ofOtherResources);
+  const active = started.filter(
+    ({ name, units }) =>
+      serviceNamesOf(services).includes(name) && units.some((unit) => unitProcesses(unit).length > 0),
+  );
+  const xcatd = services.filter(({ name }) => name === 'xcatd');
+  const others = services.filter(({ name }) => name !== 'xcatd');
+  return { context, retry, state, roleState, storageAnswers, asked, xcatd, others, active };
+}
+
+/** Stops the services; all of them, even if one does not stop. @throws Failure `services-stay`. */
+export async function stopServices(shutdown: Shutdown, isDatabaseSilent: () => Promise<boolean>): Promise<void> {
+  const { context, retry, state, roleState, storageAnswers, asked, xcatd, others } = shutdown;
+  const stopAll = async (services: readonly Chosen[], how = retry) => {
+    const stopOne = (one: Chosen) =>
+      one.name === 'nfs'
+        ? runService(
+            'stop nfs',
+            () => handOverNfs(one, state, roleState, context),
+            how.hurried ? { ...how, retries: 1 } : how,
+          )
+        : stopService(one, how);
+    const results = await Promise.allSettled(services.map(stopOne));
+    return results.flatMap((result) => (result.status === 'rejected' ? [messageOf(result.reason)] : []));
+  };
+  const stopOthers = async () => {
+    // DHCP first, so that no node gets an offer for a boot file that is no longer served. Dead storage serves none anyway.
+    const first = others.filter(({ name }) => name === 'dhcpd' && storageAnswers);
+    const rest = others.filter((service) => !first.includes(service));
+    const failures = await stopAll(first);
+    const [more] = await Promise.all([stopAll(rest), stopClientTracking(state?.asked ?? asked, context)]);
+    return [...failures, ...more];
+  };
+  const stopXcatd = async () => {
+    const requests = xcatd.length > 0 ? runningRequests() : undefined;
+    if (requests?.count) context.log.warning(`stopping xcatd while it is running ${requestsText(requests)}`);
+    // When it ends, xcatd waits for its database; where that is silent there is nothing to wait for.
+    const hurried = !storageAnswers || (xcatd.length > 0 && (await isDatabaseSilent()));
+    return stopAll(xcatd, { ...retry, hurried });
+  };
+  const failures = (await Promise.all([stopOthers(), stopXcatd()])).flat();
+  if (failures.length === 0) failures.push(...(await stopAll(await restartedMeanwhile(others, retry.deadline))));
+  // The cluster fences the node then.
+  if (failures.length > 0) throw new Failure('services-stay', failures.join('; '));
+}
+
+/** Saves and detaches the services' data, and gives the node its own names and keys back. @throws Failure `path-busy`. */
+export async function finishStop(shutdown: Shutdown): Promise<void> {
+  const { context, state, roleState, storageAnswers, xcatd, others, active } = shutdown;
+  const { deadline, log, instance } = context;
+  const warn = (error: unknown) => log.warning(`not everything was cleaned up: ${messageOf(error)}`);
+  const { knowledge: attached = [], idle = [] } = state ?? {};
+  // xcatd lets a running makehosts finish.
+  const savedLines = roleState && state?.settled ? await saveNames(state.site, roleState).catch(warn) : undefined;
+  if (roleState) {
+    await saveServiceFiles([...serviceNamesOf(active), ...idle], roleState).catch(warn);
+    await saveServiceDirectories(active, attached, roleState).catch(warn);
+  }
+  const servesTime = ({ services }: Running) => serviceNamesOf(services).includes('ntp');
+  if (roleState && state && servesTime(state)) await saveTimeConfig(roleState).catch(warn);
+  if (!running.all().some(servesTime)) await restoreOwnTimeConfig(deadline, log).catch(warn);
+  await detachServiceData(others, attached, attachedSet()?.directory, deadline, log);
+  // Where xcatha-setup has run, the cluster keeps the units: a reload of systemd would slow down each takeover.
+  if (!isSetUp()) {
+    const services = [...xcatd, ...others];
+    const units = new Set([
+      ...services.flatMap((one) => one.units),
+      ...(attempt(() => ownedUnitNames(services)) ?? []),
+    ]);
+    await releaseUnits([...units], deadline, storageAnswers).catch(warn);
+  }
+  if (xcatd.length > 0) {
+    forgetSite();
+    await removeFlushHook().catch(warn);
+    await dropRoleLines(savedLines ?? undefined).catch(warn);
+    await restoreOwnRootKeys(log).catch(warn);
+  }
+  lastRecorded.forget(instance);
+  running.forget(instance);
+}

@@ -1,0 +1,121 @@
+import { inTurn } from '../host/lock';
+import { hostsFile } from '../host/names/hosts-file';
+import { run, runOk } from '../host/programs/run';
+import { startTrigger } from '../host/programs/units';
+import { Deadline } from '../ocf/deadline';
+import { messageOf } from '../ocf/failure';
+import type { Log } from '../ocf/log';
+import { finishedHostsText, hasNewLines, noteNodes } from '../role-state/hosts-entries';
+import { openRoleState, type RoleState } from '../role-state/role-state';
+import { saveComingRootKeys, saveRootKeys } from '../role-state/root-keys';
+import { saveNames } from '../role-state/saved-hosts';
+import { saveSite } from '../role-state/saved-site';
+import { flushSharedData } from '../shared-data/flush';
+import { definedNodes, readSite, type Site } from '../xcat/client';
+import type { ServiceName } from './catalogue';
+import { renewConserver, saveConsoleServer } from './consoles';
+import { unsharedBindConfig } from './dns/named';
+import { saveTimeConfig } from './ntp/time-config';
+import { type Running, recallRunning, running } from './running';
+import { serviceNamesOf } from './selection';
+import { saveServiceFiles } from './service-data';
+
+/** Calls `saveChanges` whenever a file has changed that belongs to the role state. */
+export const saveTrigger = 'xcatha-carry.path';
+const saveLimitMs = 100_000;
+/** Without it, a process that has read an older text could save it last. */
+const savingLock = '/run/xcatha-saving.lock';
+/** How long a stop waits for xCAT's list of nodes, ms. */
+const nodesLimitMs = 5000;
+
+/** Starts the trigger. A file that site.bindconf names gets a transient one: a drop-in would need a reload of systemd. Never throws. */
+export async function watchForChanges(site: Site, deadline: Deadline): Promise<void> {
+  await startTrigger(saveTrigger, deadline);
+  for (const file of unsharedBindConfig(site)) {
+    const properties = [`PathChanged=${file}`, `PartOf=${saveTrigger}`].map((one) => `--path-property=${one}`);
+    const command = ['systemctl', 'start', 'xcatha-carry.service'];
+    await run('systemd-run', ['--unit=xcatha-carry-bindconf', '--collect', ...properties, ...command], {
+      deadline,
+      timeoutMs: 5000,
+    });
+  }
+}
+
+/** Saves files of the role state that have changed, for the next node. Run by xcatha-carry.service. Returns the exit code. */
+export async function saveChanges(): Promise<number> {
+  const deadline = Deadline.in(saveLimitMs);
+  const known = settledResource();
+  const roleState = known && (await openRoleState(known.node, deadline));
+  if (!known || !roleState) return 0;
+  await saveHostsFile(known.site, roleState).finally(() => saveOtherChanges(known.site, roleState));
+  return 0;
+}
+
+async function saveOtherChanges({ master }: Site, roleState: RoleState): Promise<void> {
+  const { deadline } = roleState;
+  const site = await readSite(deadline).catch(() => undefined);
+  if (site) await saveSite({ ...site, master }, roleState);
+  await saveConfigurationFiles(roleState);
+  if (serviceNamesHere().includes('ntp')) await saveTimeConfig(roleState);
+  await saveConsoleServer(roleState);
+  renewConserver();
+  await noteNodes(await definedNodes(deadline));
+  // Last: xcatconfig writes a new key before it has compute nodes let it in.
+  await saveRootKeys(roleState);
+  await saveComingRootKeys(roleState);
+}
+
+/**
+ * Makes all that an xCAT command has written survive a power cut. The command waits for it (flush-hook.ts). Returns the exit code, having
+ * said the cause of a failure.
+ */
+export async function saveCommandResult(say: (line: string) => void): Promise<number> {
+  try {
+    await flushSharedData();
+    // During a start or stop, the agent saves the local files.
+    const known = settledResource();
+    if (!known) return 0;
+    const roleState = await openRoleState(known.node, Deadline.in(saveLimitMs));
+    if (!roleState) throw new Error('this node no longer owns the shared data');
+    await saveHostsFile(known.site, roleState).finally(() => saveConfigurationFiles(roleState));
+    // This node needs its own entries when it boots again.
+    await runOk('sync', [hostsFile], { deadline: roleState.deadline, timeoutMs: saveLimitMs });
+    return 0;
+  } catch (error) {
+    say(messageOf(error));
+    return 1;
+  }
+}
+
+/** The resource that has restored the role state on this node. */
+function settledResource(): Running | undefined {
+  const own = running.resources().find((resource) => running.recall(resource)?.settled);
+  return own === undefined ? undefined : recallRunning(own);
+}
+
+function serviceNamesHere(): ServiceName[] {
+  return running.all().flatMap(({ services, idle = [] }) => [...serviceNamesOf(services), ...idle]);
+}
+
+function saveHostsFile(site: Site, roleState: RoleState): Promise<unknown> {
+  const { deadline } = roleState;
+  return inTurn(savingLock, deadline, async () => saveNames(site, roleState, await finishedHostsText(deadline)));
+}
+
+function saveConfigurationFiles(roleState: RoleState): Promise<void> {
+  return inTurn(savingLock, roleState.deadline, () => saveServiceFiles(serviceNamesHere(), roleState));
+}
+
+/** Saves the role state for the next node while xcatd still runs. The stop goes on where that fails. */
+export async function saveBeforeStop(site: Site, roleState: RoleState | undefined, log: Log): Promise<void> {
+  try {
+    if (!roleState) throw new Error('the shared directory does not respond, or this node no longer owns it');
+    await saveNames(site, roleState).finally(async () => {
+      await saveRootKeys(roleState);
+      await saveConsoleServer(roleState);
+    });
+    if (hasNewLines()) await noteNodes(await definedNodes(roleState.deadline.within(nodesLimitMs)));
+  } catch (error) {
+    log.warning(`the state of the management node was not saved for the next node: ${messageOf(error)}`);
+  }
+}

@@ -1,0 +1,426 @@
+import { chownSync, existsSync, mkdirSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { type Accounts, localAccounts } from '../host/accounts';
+import { endOfLinks, replaceFile } from '../host/files/atomic-file';
+import { readLocalFile } from '../host/files/local-file';
+import { isBelow } from '../host/files/paths';
+import { errorLine } from '../host/programs/error-line';
+import { type Attachment, attach, attachmentState, detach, located } from '../host/storage/attachment';
+import { copyIn } from '../host/storage/replacement';
+import { onStorage, programOnStorage } from '../host/storage/storage';
+import type { Deadline } from '../ocf/deadline';
+import { Failure } from '../ocf/failure';
+import type { Log } from '../ocf/log';
+import type { RoleState } from '../role-state/role-state';
+import { readSavedSite } from '../role-state/saved-site';
+import { attachmentsOf, recordsDirectory } from '../xcat/layout';
+import { readShared, storageLimitMs } from '../xcat/manifest';
+import { exchangeText } from '../xcat/references/replace-servers';
+import { catalogue, type ServiceName, serviceNames } from './catalogue';
+import {
+  interfacesHere,
+  type NamedInterfaces,
+  namedInterfaces,
+  renamingFor,
+  withRenamedInterfaces,
+} from './dhcp/interface-names';
+import {
+  afterMove,
+  discoveryFiles,
+  editShared,
+  type FormerHosts,
+  formerHostsFor,
+  noFormerHosts,
+} from './peer-addresses';
+import { note, running } from './running';
+import type { Chosen } from './selection';
+import type { ServiceData } from './service';
+
+// The data of a service (zones, leases, hosts, its configuration) is on the shared directory while it runs, so that the next management
+// node answers as this one did, also after a power cut. Bind mounts keep the paths that the service, AppArmor and SELinux expect.
+
+/** What is saved in the role state about the data of a service. */
+interface Note extends NamedInterfaces {
+  /** The kind of node that xCAT has made the configuration for; undefined: it has yet to be made. */
+  readonly madeFor?: string;
+  /** The numbers that the files in the directories belong to. */
+  readonly accounts?: Accounts;
+  /** The texts of single files, by path. */
+  readonly files?: Readonly<Record<string, string>>;
+}
+
+/** The data of a service, where the site table has it. @throws Failure `storage-*`. */
+async function dataOf(name: ServiceName, roleState: RoleState): Promise<ServiceData | undefined> {
+  const { data, dataAt } = catalogue[name];
+  return data && { ...data, ...dataAt?.(await readSavedSite(roleState)) };
+}
+
+/**
+ * The directories of services that this node has, with their places on the shared one. Those that are `attached` are left out, and not
+ * even looked at: the storage behind them may have died.
+ */
+export function placesOf(
+  services: readonly Chosen[],
+  directory: string,
+  attached: readonly Attachment[] = [],
+): Attachment[] {
+  return located(
+    allPlacesOf(services, directory, attached).filter(({ path }) => existsSync(path)),
+    'bind',
+  );
+}
+
+/** The same, whether this node has them or not. Where one is a link, such as to a larger disk, what it leads to is covered. */
+function allPlacesOf(services: readonly Chosen[], directory: string, attached: readonly Attachment[]): Attachment[] {
+  const paths = services.flatMap(({ name }) => catalogue[name].data?.directories ?? []);
+  const others = attachmentsOf(directory, paths).filter(({ source }) => !attached.some((one) => one.source === source));
+  const places = others.map((one) =>
+    attachmentState(one) === 'attached' ? one : { ...one, path: endOfLinks(one.path) },
+  );
+  // A link may also lead into another of them, or to the shared directory itself.
+  const covered = [directory, ...attached.map(({ path }) => path)];
+  return places.filter(
+    ({ path }, at) =>
+      !isBelow(path, [...covered, ...places.slice(0, at).map((other) => other.path)]) &&
+      !places.some((other) => path.startsWith(`${other.path}/`)),
+  );
+}
+
+/**
+ * Attaches the data of services that a resource is about to start, having noted what will be attached. Returns the services whose
+ * configuration is missing or does not fit this node: xCAT has to make it.
+ * @throws Failure `storage-*`, `bind`; system errors.
+ */
+export async function restoreServiceData(
+  resource: string,
+  services: readonly Chosen[],
+  roleState: RoleState,
+  log: Log,
+): Promise<ServiceName[]> {
+  for (const { name, units } of services) {
+    // On a node where it has never run, there would be nothing to attach, and it would write to the node's own disk.
+    const missing = catalogue[name].data?.madeByUnit?.[units[0] ?? ''];
+    if (missing !== undefined) mkdirSync(missing, { recursive: true, mode: 0o755 });
+  }
+  const places = placesOf(services, roleState.directory);
+  const isOther = ({ path }: Attachment) => !places.some((place) => place.path === path);
+  note(resource, ({ knowledge = [] }) => ({ knowledge: [...knowledge.filter(isOther), ...places] }));
+  const { master = '' } = running.recall(resource)?.site ?? {};
+  let asked: Promise<FormerHosts> | undefined;
+  const formerHosts = () => {
+    asked ??= formerHostsFor(master, roleState);
+    return asked;
+  };
+  const fits = await Promise.all(services.map((service) => restoreOne(service, master, formerHosts, roleState, log)));
+  return services.filter((_service, index) => !fits[index]).map(({ name }) => name);
+}
+
+async function restoreOne(
+  service: Chosen,
+  master: string,
+  formerHosts: () => Promise<FormerHosts>,
+  roleState: RoleState,
+  log: Log,
+): Promise<boolean> {
+  const { directory, deadline } = roleState;
+  const { making } = catalogue[service.name];
+  const data = await dataOf(service.name, roleState);
+  if (!data) return true;
+  const saved = await readNote(roleState, service.name);
+  const places = placesOf([service], directory).filter((place) => attachmentState(place) !== 'attached');
+  const absent = await sharedAs('absent', places, directory, deadline);
+  for (const place of absent) await copyIn(place, directory, deadline);
+  const accounts = accountsOf(data);
+  const ofSite = await sharedAs('directory', attachmentsOf(directory, data.siteDirectories ?? []), directory, deadline);
+  const sources = [...places.filter((place) => !absent.includes(place)), ...ofSite].map(({ source }) => source);
+  if (sources.length > 0) await giveTo(accounts, saved.accounts, sources, roleState, log);
+  const unflushed = places.filter(({ source }) => data.unflushed?.some((path) => source === `${directory}${path}`));
+  if (unflushed.length > 0) {
+    // Where the file system or this node knows no such thing, what is written in the last seconds before a power cut may be lost.
+    const words = ['/usr/bin/chattr', '-R', '+S', ...unflushed.map(({ source }) => source)];
+    await programOnStorage(directory, words, deadline, storageLimitMs).catch((error: unknown) => {
+      if (error instanceof Failure) throw error;
+    });
+  }
+  await Promise.all(places.map((place) => attach(place, 'bind', deadline)));
+  await createSiteDirectories(data, absent, accounts, roleState);
+  const isForHere = making === undefined || saved.madeFor === sortOf(service);
+  const fitting = isForHere ? await withOwnInterfaces(service.name, saved, data, roleState) : undefined;
+  const fits = fitting !== undefined;
+  const { namesNode = [] } = data;
+  const hosts = namesNode.length > 0 ? await formerHosts() : noFormerHosts;
+  const { servers } = hosts;
+  const shared = sharedFiles(data);
+  const texts = Object.entries(fitting?.files ?? {});
+  for (const [path, former] of texts) {
+    const text = afterMove(former, hosts, data);
+    if (shared.includes(path))
+      await onStorage(directory, { op: 'write', path: directory + path, text }, deadline, storageLimitMs);
+    else if (readLocalFile(path) !== text) await restoreFile(path, text, accounts);
+  }
+  for (const path of fits && servers.size > 0 ? shared : []) {
+    await editShared(`${directory}${path}`, (text) => afterMove(text, hosts, data), roleState);
+  }
+  // makedns does not create the directory of its configuration.
+  for (const path of data.files ?? [])
+    if (namesNode.includes(path)) mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
+  for (const path of await discoveryFiles(data, master, servers, roleState)) {
+    await editShared(path, (text) => exchangeText(text, servers), roleState);
+  }
+  const single = fitting?.files && { files: Object.fromEntries(texts.filter(([path]) => !shared.includes(path))) };
+  const note = fitting ?? saved;
+  await writeNote(roleState, service.name, note, { ...note, ...single, accounts });
+  return fits;
+}
+
+/** The files with names of the node that lie in shared directories. */
+function sharedFiles({ namesNode = [], directories, siteDirectories = [] }: ServiceData): string[] {
+  return namesNode.filter((path) => isBelow(path, [...directories, ...siteDirectories]));
+}
+
+/**
+ * The note with this node's names for the interfaces, in the texts of all files that change; undefined where they cannot be matched. It is
+ * saved before any file, so that a start that is killed renames nothing twice.
+ */
+async function withOwnInterfaces(
+  name: ServiceName,
+  saved: Note,
+  data: ServiceData,
+  roleState: RoleState,
+): Promise<Note | undefined> {
+  const renaming = renamingFor(saved, interfacesHere());
+  if (!renaming) return undefined;
+  if (renaming.names.size + renaming.added.length === 0) return saved;
+  const { directory, deadline } = roleState;
+  const files: Record<string, string> = {};
+  for (const path of new Set([...Object.keys(saved.files ?? {}), ...sharedFiles(data)])) {
+    const text = saved.files?.[path] ?? (await readShared(directory, directory + path, deadline));
+    if (text !== null) files[path] = withRenamedInterfaces(text, renaming);
+  }
+  const renamed = { ...saved, ...renaming.result, files };
+  await writeNote(roleState, name, saved, renamed);
+  return renamed;
+}
+
+/** Directories that were `copied` from this node at the first start lack a subdirectory that the site has made on the other one. */
+async function createSiteDirectories(
+  { siteDirectories = [] }: ServiceData,
+  copied: readonly Attachment[],
+  { groups }: Accounts,
+  { directory, deadline }: RoleState,
+): Promise<void> {
+  const inside = attachmentsOf(directory, siteDirectories).filter(({ source }) =>
+    isBelow(
+      source,
+      copied.map((one) => one.source),
+    ),
+  );
+  const [group = 0] = Object.values(groups);
+  for (const { source } of await sharedAs('absent', inside, directory, deadline)) {
+    await workOn(
+      directory,
+      ['/usr/bin/install', '--directory', `--group=${group}`, '--mode=0775', '--', source],
+      deadline,
+    );
+  }
+}
+
+/** A file that is new on this node goes to the service's group, which has to read it. */
+async function restoreFile(path: string, text: string, { groups }: Accounts): Promise<void> {
+  const isNew = !existsSync(path);
+  if (isNew) mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
+  await replaceFile(path, text, 0o640);
+  const [group] = Object.values(groups);
+  if (isNew && group !== undefined) chownSync(path, 0, group);
+}
+
+/** Notes whose files are in the directories that the site table names, for a first start on another node. @throws Failure `storage-*`. */
+export async function noteFirstOwners(roleState: RoleState): Promise<void> {
+  for (const name of serviceNames) {
+    const data = await dataOf(name, roleState);
+    if (data?.siteDirectories?.length) await writeNote(roleState, name, {}, { accounts: accountsOf(data) });
+  }
+}
+
+/** The directories of services that are on a shared directory and that this node has too: a removal copies them back with the data. @throws Failure `storage-*`. */
+export async function knownDirectories(directory: string, deadline: Deadline): Promise<string[]> {
+  const paths = Object.values(catalogue).flatMap(({ data }) => here(data?.directories));
+  const places = await sharedAs('directory', attachmentsOf(directory, paths), directory, deadline);
+  return places.map(({ path }) => path);
+}
+
+/** Those of the places that are this on the shared directory. */
+async function sharedAs(
+  kind: 'absent' | 'directory',
+  places: readonly Attachment[],
+  directory: string,
+  deadline: Deadline,
+): Promise<Attachment[]> {
+  if (places.length === 0) return [];
+  const request = { op: 'kinds', paths: places.map(({ source }) => source) } as const;
+  const { kinds } = await onStorage(directory, request, deadline, storageLimitMs);
+  return places.filter((_place, index) => kinds[index] === kind);
+}
+
+/**
+ * Keeps a configuration that a service does not start on, before xCAT makes a new one: it may hold years of work. `attached`:
+ * the directories of services that are in place. Returns where it is, on the shared directory; undefined where there was nothing. @throws Failure `storage-*`.
+ */
+export async function keepFormer(
+  { name }: Chosen,
+  attached: readonly Attachment[],
+  roleState: RoleState,
+): Promise<string | undefined> {
+  const { directory, deadline } = roleState;
+  const { directories = [], files = [], siteDirectories = [] } = (await dataOf(name, roleState)) ?? {};
+  const isOwn = ({ source }: Attachment) => directories.some((path) => source === `${directory}${path}`);
+  const own = attached.filter(isOwn).map(({ path }) => path);
+  const former = [
+    ...own,
+    ...here([...files, ...siteDirectories.filter((path) => !isBelow(path, own)).map((path) => `${path}/`)]),
+  ];
+  if (former.length === 0) return undefined;
+  const time = new Date().toISOString().replace(/[:.]/g, '-');
+  const kept = join(recordsDirectory(directory), 'kept', `${name}-${time}`);
+  const work = (...words: string[]) => workOn(directory, words, deadline, kept);
+  await work('/bin/mkdir', '--parents', '--mode=0700', '--', kept);
+  // A chroot of dhcpd, as on SUSE, has /proc mounted in it.
+  await work('/bin/cp', '--archive', '--one-file-system', '--parents', '--', ...former, kept);
+  return kept;
+}
+
+async function workOn(directory: string, words: string[], deadline: Deadline, place = directory): Promise<void> {
+  const { code, stderr } = await programOnStorage(directory, words, deadline, storageLimitMs);
+  if (code !== 0) throw new Failure('storage-error', `${place}: ${errorLine(stderr)}`);
+}
+
+/** Notes that a service has a configuration for this node. `edit` changes the saved texts of single files. @throws Failure `storage-*`. */
+export async function noteMade(
+  service: Chosen,
+  roleState: RoleState,
+  edit = (text: string): string => text,
+): Promise<void> {
+  const data = await dataOf(service.name, roleState);
+  if (!data) return;
+  const note = await readNote(roleState, service.name);
+  const files = Object.fromEntries(Object.entries(filesOf(data)).map(([path, text]) => [path, edit(text)]));
+  const interfaces = await interfacesIn(files, data, roleState);
+  await writeNote(roleState, service.name, note, {
+    madeFor: sortOf(service),
+    ...interfaces,
+    accounts: accountsOf(data),
+    files,
+  });
+}
+
+async function interfacesIn(
+  files: Readonly<Record<string, string>>,
+  data: ServiceData,
+  { directory, deadline }: RoleState,
+): Promise<NamedInterfaces> {
+  const shared = await Promise.all(here(sharedFiles(data)).map((path) => readShared(directory, path, deadline)));
+  return namedInterfaces([...Object.values(files), ...shared.map((text) => text ?? '')], interfacesHere());
+}
+
+/** For a set-up that is rolled back. @throws Failure `storage-*`. */
+export async function dropNotes(roleState: RoleState): Promise<void> {
+  for (const name of serviceNames.filter((each) => catalogue[each].data)) await roleState.remove(`service-${name}`);
+}
+
+/** The unit that xCAT has made the configuration of a service for, if it has. @throws Failure `storage-*`. */
+export async function configuredUnit(name: ServiceName, roleState: RoleState): Promise<string | undefined> {
+  return (await readNote(roleState, name)).madeFor?.split(' ')[0];
+}
+
+/** Saves single configuration files of services, where xCAT has made them. @throws Failure `storage-*`; system errors. */
+export async function saveServiceFiles(names: readonly ServiceName[], roleState: RoleState): Promise<void> {
+  for (const name of names) {
+    const data = await dataOf(name, roleState);
+    if (!data || here(data.files).length === 0) continue;
+    const note = await readNote(roleState, name);
+    // A file is empty for a moment while xCAT rewrites it.
+    const texts = Object.entries(filesOf(data)).map(([path, text]) => [path, text || (note.files?.[path] ?? '')]);
+    const files = Object.fromEntries(texts);
+    if (note.madeFor === undefined || JSON.stringify(files) === JSON.stringify(note.files)) continue;
+    await writeNote(roleState, name, note, { ...note, ...(await interfacesIn(files, data, roleState)), files });
+  }
+}
+
+/**
+ * Copies the data of stopped services to the shared directory where they ran on this node's own disk, as under an older xcatha.
+ * `attached`: what a start has attached, which is there already. @throws Failure `storage-*`; system errors.
+ */
+export async function saveServiceDirectories(
+  services: readonly Chosen[],
+  attached: readonly Attachment[],
+  roleState: RoleState,
+): Promise<void> {
+  const { directory, deadline } = roleState;
+  for (const service of services) {
+    const left = placesOf([service], directory, attached);
+    for (const place of left) await copyIn(place, directory, deadline);
+    if (left.length > 0 && service.outdated === undefined) await noteMade(service, roleState);
+  }
+}
+
+/** Detaches the directories of services from the shared data. @throws Failure `path-busy`. */
+export async function detachServiceData(
+  services: readonly Chosen[],
+  attached: readonly Attachment[],
+  directory: string | undefined,
+  deadline: Deadline,
+  log: Log,
+): Promise<void> {
+  const unknown = directory === undefined ? [] : allPlacesOf(services, directory, attached);
+  const bound = [...attached, ...unknown].filter((one) => attachmentState(one) === 'attached');
+  await Promise.all(bound.map((one) => detach(one, deadline, log.warning)));
+}
+
+/** What sort of node a configuration is for: another program or distribution has its own. */
+function sortOf({ name, units }: Chosen): string {
+  return [units[0], here(catalogue[name].data?.directories)[0]].join(' ');
+}
+
+function here(paths: readonly string[] = []): string[] {
+  return paths.filter((path) => existsSync(path));
+}
+
+function filesOf({ files }: ServiceData): Record<string, string> {
+  return Object.fromEntries(here(files).map((path) => [path, readLocalFile(path) ?? '']));
+}
+
+function accountsOf({ accounts }: ServiceData): Accounts {
+  const { users, groups } = localAccounts();
+  const among = (numbers: Readonly<Record<string, number>>) =>
+    Object.fromEntries(Object.entries(numbers).filter(([name]) => accounts.includes(name)));
+  return { users: among(users), groups: among(groups) };
+}
+
+/** Files know numbers alone, and the same account may have another one on the next node: nobody works with them meanwhile. */
+async function giveTo(
+  own: Accounts,
+  before: Accounts | undefined,
+  sources: readonly string[],
+  { directory, deadline }: RoleState,
+  log: Log,
+): Promise<void> {
+  for (const kind of ['users', 'groups'] as const) {
+    const sign = kind === 'users' ? '' : ':';
+    for (const [name, number] of Object.entries(own[kind])) {
+      const former = before?.[kind][name];
+      if (former === undefined || former === number) continue;
+      log.info(`${sources.join(', ')}: changing the owner from id ${former} to ${name} (${number} on this node)`);
+      const change = [`--from=${sign}${former}`, `${sign}${number}`];
+      const words = ['/bin/chown', '--recursive', '--no-dereference', ...change, '--', ...sources];
+      await workOn(directory, words, deadline);
+    }
+  }
+}
+
+async function readNote(roleState: RoleState, name: ServiceName): Promise<Note> {
+  return ((await roleState.read(`service-${name}`)) ?? {}) as Note;
+}
+
+async function writeNote(roleState: RoleState, name: ServiceName, before: Note, note: Note): Promise<void> {
+  if (JSON.stringify(before) !== JSON.stringify(note)) await roleState.write(`service-${name}`, note);
+}

@@ -1,0 +1,185 @@
+import { networkInterfaces } from 'node:os';
+import { dirname } from 'node:path';
+import { endOfLinks } from '../host/files/atomic-file';
+import {
+  type ConfigFiles,
+  editedFiles,
+  editStatements,
+  pathIn,
+  readConfigFiles,
+  statementsOf,
+  writeConfigFiles,
+} from '../host/files/config-files';
+import { readLocalFile } from '../host/files/local-file';
+import { isBelow } from '../host/files/paths';
+import { isIPv4, prefixLength, sameNetwork } from '../host/network/ip-address';
+import { unitProcesses } from '../host/programs/unit-processes';
+import { startUnit, stopUnit } from '../host/programs/units';
+import type { Deadline } from '../ocf/deadline';
+import type { Site } from '../xcat/client';
+import type { NamedPlace } from '../xcat/data-paths';
+import type { Exchange } from '../xcat/references/replace-servers';
+import { catalogue, unitsOf } from './catalogue';
+import { dhcpUnits } from './dhcp/dhcpd';
+import { kea } from './dhcp/kea';
+import { listenLists, sourceOptions } from './dns/named';
+import { absoluteName, readNamedConf, zoneIncludes, zonesIn } from './dns/named-conf';
+import { withServers } from './peer-addresses';
+import type { Chosen } from './selection';
+import { isOfXcat } from './service';
+
+// The DNS, DHCP and console configuration of this node, with all that the site has added by hand. The set-up and the removal change only
+// the addresses in it.
+
+/** The configuration of one server program. */
+export interface SiteConfiguration {
+  readonly service: Chosen;
+  readonly files: ConfigFiles;
+  /** `serving`: the management node can run on it. `edited`: it cannot, but it is not what the package installed either. */
+  readonly state: 'serving' | 'edited' | 'unused';
+  /** Further files and directories that it names. */
+  readonly places: readonly string[];
+  /** One of its texts with other servers. */
+  readonly readdress: (text: string, exchange: Exchange) => string;
+}
+
+const iscConfigurations = ['/etc/dhcp/dhcpd.conf', '/etc/dhcpd.conf'];
+/** They hold the hosts of makedhcp too. */
+const iscLeases = ['/var/lib/dhcp/dhcpd.leases', '/var/lib/dhcpd/dhcpd.leases', '/var/lib/dhcp/db/dhcpd.leases'];
+/** Included files that belong to the host. */
+const hostFiles = ['/etc/crypto-policies', '/etc/named.root.key', '/etc/rndc.key', '/etc/named.conf.include'];
+/** The zones that distributions declare. */
+const stockZones =
+  /^(\.|localhost(\.localdomain)?\.|(0|255|(1\.0\.0\.|0\.0\.)?127)\.in-addr\.arpa\.|[01](\.0){30,31}\.ip6\.arpa\.)$/;
+const stopMs = 20_000;
+
+/** Those of the installed servers. Throws system errors. */
+export function siteConfigurations(site: Site): SiteConfiguration[] {
+  const all = [ofNamed(site), ofIsc(), ofKea(), ofConsoles('conserver'), ofConsoles('goconserver')];
+  return all.filter(({ service }) => service.units.length > 0);
+}
+
+function ofNamed(site: Site): SiteConfiguration {
+  const files = readNamedConf(site);
+  const zones = zonesIn(files).filter(({ name }) => !stockZones.test(name));
+  const isServing =
+    [...files.values()].some(isOfXcat) || zones.some(({ name }) => name === absoluteName(site.domain ?? ''));
+  const isEdited = zones.length > 0 || /\bforwarders\b/.test(statementsOf(files));
+  return {
+    service: { name: 'named', units: unitsOf('named') },
+    files,
+    state: stateOf(isServing, isEdited),
+    places: [
+      ...zones.flatMap(({ file, isWritten }) => (file && isWritten ? dirname(file) : (file ?? []))),
+      ...zoneIncludes(zones, files),
+    ],
+    readdress(text, exchange) {
+      // named goes on listening on this host's addresses: running nodes may still ask there.
+      const gone = new Map([...exchange].filter(([ip]) => !addressesHere().includes(ip)));
+      return withServers(withServers(text, gone, listenLists), exchange, sourceOptions);
+    },
+  };
+}
+
+function ofIsc(): SiteConfiguration {
+  const files = readConfigFiles(...iscConfigurations);
+  const statements = statementsOf(files);
+  const subnets = [...statements.matchAll(/\bsubnet\s+([\d.]+)\s+netmask\s+([\d.]+)/g)];
+  const isLocal = ([, net = '', mask = '']: RegExpMatchArray) =>
+    addressesHere().some((ip) => sameNetwork(ip, net, prefixLength(mask) ?? 32));
+  return {
+    service: { name: 'dhcpd', units: dhcpUnits('isc') },
+    files: new Map([...files, ...plainFiles(iscLeases)]),
+    state: stateOf(subnets.some(isLocal), /\b(host|subnet)\s/.test(statements)),
+    places: [],
+    readdress: (text, exchange) => withEncodedServers(withServers(text, exchange), exchange),
+  };
+}
+
+function ofKea(): SiteConfiguration {
+  const files = readConfigFiles(...kea.files);
+  const statements = statementsOf(files);
+  const leases = [...statements.matchAll(/"lease-database"\s*:\s*\{[^}]*"name"\s*:\s*"(\/[^"]+)"/g)];
+  return {
+    service: { name: 'dhcpd', units: dhcpUnits('kea') },
+    files,
+    // The package's example has networks in 192.0.0.0/16.
+    state: stateOf(/"subnet"\s*:\s*"(?!192\.0\.)[\d.]+\//.test(statements), false),
+    places: leases.map(([, file = '']) => dirname(pathIn(file))),
+    readdress: withServers,
+  };
+}
+
+/** conserver's file keeps its addresses: they are those of trusted hosts and terminal servers. */
+function ofConsoles(name: 'conserver' | 'goconserver'): SiteConfiguration {
+  const { making, idle } = catalogue[name];
+  return {
+    service: { name, units: unitsOf(name) },
+    files: plainFiles(making?.writes ?? []),
+    state: stateOf(idle?.() === undefined, false),
+    places: [],
+    readdress: (text, exchange) => withServers(text, exchange, /^\s*host: .*/gm),
+  };
+}
+
+function stateOf(isServing: boolean, isEdited: boolean): SiteConfiguration['state'] {
+  if (isServing) return 'serving';
+  return isEdited ? 'edited' : 'unused';
+}
+
+function plainFiles(paths: readonly string[]): ConfigFiles {
+  const texts = paths.map((path) => [path, readLocalFile(path, 'latin1')] as const);
+  return new Map(texts.flatMap(([path, text]) => (text === undefined ? [] : [[path, text]])));
+}
+
+function addressesHere(): string[] {
+  return Object.values(networkInterfaces()).flatMap((infos = []) => infos.map(({ address }) => address));
+}
+
+/** In its leases, ISC dhcpd writes the address in a host's statement as four bytes: as text if they are printable, else in hexadecimal. */
+export function withEncodedServers(text: string, exchange: Exchange): string {
+  const bytesOf = (ip: string) => ip.split('.').map(Number);
+  const hex = (ip: string) =>
+    bytesOf(ip)
+      .map((byte) => byte.toString(16).padStart(2, '0'))
+      .join(':');
+  const forms = (ip: string) => [hex(ip), `"${String.fromCharCode(...bytesOf(ip))}"`];
+  const encoded = new Map(
+    [...exchange].flatMap(([from, to]) => (isIPv4(from) ? forms(from).map((form) => [form, hex(to)] as const) : [])),
+  );
+  const exchanged = (statement: string) =>
+    statement.replace(/"[^"]*"|[\da-f]{2}(?::[\da-f]{2})+/g, (value) => encoded.get(value) ?? value);
+  return editStatements(text, (statements) => statements.replace(/\bsupersede\s[^;]*;/g, exchanged));
+}
+
+/** The files that these configurations include or name, for `outsidePlaces`. Throws system errors. */
+export function configurationPlaces(configurations: readonly SiteConfiguration[], { bindConfig }: Site): NamedPlace[] {
+  return configurations
+    .filter(({ state }) => state === 'serving')
+    .flatMap(({ service, files, places }) => {
+      const saved = [...(catalogue[service.name].data?.files ?? []), bindConfig];
+      const paths = [...files.keys(), ...places].filter((path) => !saved.includes(path) && !isBelow(path, hostFiles));
+      const namedBy = `the configuration of ${service.units[0]}`;
+      return [...new Set(paths.map(endOfLinks))].map((path) => ({ namedBy, path, kind: 'configuration' as const }));
+    });
+}
+
+/** The files of a configuration that name one of the servers, with their new texts. */
+export function readdressedFiles({ files, readdress }: SiteConfiguration, exchange: Exchange): ConfigFiles {
+  return editedFiles(files, (text) => readdress(text, exchange));
+}
+
+/** Replaces servers in the configuration of a unit. One that runs is stopped meanwhile. @throws Failure `unit-stop`, `unit-start`; system errors. */
+export async function readdressUnit(unit: string, site: Site, exchange: Exchange, deadline: Deadline): Promise<void> {
+  const current = () => siteConfigurations(site).find(({ service }) => service.units[0] === unit);
+  const before = current();
+  if (!before || readdressedFiles(before, exchange).size === 0) return;
+  const running = before.service.units.filter((each) => unitProcesses(each).length > 0);
+  try {
+    for (const each of running) await stopUnit(each, deadline, stopMs);
+    // Read again: the server has been writing leases.
+    await writeConfigFiles(readdressedFiles(current() ?? before, exchange));
+  } finally {
+    for (const each of running.reverse()) await startUnit(each, deadline);
+  }
+}

@@ -1,0 +1,371 @@
+import { inTurn } from '../host/lock';
+import { listeningPorts } from '../host/network/ports';
+import { killProcess } from '../host/programs/processes';
+import { isInstalled, run } from '../host/programs/run';
+import { recentLines, unitError } from '../host/programs/unit-log';
+import { unitProcesses } from '../host/programs/unit-processes';
+import { restartUnit, startUnit, stopUnit } from '../host/programs/units';
+import { type Deadline, waitUntil } from '../ocf/deadline';
+import { attempt, Failure, messageOf } from '../ocf/failure';
+import type { Log } from '../ocf/log';
+import type { RoleState } from '../role-state/role-state';
+import { predatesSharedData } from '../xcat/attached';
+import { parseCfgloc, readCfgloc } from '../xcat/cfgloc';
+import { type DatabaseInUse, databaseInUse, make, readSite, type Site } from '../xcat/client';
+import { belongsToRole, catalogue, rivalsOf, type ServiceName } from './catalogue';
+import { startDuringRecall } from './delegations';
+import { askService, databaseProblem, portProblem } from './health';
+import { note, noteStarted, running } from './running';
+import { type Chosen, withChosenDhcp } from './selection';
+import type { Making } from './service';
+import { keepFormer, noteMade, restoreServiceData } from './service-data';
+import { wakeSuspended } from './stop';
+import { runService, type ServiceContext } from './with-retries';
+import { holderText, orphanedTftp, xcatdPoliteMs, xcatdProblem, xcatdProcesses, xcatdUnit } from './xcatd';
+
+/** How long a started service may take until its ports are held, and one that ran before until it answers, ms. */
+const visibleLimitMs = 10_000;
+const answerLimitMs = 2000;
+/** How long units that must not run beside a service may take to end, ms. */
+const endLimitMs = 20_000;
+const testLimitMs = 20_000;
+/** Time of a start reserved for a service whose configuration cannot be made, at most, ms. */
+const unmadeMs = 25_000;
+
+/** A service other than xcatd. */
+export type PlainService = Chosen & { readonly name: Exclude<ServiceName, 'xcatd'> };
+
+export function isPlain(service: Chosen): service is PlainService {
+  return service.name !== 'xcatd';
+}
+
+/** The configuration that a service starts on. */
+type Basis = 'asItIs' | 'madeAnew';
+
+/**
+ * Starts a service, or finds that there is nothing for it to do (undefined). Returns it with the units that run.
+ * @throws Failure `make-failed`, `unit-start` or what is wrong with it.
+ */
+export async function startService(
+  service: PlainService,
+  site: Site,
+  basis: Basis,
+  context: ServiceContext,
+): Promise<Chosen | undefined> {
+  const work = (deadline: Deadline) => {
+    const began = Date.now();
+    const start = () => bringUp(service, site, basis, deadline);
+    return startDuringRecall(start, catalogue[service.name], site, deadline, context.log).catch(
+      async (error: unknown) => {
+        throw await withDaemonError(error, service, began, deadline);
+      },
+    );
+  };
+  const nothingToDo = await runService(`start ${service.name}`, work, context);
+  if (nothingToDo === undefined) return withRunningUnits(service);
+  context.log.info(`${service.name} is not started: ${nothingToDo}`);
+  return undefined;
+}
+
+/** Adds the daemon's own error to a failure that lacks it: xCAT only says that a start failed, and some units start and then exit. */
+async function withDaemonError(
+  error: unknown,
+  { units: [unit = ''] }: PlainService,
+  since: number,
+  deadline: Deadline,
+): Promise<unknown> {
+  if (!(error instanceof Failure) || !['make-failed', 'not-visible'].includes(error.id)) return error;
+  const cause = unitProcesses(unit).length === 0 ? await unitError(unit, since, deadline) : '';
+  if (cause !== '') error.message = `${error.message}; ${unit}: ${cause}`;
+  return error;
+}
+
+/**
+ * Starts a service after xCAT has made its configuration. Success is judged by the running service, not by the exit code alone: xCAT's
+ * commands may return 0 on failure (docs/xcat.md, section 5). A service that is useful without a new configuration runs on the
+ * present one, and is reported. @throws Failure `make-failed`, or as startService.
+ */
+async function makeService(service: PlainService, site: Site, context: ServiceContext): Promise<Chosen | undefined> {
+  if (!catalogue[service.name].making?.runsUnmade) return startService(service, site, 'madeAnew', context);
+  const { deadline, log } = context;
+  const kept = Math.min(unmadeMs, deadline.remaining() / 4);
+  try {
+    return await startService(service, site, 'madeAnew', { ...context, deadline: deadline.keeping(kept) });
+  } catch (error) {
+    if (!(error instanceof Failure && error.id === 'make-failed')) throw error;
+    log.warning(`${service.name} is started on the configuration that it has`);
+    try {
+      await bringUp(service, site, 'asItIs', deadline);
+    } catch (again) {
+      log.warning(`${service.name} does not run on that one either: ${messageOf(again)}`);
+      throw error;
+    }
+    return { ...withRunningUnits(service), outdated: error.message };
+  }
+}
+
+/** Returns why there is nothing for the service to do, if so. */
+async function bringUp(
+  service: PlainService,
+  site: Site,
+  basis: Basis,
+  deadline: Deadline,
+): Promise<string | undefined> {
+  const { idle, beside, elsewhere, finish, inKernel, prepare } = catalogue[service.name];
+  const provided = elsewhere?.(site);
+  if (provided !== undefined) return provided;
+  const making = basis === 'asItIs' ? undefined : catalogue[service.name].making;
+  const [unit = ''] = service.units;
+  await stopRivals(service, deadline);
+  const unmade = making && (await configure(making, site, deadline));
+  const reason = unmade ?? idle?.() ?? (await prepare?.(site, deadline));
+  if (reason) return reason;
+  // Before the server itself: Kea sends the name of a lease to its DDNS server only once, by UDP.
+  if (!making)
+    for (const other of beside?.() ?? []) if (service.units.includes(other)) await startUnit(other, deadline);
+  if (unitProcesses(unit).length === 0) await startUnit(unit, deadline);
+  // A service that ran before the virtual address was added may not listen on it.
+  else if (!making && !inKernel && (await askService(service.name, site, deadline, answerLimitMs))) {
+    await restartUnit(unit, deadline);
+  }
+  for (const command of making?.after ?? []) await make(command, deadline);
+  await finish?.(deadline, site);
+  await requireVisible(service, site, deadline);
+  return undefined;
+}
+
+/** Returns why there is nothing to make, if so. @throws Failure `make-failed`. */
+async function configure(making: Making, site: Site, deadline: Deadline): Promise<string | undefined> {
+  const reason = making.impossible?.(site);
+  if (reason) return reason;
+  try {
+    for (const command of making.before) await make(command, deadline);
+    return undefined;
+  } catch (error) {
+    if (making.nothing?.test(messageOf(error))) return 'no node has a console';
+    throw error;
+  }
+}
+
+/**
+ * Whether a service that has failed to start may have failed because of its configuration. If not, such as where its port is taken, a new
+ * one would only lose the site's edits.
+ */
+export async function isConfigurationAtFault(
+  { name, units: [unit = ''] }: PlainService,
+  site: Site,
+  error: unknown,
+  deadline: Deadline,
+): Promise<boolean> {
+  const [program, ...args] = catalogue[name].making?.test?.(unit, site) ?? [];
+  // dhcpd's test does not look at the interfaces.
+  if (
+    program === undefined ||
+    !isInstalled(program) ||
+    /No subnet declaration|Not configured to listen/.test(messageOf(error))
+  )
+    return true;
+  const { code, timedOut } = await run(program, args, { deadline, timeoutMs: testLimitMs });
+  return code !== 0 && !timedOut;
+}
+
+/** Stops what must not run beside a service, and the service itself where it was started on this node's own data. */
+export async function stopRivals(service: PlainService, deadline: Deadline): Promise<void> {
+  const rivals = rivalsOf(service).filter((rival) => unitProcesses(rival).length > 0);
+  for (const other of [...rivals, ...unitsOfBefore(service)]) await stopUnit(other, deadline, endLimitMs);
+}
+
+/** Units that were started before the shared data was attached: they work on this node's own data. */
+function unitsOfBefore({ name, units }: PlainService): readonly string[] {
+  if (!belongsToRole(name) || catalogue[name].inKernel) return [];
+  return units.filter((unit) => unitProcesses(unit).some(predatesSharedData));
+}
+
+async function requireVisible(service: PlainService, site: Site, deadline: Deadline): Promise<void> {
+  await waitUntil(() => portProblem(service, site) === undefined, deadline.within(visibleLimitMs), 50);
+  const found =
+    portProblem(service, site) ??
+    catalogue[service.name].problem?.() ??
+    (await askService(service.name, site, deadline));
+  if (found) throw new Failure('not-visible', `${service.name} was started, but ${found.message}`);
+}
+
+/** The service with the units that run, which are watched from now on. */
+function withRunningUnits({ name, units: [first = '', ...others] }: PlainService): Chosen {
+  return { name, units: [first, ...others.filter((unit) => unitProcesses(unit).length > 0)] };
+}
+
+/**
+ * Starts xcatd and checks that it works on the expected database: it also starts on a passive node's own empty tables. Calls `onUp` when its
+ * unit is up, before that is known. `saved` has the ports to expect. Returns what xcatd has said; `databaseHost`: undefined with SQLite.
+ * @throws Failure `wrong-data`, or why it does not come up.
+ */
+export async function startXcatd(
+  database: string,
+  saved: Site,
+  context: ServiceContext,
+  onUp: () => void,
+): Promise<{ readonly site: Site; readonly databaseHost: string | undefined }> {
+  const [inUse, site] = await runService('start xcatd', (deadline) => tryStart(saved, deadline, onUp), context);
+  const databaseHost = await hostInCfgloc(context.deadline);
+  const problem = databaseProblem(inUse, { database, databaseHost });
+  if (!problem) return { site, databaseHost };
+  await stopUnit(xcatdUnit, context.deadline, xcatdPoliteMs);
+  throw problem;
+}
+
+/** The host of the database server that xcatd is to work on; undefined with SQLite. @throws Failure `storage-*`. */
+async function hostInCfgloc(deadline: Deadline): Promise<string | undefined> {
+  return parseCfgloc(await readCfgloc(deadline)).host;
+}
+
+async function tryStart(saved: Site, deadline: Deadline, onUp: () => void): Promise<readonly [DatabaseInUse, Site]> {
+  const there = xcatdProcesses();
+  if (there.length === 0) requireFreePorts(saved);
+  // An incomplete xcatd, or one that works on this node's own data, is stopped first.
+  else if (xcatdProblem(saved, false) || there.some(predatesSharedData)) {
+    await stopUnit(xcatdUnit, deadline, xcatdPoliteMs);
+  }
+  const stopping = Math.min(xcatdPoliteMs, deadline.remaining() / 3);
+  try {
+    const patience = Math.min(300_000, Math.max(60_000, deadline.remaining() / 2));
+    const isUp = helpStart(startUnit(xcatdUnit, deadline.keeping(stopping).within(patience)));
+    await untilListening(saved.xcatdPort, isUp, deadline);
+    onUp();
+    // One after the other: xCAT's clients are heavy, and others have waited for xcatd, too.
+    const questions = databaseInUse(deadline).then(async (inUse) => [inUse, await readSite(deadline)] as const);
+    const [answers] = await Promise.all([questions, isUp]);
+    return answers;
+  } catch (error) {
+    const reason = (await waitingFor(deadline)) ?? error;
+    await stopUnit(xcatdUnit, deadline, xcatdPoliteMs);
+    throw reason;
+  }
+}
+
+/**
+ * Waits until xcatd takes requests on its port. It does so half a second before its unit is up, which ends the wait as well.
+ * Throws what `isUp` throws.
+ */
+async function untilListening(port: number, isUp: Promise<void>, deadline: Deadline): Promise<void> {
+  let hasEnded = false;
+  const unitIsUp = isUp.finally(() => {
+    hasEnded = true;
+  });
+  const listens = () => hasEnded || listeningPorts().has('tcp', port);
+  await Promise.race([unitIsUp, waitUntil(listens, deadline, 200)]);
+}
+
+/**
+ * Where xcatd is killed while it starts, its in.tftpd stays, and systemd waits for minutes: killed, it lets systemd see the failure.
+ * It waits as long for a part of xcatd that is stopped (SIGSTOP): that is continued. Throws what `isStarted` throws.
+ */
+async function helpStart(isStarted: Promise<void>): Promise<void> {
+  const help = () => {
+    for (const pid of orphanedTftp()) killProcess(pid);
+    wakeSuspended(xcatdUnit);
+  };
+  const look = setInterval(() => attempt(help), 1000);
+  await isStarted.finally(() => clearInterval(look));
+}
+
+/** Without its database, xcatd retries for minutes, and `systemctl start` with it (docs/xcat.md, section 3). */
+async function waitingFor(deadline: Deadline): Promise<Failure | undefined> {
+  // Lines of earlier tries count too: the last one may have been too short to log anything.
+  const lines = await recentLines(xcatdUnit, deadline);
+  const isWaiting = /waiting the database|Failed to connect to site table/i;
+  if (!lines.slice(-15).some(({ text }) => isWaiting.test(text))) return undefined;
+  const databaseHost = await hostInCfgloc(deadline).catch(() => undefined);
+  const where = databaseHost === undefined ? '' : ` on ${databaseHost}`;
+  const advice = 'look whether that one answers, and at /etc/xcat/cfgloc';
+  return new Failure('xcatd-waits', `xcatd does not start: it waits for its database${where}; ${advice}`);
+}
+
+/** xcatd asks an older xcatd on its port to step aside and fails obscurely on any other program. @throws Failure `port-taken`. */
+function requireFreePorts({ xcatdPort, installPort }: Site): void {
+  const listening = listeningPorts();
+  for (const port of [xcatdPort, installPort]) {
+    if (!listening.has('tcp', port)) continue;
+    const holder = holderText('tcp', port) ?? 'another program';
+    throw new Failure('port-taken', `tcp port ${port} of xcatd is held by ${holder}; stop it`);
+  }
+}
+
+/**
+ * Has xCAT make the configuration of the services that wait for it, whichever resource of this node they belong to. One after the
+ * other: in parallel they block each other in xcatd (docs/xcat.md, section 5). Returns these services, each with what failed, if so.
+ */
+export function makeConfigurations(
+  site: Site,
+  roleState: RoleState | undefined,
+  context: ServiceContext,
+): Promise<ReadonlyMap<ServiceName, string | undefined>> {
+  return inTurn('/run/xcatha-making.lock', context.deadline, async () => {
+    const problems = new Map<ServiceName, string | undefined>();
+    for (const resource of running.resources()) {
+      for (const service of unmadeOf(resource)) {
+        problems.set(service.name, undefined);
+        try {
+          // Where the site table names another DHCP server than expected, its directories are attached now.
+          if (roleState) await restoreServiceData(resource, [service], roleState, context.log);
+          const outdated = roleState && (await backUp(resource, service, roleState, context.log));
+          const made = await (outdated
+            ? startUnmade(service, site, outdated, context)
+            : makeService(service, site, context));
+          // A configuration that leaves the service nothing to do counts as made too, so the next start does not ask xCAT again.
+          const isMade = made ? made.outdated === undefined : catalogue[service.name].idle?.() !== undefined;
+          if (isMade && roleState) await noteMade(made ?? service, roleState);
+          noteStarted(resource, service.name, made);
+        } catch (error) {
+          problems.set(service.name, messageOf(error));
+        }
+      }
+    }
+    return problems;
+  });
+}
+
+/** Keeps a copy of the configuration that xCAT is about to replace. Returns why that has failed, if so. */
+async function backUp(
+  resource: string,
+  service: PlainService,
+  roleState: RoleState,
+  log: Log,
+): Promise<string | undefined> {
+  const { knowledge = [], backedUp = [] } = running.recall(resource) ?? {};
+  try {
+    const copy = backedUp.includes(service.name) ? undefined : await keepFormer(service, knowledge, roleState);
+    if (copy !== undefined)
+      log.warning(`xCAT regenerates the configuration of ${service.name}; the former one is kept in ${copy}`);
+    return undefined;
+  } catch (error) {
+    return `it was not regenerated, because it could not be backed up: ${messageOf(error)}`;
+  }
+}
+
+async function startUnmade(
+  service: PlainService,
+  site: Site,
+  outdated: string,
+  context: ServiceContext,
+): Promise<Chosen | undefined> {
+  const started = await startService(service, site, 'asItIs', context);
+  return started && { ...started, outdated };
+}
+
+/** Where the site table names another DHCP server than the saved one that was started, its configuration has to be made. */
+export function correctDhcp(site: Site, log: Log): void {
+  for (const resource of running.resources()) {
+    note(resource, ({ services, unmade = [] }) => {
+      const chosen = withChosenDhcp(services, site, log);
+      const isOther = chosen.some(({ units }, index) => units[0] !== services[index]?.units[0]);
+      return isOther ? { services: chosen, unmade: [...new Set<ServiceName>([...unmade, 'dhcpd'])] } : {};
+    });
+  }
+}
+
+/** The services of a resource whose configuration xCAT has yet to make. */
+export function unmadeOf(resource: string): PlainService[] {
+  const { services = [], unmade = [] } = running.recall(resource) ?? {};
+  return services.filter(isPlain).filter(({ name }) => unmade.includes(name));
+}

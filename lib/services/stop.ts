@@ -1,0 +1,92 @@
+import { isSuspended, killProcess } from '../host/programs/processes';
+import { unitProcesses } from '../host/programs/unit-processes';
+import { killUnit, restlessUnits, stopUnit } from '../host/programs/units';
+import { type Deadline, waitUntil } from '../ocf/deadline';
+import { attempt, Failure } from '../ocf/failure';
+import type { Log } from '../ocf/log';
+import { catalogue } from './catalogue';
+import type { Chosen } from './selection';
+import { runService, type ServiceContext } from './with-retries';
+import { xcatdConsoleRequests, xcatdProcesses, xcatdUnit, xcatdWaitingToEnd } from './xcatd';
+
+/** How long a unit may take to end by itself, ms. */
+const usualMs = 20_000;
+const hurriedMs = 5000;
+/** The same for a killed service, ms: systemd only has to be told not to restart it. */
+const killedMs = 1000;
+
+/** Stops a service and checks that no process of it is left. @throws Failure `unit-stop` or `xcatd-stays`. */
+export function stopService({ name, units }: Chosen, context: ServiceContext): Promise<void> {
+  const { data, politeMs = usualMs } = catalogue[name];
+  const worksOnSharedData = name === 'xcatd' || (data !== undefined && data.directories.length > 0);
+  const work = async (deadline: Deadline) => {
+    // The other units depend on the first one.
+    for (const unit of [...units].reverse()) {
+      // An orderly stop writes to the shared data; on dead storage that hangs, even against SIGKILL.
+      const isToKill = context.hurried && worksOnSharedData;
+      if (isToKill) await killUnit(unit, deadline);
+      const isDeaf = !wakeSuspended(unit);
+      const patience = context.hurried || isDeaf ? hurriedMs : politeMs;
+      const isStopped = stopUnit(unit, deadline, isToKill ? killedMs : patience);
+      await (name === 'xcatd' ? speedUpXcatd(isStopped) : isStopped);
+    }
+    if (name === 'xcatd') await endStrayXcatd(deadline);
+  };
+  // A process that survives SIGKILL waits in the kernel; another try would not help.
+  return runService(`stop ${name}`, work, context.hurried ? { ...context, retries: 1 } : context);
+}
+
+/**
+ * Continues the stopped processes (SIGSTOP) of a unit, so that they react to SIGTERM, or go on with its start. Returns whether all run
+ * again: a debugger may hold some.
+ */
+export function wakeSuspended(unit: string): boolean {
+  const suspended = unitProcesses(unit).filter(isSuspended);
+  for (const pid of suspended) killProcess(pid, 'SIGCONT');
+  return !suspended.some(isSuspended);
+}
+
+/**
+ * Speeds up the stop of xcatd: another SIGTERM ends its last, pointless waits, and requests of console servers, which are stopped too,
+ * are killed: xcatd may wait many seconds for a BMC. Throws what `isStopped` throws.
+ */
+async function speedUpXcatd(isStopped: Promise<void>): Promise<void> {
+  const help = () => {
+    for (const pid of xcatdConsoleRequests()) killProcess(pid);
+    for (const pid of xcatdWaitingToEnd()) killProcess(pid, 'SIGTERM');
+  };
+  // What it cannot do is left to the stop itself, and to the proof that follows.
+  attempt(help);
+  const again = setInterval(() => attempt(help), 50);
+  await isStopped.finally(() => clearInterval(again));
+}
+
+/**
+ * The services that run again: an xCAT command of a killed start or of an administrator continues in xcatd until that ends, and
+ * finally restarts its service. The NFS server is left to run where it ran before.
+ */
+export async function restartedMeanwhile(services: readonly Chosen[], deadline: Deadline): Promise<Chosen[]> {
+  const own = services.filter(({ name }) => name !== 'nfs');
+  const restless = await restlessUnits([...new Set(own.flatMap(({ units }) => units))], deadline);
+  return own.filter(({ units }) => units.some((unit) => restless.includes(unit)));
+}
+
+/**
+ * Stops an xcatd that an upgrade of xCAT or an administrator has started on a passive node. It keeps the tables that it started with
+ * (docs/xcat.md, section 4), and would answer from them at the virtual address: so it is stopped before address and data are there.
+ * Its running requests are not waited for. @throws Failure as stopService.
+ */
+export async function endXcatdOnOwnData(deadline: Deadline, log: Log): Promise<void> {
+  // One that waits for a database server does not call itself xcatd yet.
+  if (xcatdProcesses().length === 0 && unitProcesses(xcatdUnit).length === 0) return;
+  log.warning("xcatd is running on this node's local data (started by an upgrade or manually): stopping it");
+  const hurry = { deadline, log, retries: 1, retryDelayMs: 0, hurried: true };
+  await stopService({ name: 'xcatd', units: [xcatdUnit] }, hurry);
+}
+
+/** xcatd outside its unit (started by hand, or by the script of releases up to 2.17, whose stop returns 0 even when it failed). */
+async function endStrayXcatd(deadline: Deadline): Promise<void> {
+  for (const pid of xcatdProcesses()) killProcess(pid);
+  if (await waitUntil(() => xcatdProcesses().length === 0, deadline.within(10_000))) return;
+  throw new Failure('xcatd-stays', `processes of xcatd are left after SIGKILL: ${xcatdProcesses().join(', ')}`);
+}

@@ -1,0 +1,111 @@
+import { existsSync, mkdirSync, realpathSync, symlinkSync } from 'node:fs';
+import { networkInterfaces } from 'node:os';
+import { replaceFile } from '../host/files/atomic-file';
+import { readLocalFile } from '../host/files/local-file';
+import { listeningPorts, whoListens } from '../host/network/ports';
+import { killProcess, programName } from '../host/programs/processes';
+import { unitProcesses } from '../host/programs/unit-processes';
+import { hasUnitFile, restartUnit } from '../host/programs/units';
+import { type Deadline, waitUntil } from '../ocf/deadline';
+import { attempt, Failure } from '../ocf/failure';
+import type { Site } from '../xcat/client';
+import type { Service } from './service';
+import { holderText, runsTftp, tftpPort } from './xcatd';
+
+// xcatd's own TFTP server comes seconds after DHCP and goes before it. This one runs in its place, with the same options.
+
+const unit = 'xcatha-tftp';
+const program = '/usr/sbin/in.tftpd';
+const mapFile = '/etc/tftpmapfile4xcat.conf';
+const directory = '/run/xcatha-tftp';
+const optionsFile = `${directory}/options`;
+const addressesFile = `${directory}/addresses`;
+/**
+ * xcatd kills every process named in.tftpd when it starts or stops. That match is case-sensitive; those of xcatprobe's log parser
+ * and of /etc/hosts.allow are not (docs/xcat.md, section 1).
+ */
+const link = `${directory}/IN.tftpd`;
+
+export const tftp: Service = {
+  units: () => (hasUnitFile(`${unit}.service`) && hasTftpHpa() ? [unit] : []),
+  candidates: () => [unit],
+  family: 'network',
+  supervisor: 'systemd',
+  udp: [tftpPort],
+  servesBootFiles: true,
+  replacesXcatds: true,
+  prepare,
+  problem: lostServer,
+};
+
+/** atftpd installs the same name but takes other options; it is left to xcatd. */
+function hasTftpHpa(): boolean {
+  return existsSync(program) && !realpathSync(program).endsWith('atftpd');
+}
+
+/** Frees the port as xcatd would, and writes the options. Returns which other server keeps the port, if one does. */
+async function prepare(site: Site, deadline: Deadline): Promise<string | undefined> {
+  if (unitProcesses(unit).length > 0) {
+    await updateTftp(site, deadline);
+    return undefined;
+  }
+  const holder = whoListens('udp', tftpPort);
+  if (holder !== undefined) {
+    if (runsTftp()) return 'xcatd already runs its own in.tftpd';
+    if (programName(holder) !== 'in.tftpd') return `udp port ${tftpPort} is held by ${holderText('udp', tftpPort)}`;
+    killProcess(holder);
+    await waitUntil(() => !listeningPorts().has('udp', tftpPort), deadline.within(2000), 20);
+  }
+  mkdirSync(directory, { recursive: true, mode: 0o755 });
+  attempt(() => symlinkSync(program, link), 'EEXIST');
+  await configure(site);
+  return undefined;
+}
+
+/** Restarts running servers if their options have changed or the node has a new address. @throws Failure `unit-start`; system errors. */
+export async function updateTftp(site: Site, deadline: Deadline): Promise<void> {
+  if (unitProcesses(unit).length === 0) return;
+  const served = configuredServers();
+  const isCurrent =
+    readLocalFile(optionsFile) === optionsText(site) && servers(site).every((one) => served.includes(one));
+  if (isCurrent && !lostServer()) return;
+  await configure(site);
+  await restartUnit(unit, deadline);
+}
+
+async function configure(site: Site): Promise<void> {
+  await replaceFile(optionsFile, optionsText(site));
+  await replaceFile(addressesFile, `${servers(site).join('\n')}\n`);
+}
+
+/**
+ * The arguments of a server for each address. One that listens on all would answer a request to a virtual address from the node's own,
+ * and firmware may ignore that. None where the site's options name the address: a single server runs then.
+ */
+function servers({ tftpFlags = '' }: Site): string[] {
+  if (/(^|\s)(-[A-Za-z]*a|--address)/.test(tftpFlags)) return [];
+  const onlyFamily = /(?:^|\s)(?:-|--ipv)([46])(\s|$)/.exec(tftpFlags)?.[1];
+  const addresses = Object.values(networkInterfaces())
+    .flatMap((nic) => nic ?? [])
+    .filter(({ address, family }) => !address.startsWith('fe80:') && family.endsWith(onlyFamily ?? ''))
+    .map(({ address, family }) => (family === 'IPv6' ? `[${address}]` : address));
+  return [...new Set(addresses)].map((address) => `--address ${address}:${tftpPort}`);
+}
+
+function configuredServers(): string[] {
+  return readLocalFile(addressesFile)?.match(/.+/g) ?? [];
+}
+
+/** systemd restarts the unit only when all its servers have died. */
+function lostServer(): Failure | undefined {
+  if (unitProcesses(unit).length >= configuredServers().length) return undefined;
+  return new Failure('service-down', `tftp: a server of unit ${unit} has died; restart the unit`);
+}
+
+/** The unit's environment file. systemd splits the value into words, honouring quotes as xcatd's shell does. */
+function optionsText({ tftpDirectory = '/tftpboot', tftpFlags }: Site): string {
+  const quoted = (text: string) => `"${text.replace(/["\\]/g, '\\$&')}"`;
+  // xcatd creates the map file when it first starts on a node.
+  const usual = `-v -l -s ${quoted(tftpDirectory)}${existsSync(mapFile) ? ` -m ${mapFile}` : ''}`;
+  return `OPTIONS=${quoted(tftpFlags ?? usual)}\n`;
+}

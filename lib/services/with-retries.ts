@@ -1,0 +1,77 @@
+import { withFields } from '../host/files/json';
+import { identify, type ProcessIdentity, stillRuns } from '../host/programs/processes';
+import { forget, recall, remember } from '../host/run-state';
+import type { ActionContext } from '../ocf/agent';
+import type { Deadline } from '../ocf/deadline';
+import { messageOf } from '../ocf/failure';
+import type { Log } from '../ocf/log';
+import type { ServiceOptions } from './selection';
+
+/** How patiently services are started and stopped. Times in ms. */
+export interface ServiceContext {
+  readonly deadline: Deadline;
+  readonly log: Log;
+  readonly retries: number;
+  readonly retryDelayMs: number;
+  /** A service to stop gets little time to end by itself. */
+  readonly hurried?: boolean;
+  /** Called when a try has failed and another will follow. */
+  readonly onRetry?: () => void;
+}
+
+export function serviceContext(options: ServiceOptions, { deadline, log }: ActionContext): ServiceContext {
+  return { deadline, log, retries: options.retries, retryDelayMs: options.retry_delay };
+}
+
+/**
+ * Starts or stops a service, with up to `retries` tries and a pause between them while the action's time lasts. Logs the outcome as
+ * [Passed] or [Failed]. Returns what the work returns. @throws what the last try threw.
+ */
+export async function runService<T>(
+  what: string,
+  work: (deadline: Deadline) => Promise<T>,
+  { deadline, log, retries, retryDelayMs, onRetry }: ServiceContext,
+): Promise<T> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      const result = await work(deadline);
+      log.info(`${what} [Passed]`);
+      if (attempt > 1) noteRetry(undefined);
+      return result;
+    } catch (error) {
+      if (attempt >= Math.max(1, retries) || deadline.remaining() <= retryDelayMs) {
+        log.error(`${what} [Failed]: ${messageOf(error)}`);
+        if (attempt > 1) noteRetry(undefined);
+        throw error;
+      }
+      const failed = `${what}: try ${attempt} of ${retries} failed: ${messageOf(error)}`;
+      log.warning(failed);
+      noteRetry(failed);
+      onRetry?.();
+      await deadline.sleep(retryDelayMs);
+    }
+  }
+}
+
+interface Retry {
+  readonly process: ProcessIdentity | undefined;
+  readonly text: string;
+}
+
+const name = 'retrying';
+
+/** Notes what this process is retrying, if anything, for the status. Never throws: no start may fail because of it. */
+function noteRetry(text: string | undefined): void {
+  try {
+    if (text === undefined) forget(name);
+    else remember(name, { process: identify(process.pid), text } satisfies Retry);
+  } catch {
+    // /run is full: the system log has it.
+  }
+}
+
+/** What an agent on this node is retrying, in words; undefined where none is. */
+export function retryUnderWay(): string | undefined {
+  const retry = withFields<Retry>(recall(name), { text: 'string' });
+  return retry?.process && stillRuns(retry.process) ? retry.text : undefined;
+}

@@ -1,0 +1,140 @@
+import { uptimeSeconds } from '../host/clock';
+import { type ListeningPorts, listenersAmong, listeningPorts, whoListens } from '../host/network/ports';
+import { beganAt, commandLine, findProcesses, isSuspended, parentOf, programName } from '../host/programs/processes';
+import { unitProcesses } from '../host/programs/unit-processes';
+import { Failure } from '../ocf/failure';
+import type { Site } from '../xcat/client';
+import { runBy, type Service } from './service';
+
+export const xcatdUnit = 'xcatd';
+
+/** How long xcatd may take to end by itself, ms: it lets a running command finish, and its unit allows 30 s. */
+export const xcatdPoliteMs = 40_000;
+
+export const xcatd: Service = {
+  ...runBy([xcatdUnit]),
+  family: 'xcatd',
+  supervisor: 'cluster',
+  critical: true,
+  politeMs: xcatdPoliteMs,
+};
+
+/** The processes of a healthy xcatd, by the titles they give themselves (docs/xcat.md, section 1): the main one first. */
+export const xcatdTitles = [
+  'xcatd: SSL listener',
+  'xcatd: DB Access',
+  'xcatd: UDP listener',
+  'xcatd: Discovery worker',
+  'xcatd: install monitor',
+  'xcatd: Command log writer',
+] as const;
+
+const lastTitles = [xcatdTitles[0], xcatdTitles[1]];
+
+export const tftpPort = 69;
+/** How long a new xcatd may take until all of it is there, its in.tftpd last, s. */
+const arrivalSeconds = 5;
+
+/**
+ * What is wrong with xcatd by what /proc shows: its processes, by title, and its ports. systemd reports the unit as
+ * active whichever child has died or is stopped, so it is not asked. As a rule all of them are in the unit; xCAT's own
+ * restartxcatd starts a new one where that command runs, which takes the ports over from the old one. `tftp`: it was seen to run its
+ * in.tftpd, as it does unless the service tftp has the port or the table servicenode says otherwise.
+ */
+export function xcatdProblem(site: Site, tftp: boolean, listening = listeningPorts()): Failure | undefined {
+  const problem = problemAmong(unitProcesses(xcatdUnit), site, tftp, listening);
+  return problem && problemAmong(xcatdProcesses(), site, tftp, listening) ? problem : undefined;
+}
+
+function problemAmong(pids: readonly number[], site: Site, tftp: boolean, ports: ListeningPorts): Failure | undefined {
+  if (pids.length === 0) return new Failure('service-down', `xcatd: unit ${xcatdUnit} has no process`);
+  const processes = pids.map((pid) => ({ pid, title: commandLine(pid) }));
+  const found = xcatdTitles.map((title) => processes.find((process) => process.title.startsWith(title)));
+  // The remaining processes are ending.
+  if (found[0] === undefined) return new Failure('service-down', `xcatd: its main process "${xcatdTitles[0]}" is gone`);
+  const lost = xcatdTitles.filter((_title, index) => found[index] === undefined);
+  if (lost.length > 0) {
+    const titles = lost.map((title) => `"${title}"`).join(' and ');
+    return new Failure('xcatd-child', `xcatd has lost ${titles}, and does not replace it`);
+  }
+  const stopped = found.find((process) => process && isSuspended(process.pid));
+  if (stopped) {
+    return new Failure('xcatd-hung', `xcatd hangs: its process ${stopped.pid} is stopped (SIGSTOP): ${stopped.title}`);
+  }
+  for (const port of [site.xcatdPort, site.installPort]) {
+    if (ports.heldBy(pids, 'tcp', port)) continue;
+    const holder = holderText('tcp', port);
+    if (holder) return new Failure('port-taken', `tcp port ${port} of xcatd is held by ${holder}; stop it`);
+    return new Failure('xcatd-child', `xcatd does not hold tcp port ${port}`);
+  }
+  if (tftp && !ports.heldBy(pids, 'udp', tftpPort)) {
+    const text = `xcatd has lost its in.tftpd (udp port ${tftpPort}), and does not replace it: no node can boot`;
+    return new Failure('xcatd-tftp', text);
+  }
+  return undefined;
+}
+
+/** The process that listens on a port, for messages; undefined when none does. */
+export function holderText(protocol: 'tcp' | 'udp', port: number): string | undefined {
+  const pid = whoListens(protocol, port);
+  return pid === undefined ? undefined : `process ${pid} (${programName(pid)})`;
+}
+
+/** Whether xcatd accepts requests, by what /proc shows. */
+export function xcatdIsUp(site: Site): boolean {
+  return xcatdProblem(site, false) === undefined;
+}
+
+/** Whether xcatd runs an in.tftpd of its own now. */
+export function runsTftp(): boolean {
+  return listeningPorts().heldBy(unitProcesses(xcatdUnit), 'udp', tftpPort);
+}
+
+/**
+ * The processes of an xcatd that is stopping, once it accepts no more requests and has answered all: they only wait, for a fixed time
+ * each. "DB Access" waits for possible clients, and on Debian and Ubuntu the main one for its in.tftpd.
+ */
+export function xcatdWaitingToEnd(): number[] {
+  const left = xcatdProcesses().filter((pid) => !isTftp(commandLine(pid)));
+  const isLast = left.every((pid) => lastTitles.some((title) => commandLine(pid).startsWith(title)));
+  if (!isLast || listenersAmong(left).length > 0) return [];
+  // A program that the main process is about to run has its title for a moment.
+  return left.filter((pid) => !(isMain(commandLine(pid)) && left.includes(parentOf(pid) ?? 0)));
+}
+
+/** What starts a new xcatd (until that listens), by systemd or by restartxcatd, or makes its certificates anew. */
+const makers = /^(\S*perl )?(\S*\/)?(xcatconfig( |$)|xcatd -p )|^xcatd: plugin init/;
+
+/**
+ * Whether xcatd is just starting, or has just started, so that missing parts may still come. systemd does not know of one that
+ * restartxcatd starts.
+ */
+export function xcatdIsStarting(): boolean {
+  const since = uptimeSeconds() - arrivalSeconds;
+  const isNew = (pid: number) => (beganAt(pid) ?? 0) > since;
+  return findProcesses((words) => makers.test(words)).length > 0 || findProcesses(isMain).some(isNew);
+}
+
+function isMain(words: string): boolean {
+  return words.startsWith(xcatdTitles[0]);
+}
+
+/** Requests for the location of a node's console: only console servers send them, and they change nothing. */
+export function xcatdConsoleRequests(): number[] {
+  return findProcesses((words) => /^xcatd SSL: get[a-z]*cons( |$)/.test(words));
+}
+
+/** The pids of all processes that call themselves xcatd, and of the in.tftpd that it starts, in its unit or not. */
+export function xcatdProcesses(): number[] {
+  return findProcesses((words) => /^xcatd( SSL)?: /.test(words) || isTftp(words));
+}
+
+/** The in.tftpd of xcatd's unit where nothing else is left of it. */
+export function orphanedTftp(): number[] {
+  const pids = unitProcesses(xcatdUnit);
+  return pids.every((pid) => isTftp(commandLine(pid))) ? pids : [];
+}
+
+function isTftp(words: string): boolean {
+  return /^\S*in\.tftpd .*xcat/.test(words);
+}

@@ -1,0 +1,91 @@
+import { databaseFor } from '../../database/engines';
+import type { ServerBefore } from '../../database/provision';
+import { provisionFor } from '../../database/provisions';
+import { readLocalFile } from '../../host/files/local-file';
+import { stopUnit } from '../../host/programs/units';
+import { Deadline } from '../../ocf/deadline';
+import { xcatdUnit } from '../../services/xcatd';
+import { databaseContext, startXcatd, stopXcatd } from '../../site/local-services';
+import { Finding, type RemovalContext } from '../../steps/step';
+import { cfglocFile } from '../../xcat/cfgloc';
+import type { DatabaseEngine } from '../../xcat/layout';
+import { changeAttribute, type WrongAttribute } from '../../xcat/tables';
+import { putCfgloc } from '../steps/database';
+
+/*
+ * Earlier versions changed the first node's own xCAT before they copied it. Where the data goes to another node, a removal has to take
+ * that back.
+ */
+
+const limitMs = 1_800_000;
+const changeMs = 120_000;
+
+/** What such a version noted of the attributes. */
+interface OldAttributes {
+  readonly database: DatabaseEngine;
+  readonly changed: readonly WrongAttribute[];
+}
+
+/** And of the database. */
+interface OldDatabase {
+  readonly engine: DatabaseEngine;
+  /** The one before; today's journals have none. */
+  readonly from?: DatabaseEngine;
+  readonly server: ServerBefore & { readonly ran: boolean };
+  /** cfgloc before, without its password; null: there was none. */
+  readonly cfgloc: string | null;
+  readonly created: boolean;
+  readonly hosts?: readonly string[];
+}
+
+function oldMemos({ journal }: RemovalContext): { readonly attributes?: OldAttributes; readonly moved?: OldDatabase } {
+  const attributes = journal.pastMemo<OldAttributes>('attributes');
+  const moved = journal.pastMemo<OldDatabase>('database');
+  return { ...(attributes?.changed && { attributes }), ...(moved?.from && { moved }) };
+}
+
+/** The units that such a version started itself for the set-up, and that ran ever since. */
+export function startedForOldSetup(context: RemovalContext): string[] {
+  const { server } = oldMemos(context).moved ?? {};
+  return [
+    ...(context.journal.pastMemo<{ readonly started: boolean }>('xcat')?.started ? [xcatdUnit] : []),
+    ...(server && !server.ran && !context.takesData ? [server.unit] : []),
+  ];
+}
+
+export function checkOldTables(context: RemovalContext): Finding {
+  const { attributes, moved } = oldMemos(context);
+  const changed = attributes?.changed ?? [];
+  if (changed.length === 0 && !moved) return Finding.unneeded('its local tables were not changed');
+  return Finding.todo(
+    ...(moved ? [`restore ${cfglocFile} and ${moved.engine}`] : []),
+    ...changed.map(({ attribute, found }) => `${attribute}=${found || '(empty)'}`),
+  );
+}
+
+export async function restoreOldTables(context: RemovalContext, progress: (text: string) => void): Promise<void> {
+  const { attributes, moved } = oldMemos(context);
+  if (moved) await restoreOldDatabase(moved, progress);
+  if (!attributes || attributes.changed.length === 0) return;
+  progress('starting xcatd');
+  await startXcatd(attributes.database);
+  for (const one of attributes.changed) await changeAttribute(one, one.found, Deadline.in(changeMs));
+  await stopXcatd();
+}
+
+/** Makes xCAT use its old tables again: they were only read. @throws Failure `unit-*`, `db-*`. */
+async function restoreOldDatabase(known: OldDatabase, progress: (text: string) => void): Promise<void> {
+  await stopXcatd();
+  // The file has had the same password all the time, and the journal never.
+  const [, , ...password] = (readLocalFile(cfglocFile) ?? '').split('|');
+  const { cfgloc, engine, server, from = 'sqlite' } = known;
+  await putCfgloc(cfgloc?.includes('|') ? [cfgloc, ...password].join('|') : cfgloc);
+  const deadline = Deadline.in(limitMs);
+  if (known.hosts) await provisionFor(engine)?.close(server, known.hosts, deadline);
+  if (known.created) {
+    progress(`dropping the database from ${engine}`);
+    await provisionFor(engine)?.withdraw(server, deadline);
+  }
+  if (!server.ran) await stopUnit(server.unit, deadline, limitMs / 10);
+  await databaseFor(from).start(databaseContext());
+}

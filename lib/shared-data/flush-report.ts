@@ -1,0 +1,187 @@
+import { join } from 'node:path';
+import { uptimeSeconds } from '../host/clock';
+import { withFields } from '../host/files/json';
+import { run, runOk } from '../host/programs/run';
+import { startInBackground } from '../host/programs/self';
+import { bootId, recall, remember } from '../host/run-state';
+import { mountOf, readMounts } from '../host/storage/mounts';
+import { onStorage, programOnStorage } from '../host/storage/storage';
+import { Deadline, waitUntil } from '../ocf/deadline';
+import { messageOf } from '../ocf/failure';
+import type { Log } from '../ocf/log';
+import { withdrawFencingRequest } from '../pacemaker/fencing/terminate';
+import { pacemakerRuns } from '../pacemaker/installation';
+import { attributeOf, deleteAttribute, setAttribute } from '../pacemaker/node-attributes';
+import { recordsDirectory } from '../xcat/layout';
+import { readShared, storageLimitMs } from '../xcat/manifest';
+
+// A stop succeeds on storage that hangs, since the storage may be gone for good. The node may then still have writes in its kernel, which
+// NFS sends when the server answers again, over whatever another node has written by then. So a node that could not release the owner
+// record flushes in the background, and reports when that is done. The next owner waits for the report (late-writes.ts).
+//
+// A report is a fact that stays true: "in this boot, all that was attached before this uptime is written". It goes into a node attribute,
+// which needs no storage, and into a file on the shared directory, which needs no Pacemaker on this node.
+//
+// A stop that releases the record reports too, in the attribute alone: a snapshot or a replica of the storage may bring back a copy of the
+// record that is still held. Such a copy does not show later claims, so the next start on this node withdraws the report.
+
+/** That a node has flushed a shared directory. */
+export interface FlushReport {
+  readonly boot: string;
+  /** In seconds after that boot; 0 where it has had nothing to flush. */
+  readonly upTo: number;
+}
+
+/** The last stop that could not release the owner record. */
+interface UnreleasedStop {
+  /** In seconds after boot. */
+  readonly at: number;
+  /** The file system that the data was on. */
+  readonly device?: string | undefined;
+  readonly hangs: boolean;
+}
+
+/** Set while the storage hangs. Nodes with an earlier release go by this attribute alone. */
+const hangingAttribute = 'xcatha-pending-writes';
+const syncLimitMs = 10_000;
+const dayMs = 24 * 3600 * 1000;
+/** How long the report is offered to storage that is still recovering, ms. */
+const storingMs = 30_000;
+const pauseMs = 1000;
+
+/** The name of an attribute or of a value in the run state, for one shared directory. */
+function nameFor(what: 'stopped' | 'flushed' | 'reported', directory: string): string {
+  return `xcatha-${what}${directory.replace(/[^\w.]/g, '-')}`;
+}
+
+export function reportPath(directory: string, node: string): string {
+  return join(recordsDirectory(directory), `owner.flushed.${node}`);
+}
+
+function flushedUpTo(directory: string): number {
+  return Number(recall(nameFor('flushed', directory)) ?? 0);
+}
+
+function ownReport(directory: string): string {
+  return `${bootId()}/${reportedUpTo(directory)}`;
+}
+
+/** The last release or flush, unless this node has claimed the directory since. Earlier releases remembered only the flush. */
+function reportedUpTo(directory: string): number {
+  return Number(recall(nameFor('reported', directory)) ?? flushedUpTo(directory));
+}
+
+/** After a stop that has released the owner record. Never throws. */
+export async function reportRelease(directory: string, log: Log): Promise<void> {
+  try {
+    remember(nameFor('reported', directory), uptimeSeconds());
+    await announceWrites(directory);
+  } catch (error) {
+    log.warning(`the release of ${directory} could not be reported to the cluster: ${messageOf(error)}`);
+  }
+}
+
+/** Before this node claims the directory again. @throws Failure as runOk: with the report in place, it must not write. */
+export async function withdrawReport(directory: string, deadline: Deadline): Promise<void> {
+  if (reportedUpTo(directory) === 0) return;
+  const words = ['--name', nameFor('flushed', directory), '--update', `${bootId()}/0`, '--private'];
+  if (pacemakerRuns()) await runOk('attrd_updater', words, { deadline, timeoutMs: syncLimitMs });
+  remember(nameFor('reported', directory), 0);
+}
+
+function pendingStop(directory: string): UnreleasedStop | undefined {
+  const stop = withFields<UnreleasedStop>(recall(nameFor('stopped', directory)), { at: 'number', hangs: 'boolean' });
+  return stop && stop.at > flushedUpTo(directory) ? stop : undefined;
+}
+
+/** Whether writes from before an earlier stop on this node may still be on their way. */
+export function hasPendingWrites(directory: string): boolean {
+  return pendingStop(directory) !== undefined;
+}
+
+/** After a stop that has not released the owner record: flushes in the background. Never throws. */
+export async function notePendingWrites(
+  directory: string,
+  node: string,
+  { device, hangs }: Omit<UnreleasedStop, 'at'>,
+  log: Log,
+): Promise<void> {
+  log.warning(`another node can take over ${directory} only after this one has flushed its writes, or has been fenced`);
+  try {
+    const earlier = pendingStop(directory);
+    const stop: UnreleasedStop = {
+      at: uptimeSeconds(),
+      device: earlier?.device ?? device ?? mountOf(readMounts(), directory)?.device,
+      hangs: hangs || earlier?.hangs === true,
+    };
+    if (stop.hangs) await setAttribute(hangingAttribute, '1', 'public');
+    remember(nameFor('stopped', directory), stop);
+    await startInBackground(['written', directory, node]);
+  } catch (error) {
+    log.warning(`the flush could not be started, so this node will be fenced: ${messageOf(error)}`);
+  }
+}
+
+/** The background process: flushes, and reports it. It leaves the work to the process of a later stop. */
+export async function awaitOwnWrites(directory: string, node: string): Promise<void> {
+  const stop = pendingStop(directory);
+  if (!stop) return;
+  const isLatest = () => pendingStop(directory)?.at === stop.at;
+  while (isLatest() && !(await flush(directory, stop))) await Deadline.in(pauseMs).sleep(pauseMs);
+  if (!isLatest()) return;
+  remember(nameFor('reported', directory), stop.at);
+  remember(nameFor('flushed', directory), stop.at);
+  await Promise.all([announceWrites(directory), deleteAttribute(hangingAttribute), withdrawFencingRequest()]);
+  await waitUntil(() => storeReport(directory, node).catch(() => false), Deadline.in(storingMs), pauseMs);
+}
+
+/** Whether all is written now. */
+async function flush(directory: string, { device }: UnreleasedStop): Promise<boolean> {
+  const words = ['/bin/sync', '--file-system', directory];
+  const result = await programOnStorage(directory, words, Deadline.in(syncLimitMs), syncLimitMs).catch(() => undefined);
+  // Without a code it still hangs, or somebody has killed the child.
+  if (typeof result?.code !== 'number') return false;
+  if (result.code === 0 && mountOf(readMounts(), directory)?.device === device) return true;
+  // A file system that fails, or was unmounted lazily, cannot be reached by its path, but may still have writes.
+  return (await run('sync', [], { timeoutMs: dayMs })).code === 0;
+}
+
+/** Returns false where the storage is not mounted. @throws Failure `storage-*`. */
+async function storeReport(directory: string, node: string): Promise<boolean> {
+  const deadline = Deadline.in(2 * storageLimitMs);
+  const paths = [recordsDirectory(directory)];
+  const { kinds } = await onStorage(directory, { op: 'kinds', paths }, deadline, storageLimitMs);
+  if (kinds[0] !== 'directory') return false;
+  const request = { op: 'write', path: reportPath(directory, node), text: ownReport(directory) } as const;
+  await onStorage(directory, request, deadline, storageLimitMs);
+  return true;
+}
+
+/** Tells the cluster how this node stands. The probe calls it too: Pacemaker has erased the attributes if it was restarted here. */
+export async function announceWrites(directory: string): Promise<void> {
+  await setAttribute(nameFor('flushed', directory), ownReport(directory), 'private');
+  if (pendingStop(directory)?.hangs) await setAttribute(hangingAttribute, '1', 'public');
+}
+
+/** What another node has reported: `current` through the cluster, in its present boot; `stored` in any boot. @throws Failure `storage-*`. */
+export async function flushReportsOf(
+  node: string,
+  directory: string,
+  deadline: Deadline,
+): Promise<Record<'current' | 'stored', FlushReport | undefined>> {
+  const [current, stored] = await Promise.all([
+    attributeOf(node, nameFor('flushed', directory), deadline),
+    readShared(directory, reportPath(directory, node), deadline),
+  ]);
+  return { current: parseReport(current ?? ''), stored: parseReport(stored ?? '') };
+}
+
+function parseReport(text: string): FlushReport | undefined {
+  const [, boot, upTo] = /^([\w-]+)\/([\d.]+)$/.exec(text.trim()) ?? [];
+  return boot === undefined ? undefined : { boot, upTo: Number(upTo) };
+}
+
+/** Whether another node says that its storage hangs. False proves nothing. */
+export async function reportsHanging(node: string, deadline: Deadline): Promise<boolean> {
+  return (await attributeOf(node, hangingAttribute, deadline)) === '1';
+}

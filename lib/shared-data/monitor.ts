@@ -1,0 +1,91 @@
+import { uptimeSeconds } from '../host/clock';
+import { trimSlash } from '../host/files/paths';
+import { notAttached } from '../host/storage/attachment';
+import { replacementAt } from '../host/storage/replacement';
+import { onStorage } from '../host/storage/storage';
+import type { Outcome } from '../ocf/agent';
+import type { Deadline } from '../ocf/deadline';
+import { Failure } from '../ocf/failure';
+import { ReturnCode } from '../ocf/return-codes';
+import type { AttachedSet } from '../xcat/attached';
+import { type DatabaseEngine, recordsDirectory } from '../xcat/layout';
+
+// What xcat-shareddata's monitor examines.
+
+/** How long after a start its services may still need the room that was freed for them, s. */
+const startingSeconds = 50;
+
+/** Refills the reserve. Returns "degraded" where neither disk nor reserve has room for a takeover. @throws Failure `storage-hung`. */
+export async function keepReserve(
+  { directory, since = 0 }: AttachedSet,
+  database: DatabaseEngine,
+  deadline: Deadline,
+): Promise<Outcome | undefined> {
+  const { isExhausted, maintainReserve, measureRoom } = await import('./reserve.js');
+  const room = await measureRoom(directory, deadline);
+  if (!room) return undefined;
+  if (uptimeSeconds() - since > startingSeconds) await maintainReserve(directory, room, database, deadline);
+  if (!isExhausted(room, database)) return undefined;
+  const reason = `${directory} has no room for a takeover: ${database} would not start; free some space there`;
+  return { code: ReturnCode.degraded, id: 'storage-exhausted', reason };
+}
+
+/** Time limit for a write to reach the disk, ms. While a distribution is copied into /install, that takes seconds. */
+const writtenLimitMs = 20_000;
+
+/** Tries to write to the storage. @throws Failure `storage-*`. */
+export async function fullDisk(directory: string, deadline: Deadline): Promise<Outcome | undefined> {
+  const request = { op: 'probe', directory: recordsDirectory(directory) } as const;
+  try {
+    await onStorage(directory, request, deadline, writtenLimitMs);
+    return undefined;
+  } catch (error) {
+    return fullOutcome(error);
+  }
+}
+
+/** A full disk is only "degraded": another node would find it full too. Throws any other error. */
+export function fullOutcome(error: unknown): Outcome {
+  if (!(error instanceof Failure && error.id === 'storage-full')) throw error;
+  return { code: ReturnCode.degraded, id: error.id, reason: error.message };
+}
+
+/**
+ * Whether all paths are attached. Content that has replaced a link is copied into the shared data by a restart, as soon as it no longer
+ * changes; where there is too much of it, by an administrator.
+ * @throws Failure `path-detached`, `path-replaced`.
+ */
+export async function pathsOutcome({ directory, attachments }: AttachedSet, depth: number): Promise<Outcome> {
+  const detached = notAttached(attachments);
+  if (detached.length === 0) return { code: ReturnCode.success };
+  const paths = detached.map((attachment) => attachment.path).join(', ');
+  const replacements = detached.flatMap((attachment) => replacementAt(attachment) ?? []);
+  const isNothingNew = replacements.every(({ size, isGrowing }) => size === 'nothing' && !isGrowing);
+  if (replacements.length < detached.length || isNothingNew) {
+    throw new Failure('path-detached', `no longer attached to ${directory}: ${paths}`);
+  }
+  const degraded = (reason: string): Outcome => ({ code: ReturnCode.degraded, id: 'path-replaced', reason });
+  const what = `replaced by newer content on the local disk`;
+  if (replacements.some(({ size }) => size === 'much')) {
+    // The advice first: the cluster keeps 128 characters.
+    return degraded(`copy ${paths} to ${directory}, then move it away: ${what}, too much for a restart to copy`);
+  }
+  // Only one of the two monitors fails, since each failure counts.
+  if (depth > 0 || replacements.some(({ isGrowing }) => isGrowing)) {
+    return degraded(`${paths}: ${what}; a restart copies it into the shared data when it has not changed for 30 s`);
+  }
+  const text = `${paths}: newer content on the local disk; this restart copies it into the shared data`;
+  throw new Failure('path-replaced', text);
+}
+
+/** "Degraded" where a configured path is still local. */
+export function leftOutOutcome(
+  { attachments, leftOut = [] }: AttachedSet,
+  shares: readonly string[] = [],
+): Outcome | undefined {
+  const configured = new Set([...leftOut, ...shares.map(trimSlash)]);
+  const local = [...configured].filter((path) => !attachments.some((attachment) => attachment.path === path));
+  if (local.length === 0) return undefined;
+  const reason = `${local.join(', ')} is not shared yet: run xcatha-setup on this node again, with --share ${local.join(' --share ')}`;
+  return { code: ReturnCode.degraded, id: 'path-not-shared', reason };
+}

@@ -1,0 +1,236 @@
+import { uptimeSeconds } from '../host/clock';
+import { jsonValue } from '../host/files/json';
+import { staticHostname } from '../host/names/static-hostname';
+import { bootId } from '../host/run-state';
+import { isNetworkMount, mountOf, readMounts } from '../host/storage/mounts';
+import { onStorage, programOnStorage, waitsForLeasesOn } from '../host/storage/storage';
+import { Deadline } from '../ocf/deadline';
+import { Failure } from '../ocf/failure';
+import type { Log } from '../ocf/log';
+import { type DatabaseEngine, recordsDirectory } from '../xcat/layout';
+import { readShared, storageLimitMs } from '../xcat/manifest';
+import { type OwnerRecord, recordPath, signPath } from './owner-record';
+
+export type { OwnerRecord };
+
+export type Claimant = Pick<OwnerRecord, 'node' | 'boot' | 'byCluster' | 'bySetup'>;
+
+export function claimant(node: string): Claimant {
+  return { node, boot: bootId() };
+}
+
+/**
+ * This node as the owner that an action speaks for: under the cluster's name for it; by hand, under its own name (the kernel's
+ * may be the management node's by now).
+ */
+export function claimantFor(node: string | undefined): Claimant {
+  if (node !== undefined) return { ...claimant(node), byCluster: true };
+  return claimant(staticHostname() ?? 'localhost');
+}
+
+/** Whether the data is this node's now. @throws Failure `storage-*`. */
+export async function owns(directory: string, me: Claimant, deadline: Deadline): Promise<boolean> {
+  return isHeldBy(await readOwner(directory, deadline), me);
+}
+
+/** The current record, or undefined when there is none (or none that can be read as one). @throws Failure `storage-*`. */
+export async function readOwner(directory: string, deadline: Deadline): Promise<OwnerRecord | undefined> {
+  const record = jsonValue(await readShared(directory, recordPath(directory), deadline)) as OwnerRecord | undefined;
+  return typeof record?.node === 'string' ? record : undefined; // writes are whole: another text names nobody
+}
+
+/**
+ * Makes this node the owner, as soon as it is certain that no other one is. On a full disk it frees room for a start with that database.
+ * @throws Failure `owned` naming the other owner; `storage-*`.
+ */
+export async function takeOwnership(
+  directory: string,
+  me: Claimant,
+  ownerTimeoutMs: number,
+  deadline: Deadline,
+  log: Log,
+  database: DatabaseEngine = 'sqlite',
+): Promise<void> {
+  if (waitsForLeasesOn(directory)) await recallOwnerFiles(directory, me, deadline);
+  const found = await readOwner(directory, deadline);
+  const former =
+    found && !isFree(found, me) ? await awaitEnd(directory, found, me, ownerTimeoutMs, deadline, log) : found;
+  // Loaded here, and not by every monitor.
+  const { drawOnReserve } = await import('./reserve.js');
+  await drawOnReserve(directory, database, deadline, log);
+  // No write waits for a lease: the decision would be out of date by then.
+  const soon = () => deadline.within(storageLimitMs);
+  // The file system's figures may not show that it is full, as under a quota.
+  const write = async (path: string, text: string, lastResort?: () => Promise<void>) => {
+    const attempt = () => onStorage(directory, { op: 'write', path, text }, soon(), storageLimitMs);
+    await attempt().catch(async (error: unknown) => {
+      if (!(error instanceof Failure && error.id === 'storage-full')) throw error;
+      await drawOnReserve(directory, database, deadline, log, true);
+      await lastResort?.();
+      await attempt();
+    });
+  };
+  // The new sign of life comes first.
+  await write(signPath(directory, me.node), nextNumber(), () => inheritSign(directory, me, soon()));
+  if (former && former.node !== me.node) {
+    await onStorage(directory, { op: 'remove', path: signPath(directory, former.node) }, soon(), storageLimitMs);
+  }
+  const record: OwnerRecord = { ...me, claim: crypto.randomUUID(), since: uptimeSeconds(), state: 'held' };
+  await write(recordPath(directory), JSON.stringify(record));
+  const written = await readOwner(directory, deadline);
+  if (written?.claim !== record.claim) {
+    const who = written?.node ?? 'another node';
+    throw new Failure('owned', `${who} became the owner of ${directory} at the same time`);
+  }
+}
+
+/**
+ * Waits out delegations before anything is decided. A node gets them on NFS 4.0, with an earlier release, or from a command such as cat.
+ * One on the heartbeat would also make a live owner look silent.
+ */
+async function recallOwnerFiles(directory: string, me: Claimant, deadline: Deadline): Promise<void> {
+  const { recallDelegations } = await import('../host/storage/delegations.js');
+  const { measureRoom } = await import('./reserve.js');
+  const { node } = (await readOwner(directory, deadline)) ?? me;
+  await recallDelegations([recordPath(directory), signPath(directory, node)], deadline);
+  // A write delegation delays even a look at the size of a file.
+  await measureRoom(directory, deadline);
+}
+
+/** Waits until an owner that has not released the data can no longer write to it. Returns the record that was seen last. */
+async function awaitEnd(
+  directory: string,
+  owner: OwnerRecord,
+  me: Claimant,
+  ownerTimeoutMs: number,
+  deadline: Deadline,
+  log: Log,
+): Promise<OwnerRecord | undefined> {
+  const { awaitRest, proofOfRest, requireRestAfterSilence } = await import('./takeover-proof.js');
+  const { clusterVouches } = await import('../pacemaker/fencing/node-state.js');
+  const areBothResources = (other: OwnerRecord) => other.byCluster === true && me.byCluster === true;
+  if (await clusterVouches(owner.node, areBothResources(owner) ? 'clear' : 'dead', deadline)) {
+    // A set-up has nobody fenced.
+    const proof = await (me.byCluster
+      ? awaitRest(directory, owner, deadline, log)
+      : proofOfRest(directory, owner, deadline));
+    if (proof !== undefined) {
+      log.info(`taking ${directory} over from ${owner.node}: the cluster vouches that it has stopped, and ${proof}`);
+      return owner;
+    }
+  }
+  const last = await waitForSilence(directory, owner, me, ownerTimeoutMs, deadline, log);
+  if (!last || isFree(last, me)) return last;
+  await requireRestAfterSilence(directory, last, areBothResources(last), deadline, log);
+  log.warning(
+    `taking ${directory} over from ${last.node}: its heartbeat has not changed for ${ownerTimeoutMs / 1000} s`,
+  );
+  return last;
+}
+
+/** Where no file can be made, a former owner's sign of life becomes this node's. */
+async function inheritSign(directory: string, me: Claimant, deadline: Deadline): Promise<void> {
+  const own = signPath(directory, me.node);
+  const others = ['-maxdepth', '1', '-name', 'owner.alive.*', '!', '-path', own];
+  const words = ['/usr/bin/find', recordsDirectory(directory), ...others, '-exec', 'mv', '--', '{}', own, ';'];
+  await programOnStorage(directory, words, deadline, storageLimitMs);
+}
+
+function isFree(record: OwnerRecord, me: Claimant): boolean {
+  return record.state === 'released' || record.node === me.node;
+}
+
+/**
+ * Watches another owner's sign of life by this node's own clock: it must stand still for the whole time. One that moves may be that of a node
+ * that is just letting go, as without fencing a start can come before the other node's stop: a start by the cluster goes on watching
+ * while it has time. Returns the owner that was seen last.
+ */
+async function waitForSilence(
+  directory: string,
+  first: OwnerRecord,
+  me: Claimant,
+  ownerTimeoutMs: number,
+  deadline: Deadline,
+  log: Log,
+): Promise<OwnerRecord | undefined> {
+  const readSequence = ({ node }: OwnerRecord) => readShared(directory, signPath(directory, node), deadline);
+  const refuse = ({ node }: OwnerRecord, why: string) => {
+    const advice = 'stop the management node or the set-up there first';
+    return new Failure('owned', `${directory} is owned by node ${node}, ${why}; ${advice}`);
+  };
+  const seconds = ownerTimeoutMs / 1000;
+  if (ownerTimeoutMs > deadline.remaining()) {
+    throw refuse(first, `and the start timeout is shorter than the owner_timeout of ${seconds} s`);
+  }
+  log.info(
+    `${directory} is owned by ${first.node}, which may still be running: watching its heartbeat for ${seconds} s`,
+  );
+  const pauseMs = Math.min(1000, ownerTimeoutMs / 5);
+  let owner = first;
+  let sequence = await readSequence(first);
+  let silence = Deadline.in(ownerTimeoutMs);
+  while (!silence.passed()) {
+    // A little is kept for saying so.
+    if (deadline.remaining() < Math.min(3 * pauseMs, silence.remaining())) throw refuse(owner, 'which is alive');
+    await silence.sleep(pauseMs);
+    const now = await readOwner(directory, deadline);
+    if (!now || isFree(now, me)) return now;
+    const next = await readSequence(now);
+    if (now.claim === owner.claim && next === sequence) continue;
+    if (!me.byCluster) throw refuse(now, 'which is alive');
+    if (owner === first) log.info(`${now.node} is alive, and may be about to release ${directory}: still waiting`);
+    [owner, sequence, silence] = [now, next, Deadline.in(ownerTimeoutMs)];
+  }
+  return owner;
+}
+
+/**
+ * Shows that this node still lives and owns: moves its sequence number.
+ * @throws Failure `owner-lost` when the data is not (or no longer) this node's; `storage-*`.
+ */
+export async function renewOwnership(directory: string, me: Claimant, deadline: Deadline): Promise<void> {
+  // Over the network, closing the file waits until the server has it on its disk, behind all that a copy or backup writes there.
+  const isFar = isNetworkMount(mountOf(readMounts(), directory));
+  const request = { op: 'overwrite', path: signPath(directory, me.node), text: nextNumber() } as const;
+  const { found } = await onStorage(directory, request, deadline, isFar ? 3 * storageLimitMs : storageLimitMs);
+  if (!found) throw lost(directory, me, await readOwner(directory, deadline));
+}
+
+/**
+ * Reads the record itself, which nobody changes without removing the sign of life of the owner before.
+ * @throws Failure `owner-lost` when it is not (or no longer) this node's; `storage-*`.
+ */
+export async function requireOwnership(directory: string, me: Claimant, deadline: Deadline): Promise<void> {
+  const record = await readOwner(directory, deadline);
+  if (!isHeldBy(record, me)) throw lost(directory, me, record);
+}
+
+function isHeldBy(record: OwnerRecord | undefined, me: Claimant): boolean {
+  return record?.node === me.node && record.boot === me.boot && record.state === 'held';
+}
+
+function lost(directory: string, me: Claimant, record: OwnerRecord | undefined): Failure {
+  const found = record ? `${record.state} by node ${record.node}` : 'gone';
+  const sign = isHeldBy(record, me) ? ', but its heartbeat file was removed' : `, expected held by ${me.node}`;
+  return new Failure('owner-lost', `the owner record of ${directory} is ${found}${sign}`);
+}
+
+/** The number only has to differ from the one before. All numbers have one length, since each is written over the last. */
+function nextNumber(): string {
+  return `${uptimeSeconds().toFixed(2).padStart(14, '0')}\n`;
+}
+
+/** Releases the data. Returns false where this node does not hold it, as on storage that is not mounted. @throws Failure `storage-*`. */
+export async function releaseOwnership(directory: string, me: Claimant, deadline: Deadline): Promise<boolean> {
+  const record = await readOwner(directory, deadline);
+  if (record?.node !== me.node || record.state === 'released') return false;
+  const path = recordPath(directory);
+  const text = JSON.stringify({ ...record, state: 'released' });
+  try {
+    await onStorage(directory, { op: 'write', path, text }, deadline, storageLimitMs);
+  } catch (error) {
+    // No record is as good as one that is released, and taking it away needs no room on the disk.
+    await onStorage(directory, { op: 'remove', path }, deadline, storageLimitMs).catch(() => Promise.reject(error));
+  }
+  return true;
+}

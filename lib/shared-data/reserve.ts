@@ -1,0 +1,184 @@
+import { join } from 'node:path';
+import { localAccounts } from '../host/accounts';
+import { readMounts } from '../host/storage/mounts';
+import { mountBehindLinks, programOnStorage } from '../host/storage/storage';
+import type { Deadline } from '../ocf/deadline';
+import type { Log } from '../ocf/log';
+import { type DatabaseEngine, recordsDirectory } from '../xcat/layout';
+import { storageLimitMs } from '../xcat/manifest';
+
+// Room for a takeover on a full shared disk. A start writes the owner record and the configuration of services; a database server
+// writes its pid file, temporary tables and a segment of its log. The reserve is one file that holds blocks and many empty ones that
+// hold inodes. A start on a full disk frees only what it needs, since whatever has filled the disk may take that too.
+
+/** Blocks, in bytes, and inodes. */
+export interface Amount {
+  readonly bytes: number;
+  readonly inodes: number;
+}
+
+/** The room on the file system of a shared directory. */
+export interface Room {
+  readonly type: string;
+  readonly sizeBytes: number;
+  /** For root. `inodes` is infinite where their number is not fixed. */
+  readonly free: Amount;
+  /** For other accounts: less than `free` on ext4, which keeps blocks for root. */
+  readonly freeUserBytes: number;
+  readonly reserveBytes: number;
+  /** The names of the files that hold inodes. */
+  readonly reserveFiles: readonly string[];
+}
+
+const mib = 1024 * 1024;
+const blocksFile = 'blocks';
+/** A segment of PostgreSQL's log, or MariaDB's temporary tablespace and its small files. */
+const serverMinimum: Amount = { bytes: 16 * mib, inodes: 16 };
+/** How many takeovers a whole reserve lasts for, if the disk is filled again after each. */
+const takeovers = 12;
+/** With more room than this, the disk does not fill between two monitors, and the reserve need not burden copies and backups. */
+const plentyBytes = 32 * 1024 * mib;
+const smallReserveBytes = 2 * mib;
+/** Where blocks can only be had by writing them: so much at a time. */
+const writtenAtOnceBytes = 16 * mib;
+/** Work on the reserve ends by itself after this time, s: a child that is late would be taken for storage that hangs. */
+const workSeconds = 3;
+/** Closing a file on busy NFS may take much longer than that, ms. */
+const workLimitMs = 15_000;
+/** What `stat --file-system` calls ext2, ext3 and ext4. */
+const ext = 'ext2/ext3';
+
+export function reserveDirectory(directory: string): string {
+  return join(recordsDirectory(directory), 'owner.reserve');
+}
+
+/** Undefined where the directory holds no data set, or its file system does not tell. @throws Failure `storage-hung`. */
+export async function measureRoom(directory: string, deadline: Deadline): Promise<Room | undefined> {
+  const ask = async (...words: string[]) => (await programOnStorage(directory, words, deadline, storageLimitMs)).stdout;
+  const format = '--format=%S %b %f %a %c %d %T';
+  const figures = /^(\d+) ([1-9]\d*) (\d+) (\d+) (\d+) (\d+) (.*)/.exec(
+    await ask('/usr/bin/stat', '--file-system', format, '--', recordsDirectory(directory)),
+  );
+  if (!figures) return undefined;
+  const [block = 0, blocks = 0, unused = 0, available = 0, inodes = 0, freeInodes = 0] = figures.slice(1).map(Number);
+  const type = figures[7] ?? '';
+  // ext4 keeps 2 %, and 4096 blocks at most, even from root.
+  const forRoot = type === ext ? Math.max(available, unused - Math.min(Math.floor(blocks / 50), 4096)) : available;
+  const listing = await ask('/usr/bin/find', reserveDirectory(directory), '-type', 'f', '-printf', '%f %s\\n');
+  return {
+    type,
+    sizeBytes: blocks * block,
+    free: { bytes: forRoot * block, inodes: inodes > 0 ? freeInodes : Number.POSITIVE_INFINITY },
+    freeUserBytes: available * block,
+    reserveBytes: Number(new RegExp(`^${blocksFile} (\\d+)$`, 'm').exec(listing)?.[1] ?? 0),
+    reserveFiles: listing.match(/^inode-\d+/gm) ?? [],
+  };
+}
+
+/** What is freed for one takeover. Leases and DHCP's configuration grow with the site, and so does its disk. */
+export function takeoverNeeds({ sizeBytes }: Room, database: DatabaseEngine): Amount {
+  const forServices = Math.min(16 * mib, Math.max(mib / 4, Math.floor(sizeBytes / 256)));
+  return { bytes: forServices + (database === 'sqlite' ? 0 : 1.5 * serverMinimum.bytes), inodes: 32 };
+}
+
+/** How large the reserve should be. It leaves what one takeover needs, and at least half of the room. */
+export function wantedReserve(room: Room, database: DatabaseEngine): Amount {
+  const needs = takeoverNeeds(room, database);
+  const share = (all: number, needed: number) => Math.max(0, Math.min(takeovers * needed, all / 2, all - needed));
+  const bytes = room.freeUserBytes + room.reserveBytes;
+  const inodes = room.free.inodes + room.reserveFiles.length;
+  return {
+    bytes:
+      bytes > plentyBytes ? smallReserveBytes : Math.floor(Math.min(room.sizeBytes / 4, share(bytes, needs.bytes))),
+    inodes: Number.isFinite(inodes) ? Math.floor(share(inodes, needs.inodes)) : 0,
+  };
+}
+
+/** Whether the database would not start, even with all of the reserve. With SQLite a takeover needs no room. */
+export function isExhausted({ free, reserveBytes, reserveFiles }: Room, database: DatabaseEngine): boolean {
+  if (database === 'sqlite') return false;
+  return free.bytes + reserveBytes < serverMinimum.bytes || free.inodes + reserveFiles.length < serverMinimum.inodes;
+}
+
+/** Frees what a takeover lacks. `isFull`: a write has failed, whatever the figures say. @throws Failure `storage-hung`. */
+export async function drawOnReserve(
+  directory: string,
+  database: DatabaseEngine,
+  deadline: Deadline,
+  log: Log,
+  isFull = false,
+): Promise<void> {
+  const room = await measureRoom(directory, deadline);
+  if (!room) return;
+  const needs = takeoverNeeds(room, database);
+  const free = isFull ? { bytes: 0, inodes: 0 } : room.free;
+  const bytes = Math.min(room.reserveBytes, Math.max(0, needs.bytes - free.bytes));
+  const files = room.reserveFiles.slice(0, Math.max(0, needs.inodes - free.inodes));
+  const { work, path } = toolsFor(directory, deadline);
+  if (bytes > 0) await work('truncate', `--size=${room.reserveBytes - bytes}`, '--', path(blocksFile));
+  if (files.length > 0) await work('rm', '--force', '--', ...files.map(path));
+  if (bytes > 0 || files.length > 0) {
+    log.warning(`${directory} is full: freed ${Math.ceil(bytes / 1024)} KiB and ${files.length} inodes of its reserve`);
+  }
+}
+
+/** Brings the reserve towards its size, as far as there is room and time. Only the owner may. @throws Failure `storage-hung`. */
+export async function maintainReserve(
+  directory: string,
+  room: Room,
+  database: DatabaseEngine,
+  deadline: Deadline,
+): Promise<void> {
+  const wanted = wantedReserve(room, database);
+  const { work, path } = toolsFor(directory, deadline);
+  const missingBytes = wanted.bytes - room.reserveBytes;
+  const present = new Set(room.reserveFiles);
+  const missingFiles = Array.from({ length: wanted.inodes }, (_, index) => `inode-${index}`)
+    .filter((name) => !present.has(name))
+    .slice(0, Math.max(0, wanted.inodes - present.size));
+  // Twice the limit, so that it is not made and dropped by turns.
+  if (missingBytes < 0 && room.freeUserBytes > 2 * plentyBytes) {
+    await work('truncate', `--size=${wanted.bytes}`, '--', path(blocksFile));
+  }
+  if (missingBytes <= 0 && missingFiles.length === 0) return;
+  await work('mkdir', '--mode=0700', '--', reserveDirectory(directory));
+  if (missingFiles.length > 0) await work('touch', '--', ...missingFiles.map(path));
+  if (missingBytes <= 0) return;
+  // ZFS accepts fallocate and allocates nothing. NFS before 4.2 refuses it, and from then on it would leave this node a delegation.
+  const allocates = !['zfs', 'nfs'].includes(room.type);
+  if (allocates && (await work('fallocate', `--length=${wanted.bytes}`, '--', path(blocksFile)))) return;
+  // Random bytes take room on storage that compresses, too. NFS cannot append with O_DIRECT, which avoids the delegation.
+  const atEnd = room.type === 'nfs' ? [`seek=${room.reserveBytes}`, 'oflag=seek_bytes,direct'] : ['oflag=append'];
+  const amount = ['bs=1M', `count=${Math.min(missingBytes, writtenAtOnceBytes)}`, 'iflag=count_bytes,fullblock'];
+  await work('dd', 'if=/dev/urandom', `of=${path(blocksFile)}`, ...amount, ...atEnd, 'conv=notrunc');
+}
+
+/**
+ * On ext4, root can fill the disk beyond the point where other accounts get "no space left", by 5 % of its size: far more than the reserve
+ * gives back. So the database's group is allowed root's blocks, until the file system is unmounted. @throws Failure `storage-hung`.
+ */
+export async function shareRootBlocks(directory: string, account: string, deadline: Deadline, log: Log): Promise<void> {
+  const gid = localAccounts().groups[account];
+  const mountPoint = mountBehindLinks(readMounts(), directory)?.mountPoint;
+  if (gid === undefined || mountPoint === undefined) return;
+  const words = ['mount', '-o', `remount,resgid=${gid}`, mountPoint];
+  log.warning(`${directory} is full: ${account} may use the blocks reserved for root (${words.join(' ')})`);
+  const { code, stderr } = await programOnStorage(directory, words, deadline, workLimitMs);
+  if (code !== 0) log.warning(`the remount failed: ${stderr.trim()}`);
+}
+
+/** Whether the room for a database server is there only among the blocks that ext4 keeps for root. */
+export function needsRootBlocks(room: Room, database: DatabaseEngine): boolean {
+  return room.type === ext && room.freeUserBytes < Math.min(room.free.bytes, takeoverNeeds(room, database).bytes);
+}
+
+/** `work` runs a program on the storage and returns whether it succeeded; `path` gives that of a file of the reserve. */
+function toolsFor(directory: string, deadline: Deadline) {
+  return {
+    path: (name: string) => join(reserveDirectory(directory), name),
+    work: async (...words: string[]): Promise<boolean> => {
+      const bounded = ['/usr/bin/timeout', String(workSeconds), ...words];
+      return (await programOnStorage(directory, bounded, deadline, workLimitMs)).code === 0;
+    },
+  };
+}

@@ -1,0 +1,174 @@
+import { uptimeSeconds } from '../host/clock';
+import { isBelow } from '../host/files/paths';
+import { reopenLogs } from '../host/programs/loggers';
+import { type AttachMode, type Attachment, attach, detach, located, notAttached } from '../host/storage/attachment';
+import { endReplacing } from '../host/storage/replacement';
+import { onStorage } from '../host/storage/storage';
+import type { ActionContext } from '../ocf/agent';
+import type { Deadline } from '../ocf/deadline';
+import { Failure, messageOf } from '../ocf/failure';
+import { endXcatdOnOwnData } from '../services/stop';
+import { attachedBy, rememberAttached } from '../xcat/attached';
+import { configurationDirectory, type DatabaseEngine, standardPaths } from '../xcat/layout';
+import { addToManifest, localSet, type Manifest, readAnyManifest, storageLimitMs } from '../xcat/manifest';
+import { maintainReserve, measureRoom, needsRootBlocks, shareRootBlocks } from './reserve';
+import { detachPaths } from './stop';
+
+// The steps of xcat-shareddata's start.
+
+/** @throws Failure when the directory is not there, or holds no finished set, another set or another database. */
+export async function requireSet(directory: string, database: string, context: ActionContext): Promise<Manifest> {
+  const manifest = await readAnyManifest(directory, context.deadline);
+  if (!manifest) {
+    const advice = 'is it mounted? If the data is lost, run xcatha-setup restore';
+    throw new Failure('no-manifest', `${directory} holds no xCAT data set; ${advice}`);
+  }
+  refuseUnfinished(manifest, context);
+  const expected = localSet();
+  if (expected !== undefined && expected !== manifest.set) {
+    throw new Failure('wrong-set', `${directory} holds data set ${manifest.set}, this node was set up for ${expected}`);
+  }
+  if (manifest.database !== database) {
+    const text = `${directory} holds a ${manifest.database} data set, the parameter database says ${database}`;
+    throw new Failure('wrong-database', text);
+  }
+  return manifest;
+}
+
+/** For a probe that finds the data attached: Pacemaker would adopt what a killed set-up has left. @throws Failure `no-manifest`. */
+export async function refuseAdoption(directory: string, context: ActionContext): Promise<void> {
+  // The rest of the monitor judges the storage.
+  const manifest = await readAnyManifest(directory, context.deadline).catch(() => undefined);
+  if (manifest) refuseUnfinished(manifest, context);
+}
+
+/** Only the set-up that makes a data set may use it before it is finished. */
+function refuseUnfinished({ unfinishedOn }: Manifest, { node, isTrial }: ActionContext): void {
+  if (unfinishedOn === undefined || (isTrial && unfinishedOn === node)) return;
+  const advice = `continue the set-up or restore on ${unfinishedOn}, or run xcatha-setup rollback there`;
+  throw new Failure('no-manifest', `the data set is unfinished: ${advice}`);
+}
+
+/** The paths that a start attaches, and the configured ones that it leaves local. */
+export interface Selection {
+  readonly attachments: readonly Attachment[];
+  readonly leftOut: readonly string[];
+}
+
+/**
+ * A path that was added to a parameter by hand and never copied stays local: a failed start would stop xCAT on both nodes. Of `shares`,
+ * only what xcatha-setup has copied counts: DIRECTORY/etc, for example, exists without being a copy of /etc.
+ * @throws Failure `data-missing` where data of the set is gone.
+ */
+export async function selectPaths(
+  directory: string,
+  manifest: Manifest,
+  configured: readonly Attachment[],
+  deadline: Deadline,
+): Promise<Selection> {
+  await endReplacing(directory, configured, deadline);
+  const request = { op: 'kinds', paths: configured.map(({ source }) => source) } as const;
+  const { kinds } = await onStorage(directory, request, deadline, storageLimitMs);
+  const ofSet = [...standardPaths(manifest.database), ...manifest.paths];
+  // A further resource of this agent has nothing else to keep running.
+  const holdsXcat = configured.some(({ path }) => path === configurationDirectory);
+  const attachments: Attachment[] = [];
+  const leftOut: string[] = [];
+  const missing: string[] = [];
+  configured.forEach((attachment, index) => {
+    const { path, source, by } = attachment;
+    const isShare = by === 'bind';
+    const isNested = isShare && attachments.some((other) => isBelow(path, [other.path]) || isBelow(other.path, [path]));
+    if (isNested || (!ofSet.includes(path) && (isShare || (holdsXcat && kinds[index] !== 'directory'))))
+      leftOut.push(path);
+    else if (kinds[index] === 'directory') attachments.push(attachment);
+    else if (isShare && kinds[index] === 'file') attachments.push({ ...attachment, isFile: true });
+    else missing.push(source);
+  });
+  if (missing.length > 0) throw new Failure('data-missing', `not a directory: ${missing.join(', ')}`);
+  return { attachments, leftOut };
+}
+
+/** Enters the paths that an administrator has copied and added to `links` by hand. The start goes on where that fails. */
+export async function recordAddedPaths(
+  directory: string,
+  { database, paths }: Manifest,
+  attachments: readonly Attachment[],
+  { deadline, log }: ActionContext,
+): Promise<void> {
+  const added = attachments
+    .map(({ path }) => path)
+    .filter((path) => ![...standardPaths(database), ...paths].includes(path));
+  await addToManifest(directory, added, deadline).catch((error: unknown) => {
+    log.warning(`${added.join(', ')} could not be entered in the manifest: ${messageOf(error)}`);
+  });
+}
+
+/** Where the disk has room, some is reserved for a later takeover; where it is full, the database may use what is left. */
+export async function prepareRoom(
+  directory: string,
+  database: DatabaseEngine,
+  serverAccount: string | undefined,
+  { deadline, log }: ActionContext,
+): Promise<void> {
+  const room = await measureRoom(directory, deadline);
+  if (!room) return;
+  // After a start that has drawn on it, or once it is there, the monitor looks after it.
+  if (room.reserveBytes === 0) await maintainReserve(directory, room, database, deadline);
+  if (serverAccount === undefined || !needsRootBlocks(room, database)) return;
+  await shareRootBlocks(directory, serverAccount, deadline, log);
+}
+
+/** Attaches all paths, or none. xcatd and the database keep the files open that they started with, so they are stopped first. */
+export async function attachPaths(
+  directory: string,
+  { attachments, leftOut }: Selection,
+  mode: AttachMode,
+  stopDatabase: (deadline: Deadline) => Promise<void>,
+  context: ActionContext,
+): Promise<void> {
+  const { deadline, log } = context;
+  const noted = located(attachments, mode, attachedBy(context.instance)?.attachments);
+  // Where all is attached already, nothing is changed under the running services.
+  const since = notAttached(attachments).length === 0 ? attachedBy(context.instance)?.since : undefined;
+  rememberAttached(context.instance, { directory, attachments: noted, leftOut, since });
+  if (since !== undefined) return;
+  try {
+    if (attachments.some(({ path }) => path === configurationDirectory)) {
+      await endXcatdOnOwnData(deadline.keeping(10_000), log);
+      await stopDatabase(deadline.keeping(10_000));
+    }
+    for (const attachment of attachments) {
+      await attach(attachment, mode, deadline, log.warning);
+      log.info(`attached ${attachment.path} to ${attachment.source} (${attachment.by ?? mode})`);
+    }
+    await reopenLogs(
+      attachments.map(({ path }) => path),
+      deadline,
+    );
+    rememberAttached(context.instance, { directory, attachments: noted, leftOut, since: uptimeSeconds() });
+  } catch (error) {
+    await detachPaths(attachments, deadline, log);
+    throw error;
+  }
+}
+
+/** Attaches one more path of the site for a resource that is started on this node. @throws Failure `bind`; Error where it is not started. */
+export async function attachAnother(resource: string, attachment: Attachment, deadline: Deadline): Promise<void> {
+  const started = () => {
+    const set = attachedBy(resource);
+    if (set?.since === undefined) throw new Error(`${resource} is no longer started on this node`);
+    return set;
+  };
+  if (started().attachments.some(({ path }) => path === attachment.path)) return;
+  const [adding = attachment] = located([attachment], 'bind');
+  rememberAttached(resource, { ...started(), adding });
+  await attach(adding, 'bind', deadline);
+  try {
+    const set = started();
+    rememberAttached(resource, { ...set, attachments: [...set.attachments, adding], adding: undefined });
+  } catch (error) {
+    await detach(adding, deadline);
+    throw error;
+  }
+}

@@ -1,0 +1,77 @@
+import { pauseLoggers, resumeLoggers } from '../host/programs/loggers';
+import { type Attachment, attachmentState, detach } from '../host/storage/attachment';
+import { replacementAt, takeIn } from '../host/storage/replacement';
+import type { ActionContext } from '../ocf/agent';
+import type { Deadline } from '../ocf/deadline';
+import { Failure, messageOf } from '../ocf/failure';
+import type { Log } from '../ocf/log';
+import { pacemakerRuns } from '../pacemaker/installation';
+import type { AttachedSet } from '../xcat/attached';
+import type { DatabaseEngine } from '../xcat/layout';
+import { hasPendingWrites, notePendingWrites, reportRelease } from './flush-report';
+import { claimantFor, releaseOwnership, requireOwnership } from './owner';
+import { drawOnReserve } from './reserve';
+
+// The steps of xcat-shareddata's stop.
+
+/** Copies content that has replaced links into the shared data, for the next node. The stop goes on where that fails. */
+export async function takeInNewer({ directory, attachments }: AttachedSet, context: ActionContext): Promise<void> {
+  const { deadline, log } = context;
+  for (const attachment of attachments.filter((one) => replacementAt(one)?.size === 'little')) {
+    try {
+      await requireOwnership(directory, claimantFor(context.node), deadline);
+      // Half of the time is left for the rest of the stop.
+      await takeIn(attachment, directory, deadline.within(deadline.remaining() / 2));
+      log.warning(`${attachment.path} had newer content than the shared data; it has been copied there`);
+    } catch (error) {
+      const problem = `could not be copied into the shared data: ${messageOf(error)}`;
+      log.warning(`the newer content of ${attachment.path} ${problem}`);
+    }
+  }
+}
+
+/** Detaches all paths, also when one of them fails. @throws the first failure. */
+export async function detachPaths(attachments: readonly Attachment[], deadline: Deadline, log: Log): Promise<void> {
+  const failures: unknown[] = [];
+  const attached = attachments.filter((attachment) => attachmentState(attachment) === 'attached');
+  const places = attached.flatMap(({ path, source }) => [path, source]);
+  const warn = (error: unknown) => log.warning(`system logger: ${messageOf(error)}`);
+  await pauseLoggers(places, deadline).catch(warn);
+  for (const attachment of [...attachments].reverse()) {
+    await detach(attachment, deadline, log.warning).catch((error: unknown) => failures.push(error));
+  }
+  await resumeLoggers(deadline).catch(warn);
+  if (failures.length > 0) throw failures[0];
+}
+
+/** @throws Failure `path-busy`. */
+export function requireDetached(attachments: readonly Attachment[]): void {
+  const left = attachments.filter((attachment) => attachmentState(attachment) === 'attached').map(({ path }) => path);
+  if (left.length > 0) throw new Failure('path-busy', `still attached to the shared directory: ${left.join(', ')}`);
+}
+
+/** A released record tells the next owner that all is written. Where it cannot be released, this node reports that later. Never throws. */
+export async function release(
+  directory: string,
+  database: DatabaseEngine,
+  known: AttachedSet | undefined,
+  { node, deadline, log }: ActionContext,
+): Promise<void> {
+  // Outside of a cluster nobody waits for a report.
+  const isInCluster = () => node !== undefined && pacemakerRuns();
+  let hangs = false;
+  try {
+    if (!(hasPendingWrites(directory) && isInCluster())) {
+      // The next node may have an earlier release, which does not know the reserve.
+      if (known) await drawOnReserve(directory, database, deadline, log);
+      const isReleased = await releaseOwnership(directory, claimantFor(node), deadline);
+      if (isReleased && isInCluster()) await reportRelease(directory, log);
+      if (isReleased || !known) return;
+    }
+  } catch (error) {
+    log.warning(`the owner record could not be released: ${messageOf(error)}`);
+    hangs = error instanceof Failure && error.id === 'storage-hung';
+  }
+  if (node === undefined || !isInCluster()) return;
+  await notePendingWrites(directory, node, { device: known?.attachments[0]?.device, hangs }, log);
+}

@@ -1,0 +1,112 @@
+import { programOnStorage } from '../host/storage/storage';
+import type { Deadline } from '../ocf/deadline';
+import { Failure } from '../ocf/failure';
+import type { Log } from '../ocf/log';
+import { lastFenced, stateIfKnown } from '../pacemaker/fencing/node-state';
+import { requestFencing, withdrawFencingRequest } from '../pacemaker/fencing/terminate';
+import { pacemakerRuns } from '../pacemaker/installation';
+import { recordsDirectory } from '../xcat/layout';
+import { storageLimitMs } from '../xcat/manifest';
+import { flushReportsOf, reportsHanging } from './flush-report';
+import { type OwnerRecord, recordPath, signPath } from './owner-record';
+
+// Taking the data over from an owner that has not released it, and may still have writes in its kernel (pendingwrites.ts). Only proof
+// counts: that node was fenced, has rebooted, or has reported a flush. Without proof, Pacemaker is asked to fence it.
+
+const pauseMs = 500;
+/** How long a node whose storage hangs is given to flush, ms: pending writes arrive at once when the storage answers. */
+const hangingPatienceMs = 5000;
+/** The same for a node that says nothing, ms: it may be flushing, or just joining the cluster. */
+const silentPatienceMs = 20_000;
+/** Reserved for the last query and the exit reason, ms. */
+const reportingMs = 5000;
+/** A sign of life this long after a fencing is from a later boot, s. Less may be a difference between the clocks. */
+const clockSlackSeconds = 60;
+
+/** Why the owner can no longer write; undefined where that is not known. @throws Failure `storage-*`. */
+export async function proofOfRest(
+  directory: string,
+  owner: OwnerRecord,
+  deadline: Deadline,
+): Promise<string | undefined> {
+  const [{ current, stored }, fencedAt] = await Promise.all([
+    flushReportsOf(owner.node, directory, deadline),
+    lastFenced(owner.node, deadline),
+  ]);
+  // The record may be a stale copy, which does not show a claim since the reboot.
+  if (current && current.boot !== owner.boot && !(await reportsHanging(owner.node, deadline))) return 'it has rebooted';
+  const hasFlushed = [current, stored].some((one) => one?.boot === owner.boot && one.upTo > (owner.since ?? 0));
+  if (hasFlushed) return 'it has flushed its writes';
+  // The history has whole seconds.
+  const isFenced = fencedAt !== undefined && fencedAt + 1 > (await lastKnownAlive(directory, owner, deadline));
+  return isFenced ? 'it has been fenced' : undefined;
+}
+
+/**
+ * A time at which the owner ran, in seconds since 1970 by this node's clock: a fencing before it says nothing. A file server stamps files
+ * by its own clock, so they are compared with a stamp made now. Infinite where that fails.
+ */
+async function lastKnownAlive(directory: string, { node }: OwnerRecord, deadline: Deadline): Promise<number> {
+  const onFiles = (...words: string[]) => programOnStorage(directory, words, deadline, storageLimitMs);
+  const paths = [recordsDirectory(directory), recordPath(directory), signPath(directory, node)];
+  const touched = await onFiles('/usr/bin/touch', '--no-create', '--', recordsDirectory(directory));
+  const now = Date.now() / 1000;
+  const { stdout } = await onFiles('/usr/bin/stat', '--format=%.3Y', '--', ...paths);
+  const [stamp, claimed, sign = 0] = stdout.split('\n').filter(Boolean).map(Number);
+  if (touched.code !== 0 || stamp === undefined || claimed === undefined) return Number.POSITIVE_INFINITY;
+  return now - stamp + Math.max(claimed, sign - clockSlackSeconds);
+}
+
+/**
+ * Waits for proof, and returns it. Otherwise the start requests fencing and fails: Pacemaker schedules nothing while an action is
+ * pending. It cannot be asked to fence a node that has left cleanly, so for that one the start waits as long as it can.
+ * @throws Failure `owned`, `storage-*`.
+ */
+export async function awaitRest(directory: string, owner: OwnerRecord, deadline: Deadline, log: Log): Promise<string> {
+  const { node } = owner;
+  const refusal = (text: string) => new Failure('owned', `${node} may still write to the shared data${text}`);
+  const whileHanging = deadline.within(hangingPatienceMs);
+  const whileSilent = deadline.within(Math.min(silentPatienceMs, deadline.remaining() / 3));
+  let wasAway = false;
+  do {
+    const proof = await proofOfRest(directory, owner, deadline);
+    if (proof !== undefined) {
+      await withdrawFencingRequest();
+      return proof;
+    }
+    const state = await stateIfKnown(deadline);
+    const peer = state?.nodes.find(({ name }) => name === node);
+    // Pacemaker will fence it, or run the probe that reports its reboot.
+    if (peer?.unclean || (wasAway && peer?.isMember)) throw refusal('; it has just joined or left the cluster');
+    if (!peer?.isMember) {
+      wasAway = true;
+    } else if (whileSilent.passed() || (whileHanging.passed() && (await reportsHanging(node, deadline)))) {
+      if (state?.maintenanceMode || !(await requestFencing(peer.id, deadline))) break;
+      log.warning(`requested fencing of ${node}: it has neither released ${directory} nor flushed its writes`);
+      throw refusal('; Pacemaker has been asked to fence it before the next start');
+    }
+    await deadline.sleep(pauseMs);
+  } while (deadline.remaining() > reportingMs);
+  throw refusal(`: repair its storage, or fence it with stonith_admin --reboot ${node}`);
+}
+
+/**
+ * For an owner that has been silent for owner_timeout. A node whose storage hangs is silent too, so that is enough only where nobody can
+ * fence it. `mayFence`: the cluster runs both that owner and this start. @throws Failure `owned`, `storage-*`.
+ */
+export async function requireRestAfterSilence(
+  directory: string,
+  owner: OwnerRecord,
+  mayFence: boolean,
+  deadline: Deadline,
+  log: Log,
+): Promise<void> {
+  if (!pacemakerRuns()) return;
+  const { node } = owner;
+  const state = await stateIfKnown(deadline);
+  if (mayFence && (!state || (state.fencingEnabled && state.nodes.some(({ name }) => name === node)))) {
+    await awaitRest(directory, owner, deadline, log);
+  } else if (await reportsHanging(node, deadline)) {
+    throw new Failure('owned', `${node} may still write to the shared data: repair its storage, or reboot it`);
+  }
+}

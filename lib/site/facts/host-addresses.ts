@@ -1,0 +1,44 @@
+import { readHosts } from '../../host/names/hosts-file';
+import { staticHostname } from '../../host/names/static-hostname';
+import { heldAddresses } from '../../host/network/addresses';
+import type { Deadline } from '../../ocf/deadline';
+import { type Cib, primitives, valuesOf } from '../../pacemaker/cib';
+import { corosyncNodes } from '../../pacemaker/corosync';
+import type { NodeRecord } from '../../xcat/manifest';
+import { type Addressing, type Pair, pairAddressing } from '../../xcat/references/addressing';
+import { enabledRows, type TableRows } from '../../xcat/references/rows';
+
+/** The hosts of the management node, as the cluster and the shared directory know them. */
+export interface Hosts {
+  readonly virtual: Pair['virtual'];
+  /** The cluster nodes that may run it. */
+  readonly nodes: readonly string[];
+  readonly records: readonly NodeRecord[];
+  /** See clusterAddresses. */
+  readonly clusterAddresses: readonly string[];
+}
+
+/** The addresses of the cluster's address resources. This host may hold one now, but it is not its own. */
+export function clusterAddresses(cib: Cib): string[] {
+  const resources = primitives(cib).filter(({ attributes: { type = '' } }) => /^(IPaddr2?|xcat-vip)$/.test(type));
+  return resources.flatMap((resource) => valuesOf(resource, 'instance_attributes').ip ?? []);
+}
+
+/** This host's addresses and /etc/hosts, as they are now. Throws system errors. */
+export async function pairHere(virtual: Pair['virtual'], tables: TableRows, deadline: Deadline): Promise<Pair> {
+  const domain = enabledRows(tables, 'site').find(({ key }) => key === 'domain')?.value;
+  return { virtual, held: await heldAddresses(deadline), hosts: readHosts(), domain };
+}
+
+/** Which addresses and names belong to a single host, and what replaces them. Throws system errors. */
+export async function addressingHere(hosts: Hosts, tables: TableRows, deadline: Deadline): Promise<Addressing> {
+  const { virtual, nodes, records } = hosts;
+  const pair = await pairHere(virtual, tables, deadline);
+  const isFixed = (ip: string) => !hosts.clusterAddresses.includes(ip);
+  const addresses = [
+    ...records.flatMap((record) => record.addresses?.map(({ ip }) => ip) ?? []),
+    ...corosyncNodes().flatMap(({ name = '', address }) => (nodes.includes(name) && address) || []),
+  ];
+  const held = pair.held.filter(({ ip }) => isFixed(ip));
+  return pairAddressing({ ...pair, held }, [...nodes, staticHostname() ?? ''], addresses.filter(isFixed));
+}

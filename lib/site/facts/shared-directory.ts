@@ -1,0 +1,81 @@
+import { join } from 'node:path';
+import { directoryFacts, freeRoom } from '../../host/storage/directory';
+import { onStorage, programOnStorage } from '../../host/storage/storage';
+import type { Deadline } from '../../ocf/deadline';
+import { readOwner } from '../../shared-data/owner';
+import { recordsDirectory, standardPaths } from '../../xcat/layout';
+import {
+  type FileOwners,
+  type Manifest,
+  type NodeRecord,
+  type Origin,
+  readAnyManifest,
+  readNodeRecord,
+  readOrigin,
+  storageLimitMs,
+} from '../../xcat/manifest';
+import { ownersCommand, ownersIn } from './node-differences';
+
+/** What is on the shared directory. */
+export type StorageFacts = Awaited<ReturnType<typeof storageFacts>>;
+
+/**
+ * Looks at the shared directory, without writing to it.
+ * @throws Failure `storage-*` when it does not answer.
+ */
+export async function storageFacts(directory: string, deadline: Deadline) {
+  // First of all and alone: while this one waits for dead storage, nothing else is sent after it.
+  await onStorage(directory, { op: 'kinds', paths: [directory] }, deadline, storageLimitMs);
+  const facts = await directoryFacts(directory, deadline);
+  const isThere = facts.kind === 'directory';
+  const free = isThere ? await freeRoom(directory, deadline) : { bytes: 0, inodes: undefined };
+  const found = isThere ? await readAnyManifest(directory, deadline) : undefined;
+  const { unfinishedOn } = found ?? {};
+  const manifest = unfinishedOn === undefined ? found : undefined;
+  return {
+    ...facts,
+    freeBytes: free.bytes,
+    freeInodes: free.inodes,
+    manifest,
+    ...(unfinishedOn !== undefined && { unfinishedOn }),
+    origin: manifest && (await readOrigin(directory, deadline)),
+    owner: isThere ? await readOwner(directory, deadline) : undefined,
+    records: manifest ? await nodeRecords(directory, deadline) : [],
+  };
+}
+
+/** The records of all nodes that have ever joined, those that the cluster has lost since included. @throws Failure `storage-*`. */
+async function nodeRecords(directory: string, deadline: Deadline): Promise<NodeRecord[]> {
+  const place = join(recordsDirectory(directory), 'nodes');
+  const listing = await programOnStorage(directory, ['/bin/ls', '-1', '--', place], deadline, storageLimitMs);
+  const names = listing.stdout.split('\n').flatMap((file) => /^([^.].*)\.json$/.exec(file)?.[1] ?? []);
+  const records: NodeRecord[] = [];
+  for (const name of names) {
+    const record = await readNodeRecord(directory, name, deadline);
+    if (record) records.push(record);
+  }
+  return records;
+}
+
+/** How far below each path, and for how long, s, is looked for owners that came after the data was taken. */
+const depth = 3;
+const lookSeconds = '3';
+
+/**
+ * Whose files are there, by number: as noted when the data was taken, and what a short look shows of later ones. `from`: the node that
+ * it was taken from, whose names for the numbers are meant; undefined where an older xcatha took it. @throws Failure `storage-*`.
+ */
+export async function fileOwners(
+  directory: string,
+  { origin, manifest }: { readonly origin?: Origin | undefined; readonly manifest?: Manifest | undefined },
+  deadline: Deadline,
+) {
+  // The database's own files are given to its account by each start.
+  const shares = manifest?.paths.filter((path) => !standardPaths(manifest.database).includes(path)) ?? [];
+  const paths = [...shares, ...standardPaths('sqlite')].map((path) => join(directory, path));
+  // It ends by itself: one that is late would be taken for storage that hangs.
+  const words = ['/usr/bin/timeout', lookSeconds, ...ownersCommand(paths, depth)];
+  const seen = ownersIn((await programOnStorage(directory, words, deadline, storageLimitMs)).stdout);
+  const both = (kind: keyof FileOwners) => [...new Set([...(origin?.owners[kind] ?? []), ...seen[kind]])];
+  return { from: origin?.node, users: both('users'), groups: both('groups') };
+}

@@ -1,0 +1,183 @@
+import { existsSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { filesystemsOf } from '../../cluster/state/storage';
+import { realPath } from '../../host/files/path-lookup';
+import { isBelow } from '../../host/files/paths';
+import { isNetworkMount, type Mount, mountOf, ownFileSystem, readMounts } from '../../host/storage/mounts';
+import { pathBehindLinks, programOnStorage } from '../../host/storage/storage';
+import type { Deadline } from '../../ocf/deadline';
+import { attempt } from '../../ocf/failure';
+import type { Cib } from '../../pacemaker/cib';
+import { followingPaths } from '../../readiness/comparison/scope';
+import { catalogue } from '../../services/catalogue';
+import { configurationPlaces, siteConfigurations } from '../../services/site-configuration';
+import { type Row, siteOf } from '../../xcat/client';
+import { type NamedPlace, namedPlaces, type PlaceTable } from '../../xcat/data-paths';
+import { foreignMounts } from '../../xcat/files/foreign-mounts';
+import { namedFiles } from '../../xcat/files/includes';
+import { credentialHomes } from '../../xcat/files/users';
+import { configurationDirectory } from '../../xcat/layout';
+import { storageLimitMs } from '../../xcat/manifest';
+import { enabledRows, type TableRows } from '../../xcat/references/rows';
+import { localPath } from './local-path';
+
+/** A path that xCAT uses and that is not part of the shared data. */
+export interface OutsidePlace {
+  /** A setting, or the path of a symbolic link. */
+  readonly namedBy: string;
+  readonly path: string;
+  /** It is on other storage that both nodes can have: on the network, or mounted by the cluster. */
+  readonly isRemote: boolean;
+  /** Else, what is there on this node. `data`: data of xCAT, DNS or DHCP, which can be shared as it is. */
+  readonly found?: 'data' | 'other' | 'absent';
+}
+
+/** The files that xCAT needs, that exist on this host's own disks, and that do not move with the management node. */
+export interface HostFiles {
+  /** What the tables name, and what that includes. */
+  readonly named: readonly OutsidePlace[];
+  /** Synclists and their sources. The nodes compare them, so a copy on each node is enough. */
+  readonly synced: readonly string[];
+}
+
+/** What a place is compared with. */
+export interface SharedData {
+  readonly directory: string;
+  /** The paths that are shared. */
+  readonly paths: readonly string[];
+  /** They lead to the shared directory now. */
+  readonly isAttached: boolean;
+  readonly cib?: Cib | undefined;
+}
+
+/** Packages put the same files there on both nodes. */
+const packaged = ['/opt/xcat', '/usr/share'];
+/** A list may name these as well: programs, which packages install too, and root's keys, which the agents carry along. */
+const onEachHost = ['/usr/bin', '/usr/sbin', '/usr/lib', '/usr/lib64', '/usr/libexec', '/root/.ssh'];
+/** A setting may name these, but they are the host's. */
+const generalDirectories = ['/home', '/media', '/mnt', '/srv'];
+
+/** The paths in xCAT's tables, and in the configuration of DNS and DHCP. Throws what `read` throws, and system errors. */
+export async function usedPlaces(read: (table: PlaceTable) => Promise<readonly Row[]>): Promise<NamedPlace[]> {
+  const rows = await read('site');
+  const site = siteOf(rows);
+  const named = await namedPlaces(async (table) => (table === 'site' ? rows : read(table)));
+  const configured = configurationPlaces(siteConfigurations(site), site);
+  return [...named.filter(({ path }) => !configured.some((one) => one.path === path)), ...configured];
+}
+
+/** Where `places`, or a link near the top of `trees`, leads out of the shared data. @throws Failure `storage-*`. */
+export async function outsidePlaces(
+  places: readonly NamedPlace[],
+  shared: SharedData,
+  deadline: Deadline,
+  trees = servedTrees(places, shared),
+): Promise<OutsidePlace[]> {
+  const mounts = readMounts();
+  const ofServices = Object.values(catalogue).flatMap(({ data }) => data?.directories ?? []);
+  const inside = [shared.directory, ...shared.paths, ...ofServices, ...packaged];
+  const outside = ({ namedBy, path, kind }: NamedPlace): OutsidePlace[] => {
+    if (isBelow(path, inside)) return [];
+    const real = pathBehindLinks(mounts, path);
+    if (isBelow(real, inside)) return [];
+    // Not looked at: network storage that is gone would not answer.
+    if (isOnOtherStorage(real, shared, mounts)) return [{ namedBy, path, isRemote: true }];
+    const local = attempt(() => localPath(path), 'ELOOP', 'ENAMETOOLONG');
+    const isShareable =
+      local?.kind === 'directory' ? kind !== 'input' : local?.kind === 'file' && kind === 'configuration';
+    const isData = isShareable && local?.real === path && !generalDirectories.includes(path);
+    const found = isData ? 'data' : local === undefined || local.kind === 'absent' ? 'absent' : 'other';
+    return [{ namedBy, path, isRemote: false, found }];
+  };
+  const named = places.flatMap((place) =>
+    outside(place).filter(({ found }) => !(place.mayBeElsewhere && found === 'absent')),
+  );
+  const linked = (await linksIn(trees, shared, deadline))
+    .filter(({ path }) => !isBelow(path, ['/usr']))
+    .flatMap(outside)
+    .filter(({ path, found }) => found === undefined || (found !== 'absent' && localPath(path).kind === 'directory'));
+  return [...named, ...linked];
+}
+
+/** Missing files are left to `missingFiles`. Throws system errors. */
+export function hostFiles(tables: TableRows, shared: SharedData): HostFiles {
+  const enabled = Object.fromEntries(Object.keys(tables).map((table) => [table, enabledRows(tables, table)]));
+  const onHost = hostPathFinder(shared);
+  const named = new Map<string, OutsidePlace>();
+  const synced = new Set<string>();
+  for (const { path: name, namedBy, kind } of namedFiles(enabled, foreignMounts(shared.directory)).files) {
+    const path = onHost(name);
+    if (path === undefined) continue;
+    if (kind === 'synclist' || kind === 'source') synced.add(path);
+    else if (!named.has(path)) named.set(path, { namedBy, path, isRemote: false, found: 'other' });
+  }
+  return { named: [...named.values()], synced: [...synced] };
+}
+
+/** The directories `~/.xcat` of xCAT's other users that are on this host's own disks. @throws Error, also if accounts cannot be looked up. */
+export async function hostCredentials(tables: TableRows, shared: SharedData): Promise<string[]> {
+  const homes = await credentialHomes(tables, foreignMounts(shared.directory), (text) => {
+    throw new Error(text);
+  });
+  const onHost = hostPathFinder(shared);
+  return [...new Set(Object.values(homes).flatMap((home) => onHost(join(home, '.xcat')) ?? []))];
+}
+
+/** Adds the files that are not in one of the `places`. */
+export function withFiles(places: readonly OutsidePlace[], files: readonly OutsidePlace[]): OutsidePlace[] {
+  const paths = places.map(({ path }) => path);
+  return [...places, ...files.filter(({ path }) => !isBelow(path, paths))];
+}
+
+/** Returns a function that gives a path back if only this host has it; for a link that leads out of the shared data, its target. */
+function hostPathFinder(shared: SharedData): (path: string) => string | undefined {
+  const mounts = readMounts();
+  const foreign = foreignMounts(shared.directory, mounts);
+  const realOf = (path: string) => attempt(() => realPath(path, '/', foreign));
+  const everywhere = [shared.directory, ...shared.paths, ...followingPaths(), ...packaged, ...onEachHost];
+  const inside = everywhere.flatMap((path) => [path, realOf(path) ?? path]);
+  return (path) => {
+    const real = realOf(path);
+    if (real === undefined || isBelow(real, inside) || isOnOtherStorage(real, shared, mounts) || !existsSync(real))
+      return undefined;
+    return isBelow(path, inside) ? real : path;
+  };
+}
+
+/** The directories from which nodes boot and install. */
+function servedTrees(places: readonly NamedPlace[], { paths }: SharedData): string[] {
+  const named = places.filter(({ namedBy, path }) => /^site\.(install|tftp)dir$/.test(namedBy) && paths.includes(path));
+  return [...new Set(['/install', '/tftpboot', ...named.map(({ path }) => path)])];
+}
+
+function isOnOtherStorage(path: string, { directory, cib }: SharedData, mounts: readonly Mount[]): boolean {
+  const mount = mountOf(mounts, path);
+  if (isNetworkMount(mount) || mount?.type === 'autofs') return true;
+  const isBeside = mount?.device === mountOf(mounts, directory)?.device && ownFileSystem(mounts, path) === undefined;
+  return isBeside || (cib !== undefined && filesystemsOf(cib, path).length > 0);
+}
+
+async function linksIn(
+  trees: readonly string[],
+  { directory, isAttached }: SharedData,
+  deadline: Deadline,
+): Promise<NamedPlace[]> {
+  const links = ['-H', ...trees, '-maxdepth', '2', '-type', 'l', '-printf', '%p\\0%l\\0'];
+  // It ends by itself: a child that is late would be taken for storage that hangs.
+  const find = ['/usr/bin/timeout', '3', 'find', ...links];
+  const { stdout } = await programOnStorage(
+    isAttached ? directory : configurationDirectory,
+    find,
+    deadline,
+    storageLimitMs,
+  );
+  return [...stdout.matchAll(/([^\0]+)\0([^\0]+)\0/g)]
+    .map(
+      ([, link = '', target = '']): NamedPlace => ({
+        namedBy: link,
+        path: resolve(dirname(link), target),
+        kind: 'input',
+      }),
+    )
+    .sort((one, other) => one.namedBy.localeCompare(other.namedBy));
+}

@@ -1,0 +1,494 @@
+import type { Restore } from '../backup/restore/source';
+import { drbdFileSystems, drbdProblems } from '../cluster/configuration/drbd';
+import { extraVipForm, extraVipProblems } from '../cluster/configuration/extra-vips';
+import { fenceForm, fenceProblem, secondDeviceProblem } from '../cluster/configuration/fencing';
+import { formats } from '../cluster/configuration/render';
+import { fileSystemProblems } from '../cluster/configuration/storage';
+import { absolutePathProblem, trimSlash } from '../host/files/paths';
+import { hostNameProblem } from '../host/names/hostname';
+import { interfaceProblem } from '../host/network/interfaces';
+import { familyOf, ipProblem, netmaskProblem } from '../host/network/ip-address';
+import type { AttachMode } from '../host/storage/attachment';
+import { parseDuration, printable, wordsOf } from '../ocf/parameters';
+import { engineOf } from '../xcat/cfgloc';
+import { installProblem } from '../xcat/installation';
+import { type DatabaseEngine, databaseEngines, standardPaths } from '../xcat/layout';
+import { Refusal } from './refusal';
+import type { Request } from './request';
+import { extrasProblems } from './share-and-unit-options';
+
+/** A command, by the name that rows have for it; `setup` and `failover` are the programs themselves. */
+export type CommandName =
+  | 'setup'
+  | 'generate'
+  | 'rollback'
+  | 'remove'
+  | 'backup'
+  | 'restore'
+  | 'check'
+  | 'status'
+  | 'failover';
+
+/** One row of the table of options: under the name of each command that has the option, what its help says of it. */
+export interface OptionRow extends Partial<Record<CommandName, string>> {
+  /**
+   * The option's names, and that of its value, by which bash completes it (packaging/documents/completion.ts). The long name is
+   * also its key in /etc/xcatha.conf.
+   */
+  readonly flags: string;
+  /** It may be given more than once. */
+  readonly repeats?: true;
+  /** The only values; the first is the default. */
+  readonly choices?: readonly string[];
+  /** What the set-up takes where it is not given. */
+  readonly default?: string | boolean;
+  /** The set-up cannot do without it: what to give. */
+  readonly required?: string;
+  /** What is wrong with a text, to be read behind it. Judges the text alone. */
+  readonly problem?: (text: string) => string | undefined;
+  /** Makes the value of the text; unset: it is the text. */
+  readonly read?: (text: string) => unknown;
+}
+
+const tuningHelp =
+  'set load-threshold, transition-delay and stonith-max-attempts for the whole cluster, for faster takeovers and more fencing attempts';
+const asInSetup = 'as given to xcatha-setup; accepted for compatibility';
+
+/**
+ * The options of xcatha-setup and xcatha-failover, in the order of their help: the only place that says what an option is. Help,
+ * manual pages, completion and the example of /etc/xcatha.conf are made from it.
+ */
+export const optionTable = {
+  format: { flags: '--format <format>', generate: 'the output format', choices: formats },
+  activate: { flags: '-a, --activate', failover: 'make this node the active node' },
+  deactivate: { flags: '-d, --deactivate', failover: 'move the management node to another node' },
+  drill: {
+    flags: '--drill',
+    failover:
+      'test the passive node: check its readiness, move there and back, send each service a request, and report',
+  },
+  isActive: {
+    flags: '--is-active',
+    failover: 'print nothing, and exit with 0 on the active node and 1 on a passive node; for cron jobs',
+  },
+  directory: {
+    flags: '-p, --shared-directory <directory>',
+    setup: "the directory on shared storage for xCAT's data",
+    generate: 'the shared directory',
+    failover: `the shared directory, ${asInSetup}`,
+    required: "give the directory on shared storage for xCAT's data, for example -p /shared",
+    problem: (text) => absolutePathProblem(text) ?? misplaced(text),
+    read: trimSlash,
+  },
+  nic: {
+    flags: '-i, --nic <interface>',
+    setup: 'the interface for the virtual address',
+    generate: 'the interface for the virtual address',
+    failover: `the interface of the virtual address, ${asInSetup}`,
+    required: 'give the interface of the virtual address, for example -i eth0',
+    problem: interfaceProblem,
+  },
+  ip: {
+    flags: '-v, --vip <address>',
+    setup: 'the virtual IPv4 address of the management node',
+    generate: 'the virtual IP address',
+    failover: `the virtual address, ${asInSetup}`,
+    required: 'give the virtual address of the management node, for example -v 10.0.0.100',
+    problem: vipProblem,
+  },
+  hostname: {
+    flags: '-n, --hostname <name>',
+    setup: 'the host name of the virtual address (default: its first name in /etc/hosts)',
+    generate: 'the host name of the virtual address',
+    failover: `the host name of the virtual address, ${asInSetup}`,
+    problem: hostNameProblem,
+  },
+  netmask: {
+    flags: '-m, --netmask <mask>',
+    setup: "the prefix length or netmask of the virtual address (default: that of the interface's network)",
+    generate: 'the prefix length or netmask of the virtual address',
+    failover: `the prefix length or netmask, ${asInSetup}`,
+    problem: (text) => netmaskProblem(text, 4),
+  },
+  extraVips: {
+    flags: '--extra-vip <specification>',
+    setup: `a further virtual IPv4 or IPv6 address, such as one in the BMC network: ${extraVipForm}; may be repeated, and added to a running pair`,
+    generate: `a further virtual address: ${extraVipForm}`,
+    repeats: true,
+  },
+  database: {
+    flags: '-t, --database <engine>',
+    setup: `xCAT's database: ${databaseEngines.join(', ')} (default: sqlite)`,
+    generate: `xCAT's database: ${databaseEngines.join(', ')}`,
+    failover: `xCAT's database, ${asInSetup}`,
+    default: 'sqlite',
+    problem: (text) => oneOf(...databaseEngines)(engineNamed(text)),
+    read: engineNamed,
+  },
+  databasePasswordFile: {
+    flags: '--database-password-file <file>',
+    setup: "a file with the password for xCAT's database account, used when the tables are migrated from SQLite",
+    problem: absolutePathProblem,
+  },
+  attach: {
+    flags: '--attach <method>',
+    setup: 'how paths are attached to the shared directory: bind (the default for a new data set) or symlink',
+    generate: 'how paths are attached to the shared directory: symlink, bind',
+    problem: (text) => oneOf('symlink', 'bind')(text.toLowerCase()),
+    read: (text: string) => text.toLowerCase(),
+  },
+  // What may be wrong with the next two depends on other options: extrasProblems.
+  shares: {
+    flags: '--share <path>',
+    setup:
+      'a directory or file of your own that follows the management node, such as /var/spool/slurmctld (repeatable)',
+    generate: 'a directory or file that xcatha-setup --share has copied to the shared directory (repeatable)',
+    repeats: true,
+  },
+  units: {
+    flags: '--unit <name>',
+    setup:
+      'a systemd service of your own that runs on the active node; its failure moves xCAT only with NAME:critical (repeatable)',
+    generate:
+      'a systemd service that runs on the active node; its failure moves xCAT only with NAME:critical (repeatable)',
+    repeats: true,
+  },
+  after: {
+    flags: '--after <resource>',
+    setup: 'the cluster resource that provides the shared directory',
+    generate: 'the resource that provides the shared directory; ID:promoted for a promotable clone',
+    problem: resourceProblem,
+  },
+  // What may be wrong with the next five depends on each other: drbdProblems, fileSystemProblems.
+  drbd: {
+    flags: '--drbd <device>',
+    setup: 'a blank disk of this node, to be replicated with DRBD and mounted on the shared directory',
+    generate: 'also register DRBD and the file system on it, as xcatha-setup --drbd does',
+  },
+  drbdAddresses: {
+    flags: '--drbd-address <node=address>',
+    setup: "a node's address in the replication network; give one for each node (default: its first corosync address)",
+    repeats: true,
+  },
+  device: {
+    flags: '--device <device>',
+    setup: 'the device that the cluster mounts on the shared directory (registers a Filesystem resource)',
+    generate: 'the device that a Filesystem resource mounts on the shared directory',
+  },
+  fstype: {
+    flags: '--fstype <type>',
+    setup: `the file system type of --device, such as xfs; with --drbd: ${drbdFileSystems.join(' (the default) or ')}`,
+    generate: 'the file system type of --device or --drbd',
+  },
+  mountOptions: {
+    flags: '--mount-options <options>',
+    setup: 'the mount options for --device or --drbd',
+    generate: 'the mount options for --device or --drbd',
+  },
+  nodes: {
+    flags: '--nodes <names>',
+    setup: 'the cluster nodes that may run the management node; it is banned from all others (default: all)',
+    problem: nodesProblem,
+    read: listOf,
+  },
+  notOn: {
+    flags: '--not-on <names>',
+    generate: 'the cluster nodes that are not set up, where the group must never run',
+    problem: nodesProblem,
+    read: listOf,
+  },
+  prefer: {
+    flags: '--prefer <node>',
+    setup: 'the preferred node (default: the management node stays where it is)',
+    generate: 'the preferred node of the group',
+    problem: nodeProblem,
+  },
+  ping: {
+    flags: '--ping <addresses>',
+    setup:
+      'addresses to ping, such as the gateway: the node that reaches more of them is preferred, and a node that reaches none does not fence',
+    generate: 'addresses to ping: the node that reaches more of them is preferred',
+    problem: pingProblem,
+    read: listOf,
+  },
+  // Kept as they were given: their secrets stay in their files.
+  fences: {
+    flags: '--fence <device>',
+    setup: `a fencing device to register, for one node or for all: ${fenceForm}; pass a secret as key=@/file`,
+    generate: `a fencing device for a node: ${fenceForm}`,
+    repeats: true,
+  },
+  sbd: { flags: '--sbd', setup: "register this node's SBD disks as a fencing device for every node" },
+  fencing: {
+    flags: '--no-fencing',
+    setup: 'turn fencing off (stonith-enabled=false): two nodes may then write the same data',
+    generate: 'turn fencing off (two nodes may then write the same data)',
+    default: true,
+  },
+  tuneCluster: {
+    flags: '--tune-cluster',
+    setup: `${tuningHelp} (recommended)`,
+    generate: tuningHelp,
+  },
+  xcatInstall: {
+    flags: '--xcat-install <command>',
+    setup: 'install xCAT first if it is missing: a command to run, or auto to use go-xcat or the package manager',
+    problem: installProblem,
+  },
+  checksum: {
+    flags: '--checksum',
+    setup: 'verify the copied data by content instead of by size and modification time',
+  },
+  giveUpOwnData: {
+    flags: '--give-up-own-data',
+    setup: 'join even if the local xCAT defines more nodes than the shared data; the local data stays on disk, unused',
+  },
+  templates: {
+    flags: '--templates <directory>',
+    setup: 'a directory with customized configuration templates',
+    generate: 'a directory with customized configuration templates',
+    problem: absolutePathProblem,
+  },
+  withInstall: { flags: '--with-install', backup: 'also save the installation media and generated images' },
+  keep: {
+    flags: '--keep <number>',
+    backup:
+      'then delete all but this many backups; those with --with-install are counted separately (default: keep all)',
+    problem: (text: string) => (/^[1-9]\d*$/.test(text) ? undefined : 'must be a whole number, 1 or more'),
+  },
+  ownerIsOff: {
+    flags: '--owner-is-off <node>',
+    failover: 'without Pacemaker: confirm that the given node, which owns the shared data, is powered off',
+  },
+  waitForRequests: {
+    flags: '--wait-for-requests <time>',
+    failover:
+      'wait up to this long (such as 90s or 10min) for running xCAT requests to end; refuse the move if some still run',
+    problem: (text) => (parseDuration(text) === undefined ? 'must be a time such as 90s or 10min' : undefined),
+    read: parseDuration,
+  },
+  force: {
+    flags: '--force',
+    failover:
+      'move even if the target node lacks the package of a service, the shared disk is full, or --wait-for-requests has timed out; drill even if the passive node is not ready',
+  },
+  withoutStorage: {
+    flags: '--without-storage',
+    remove:
+      'for shared storage that is lost: give up its data, and leave this node with its xCAT from before the set-up',
+  },
+  dryRun: {
+    flags: '--dry-run',
+    setup: 'print what would be done and change nothing',
+    rollback: 'print what would be rolled back and change nothing',
+    remove: 'print what would be done and change nothing',
+    failover: 'print what would be done and change nothing',
+  },
+  yes: {
+    flags: '-y, --yes',
+    setup: 'do not ask for confirmation',
+    rollback: 'do not ask for confirmation',
+    remove: 'do not ask for confirmation',
+  },
+  json: {
+    flags: '--json',
+    setup: 'print the plan (with --dry-run) or the result as one JSON document',
+    rollback: 'print the result as one JSON document; implies --yes',
+    remove: 'print the plan (with --dry-run) or the result as one JSON document',
+    check: 'print an array of {id, group, state, evidence, advice}',
+    status: 'print the status as one JSON document',
+    failover: 'with --drill: print the plan or the report as one JSON document',
+  },
+  statusFormat: {
+    flags: '--format <format>',
+    status: "the output format; prometheus is for node_exporter's textfile collector",
+    choices: ['text', 'json', 'prometheus'],
+  },
+  output: { flags: '--output <file>', status: 'replace this file in one step, instead of printing' },
+  all: { flags: '--all', check: 'show every check, not only those that found a problem' },
+  verbose: {
+    flags: '--verbose',
+    check: 'also show the evidence for passed checks and the reason for skipped ones',
+  },
+} as const satisfies Readonly<Record<string, OptionRow>>;
+
+type Table = typeof optionTable;
+
+type TextOf<Row> = Row extends { repeats: true }
+  ? readonly string[]
+  : Row extends { flags: `${string}<${string}` }
+    ? string
+    : boolean;
+
+type ValueOf<Row> = Row extends { read: (text: string) => infer Value } ? Value : TextOf<Row>;
+
+/** The options as they stand on the command line. */
+export type OptionTexts = { readonly [Name in keyof Table]?: TextOf<Table[Name]> };
+
+/** Their values. */
+export type Options = { readonly [Name in keyof Table]?: ValueOf<Table[Name]> };
+
+/** What the administrator asked for. What is absent is worked out from the node, the cluster and the nodes that have joined. */
+export interface SetupOptions extends Options {
+  readonly directory: string;
+  readonly nic: string;
+  readonly ip: string;
+  readonly database: DatabaseEngine;
+  readonly attach?: AttachMode;
+  readonly fencing: boolean;
+  /** Set by `xcatha-setup restore`: where the data comes from. */
+  readonly restore?: Restore;
+}
+
+const rows = Object.entries(optionTable) as [keyof Table, OptionRow][];
+
+/** The names of an option as the help has them: "-v, --vip". */
+export function flagsOf(option: string): string {
+  return rows.find(([name]) => name === option)?.[1].flags.replace(/ <.*/, '') ?? option;
+}
+
+/** What an option is called in the file of options: "vip". */
+export function keyOf(option: string): string {
+  return flagsOf(option).replace(/^(-\w, )?--/, '');
+}
+
+/** The values of the options that were given, valid or not. */
+export function valuesOf(texts: OptionTexts): Options {
+  return Object.fromEntries(
+    rows.flatMap(([name, { read }]) => {
+      const text = texts[name];
+      if (text === undefined) return [];
+      return [[name, read && typeof text === 'string' ? read(text) : text]];
+    }),
+  );
+}
+
+/** The reverse, for values that a journal has stored. */
+export function textsOf(values: Options): OptionTexts {
+  return Object.fromEntries(
+    rows.flatMap(([name, { repeats }]) => {
+      const value = values[name];
+      if (value === undefined) return [];
+      return [[name, Array.isArray(value) && !repeats ? value.join(',') : value]];
+    }),
+  );
+}
+
+/** Whether an option is missing that the set-up cannot do without. */
+export function lacksRequired(texts: OptionTexts): boolean {
+  return rows.some(([name, { required }]) => required !== undefined && texts[name] === undefined);
+}
+
+/** Reads the options of the set-up. Judges the texts alone. @throws Refusal naming every bad one. */
+export function readOptions(texts: OptionTexts): SetupOptions {
+  const problems = rows.flatMap(([name, { required, problem }]) => {
+    const flag = `--${keyOf(name)}`;
+    const text = texts[name];
+    if (text === undefined) return required ? [`${flag} is required: ${required}`] : [];
+    if (!problem || typeof text !== 'string') return [];
+    const found = text === '' ? 'must not be empty' : problem(text);
+    return found ? [`${flag} "${printable(text)}" ${found}`] : [];
+  });
+  const defaults: OptionTexts = Object.fromEntries(rows.map(([name, row]) => [name, row.default]));
+  const values = valuesOf({ ...defaults, ...texts });
+  problems.push(
+    ...drbdProblems(values),
+    ...fileSystemProblems(values),
+    ...fenceProblems(values),
+    ...extraVipProblems(values),
+    ...extrasProblems(values),
+  );
+  if (values.ip !== undefined && values.ping?.includes(values.ip)) {
+    problems.push(`--ping "${texts.ping}" must not name the virtual address: the active node always reaches it`);
+  }
+  if (problems.length > 0) throw new Refusal(problems);
+  return values as SetupOptions;
+}
+
+/** What decides what is done to a node, as it is given: two runs with the same were asked for the same. */
+export function essenceOf(options: Options & Request): string {
+  const names = ['directory', 'nic', 'ip', 'hostname', 'netmask', 'database', 'attach', 'drbd'] as const;
+  const given = names.filter((name) => options[name] !== undefined);
+  const extraVips = (options.extraVips ?? []).map((text) => `--extra-vip ${text}`).sort();
+  const repeated = (['shares', 'units'] as const).flatMap((name) =>
+    (options[name] ?? []).map((text) => `${flagsOf(name)} ${text}`),
+  );
+  const single = given.map((name) => `${flagsOf(name).split(',')[0]} ${options[name]}`);
+  return [...(options.restore ? [`restore ${options.restore.path}`] : []), ...single, ...extraVips, ...repeated].join(
+    ' ',
+  );
+}
+
+/** Where no shared storage is: the system's own, and what is gone after a boot. */
+const systemDirectories = /^\/(bin|boot|dev|etc|lib\d*|proc|run|sbin|sys|tmp|usr|var\/(lock|run|tmp))(?=\/|$)/;
+
+/**
+ * Why a directory cannot be the shared one for where it lies. In one of the paths that are to lead to it, it would be copied into
+ * itself, and then lead to itself.
+ */
+export function misplaced(directory: string): string | undefined {
+  const isAround = (own: string) => `${trimSlash(directory)}/`.startsWith(`${own}/`);
+  const path = databaseEngines.flatMap((engine) => standardPaths(engine)).find(isAround);
+  if (path) return `is inside ${path}, which will be moved to the shared directory: choose another directory`;
+  const system = systemDirectories.exec(directory)?.[0];
+  return system && `is inside the system directory ${system}: choose a directory on shared storage`;
+}
+
+/** The agent serves an IPv6 address too, but xCAT's own tables (site.master, networks) are set up with an IPv4 one. */
+function vipProblem(text: string): string | undefined {
+  const family = familyOf(text);
+  if (family === 6) return 'is an IPv6 address: xCAT needs an IPv4 address (site.master), such as 10.0.0.100';
+  return family === 4 ? ipProblem(text) : 'must be an IPv4 address such as 10.0.0.100';
+}
+
+/** The name of the engine that a text means; a text that means none stays. */
+function engineNamed(text: string): string {
+  const engine = engineOf(text);
+  return engine === 'other' ? text.toLowerCase() : engine;
+}
+
+function oneOf(...words: readonly string[]): (text: string) => string | undefined {
+  return (text) => (words.includes(text) ? undefined : `must be ${words.join(' or ')}`);
+}
+
+function resourceProblem(text: string): string | undefined {
+  const id = text.replace(/:promoted$/, '');
+  return /^[A-Za-z_][\w.-]*$/.test(id) ? undefined : 'must be the id of a cluster resource';
+}
+
+/** What is wrong with the fencing devices, each by itself and together. */
+export function fenceProblems({ fences = [], sbd, fencing }: Options): string[] {
+  const problems = fences.flatMap((text) => {
+    const problem = fenceProblem(text);
+    // Not the whole text: there may be a password in it.
+    return problem ? [`--fence "${printable(text.split(':')[0] ?? '')}" ${problem}`] : [];
+  });
+  const together = secondDeviceProblem(fences);
+  if (together) problems.push(`--fence ${together}`);
+  const given = [...(fences.length > 0 ? ['--fence'] : []), ...(sbd ? ['--sbd'] : [])];
+  if (given.length > 0 && fencing === false)
+    problems.push(`${given[0]} and --no-fencing contradict each other: give one of them`);
+  return problems;
+}
+
+function nodesProblem(text: string): string | undefined {
+  const names = wordsOf(text);
+  if (names.length === 0 || names.some(nodeProblem)) return 'must be names of cluster nodes, separated by commas';
+  const twice = names.find((name, index) => names.indexOf(name) !== index);
+  return twice && `names ${twice} twice`;
+}
+
+function nodeProblem(text: string): string | undefined {
+  return /^[A-Za-z0-9][\w.-]*$/.test(text) ? undefined : 'must be the name of a cluster node';
+}
+
+function pingProblem(text: string): string | undefined {
+  const addresses = listOf(text);
+  const bad = addresses.length === 0 || addresses.some((address) => ipProblem(address) !== undefined);
+  return bad ? 'must be IP addresses to ping, such as the gateway, separated by commas' : undefined;
+}
+
+/** The words of a list, each once. */
+export function listOf(text: string): string[] {
+  return [...new Set(wordsOf(text))];
+}

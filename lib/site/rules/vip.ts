@@ -1,0 +1,47 @@
+import { placesText } from '../../host/network/addresses';
+import { sameIp } from '../../host/network/ip-address';
+import { known, NotApplicable } from '../fact';
+import { type Finding, ok, problem } from '../finding';
+import { type Check, check, isActive, theSettings } from '../site';
+
+/** The virtual address: on the management node alone, and put there by the cluster. */
+export const networkChecks: readonly Check[] = [
+  check('vip-held', 'only the active node has the address, on the right interface', (look) => {
+    const { ip, nic, prefix } = theSettings(look);
+    const places = known(look.addresses).filter((address) => sameIp(address.ip, ip));
+    const [place] = places;
+    if (!isActive(look)) {
+      if (!place) return ok(`${ip} is on no interface`);
+      const advice = 'two hosts answer for it: ip address delete it here, and find out who added it';
+      return problem(placesText(places), advice);
+    }
+    if (!place)
+      return problem(`${ip} is on no interface of this node`, 'the cluster starts it again; find out who removed it');
+    const right = (nic ?? place.nic) === place.nic && (prefix ?? place.prefix) === place.prefix;
+    if (right && places.length === 1) return ok(placesText(places));
+    const expected = `expected only /${prefix ?? place.prefix} on ${nic ?? place.nic}`;
+    return problem(`${placesText(places)}, ${expected}`, 'remove it where it does not belong: ip address delete');
+  }),
+  check('vip-unique', 'no other host answers for the address', (look) => {
+    const { ip, nic } = theSettings(look);
+    const other = known(look.otherHolder);
+    if (other !== undefined) {
+      const who = other === 'unknown' ? 'another host' : `the host with hardware address ${other}`;
+      return problem(`${who} answers for ${ip}`, 'find it (the switch knows its port) and remove the address there');
+    }
+    if (nic === undefined) throw new NotApplicable('the interface is not configured');
+    return ok('no answer from another host');
+  }),
+  check('vip-at-boot', 'no file of this node brings the address up at boot', (look) => {
+    const { ip } = theSettings(look);
+    return bootAddressFinding(ip, known(look.persistent)) ?? ok(`no file names ${ip}`);
+  }),
+];
+
+export function bootAddressFinding(ip: string, files: readonly string[]): Finding | undefined {
+  if (files.length === 0) return undefined;
+  return problem(
+    `${ip} is in ${files.join(', ')}`,
+    'remove it there: after a reboot both nodes would have the address',
+  );
+}

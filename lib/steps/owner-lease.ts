@@ -1,0 +1,86 @@
+import { Deadline } from '../ocf/deadline';
+import { Failure, messageOf } from '../ocf/failure';
+import type { Log } from '../ocf/log';
+import {
+  type Claimant,
+  claimant,
+  releaseOwnership,
+  renewOwnership,
+  requireOwnership,
+  takeOwnership,
+} from '../shared-data/owner';
+
+const renewEveryMs = 3000;
+const ownerTimeoutMs = 30_000;
+/**
+ * Two set-ups that begin at the same time may both find no owner and both write their record; no cluster serialises them here.
+ * After this time the later record has replaced the other, and both read whose it is.
+ */
+const settleMs = 2000;
+
+/**
+ * This node's hold on the shared directory while the set-up writes there: the same owner record that the agent keeps, so that
+ * neither another set-up nor a management node can start on half a copy. It is renewed in the background.
+ */
+export class Hold {
+  private timer: NodeJS.Timeout | undefined;
+  private lost: unknown;
+  private renewal: Promise<void> | undefined;
+  private readonly me: Claimant;
+
+  constructor(
+    private readonly directory: string,
+    node: string,
+    private readonly log: Log,
+  ) {
+    this.me = { ...claimant(node), bySetup: true };
+  }
+
+  /** Takes the directory, unless it is held already. @throws Failure `owned`, `storage-*`. */
+  async take(): Promise<void> {
+    if (this.timer) return this.require();
+    const deadline = Deadline.in(ownerTimeoutMs + 15_000);
+    await takeOwnership(this.directory, this.me, ownerTimeoutMs, deadline, this.log);
+    await deadline.sleep(settleMs);
+    await requireOwnership(this.directory, this.me, deadline).catch((error: unknown) => {
+      if (!(error instanceof Failure) || error.id !== 'owner-lost') throw error;
+      const why = 'a set-up on another node started at the same time and took the shared directory first';
+      throw new Failure('owned', `${why}: ${error.message}`);
+    });
+    this.timer = setInterval(() => {
+      // The copy itself may keep the storage busy for longer than one turn.
+      this.renewal ??= this.renew().finally(() => {
+        this.renewal = undefined;
+      });
+    }, renewEveryMs);
+  }
+
+  /** @throws the Failure that ended the hold. */
+  require(): void {
+    if (this.lost !== undefined) throw this.lost;
+  }
+
+  /** Releases the directory. @throws Failure `storage-*`. */
+  async release(): Promise<void> {
+    await this.pause();
+    await releaseOwnership(this.directory, this.me, Deadline.in(15_000));
+  }
+
+  /** Stops renewing and leaves the record as it is: the run ends here and a later one continues. */
+  async pause(): Promise<void> {
+    clearInterval(this.timer);
+    this.timer = undefined;
+    await this.renewal;
+  }
+
+  private async renew(): Promise<void> {
+    try {
+      const deadline = Deadline.in(20_000);
+      await renewOwnership(this.directory, this.me, deadline);
+      await requireOwnership(this.directory, this.me, deadline);
+    } catch (error) {
+      this.lost ??= error;
+      this.log.error(messageOf(error));
+    }
+  }
+}

@@ -1,0 +1,197 @@
+import { messageOf } from '../ocf/failure';
+import type { Journal } from '../site/journal';
+import { Interrupted, Refusal, SetupFailure } from '../site/refusal';
+import type { Reporter } from '../site/reporter';
+import {
+  type DiskContext,
+  detailOf,
+  type Finding,
+  type RemovalContext,
+  type RemovalStep,
+  type Running,
+  type SetupContext,
+  type Step,
+} from './step';
+import { isDataUsed, rollbackProblem } from './used-data';
+
+/** A step and what it found before anything was done. */
+export interface Checked<AStep> {
+  readonly step: AStep;
+  readonly finding: Finding;
+}
+
+/** Lets every step look. @throws Refusal with all problems when a step is impossible, or with why one cannot look. */
+export async function checkPlan<Context, AStep extends { check(context: Context): Promise<Finding> }>(
+  steps: readonly AStep[],
+  context: Context,
+): Promise<Checked<AStep>[]> {
+  const checked: Checked<AStep>[] = [];
+  try {
+    for (const step of steps) checked.push({ step, finding: await step.check(context) });
+  } catch (error) {
+    throw new Refusal([messageOf(error)]);
+  }
+  const problems = checked.flatMap(({ finding }) => (finding.state === 'impossible' ? finding.problems : []));
+  if (problems.length > 0) throw new Refusal(problems);
+  return checked;
+}
+
+/** Whether the plan would change anything. */
+export function hasWork(checked: readonly Checked<unknown>[]): boolean {
+  return checked.some(({ finding }) => finding.state === 'todo');
+}
+
+/**
+ * Runs the steps of a set-up that have something to do. When one fails, all steps of this run are rolled back, unless a management
+ * node has used its data.
+ * @throws SetupFailure when a step failed; Interrupted when `stop` was raised, with the steps done so far left standing; Error when
+ * all is done but the journal cannot say so.
+ */
+export async function performPlan(
+  checked: readonly Checked<Step>[],
+  context: SetupContext,
+  reporter: Reporter,
+  stop: AbortSignal,
+): Promise<void> {
+  await performSteps(checked, context, reporter, stop);
+  await context.journal.complete().catch((error: unknown) => {
+    // No rollback for that: the set-up itself is complete.
+    throw new Error(
+      `all steps finished, but the journal cannot be written: ${messageOf(error)}; fix that and run the same command again`,
+    );
+  });
+}
+
+/** The same for a part of a run, which stays unfinished. Without `mayUndo` a failure leaves all as it is: later steps stand on these. */
+export async function performSteps<Context extends DiskContext>(
+  checked: readonly Checked<Step<unknown, Context>>[],
+  context: Context,
+  reporter: Reporter,
+  stop: AbortSignal,
+  mayUndo = true,
+): Promise<void> {
+  const { journal, hold } = context;
+  const steps = checked.map(({ step }) => step);
+  const interrupted = () => new Interrupted(steps.filter((step) => journal.isDone(step.id)).map((step) => step.name));
+  const perform = async (step: Step<unknown, Context>, running: Running) => {
+    await journal.begin(step.id);
+    const { memo } = journal.entry(step.id) ?? {};
+    await step.run?.({ ...running, context, memo, note: (noted) => journal.note(step.id, noted) });
+    await journal.finish(step.id);
+  };
+  // The steps claim the data again, and the owner record then no longer shows who has had it.
+  if (await isDataUsed(journal)) await journal.noteDataUsed();
+  await runInOrder(checked, context, reporter, stop, perform, async (step, error) => {
+    if (!step) return interrupted();
+    const failure = `failed at ${step.title(context)}: ${messageOf(error)}`;
+    if (!mayUndo) return new Error(`${failure}; fix that and run the same command again`);
+    await hold.pause();
+    const obstacle = await rollbackProblem(journal);
+    if (obstacle !== undefined) return new Error(`${failure}; not rolled back: ${obstacle}`);
+    // One that cannot be taken back alone is continued by the next run.
+    const undone = stop.aborted ? [step].filter(({ undo }) => undo) : steps;
+    const leftovers = await undoSteps(undone, journal, reporter);
+    if (!stop.aborted) return new SetupFailure(failure, leftovers);
+    for (const leftover of leftovers) reporter.warn(leftover);
+    return interrupted();
+  });
+}
+
+/** Runs one step that is outside the journal, and is never rolled back. @throws Interrupted; what `work` throws. */
+export async function performAlone(
+  title: string,
+  reporter: Reporter,
+  stop: AbortSignal,
+  work: () => Promise<void>,
+): Promise<void> {
+  reporter.begin(1, 1, title);
+  try {
+    await work();
+    reporter.end('passed', '');
+  } catch (error) {
+    reporter.end(stop.aborted ? 'stopped' : 'failed', stop.aborted ? '' : messageOf(error));
+    throw stop.aborted ? new Interrupted([]) : error;
+  }
+}
+
+/** Runs what a removal has to do. Run again after a failure, it continues there. @throws Error naming the step. */
+export async function performRemoval(
+  checked: readonly Checked<RemovalStep>[],
+  context: RemovalContext,
+  reporter: Reporter,
+  stop: AbortSignal,
+): Promise<void> {
+  const perform = (step: RemovalStep, running: Running) => step.run({ ...running, context });
+  await runInOrder(checked, context, reporter, stop, perform, async (step, error) => {
+    if (!step || stop.aborted) return new Error('interrupted: run the command again to continue');
+    const advice = 'fix the cause and run the command again to continue from this step';
+    return new Error(`failed at: ${step.title(context)}: ${messageOf(error)}; ${advice}`);
+  });
+}
+
+/** Does with `perform` what there is to do. `ended` makes the error of a run that ends early: at a step, or stopped before one. */
+async function runInOrder<
+  Context extends Pick<SetupContext, 'hold'>,
+  AStep extends { title(context: Context): string },
+>(
+  checked: readonly Checked<AStep>[],
+  context: Context,
+  reporter: Reporter,
+  stop: AbortSignal,
+  perform: (step: AStep, running: Running) => Promise<void>,
+  ended: (step?: AStep, error?: unknown) => Promise<Error>,
+): Promise<void> {
+  const running: Running = { ...voiceOf(reporter), stop };
+  try {
+    for (const [index, { step, finding }] of checked.entries()) {
+      if (stop.aborted) throw await ended();
+      reporter.begin(index + 1, checked.length, step.title(context));
+      if (finding.state !== 'todo') {
+        reporter.end(finding.state === 'done' ? 'already' : 'unneeded', detailOf(finding));
+        continue;
+      }
+      try {
+        await perform(step, running);
+        reporter.end('passed', '');
+      } catch (error) {
+        reporter.end(stop.aborted ? 'stopped' : 'failed', stop.aborted ? '' : messageOf(error));
+        throw await ended(step, error);
+      }
+    }
+  } finally {
+    await context.hold.pause();
+  }
+}
+
+/**
+ * Takes back, last first, those of `steps` that the journal has. Goes on when one cannot be taken
+ * back; returns what is left, one sentence each. Only what could be taken back leaves the journal.
+ */
+export async function undoSteps(
+  steps: readonly Pick<Step, 'id' | 'name' | 'undo'>[],
+  journal: Journal,
+  reporter: Reporter,
+): Promise<string[]> {
+  const leftovers: string[] = [];
+  for (const step of [...steps].reverse()) {
+    const entry = journal.entry(step.id);
+    if (!entry) continue;
+    const { memo } = entry;
+    if (step.undo) reporter.undoing(step.name);
+    try {
+      if (memo !== undefined) await step.undo?.({ ...voiceOf(reporter), memo });
+      await journal.drop(step.id);
+    } catch (error) {
+      leftovers.push(`not rolled back: ${step.name}: ${messageOf(error)}`);
+    }
+  }
+  return leftovers;
+}
+
+function voiceOf(reporter: Reporter): Omit<Running, 'stop'> {
+  return {
+    progress: (text) => reporter.progress(text),
+    say: (text) => reporter.say(text),
+    warn: (text) => reporter.warn(text),
+  };
+}

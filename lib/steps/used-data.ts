@@ -1,0 +1,71 @@
+import { groupId } from '../cluster/configuration/model';
+import { remedyText } from '../cluster/remedy';
+import { registeredParameters } from '../cluster/state/group';
+import { bootId } from '../host/run-state';
+import { Deadline } from '../ocf/deadline';
+import { messageOf } from '../ocf/failure';
+import { savedCib } from '../pacemaker/access';
+import { running } from '../services/running';
+import { type OwnerRecord, readOwner } from '../shared-data/owner';
+import type { Journal } from '../site/journal';
+import { type Manifest, readAnyManifest } from '../xcat/manifest';
+
+// A rollback removes the data set that the run has made. That is right only until a management node has been started on it: from then on
+// it may hold the only copy of someone's work. Earlier releases let Pacemaker start even an unfinished set.
+
+const limitMs = 30_000;
+
+/** Whether anyone but the set-up may have written to the data set of this unfinished run. @throws Failure `storage-*`, `bad-manifest`. */
+export async function isDataUsed(journal: Journal): Promise<boolean> {
+  if (!journal.entry('data')) return false;
+  const { directory } = journal.options;
+  const deadline = Deadline.in(limitMs);
+  const manifest = await readAnyManifest(directory, deadline);
+  if (manifest?.set !== journal.set) return false;
+  return journal.isDataUsed || !(await isOwnClaim(await readOwner(directory, deadline), manifest, journal));
+}
+
+/** Whether the last claim of the data was the run's own. Earlier releases do not say so in the record. */
+async function isOwnClaim(owner: OwnerRecord | undefined, manifest: Manifest, journal: Journal): Promise<boolean> {
+  if (owner?.bySetup) return true;
+  if ((owner && owner.node !== journal.node) || running.all().length > 0) return false;
+  if (!(await isRegistered())) return true;
+  if (!owner) return false;
+  // xcatha-failover without Pacemaker has never started an unfinished set.
+  if (!owner.byCluster) return manifest.unfinishedOn !== undefined;
+  // A claim by the run's own agent stands until Pacemaker stops the resource, or the node reboots.
+  const hasRunAgent = (journal.entry('links') ?? journal.entry('restore-database')) !== undefined;
+  return hasRunAgent && owner.state === 'held' && owner.boot === bootId();
+}
+
+async function isRegistered(): Promise<boolean> {
+  const cib = await savedCib();
+  return cib !== undefined && registeredParameters(cib) !== undefined;
+}
+
+/** Why the run must not be rolled back, and what to do instead; undefined where it may be. */
+export async function rollbackProblem(journal: Journal): Promise<string | undefined> {
+  const { directory, restore } = journal.options;
+  try {
+    if (!(await isDataUsed(journal))) return undefined;
+  } catch (error) {
+    // The rollback has to start this node's own xCAT again even if the storage has failed.
+    if (!journal.isDataUsed && !(await isRegistered())) return undefined;
+    return `a rollback could delete data that is in use, and ${directory} cannot be examined: ${messageOf(error)}`;
+  }
+  const again = restore ? `xcatha-setup restore ${restore.path}` : 'xcatha-setup';
+  return `${usedText(directory)}, which a rollback would remove: run ${again} to finish; or ${setAsideText(directory)}`;
+}
+
+/** Why a restore must not load its tables now. */
+export function overwriteProblem(directory: string): string {
+  return `${usedText(directory)}, and the rest of the restore would overwrite its tables: ${setAsideText(directory)}, and restore again`;
+}
+
+function usedText(directory: string): string {
+  return `a management node may have written to the data set on ${directory}`;
+}
+
+function setAsideText(directory: string): string {
+  return `stop the management node (${remedyText({ stop: groupId })}), move everything out of ${directory}, .xcatha too, then run xcatha-setup rollback`;
+}

@@ -1,0 +1,87 @@
+import { uptimeSeconds } from '../host/clock';
+import { currentHostname, isHostnameFixed } from '../host/names/hostname';
+import { isInPlace, lossText } from '../host/names/name-service';
+import { heldAddresses, isHeldAndUp, placesText } from '../host/network/addresses';
+import { kernelNic, linkState, splitAlias } from '../host/network/interfaces';
+import type { ActionContext, Outcome } from '../ocf/agent';
+import { Failure } from '../ocf/failure';
+import { ReturnCode } from '../ocf/return-codes';
+import { hostnamesOf, nameSettingsOf, type VipState, vipState } from './state';
+
+/** Where the address should be; undefined where any interface or prefix will do. */
+interface Expected {
+  readonly ip: string;
+  readonly nic: string | undefined;
+  readonly prefix: number | undefined;
+}
+
+/** The kernel's name for the parameter nic. It is looked up only for a name that the start has not recorded. */
+export async function expectedNic(
+  parameter: string | undefined,
+  state: VipState | undefined,
+  { deadline }: ActionContext,
+): Promise<string | undefined> {
+  if (parameter === undefined || parameter === state?.asked) return state?.address.nic;
+  return splitAlias(await kernelNic(parameter, deadline)).nic;
+}
+
+/** Whether the address is gone, or without link. A probe needs no reason. @throws Failure `vip-taken`, `vip-elsewhere`. */
+export async function addressProblem(
+  { ip, nic, prefix }: Expected,
+  checkLink: boolean,
+  { deadline, isProbe }: ActionContext,
+): Promise<Outcome | undefined> {
+  if (isHeldAndUp(ip, nic, prefix)) return undefined;
+  const places = (await heldAddresses(deadline)).filter((address) => address.ip === ip);
+  const [held] = places;
+  const notRunning = (id: string, reason: string): Outcome =>
+    isProbe ? { code: ReturnCode.notRunning } : { code: ReturnCode.notRunning, id, reason };
+  if (!held) {
+    if (nic !== undefined && linkState(nic) === 'absent') {
+      return notRunning('nic-absent', `there is no interface ${nic} on this node, and ${ip} on no other`);
+    }
+    return notRunning('vip-gone', `${ip} is on no interface of this node; was it removed manually?`);
+  }
+  const isMisplaced = held.nic !== (nic ?? held.nic) || held.prefix !== (prefix ?? held.prefix);
+  if (places.length > 1 || isMisplaced || held.detection === 'failed') {
+    if (isProbe) return { code: ReturnCode.notRunning };
+    if (held.detection === 'failed')
+      throw new Failure(
+        'vip-taken',
+        `another host has claimed ${ip} on ${held.nic} (duplicate address detection failed)`,
+      );
+    const expected = `expected only /${prefix ?? held.prefix} on ${nic ?? held.nic}`;
+    throw new Failure('vip-elsewhere', `${placesText(places)}, ${expected}`);
+  }
+  if (!checkLink || linkState(held.nic) === 'up') return undefined;
+  return notRunning('link-down', `interface ${held.nic} of ${ip} has no link; check its cable and switch`);
+}
+
+/** At depth 10: whether another host answers for the address too. */
+export async function addressConflict(
+  { ip, nic }: Expected,
+  state: VipState | undefined,
+  { depth, deadline }: ActionContext,
+): Promise<Outcome | undefined> {
+  if (depth < 10 || nic === undefined) return undefined;
+  // The first monitors follow the start at once, and under load the cluster starts nothing else before they have ended.
+  if (state?.askedAt !== undefined && uptimeSeconds() - state.askedAt < 1) return undefined;
+  const { otherHostAnswering } = await import('../host/network/neighbours.js');
+  const other = await otherHostAnswering(ip, nic, deadline, true);
+  const reason = `the host with hardware address ${other} also answers for ${ip} on ${nic}; find it and remove the address`;
+  return other === undefined ? undefined : { code: ReturnCode.degraded, id: 'vip-duplicate', reason };
+}
+
+/** Changes of the name files or of the host name: reported as degraded, not as a failure. */
+export function nameDrift(state: VipState, { instance }: ActionContext): Outcome | undefined {
+  const code = ReturnCode.degraded;
+  const current = currentHostname();
+  const isAccepted = () => hostnamesOf(vipState.all(instance)).includes(current) || isHostnameFixed();
+  if (state.hostname !== undefined && current !== state.hostname && !isAccepted()) {
+    return { code, id: 'names-drift', reason: `the host name is ${current}, expected ${state.hostname}` };
+  }
+  const lost = nameSettingsOf(state).find((setting) => !isInPlace(setting));
+  if (!lost) return undefined;
+  if (lost.keeper === undefined) return { code, id: 'names-drift', reason: lossText(lost) };
+  return { code, id: 'resolver-foreign', reason: lossText(lost) };
+}

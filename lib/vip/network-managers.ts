@@ -1,0 +1,25 @@
+import { resolvFile } from '../host/names/name-service';
+import { protectFromNetworkManager } from '../host/network/network-manager';
+import { protectFromNetworkd } from '../host/network/networkd';
+import type { ActionContext } from '../ocf/agent';
+import { messageOf } from '../ocf/failure';
+import { hostnamesOf, nameSettingsOf, type VipState } from './state';
+
+/**
+ * Keeps systemd-networkd and NetworkManager from undoing what these addresses have set; `states` are all that stay on this node.
+ * The addresses work without it, so a failure is only logged.
+ */
+export async function restrainNetworkManagers(
+  states: readonly VipState[],
+  { deadline, log }: ActionContext,
+): Promise<void> {
+  const warn = (program: string) => (error: unknown) =>
+    log.warning(`${program} was not reconfigured: ${messageOf(error)}`);
+  const settings = states.flatMap(nameSettingsOf);
+  const addresses = states.map(({ address }) => address);
+  const nameServers = settings.filter((setting) => 'nic' in setting);
+  await protectFromNetworkd(addresses, nameServers).catch(warn('systemd-networkd'));
+  const resolvConf = settings.some(({ where, keeper }) => where === resolvFile && keeper === undefined);
+  const hostname = hostnamesOf(states).length > 0;
+  await protectFromNetworkManager({ resolvConf, hostname }, deadline).catch(warn('NetworkManager'));
+}

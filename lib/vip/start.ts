@@ -1,0 +1,100 @@
+import { uptimeSeconds } from '../host/clock';
+import { changingNames, currentHostname, hostnameNeededBy, setTemporaryHostname } from '../host/names/hostname';
+import { hostnameOf, putNameSettings } from '../host/names/name-service';
+import { heldAddresses } from '../host/network/addresses';
+import { claimAddress, placeFor } from '../host/network/claim';
+import { kernelNic, linkState } from '../host/network/interfaces';
+import { announceInBackground } from '../host/network/neighbours';
+import type { ActionContext } from '../ocf/agent';
+import { waitUntil } from '../ocf/deadline';
+import { Failure, messageOf } from '../ocf/failure';
+import { holdUntilExported } from '../services/nfs/block-clients';
+import { endXcatdOnOwnData } from '../services/stop';
+import { attachedSet } from '../xcat/attached';
+import { localSet } from '../xcat/manifest';
+import { holdClients } from './drop-refusals';
+import { restrainNetworkManagers } from './network-managers';
+import { hostnamesOf, nameSettingsOf, type VipState, vipState } from './state';
+
+/** The parameters of xcat-vip that a start needs. */
+interface Options {
+  readonly nic: string | undefined;
+  readonly cidr_netmask: string | undefined;
+  readonly hostname: string | undefined;
+  readonly set_hostname: boolean;
+  readonly hosts_entry: string | undefined;
+  readonly set_nameserver: boolean;
+  readonly check_link: boolean;
+  readonly conflict_check: boolean;
+  readonly announce_count: number;
+  readonly announce_interval: number;
+  readonly hold_time: number;
+}
+
+/** Chooses the interface, prefix and host name, and records them. @throws Failure `link-down`, or as placeFor and hostnameOf. */
+export async function planAddress(ip: string, options: Options, context: ActionContext): Promise<VipState> {
+  const nic = options.nic === undefined ? undefined : await kernelNic(options.nic, context.deadline);
+  const address = placeFor(ip, nic, options.cidr_netmask, await heldAddresses(context.deadline));
+  const hostname = options.set_hostname ? hostnameOf(ip, options.hostname) : undefined;
+  if (options.check_link) await awaitLink(address.nic, context);
+  const state = {
+    address,
+    asked: options.nic,
+    hostname,
+    entry: options.hosts_entry,
+    nameserver: options.set_nameserver,
+    holdMs: options.hold_time,
+  };
+  vipState.remember(context.instance, state);
+  return state;
+}
+
+/** A failed start bans this node, so a short outage is waited out. The last seconds are left for the rest of the start. */
+async function awaitLink(nic: string, { deadline, log }: ActionContext): Promise<void> {
+  const hasLink = (): boolean => linkState(nic) === 'up';
+  if (hasLink()) return;
+  log.warning(`waiting for a link on ${nic}`);
+  if (await waitUntil(hasLink, deadline.keeping(10_000))) return;
+  throw new Failure('link-down', `interface ${nic} has no link; check its cable and switch`);
+}
+
+/** Before the shared data is attached, a running xcatd works on this node's own data and must not answer at the address. */
+export async function stopStrayXcatd({ deadline, log }: ActionContext): Promise<void> {
+  if (localSet() === undefined || attachedSet() !== undefined) return;
+  // xcat-shareddata fails where it still runs.
+  await endXcatdOnOwnData(deadline.keeping(10_000), log).catch((error: unknown) => log.warning(messageOf(error)));
+}
+
+/** Adds the address and announces it. @throws Failure as claimAddress. */
+export async function bringUpAddress(state: VipState, options: Options, context: ActionContext): Promise<void> {
+  const { instance, deadline, log } = context;
+  const { address } = state;
+  const [held] = await Promise.all([
+    heldAddresses(deadline),
+    holdClients([state], context),
+    holdUntilExported(address.ip, context),
+  ]);
+  const added = await claimAddress(address, held, options.conflict_check, deadline);
+  if (added && options.conflict_check) vipState.remember(instance, { ...state, askedAt: uptimeSeconds() });
+  if (added) log.info(`added ${address.ip}/${address.prefix} to ${address.nic}`);
+  await announceInBackground(address, options.announce_count, options.announce_interval).catch((error: unknown) =>
+    log.warning(`${address.ip} could not be announced to the network: ${messageOf(error)}`),
+  );
+}
+
+/** Sets name resolution and the host name. A setting that fails is logged, and monitor reports it for as long as it is missing. */
+export function applyNames(state: VipState, context: ActionContext): Promise<void> {
+  const { instance, deadline, log } = context;
+  return changingNames(deadline, async () => {
+    const others = vipState.all(instance);
+    await restrainNetworkManagers([...others, state], context);
+    const names = await putNameSettings(nameSettingsOf(state), deadline, others.flatMap(nameSettingsOf));
+    for (const text of names.done) log.info(text);
+    for (const text of names.left) log.warning(text);
+    // The node keeps the name that another address has given it.
+    if (state.hostname === undefined || hostnamesOf(others).includes(currentHostname())) return;
+    const needed = hostnameNeededBy();
+    if (needed) log.info(`the host name stays ${currentHostname()}: ${needed} needs it`);
+    else await setTemporaryHostname(state.hostname, deadline);
+  });
+}

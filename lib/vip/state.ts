@@ -1,0 +1,49 @@
+import { type NameSetting, nameSettings } from '../host/names/name-service';
+import type { HeldAddress } from '../host/network/addresses';
+import { familyOf } from '../host/network/ip-address';
+import { ResourceMemory } from '../host/run-state';
+
+/** What the start of a virtual address chose and did, for later actions until the next boot. */
+export interface VipState {
+  readonly address: HeldAddress;
+  /** The parameter nic as it was given: an alternative name of the interface, perhaps. */
+  readonly asked?: string | undefined;
+  readonly hostname: string | undefined;
+  /** Its name in /etc/hosts, where it sets no host name. */
+  readonly entry?: string | undefined;
+  /** When the start checked the network for a conflict, in seconds after boot. */
+  readonly askedAt?: number;
+  /** Whether the address is a name server of this node. */
+  readonly nameserver?: boolean;
+  /** The parameter hold_time, ms. */
+  readonly holdMs?: number;
+}
+
+export const vipState = new ResourceMemory<VipState>('vip', 'xcat-vip', { address: 'object' });
+
+/**
+ * What an address sets in this node's name resolution. It yields to the addresses of its family before it, the main one above all: their name
+ * would otherwise resolve to it, and the resolver asks only three name servers.
+ */
+export function nameSettingsOf({ address, hostname, entry, nameserver = true }: VipState): NameSetting[] {
+  const family = vipState.all().filter((other) => familyOf(other.address.ip) === familyOf(address.ip));
+  const position = family.findIndex((other) => other.address.ip === address.ip);
+  const before = family.slice(0, Math.max(position, 0));
+  const name = hostname ?? entry;
+  const isTaken = name !== undefined && hostnamesOf(before).map(shortName).includes(shortName(name));
+  const isFirstServer = before.every((other) => other.nameserver === false);
+  return nameSettings(address, isTaken ? undefined : name, nameserver && isFirstServer);
+}
+
+function shortName(name: string): string {
+  return name.toLowerCase().replace(/\..*/, '');
+}
+
+export function hostnamesOf(states: readonly VipState[]): string[] {
+  return states.flatMap(({ hostname }) => hostname ?? []);
+}
+
+/** The virtual addresses that are started on this node, site.master first. */
+export function virtualAddressesHere(): HeldAddress[] {
+  return vipState.all().map(({ address }) => address);
+}

@@ -1,0 +1,41 @@
+import { changingNames, restoreHostname } from '../host/names/hostname';
+import { undoNameSettings } from '../host/names/name-service';
+import { heldAddresses, removeAddress } from '../host/network/addresses';
+import { cutConnections } from '../host/network/neighbours';
+import type { ActionContext } from '../ocf/agent';
+import { Failure, messageOf } from '../ocf/failure';
+import { restrainNetworkManagers } from './network-managers';
+import { hostnamesOf, nameSettingsOf, vipState } from './state';
+
+/** Restores the node's own names, except for the entries of its other virtual addresses. A failure is only logged. */
+export function restoreNames(ip: string, hostname: string | undefined, context: ActionContext): Promise<void> {
+  const { instance, deadline, log } = context;
+  const warn = (error: unknown) => log.warning(`names of this node were not restored: ${messageOf(error)}`);
+  return changingNames(deadline, async () => {
+    const others = vipState.all(instance);
+    await restoreHostname(hostname, deadline, hostnamesOf(others)).catch(warn);
+    await undoNameSettings(ip, deadline, others.flatMap(nameSettingsOf)).catch(warn);
+    await restrainNetworkManagers(others, context);
+  });
+}
+
+/** Call it while the address is still there, so that the reset packets come from it. */
+export async function resetConnections(ip: string, { deadline, log }: ActionContext): Promise<void> {
+  const { cut, left } = await cutConnections(ip, deadline);
+  if (cut > 0) log.info(`connections at ${ip} that were cut: ${cut}`);
+  if (left > 0)
+    log.warning(`connections at ${ip} that were not cut: ${left}; the kernel may lack CONFIG_INET_DIAG_DESTROY`);
+}
+
+/** Removes the address from every interface, and verifies that it is gone. @throws Failure `vip-stays`. */
+export async function takeDownAddress(ip: string, { deadline, log }: ActionContext): Promise<void> {
+  const places = async () => (await heldAddresses(deadline)).filter((address) => address.ip === ip);
+  let error: string | undefined;
+  for (const address of await places()) {
+    log.info(`removing ${ip}/${address.prefix} from ${address.nic}`);
+    error = (await removeAddress(address, deadline)) ?? error;
+  }
+  const [left] = await places();
+  if (left)
+    throw new Failure('vip-stays', `${ip} is still on ${left.nic} after it was removed${error ? `: ${error}` : ''}`);
+}

@@ -1,0 +1,123 @@
+import { isBelow } from '../host/files/paths';
+import { beganAt } from '../host/programs/processes';
+import { bootId, ResourceMemory } from '../host/run-state';
+import { type Attachment, notAttached } from '../host/storage/attachment';
+import { isNetworkMount, mountOf, readMounts } from '../host/storage/mounts';
+import { replacementAt } from '../host/storage/replacement';
+import { onStorage } from '../host/storage/storage';
+import { Deadline } from '../ocf/deadline';
+import { Failure } from '../ocf/failure';
+import type { Log } from '../ocf/log';
+import { configurationDirectory } from './layout';
+import { localSet } from './manifest';
+
+const memory = new ResourceMemory<AttachedSet>('shareddata', 'xcat-shareddata', {
+  boot: 'string',
+  directory: 'string',
+  attachments: 'list',
+});
+/** How long working storage needs at most for one small request, ms; over the network, a server may be busy with a copy. */
+const quickMs = { near: 2000, far: 5000 };
+
+/** What a resource of xcat-shareddata attached on this node since this boot; written before the first path is touched. */
+export interface AttachedSet {
+  readonly boot: string;
+  readonly directory: string;
+  readonly attachments: readonly Attachment[];
+  /** Since when all of it is attached, in seconds after boot; undefined until then, and where an older xcatha attached it. */
+  readonly since?: number | undefined;
+  /** Configured paths that stay local, because their data has never been copied to the shared directory. */
+  readonly leftOut?: readonly string[] | undefined;
+  /** A path that xcatha-setup is just adding: not yet monitored, but detached by a stop. */
+  readonly adding?: Attachment | undefined;
+}
+
+/** Remembers what a resource is about to attach, or that all of it is attached since a moment. Throws system errors. */
+export function rememberAttached(resource: string, set: Omit<AttachedSet, 'boot'>): void {
+  memory.remember(resource, { boot: bootId(), ...set });
+}
+
+/**
+ * Whether a process began before the shared data was attached here. Then it may work on this node's own data: its open
+ * files stay open, wherever the paths lead now (docs/xcat.md, section 4). False where the time of attaching is not known.
+ */
+export function predatesSharedData(pid: number): boolean {
+  const since = attachedSet()?.since;
+  return since !== undefined && (beganAt(pid) ?? Number.POSITIVE_INFINITY) <= since;
+}
+
+/** What a resource attached here since this boot: links that outlived a reboot are not "running" and give undefined. */
+export function attachedBy(resource: string): AttachedSet | undefined {
+  const set = memory.recall(resource);
+  return set?.boot === bootId() ? set : undefined;
+}
+
+export function forgetAttached(resource: string): void {
+  memory.forget(resource);
+}
+
+/** All that is attached here since this boot, by whichever resources, or by all but the given one. */
+export function attachedSets(exceptFor?: string): AttachedSet[] {
+  return memory.all(exceptFor).filter((set) => set.boot === bootId());
+}
+
+/** The set that xCAT itself is on: where several are attached, the one with its configuration. */
+export function attachedSet(): AttachedSet | undefined {
+  const sets = attachedSets();
+  const holds = ({ attachments }: AttachedSet) => attachments.some(({ path }) => path === configurationDirectory);
+  return sets.find(holds) ?? sets[0];
+}
+
+export function standingAttachments(): Attachment[] {
+  return attachedSets().flatMap(({ attachments }) => attachments);
+}
+
+/**
+ * Keeps xCAT off this node's own data: the local tables of a passive node are empty, and xcatd would start on them and answer 0
+ * to everything (docs/xcat.md, section 4). On a node that was never set up there is nothing to compare with.
+ * @throws Failure `data-not-attached`.
+ */
+export function requireSharedData(log: Log): void {
+  const set = attachedSet();
+  if (!set && localSet() === undefined) {
+    log.warning(`this node was not set up by xcatha-setup: taking ${configurationDirectory} as it is`);
+    return;
+  }
+  // Newer content in the place of another path waits for a restart of xcat-shareddata, and keeps nobody from the tables.
+  const isMissed = (one: Attachment) => one.path === configurationDirectory || replacementAt(one) === undefined;
+  const detached = set ? notAttached(set.attachments).filter(isMissed) : [{ path: configurationDirectory }];
+  if (detached.length === 0) return;
+  const what = detached.map(({ path }) => path).join(', ');
+  throw new Failure('data-not-attached', `${what} on this node is not the shared data; start xcat-shareddata first`);
+}
+
+/** Holds a database server back from data that would stay behind when the management node moves. @throws Failure `data-not-shared`. */
+export function requireOnSharedData(path: string): void {
+  const shared = standingAttachments().map((attachment) => attachment.path);
+  if (shared.length === 0 || isBelow(path, shared)) return;
+  const text = `${path} is not on the shared directory, only ${shared.join(', ')}; check the parameter links`;
+  throw new Failure('data-not-shared', text);
+}
+
+/** A path as programs may know it: by its own name, and by that of its place on the shared directory. */
+export function namesOfPath(path: string): string[] {
+  const attachment = standingAttachments().find((candidate) => isBelow(path, [candidate.path]));
+  return attachment ? [path, `${attachment.source}${path.slice(attachment.path.length)}`] : [path];
+}
+
+/** All attached paths and their places on the shared directory. */
+export function attachedPlaces(): string[] {
+  return standingAttachments().flatMap(({ path, source }) => [path, source]);
+}
+
+/** Whether the shared directory answers at once, or each of several; true where none is attached. */
+export async function sharedStorageAnswers(): Promise<boolean> {
+  const questions = attachedSets().map(({ directory }) => {
+    const limit = quickMs[isNetworkMount(mountOf(readMounts(), directory)) ? 'far' : 'near'];
+    return onStorage(directory, { op: 'kinds', paths: [directory] }, Deadline.in(limit), limit);
+  });
+  return Promise.all(questions).then(
+    () => true,
+    () => false,
+  );
+}

@@ -1,0 +1,112 @@
+import { foreignForm, textLines } from '../host/files/text-file';
+import type { Deadline } from '../ocf/deadline';
+import { Failure } from '../ocf/failure';
+import { databaseServers, type ServerEngine, serverEngines } from './database-servers';
+import { configurationDirectory, type DatabaseEngine } from './layout';
+import { readShared } from './manifest';
+
+/** Where xCAT writes down how it reaches its database. */
+export const cfglocFile = `${configurationDirectory}/cfgloc`;
+
+export interface DatabaseLocation {
+  readonly engine: DatabaseEngine | 'other';
+  /** Host of the database server; undefined with SQLite. */
+  readonly host: string | undefined;
+  /** The file's own word for the engine, for messages. */
+  readonly word: string;
+  /** Why xCAT cannot use the file as it is saved, and what to do. The other fields say what was meant. */
+  readonly flaw?: string;
+}
+
+/** How a database server is reached, and as whom. The password is for the client program alone: never for a message. */
+export interface Connection {
+  readonly host: string;
+  readonly port: number;
+  readonly database: string;
+  readonly user: string;
+  readonly password: string;
+}
+
+/** Reads the text of cfgloc, leaving the password where it is; a file that is not there (null) means SQLite. */
+export function parseCfgloc(text: string | null): DatabaseLocation {
+  const source = sourceOf(text);
+  const flaw = flawOf(text ?? '');
+  if (source === '') return { engine: 'sqlite', host: undefined, word: 'SQLite', ...(flaw && { flaw }) };
+  const word = source.split(':')[0] ?? '';
+  const host = settingOf(source, 'host') ?? settingOf(source, 'hostname');
+  return { engine: engineOf(word), host, word, ...(flaw && { flaw }) };
+}
+
+/** @throws Failure `bad-cfgloc` when xCAT cannot use the file. */
+export function requireUsable({ flaw }: DatabaseLocation): void {
+  if (flaw !== undefined) throw new Failure('bad-cfgloc', flaw);
+}
+
+/** The drivers of Perl's DBI, whose names are case-sensitive. */
+const drivers = ['SQLite', 'Pg', 'mysql', 'MariaDB'];
+
+/** xCAT passes the first line to DBI as it is, but for the LF. The line has a password, so it is never quoted. */
+function flawOf(text: string): string | undefined {
+  const [first = ''] = /^[^\n]*\n?/.exec(text) ?? [];
+  const form = foreignForm(first);
+  if (form) return `${cfglocFile} ${form}, which xCAT cannot read: save it as plain text with LF`;
+  const line = lineOf(text);
+  if (first.trim() !== line)
+    return `${cfglocFile} begins with an empty line or a comment: remove it, xCAT reads one line only`;
+  if (first.replace(/\n$/, '') !== line)
+    return `${cfglocFile} has blanks around its line, which xCAT takes literally: remove them`;
+  const [word = ''] = line.split(':');
+  const driver = drivers.includes(word) ? undefined : drivers.find((name) => engineOf(name) === engineOf(word));
+  return driver && `${cfglocFile} begins with ${word}, a driver that xCAT does not know: write ${driver}`;
+}
+
+/** The connection that the text of a cfgloc describes: `Pg:dbname=xcatdb;host=10.0.0.100|xcatadm|password`. */
+export function parseConnection(text: string): Connection {
+  const [, user = '', ...password] = lineOf(text).split('|');
+  const source = sourceOf(text);
+  const { engine, host } = parseCfgloc(text);
+  const usualPort = engine === 'sqlite' || engine === 'other' ? undefined : databaseServers[engine].port;
+  return {
+    host: host ?? 'localhost',
+    port: Number(settingOf(source, 'port') ?? usualPort),
+    database: settingOf(source, 'dbname') ?? settingOf(source, 'database') ?? 'xcatdb',
+    user,
+    password: password.join('|'),
+  };
+}
+
+/** The text of a cfgloc that reaches the same database at another host. */
+export function withHost(text: string, host: string): string {
+  const [source = '', ...secrets] = text.split('|');
+  const there = /([:;])(host|hostname)=[^;]+/i;
+  const moved = there.test(source) ? source.replace(there, `$1$2=${host}`) : `${source};host=${host}`;
+  return [moved, ...secrets].join('|');
+}
+
+function sourceOf(text: string | null): string {
+  return lineOf(text ?? '').split('|')[0] ?? '';
+}
+
+/** The line that was meant, however the file was saved. Of UTF-16 that was read as UTF-8, the ASCII characters are left. */
+function lineOf(text: string): string {
+  const lines = textLines(text.includes('\0') ? text.replace(/[\0\uFFFD\uDCFE\uDCFF]/g, '') : text).map((line) =>
+    line.trim(),
+  );
+  return lines.find((line) => line !== '' && !line.startsWith('#')) ?? '';
+}
+
+function settingOf(source: string, name: string): string | undefined {
+  return new RegExp(`[:;]${name}=([^;]+)`, 'i').exec(source)?.[1];
+}
+
+/** The engine that a word means in cfgloc, in the output of `lsxcatd -d` or to people; in any capitals. */
+export function engineOf(word: string): DatabaseLocation['engine'] {
+  const name = word.toLowerCase();
+  const isMeant = (engine: ServerEngine) => [engine, ...databaseServers[engine].aliases].some((one) => one === name);
+  return name === 'sqlite' ? name : (serverEngines.find(isMeant) ?? 'other');
+}
+
+/** The text of xCAT's cfgloc on the data that is attached; null when there is none, which means SQLite. @throws Failure `storage-*`. */
+export function readCfgloc(deadline: Deadline): Promise<string | null> {
+  return readShared(configurationDirectory, cfglocFile, deadline);
+}

@@ -1,0 +1,76 @@
+import { existsSync } from 'node:fs';
+import { readLocalFile } from '../host/files/local-file';
+import { type Distribution, type Family, thisDistribution } from './distribution';
+
+/** Where a distribution keeps a database server. */
+export interface Places {
+  /** The data directory, where the server's unit names no other; empty where several servers stand side by side, each with its own. */
+  readonly data: string;
+  /** The paths that belong on the shared directory. */
+  readonly shared: readonly string[];
+}
+
+/** What everybody needs to know of a database server that xCAT can use; lib/database knows how it is run. */
+interface DatabaseServer {
+  /** For messages. */
+  readonly title: string;
+  /** What else it is called, in lower case: by xCAT in cfgloc, and by people. */
+  readonly aliases: readonly string[];
+  readonly port: number;
+  /** On a distribution that nobody has described they are looked for. */
+  readonly places: Readonly<Record<Exclude<Family, 'unknown'>, Places>> & { readonly unknown: () => Places };
+}
+
+/** Debian's postgresql-common: several servers, each with the unit postgresql@VERSION-NAME and its configuration outside of the data. */
+const clusters: Places = { data: '', shared: ['/var/lib/postgresql', '/etc/postgresql'] };
+
+const postgresqlBelow = (home: string): Places => ({ data: `${home}/data`, shared: [home] });
+const postgresqlAlone = postgresqlBelow('/var/lib/pgsql');
+
+/** In every distribution the data is below the home of the account postgres. */
+export function findPostgresql(
+  hasClusters = existsSync('/usr/bin/pg_ctlcluster'),
+  accounts = readLocalFile('/etc/passwd') ?? '',
+): Places {
+  const home = /^postgres:.*$/m.exec(accounts)?.[0].split(':')[5];
+  if (hasClusters) return clusters;
+  return home ? postgresqlBelow(home.replace(/\/data\/?$/, '')) : postgresqlAlone;
+}
+
+const mariadbAlone: Places = { data: '/var/lib/mysql', shared: ['/var/lib/mysql'] };
+/** Debian's MariaDB listens on localhost until its configuration says otherwise, so that belongs to the data. */
+const mariadbConfigured: Places = { data: '/var/lib/mysql', shared: ['/var/lib/mysql', '/etc/mysql'] };
+export function findMariadb(isConfigured = existsSync('/etc/mysql')): Places {
+  return isConfigured ? mariadbConfigured : mariadbAlone;
+}
+
+/** The one list of them, which parameters, options and texts follow. */
+export const databaseServers = {
+  postgresql: {
+    title: 'PostgreSQL',
+    aliases: ['pg', 'pgsql', 'postgres'],
+    port: 5432,
+    places: {
+      debian: clusters,
+      redHat: postgresqlAlone,
+      suse: postgresqlAlone,
+      unknown: findPostgresql,
+    },
+  },
+  mariadb: {
+    title: 'MariaDB',
+    aliases: ['mysql'],
+    port: 3306,
+    places: { debian: mariadbConfigured, redHat: mariadbAlone, suse: mariadbAlone, unknown: findMariadb },
+  },
+} as const satisfies Readonly<Record<string, DatabaseServer>>;
+
+export type ServerEngine = keyof typeof databaseServers;
+
+export const serverEngines = Object.keys(databaseServers) as readonly ServerEngine[];
+
+/** Where a distribution, this node's unless given, keeps a server. */
+export function placesOf(engine: ServerEngine, { family }: Distribution = thisDistribution()): Places {
+  const { places } = databaseServers[engine];
+  return family === 'unknown' ? places.unknown() : places[family];
+}

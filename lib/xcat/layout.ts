@@ -1,0 +1,46 @@
+import { join } from 'node:path';
+import { trimSlash } from '../host/files/paths';
+import type { Attachment } from '../host/storage/attachment';
+import { placesOf, type ServerEngine, serverEngines } from './database-servers';
+import type { Distribution } from './distribution';
+
+export type DatabaseEngine = 'sqlite' | ServerEngine;
+
+export const databaseEngines: readonly DatabaseEngine[] = ['sqlite', ...serverEngines];
+
+/** The directory of xCAT's configuration, and with SQLite of its tables. */
+export const configurationDirectory = '/etc/xcat';
+
+/** What belongs on the shared directory whatever the database. */
+const commonPaths = ['/install', configurationDirectory, '/root/.xcat', '/tftpboot'];
+
+/** The local paths of xCAT that belong on the shared directory (docs/xcat.md, sections 6 and 10). */
+export function standardPaths(engine: DatabaseEngine, distribution?: Distribution): readonly string[] {
+  if (engine === 'sqlite') return commonPaths;
+  return [...commonPaths, ...placesOf(engine, distribution).shared];
+}
+
+/** Where each path's data is on the shared directory: below it, under the same name, such as /etc/xcat -> /shared/etc/xcat. */
+export function attachmentsOf(directory: string, paths: readonly string[]): Attachment[] {
+  return paths.map(trimSlash).map((path) => ({ path, source: join(directory, path) }));
+}
+
+/** The same for a site's own paths. They are always bind mounts: programs that replace a file would silently replace a link. */
+export function shareAttachments(directory: string, paths: readonly string[]): Attachment[] {
+  return attachmentsOf(directory, paths).map((attachment) => ({ ...attachment, by: 'bind' }));
+}
+
+/** All that xcat-shareddata attaches by its parameters `links` and `shares`. */
+export function configuredAttachments(
+  directory: string,
+  links: readonly string[],
+  shares: readonly string[] = [],
+): Attachment[] {
+  const own = shareAttachments(directory, shares);
+  return [...attachmentsOf(directory, links).filter(({ path }) => !own.some((one) => one.path === path)), ...own];
+}
+
+/** Where xcatha keeps its own records on the shared directory. */
+export function recordsDirectory(directory: string): string {
+  return join(directory, '.xcatha');
+}

@@ -1,0 +1,54 @@
+import type { Command, Option } from 'commander';
+import { configFile, settableOptions } from '../../lib/cli/config-file';
+import { sizeLimit } from '../../lib/host/files/text-file';
+import { bold, entry, italic, type Page, plain } from './roff';
+
+/** What the options of the command line do not say of the file. */
+const introduction = [
+  `Options of xcatha-setup can be set in ${configFile}, or in the file given with --config.`,
+  'Each line is "key = value"; keys are the long options without their hyphens, and options without a value take yes or no.',
+  'A # starts a comment; quote a value that contains one. Keys and the values yes and no are case-insensitive.',
+  'The command line takes precedence, but adds to the keys extra-vip, share and unit.',
+  'check and status read a file only if it is given with --config.',
+  `The file must be UTF-8, or UTF-16 with a byte order mark, and at most ${sizeLimit.text}. Any line endings are accepted.`,
+  'It must be owned by root and not be writable by group or others. If it contains a password, only root should be able to read it.',
+];
+
+/** An example of the file: every key, commented out, with what the help says of it. */
+export function configExample(command: Command): string {
+  const about = introduction.map((line) => `# ${line}`);
+  const keys = settableOptions(command).flatMap((option) => [
+    '',
+    `# ${aboutOf(option, command)}`,
+    `#${option.name()} = ${keyValue(option)}`,
+  ]);
+  return `${[...about, ...keys].join('\n')}\n`;
+}
+
+/** The manual page of the file. */
+export function configPage(command: Command): Page {
+  const lines = [
+    '.SH NAME',
+    'xcatha.conf \\- options of xcatha\\-setup',
+    '.SH SYNOPSIS',
+    bold(configFile),
+    '.SH DESCRIPTION',
+    ...introduction.map(plain),
+    '.SH KEYS',
+    ...settableOptions(command).flatMap((option) =>
+      entry(`${bold(option.name())} = ${italic(keyValue(option))}`, plain(aboutOf(option, command))),
+    ),
+  ];
+  return { name: 'xcatha.conf', section: 5, lines };
+}
+
+function keyValue(option: Option): string {
+  return /<([^>]*)>/.exec(option.flags)?.[1] ?? 'yes';
+}
+
+/** What it says, and of which command where the program itself does not have it. */
+function aboutOf(option: Option, program: Command): string {
+  if (program.options.includes(option)) return option.description;
+  const owner = program.commands.find(({ options }) => options.includes(option));
+  return `(${owner?.name()}) ${option.description}`;
+}

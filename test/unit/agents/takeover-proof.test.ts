@@ -1,0 +1,249 @@
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { type Test, test } from 'tap';
+import { agent } from '../../../agents/xcat-shareddata';
+import { announceWrites, awaitOwnWrites } from '../../../lib/shared-data/flush-report';
+import { type Machine, machine, type Program } from './machine';
+
+const manifest = { layout: 1, set: 'our-set', database: 'sqlite', xcatVersion: '2.17', paths: [] };
+const data = {
+  '/shared/.xcatha/manifest.json': JSON.stringify(manifest),
+  '/shared/install/file': 'shared',
+};
+const parameters = { directory: '/shared', links: '/install' };
+const record = '/shared/.xcatha/owner.json';
+const held = { node: 'mn2', boot: 'b1', claim: 'c', since: 100, state: 'held', byCluster: true };
+const claimAgeSeconds = 3600;
+
+/** What the cluster knows of mn2, whose record is still held. */
+interface Peer {
+  readonly owner?: object;
+  readonly attributes?: Readonly<Record<string, string>>;
+  readonly storedReport?: string;
+  readonly history?: readonly { readonly secondsAgo: number; readonly action?: string; readonly status?: string }[];
+  readonly failing?: readonly string[];
+  readonly hasFencing?: boolean;
+  readonly maintenance?: boolean;
+  /** Whether it is online at each call of crm_mon; the last value stays. */
+  readonly online?: readonly boolean[];
+}
+
+async function takeOver(t: Test, peer: Peer) {
+  const { owner = held, attributes = {}, storedReport, history = [], failing = [], hasFencing = true } = peer;
+  const events = history.map(({ secondsAgo, action = 'reboot', status = 'success' }) => {
+    const completed = new Date(Date.now() - 1000 * secondsAgo).toISOString().replace('T', ' ');
+    return `<fence_event action="${action}" target="mn2" status="${status}" completed="${completed}"/>`;
+  });
+  // The clock of the file server is years behind.
+  const stamps = `${1e9}\n${1e9 - claimAgeSeconds}\n`;
+  const online = [...(peer.online ?? [true])];
+  const programs: Record<string, Program> = {
+    cibadmin: () => undefined,
+    crm_mon: () =>
+      `<pacemaker-result><summary><cluster_options stonith-enabled="${hasFencing}" maintenance-mode="${peer.maintenance}"/></summary>
+      <nodes><node name="mn2" id="2" online="${online.length > 1 ? online.shift() : online[0]}" unclean="false"/></nodes></pacemaker-result>`,
+    attrd_updater: ([, name = '']) =>
+      name in attributes ? `name="${name}" value="${attributes[name]}"` : { code: 105 },
+    stonith_admin: ([verb]) =>
+      verb === '--history'
+        ? `<pacemaker-result><list name="fencing history">${events.join('')}</list></pacemaker-result>`
+        : undefined,
+    touch: () => undefined,
+    stat: (args) => {
+      const path = args.at(-1) ?? '';
+      if (args[0]?.endsWith('Y')) return stamps;
+      return existsSync(path) ? `directory:${path}` : { code: 1, stderr: 'stat: No such file or directory' };
+    },
+  };
+  for (const program of failing) programs[program] = () => ({ code: 102, stderr: 'not connected' });
+  const files = {
+    ...data,
+    [record]: JSON.stringify(owner),
+    ...(storedReport && { '/shared/.xcatha/owner.flushed.mn2': storedReport }),
+  };
+  const mn1 = machine(t, { files, programs });
+  mn1.systemd.begin('/usr/sbin/pacemakerd', 4_900_000);
+  const outcome = await mn1.run(agent, 'start', { ...parameters, owner_timeout: '5s' });
+  const changes = mn1.changes();
+  t.notMatch(changes.join('\n'), /stonith_admin (?!--history)/, 'the agent itself fences no node');
+  return {
+    ...outcome,
+    requested: changes.some((change) =>
+      /^cibadmin --modify .*<node_state id="2">.* name="terminate" value="true"/.test(change),
+    ),
+    withdrawn: changes.some(isWithdrawal),
+    owner: JSON.parse(readFileSync(record, 'utf8')).node,
+  };
+}
+
+const isWithdrawal = (change: string) => /^cibadmin --delete.*xcatha-terminate/.test(change);
+
+const proofs: Readonly<Record<string, Peer>> = {
+  'was fenced after its claim': { history: [{ secondsAgo: 2 }] },
+  'was fenced, with the record of an earlier release': {
+    history: [{ secondsAgo: 2 }],
+    owner: { ...held, since: undefined },
+  },
+  'has rebooted': { attributes: { 'xcatha-flushed-shared': 'b2/0' } },
+  'reports a flush through the cluster': { attributes: { 'xcatha-flushed-shared': 'b1/200' } },
+  'reports a flush on the shared directory': { storedReport: 'b1/200' },
+  'has released the record': { owner: { ...held, state: 'released' }, failing: ['attrd_updater', 'stonith_admin'] },
+};
+
+for (const [what, peer] of Object.entries(proofs)) {
+  test(`the data is taken over without fencing from a node that ${what}`, async (t) => {
+    t.match(await takeOver(t, peer), { code: 0, requested: false, owner: 'mn1' });
+  });
+}
+
+const doubts: Readonly<Record<string, Peer>> = {
+  'has stopped Pacemaker, which erases its attributes': {},
+  'says that its storage hangs': { attributes: { 'xcatha-pending-writes': '1' } },
+  'has restarted Pacemaker and flushed nothing': { attributes: { 'xcatha-flushed-shared': 'b1/0' } },
+  'has rebooted, but its storage has hung since': {
+    attributes: { 'xcatha-flushed-shared': 'b2/0', 'xcatha-pending-writes': '1' },
+  },
+  'has flushed only before its claim': { attributes: { 'xcatha-flushed-shared': 'b1/50' } },
+  'has left a report from an earlier boot': { storedReport: 'b0/9000' },
+  'was fenced only before its claim': { history: [{ secondsAgo: claimAgeSeconds + 60 }] },
+  'was only unfenced, or not fenced successfully': {
+    history: [
+      { secondsAgo: 2, action: 'on' },
+      { secondsAgo: 2, status: 'failed' },
+    ],
+  },
+  'cannot be asked for its attributes': { failing: ['attrd_updater'] },
+  'has no fencing history that can be read': { failing: ['stonith_admin'] },
+};
+
+for (const [what, peer] of Object.entries(doubts)) {
+  test(`the data is not taken, and Pacemaker is asked to fence a node that ${what}`, async (t) => {
+    t.match(await takeOver(t, peer), { code: 1, reason: /^\[owned\].*asked to fence/, requested: true, owner: 'mn2' });
+  });
+}
+
+// Pacemaker ignores the request for an offline node, and would fence it when it joins again.
+const withoutRequest: Readonly<Record<string, readonly [Peer, RegExp]>> = {
+  'the node has left the cluster': [{ online: [false] }, /stonith_admin --reboot mn2$/],
+  'the node leaves meanwhile': [{ online: [true, true, false] }, /stonith_admin --reboot mn2$/],
+  'the node joins meanwhile': [{ online: [false, false, true] }, /has just joined or left/],
+  'crm_mon fails': [{ failing: ['crm_mon'] }, /stonith_admin --reboot mn2$/],
+  'the cluster is in maintenance mode': [{ maintenance: true }, /stonith_admin --reboot mn2$/],
+};
+
+for (const [what, [peer, reason]] of Object.entries(withoutRequest)) {
+  test(`the data is not taken, and no fencing is requested, when ${what}`, async (t) => {
+    t.match(await takeOver(t, peer), { code: 1, reason, requested: false, owner: 'mn2' });
+  });
+}
+
+test('a request that cannot be written is reported', async (t) => {
+  t.match(await takeOver(t, { failing: ['cibadmin'] }), { code: 1, reason: /--reboot mn2$/, owner: 'mn2' });
+});
+
+test('the start that finds proof withdraws the request, so that the node is not fenced again', async (t) => {
+  t.match(await takeOver(t, { online: [false], history: [{ secondsAgo: 2 }] }), { code: 0, withdrawn: true });
+});
+
+test('without fencing a silent owner is replaced, unless it says that its storage hangs', async (t) => {
+  await t.test('silent', async (t) => {
+    t.match(await takeOver(t, { hasFencing: false }), { code: 0, requested: false, owner: 'mn1' });
+  });
+  await t.test('hanging', async (t) => {
+    const peer = { hasFencing: false, attributes: { 'xcatha-pending-writes': '1' } };
+    t.match(await takeOver(t, peer), { code: 1, reason: /^\[owned\]/, requested: false, owner: 'mn2' });
+  });
+});
+
+test('a stop that cannot release the record reports a flush only after one has succeeded', async (t) => {
+  const told: string[] = [];
+  const attrd_updater: Program = (args) => void (args.includes('--private') && told.push(args[3] ?? ''));
+  const sync: Program = (args) => ({ code: args.length > 0 ? 1 : 0 });
+  const mn1 = machine(t, { files: data, programs: { attrd_updater, sync, cibadmin: () => undefined } });
+  mn1.systemd.begin('/usr/sbin/pacemakerd', 4_900_000);
+  await mn1.run(agent, 'start', parameters);
+  writeFileSync('/proc/uptime', '2000.00 900.00\n');
+  rmSync(record);
+  t.match(await mn1.run(agent, 'stop', parameters), { code: 0 });
+  t.ok(mn1.changes().includes('xcatha internal written /shared mn1'));
+  await announceWrites('/shared');
+  t.strictSame(told, ['this-boot/0']);
+
+  await awaitOwnWrites('/shared', 'mn1');
+  const changes = mn1.changes();
+  t.ok(changes.some(isWithdrawal), 'a fencing that has failed so far is no longer needed');
+  t.strictSame(
+    changes.filter((change) => change.startsWith('sync')),
+    ['sync --file-system /shared', 'sync'],
+    'an error from the file system proves nothing',
+  );
+  t.equal(told.at(-1), 'this-boot/2000');
+  t.equal(mn1.files()['/shared/.xcatha/owner.flushed.mn1'], 'this-boot/2000');
+});
+
+test('a stop releases the directory that was attached, whatever the parameter says by then', async (t) => {
+  const mn1 = machine(t, { files: data });
+  await mn1.run(agent, 'start', parameters);
+  t.match(await mn1.run(agent, 'stop', { ...parameters, directory: '/elsewhere' }), { code: 0 });
+  t.match(JSON.parse(readFileSync(record, 'utf8')), { state: 'released' });
+});
+
+/** What a node has last told the cluster, after it has held the data from uptime 100 to 200 and `then` has happened. */
+async function reportAfter(t: Test, then: (node: Machine) => unknown, beforeStop = () => {}): Promise<string> {
+  let report = 'this-boot/0';
+  await t.test('the former owner', async (t) => {
+    const attrd_updater: Program = ([, name, , value = '']) => {
+      if (name === 'xcatha-flushed-shared') report = value;
+      return undefined;
+    };
+    const node = machine(t, { files: data, programs: { attrd_updater, sync: () => undefined } });
+    node.systemd.begin('/usr/sbin/pacemakerd', 4_900_000);
+    writeFileSync('/proc/uptime', '100.00 0\n');
+    await node.run(agent, 'start', parameters);
+    writeFileSync('/proc/uptime', '200.00 0\n');
+    beforeStop();
+    t.match(await node.run(agent, 'stop', parameters), { code: 0 });
+    writeFileSync('/proc/uptime', '300.00 0\n');
+    await then(node);
+  });
+  return report;
+}
+
+/** Another node finds the record of that claim, as in a snapshot of the storage. */
+function takeOverStale(t: Test, report: string) {
+  return takeOver(t, { owner: { ...held, boot: 'this-boot' }, attributes: { 'xcatha-flushed-shared': report } });
+}
+
+const unfenced = { code: 0, requested: false, owner: 'mn1' };
+const probe = (node: Machine) => node.run(agent, 'monitor', { ...parameters, CRM_meta_interval: '0' });
+
+test('a stale record has no node fenced that has stopped cleanly', async (t) => {
+  t.match(await takeOverStale(t, await reportAfter(t, () => {})), unfenced);
+});
+
+test('nor after Pacemaker has been restarted there', async (t) => {
+  t.match(await takeOverStale(t, await reportAfter(t, probe)), unfenced);
+});
+
+test('nor one that has found another stale record at its stop', async (t) => {
+  const putBack = () => writeFileSync(record, JSON.stringify(held));
+  t.match(await takeOverStale(t, await reportAfter(t, () => awaitOwnWrites('/shared', 'mn1'), putBack)), unfenced);
+});
+
+test('a clean stop proves nothing once the node has claimed the data again', async (t) => {
+  const report = await reportAfter(t, async (node) => {
+    await node.run(agent, 'start', parameters);
+    rmSync(record);
+    await node.run(agent, 'stop', parameters);
+    await probe(node);
+  });
+  t.match(await takeOverStale(t, report), { code: 1, requested: true, owner: 'mn2' });
+});
+
+test('a node that cannot withdraw its report does not claim the data', async (t) => {
+  await reportAfter(t, async (node) => {
+    node.refuse('attrd_updater --name xcatha-flushed-shared --update this-boot/0 --private');
+    const { code } = await node.run(agent, 'start', parameters);
+    node.refuse(undefined);
+    t.strictSame([code, JSON.parse(readFileSync(record, 'utf8')).state], [1, 'released']);
+  });
+});

@@ -1,0 +1,55 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'tap';
+import { files } from '../../../../lib/backup/restore/files';
+import { restorePlan, restoreWarnings } from '../../../../lib/backup/restore/plan';
+import { openSource } from '../../../../lib/backup/restore/source';
+import { unpack } from '../../../../lib/host/files/archive';
+import { setSelfCommand } from '../../../../lib/host/programs/self';
+import type { Hold } from '../../../../lib/steps/owner-lease';
+import { attachmentsOf, standardPaths } from '../../../../lib/xcat/layout';
+import { options, recordingReporter, sampleContext } from '../../setup/samples';
+import { compiledProgram, sourceTree } from '../../support';
+import { writeFiles } from '../lived-in-files';
+
+// backup-e528c78.tar.gz has a backup that was written by the code of that commit, from a small data set with site.tftpdir=/srv/tftp.
+
+test('a backup of e528c78 is restored', async (t) => {
+  setSelfCommand(compiledProgram);
+  const top = t.testdir();
+  const directory = join(top, 'shared');
+  const stop = new AbortController().signal;
+  await unpack(join(sourceTree, 'test/unit/backup/restore/backup-e528c78.tar.gz'), top, 'names', stop);
+  const source = await openSource(join(top, 'backup-e528c78'), stop);
+  const context = sampleContext(join(top, 'journal'), {
+    options: { ...options, restore: { ...source, shares: ['/srv/tftp'], kept: [], records: [] } },
+    directory,
+    attachments: attachmentsOf(directory, [...standardPaths('sqlite'), '/srv/tftp']),
+    hold: { take: async () => {}, require() {} } as unknown as Hold,
+  });
+  // What the step before has copied from the node's disk.
+  writeFiles(directory, {
+    'install/custom/compute.pkglist': 'of the node\n',
+    'install/postscripts/own': 'of the node\n',
+    'srv/tftp/pxelinux.cfg/cn9': '#install rhels9\n',
+  });
+  t.same(restoreWarnings(context), [
+    'not in the backup, and taken from the disk of mn1: /install, /tftpboot, /srv/tftp',
+  ]);
+  t.equal(restorePlan.find(({ id }) => id === 'restore-local')?.applies?.(context), false);
+  await files.run?.({ ...recordingReporter(), context, stop, memo: undefined, note: async () => {} });
+
+  const read = (name: string) => readFileSync(join(directory, name), 'utf8').trim();
+  t.same(
+    [
+      'etc/xcat/ca/ca-cert.pem',
+      'root/.xcat/client-cred.pem',
+      'install/postscripts/own',
+      'srv/tftp/pxelinux.cfg/cn1',
+    ].map(read),
+    ['authority', 'credential', 'saved', '#boot'],
+  );
+  t.match(read('etc/xcat/site.sqlite'), 'master10.88.0.100');
+  t.equal(read('install/custom/compute.pkglist'), 'of the node', 'what it lacks stays as the node has it');
+  t.notOk(existsSync(join(directory, 'srv/tftp/pxelinux.cfg/cn9')));
+});

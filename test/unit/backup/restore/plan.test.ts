@@ -1,0 +1,105 @@
+import { join } from 'node:path';
+import { test } from 'tap';
+import { optionsOfPair } from '../../../../lib/backup/pair-options';
+import { restorePlan } from '../../../../lib/backup/restore/plan';
+import { requestedSettings } from '../../../../lib/site/facts/settings';
+import { Journal } from '../../../../lib/site/journal';
+import { essenceOf, readOptions } from '../../../../lib/site/options';
+import { type RestoreTarget, restoreProblem } from '../../../../lib/site/rules/restore';
+import type { SetupContext } from '../../../../lib/steps/step';
+import { clusterOf } from '../../check/samples';
+import { options, record, sampleContext } from '../../setup/samples';
+import { printed } from '../../support';
+
+const restore = { path: '/backups/dump', shares: [], kept: [], records: [] };
+
+const drbdValues = { set: 'set-1', first: 'mn1', device: '/dev/sdb', addresses: 'mn1=10.9.0.1 mn2=10.9.0.2' };
+const drbdRecord = Object.entries(drbdValues).map(
+  ([name, value]) => `<nvpair id="d-${name}" name="xcatha-drbd-${name}" value="${value}"/>`,
+);
+const filesystem = `<primitive id="fs-xcat" class="ocf" provider="heartbeat" type="Filesystem">
+  <instance_attributes id="fs"><nvpair id="fs-directory" name="directory" value="/shared/xcat"/></instance_attributes></primitive>`;
+
+/** The recorded pair on DRBD, where nothing has mounted the file system. */
+function drbdPair() {
+  return clusterOf({
+    cib: (text) =>
+      text
+        .replace(
+          '</crm_config>',
+          `<cluster_property_set id="xcatha-drbd">${drbdRecord.join('')}</cluster_property_set>$&`,
+        )
+        .replace('</resources>', `${filesystem}$&`),
+    mon: (text) => text.replaceAll('role="Started"', 'role="Stopped"'),
+  });
+}
+
+test('a restore onto DRBD formats first and hands the disk over; a registered group is never registered again', async (t) => {
+  const stepsOf = (changes: Partial<SetupContext>) => {
+    const context = sampleContext(join(t.testdirName, 'journal'), { options: { ...options, restore }, ...changes });
+    const ids = restorePlan.filter((step) => step.applies?.(context) ?? true).map(({ id }) => id);
+    return ids.filter((id) => /drbd|group|register|restore/.test(id));
+  };
+  const drbd = { part: 'first' } as SetupContext['drbd'];
+  t.same(stepsOf({ drbd }), ['drbd', 'restore-files', 'restore-tables', 'restore-missing', 'drbd-release', 'register']);
+  t.same(stepsOf({ registered: true }), [
+    'stop-group',
+    'restore-files',
+    'restore-tables',
+    'restore-missing',
+    'start-group',
+  ]);
+});
+
+test('an interrupted restore is not continued as a set-up, and a complete one leaves no trace in the options', async (t) => {
+  const path = join(t.testdir(), 'journal');
+  const journal = Journal.begin(
+    { options: { ...options, restore }, mode: 'create', node: 'mn1', set: 's' },
+    undefined,
+    path,
+  );
+  await journal.begin('restore-files');
+  t.not(essenceOf(Journal.read(path)?.options ?? options), essenceOf(options));
+  await journal.complete();
+  t.same(Journal.read(path)?.options, options);
+});
+
+test("a restore never writes to the node's own disk, and says how to get the storage", async (t) => {
+  const cluster = await drbdPair();
+  const refusal = (changes: Partial<RestoreTarget>) =>
+    printed(restoreProblem)({
+      ...{ options: { directory: '/shared/xcat' }, cluster, leftovers: [], hadDrbd: true },
+      storage: { manifest: undefined, ownFileSystem: 'the root file system of this node' },
+      ...changes,
+    });
+  t.match(refusal({}), /fs-xcat does not run: if both DRBD disks are lost, run xcatha-setup remove --without-storage/);
+  t.match(refusal({}), /if a disk is up to date, .*start fs-xcat/);
+  const removed = await clusterOf({
+    cib: (text) => text.replaceAll('g-xcat', 'other'),
+    mon: (text) => text.replaceAll('g-xcat', 'other'),
+  });
+  t.match(refusal({ cluster: removed }), /mount the new storage there, or name a blank disk with --drbd/);
+  t.equal(refusal({ cluster: removed, options: { directory: '/shared/xcat', drbd: '/dev/sdb' } }), undefined);
+  const storage = { manifest: undefined, ownFileSystem: undefined };
+  t.equal(refusal({ storage }), undefined);
+  t.match(refusal({ storage, leftovers: ['/shared/xcat/var/lib/bind'] }), /var\/lib\/bind: already exists/);
+  t.match(refusal({ storage, cluster: await clusterOf() }), /runs on mn2 with its data/);
+});
+
+test("a backup's options are valid ones of the set-up", async (t) => {
+  const extraVips = ['10.1.0.100/24,eth1,xcatmn-bmc', 'fd00::100/64,eth0'];
+  const saved = optionsOfPair(
+    requestedSettings({ ...options, extraVips }),
+    { ...record, ping: ['10.0.0.1', '10.0.0.2'], filesystem: { device: '/dev/drbd0', type: 'xfs' } },
+    (await drbdPair()).cib,
+  );
+  const drbdAddresses = ['mn1=10.9.0.1', 'mn2=10.9.0.2'];
+  t.has(readOptions(saved), {
+    ip: options.ip,
+    extraVips,
+    ping: ['10.0.0.1', '10.0.0.2'],
+    fstype: 'xfs',
+    drbdAddresses,
+  });
+  t.notOk(saved.device, 'the DRBD device is no --device');
+});

@@ -1,0 +1,221 @@
+import { test } from 'tap';
+import { reasonsAgainst } from '../../../../lib/check/readiness/judge';
+import { leastLead } from '../../../../lib/check/readiness/test';
+import { operations } from '../../../../lib/cluster/state/history';
+import { isTestDue } from '../../../../lib/daemons/compare';
+import type { StandbyLook } from '../../../../lib/readiness/facts';
+import type { Verdict } from '../../../../lib/readiness/messages';
+import { type Needs, publicPorts, unknownNeeds } from '../../../../lib/readiness/needs';
+import { isExcused, type Published, readinessOf } from '../../../../lib/readiness/verdict';
+import { clusterOf, passiveLook } from '../samples';
+
+const service = { programs: [], users: [], groups: [] };
+const needs: Needs = {
+  services: [
+    {
+      ...service,
+      name: 'named',
+      units: ['named'],
+      users: ['www'],
+      sockets: [{ protocol: 'udp', port: 53, address: '10.88.0.100' }],
+    },
+    { ...service, name: 'xcatd', units: ['xcatd'], sockets: [{ protocol: 'tcp', port: 3001, address: '*' }] },
+    { ...service, name: 'goconserver', units: ['goconserver'], sockets: [] },
+  ],
+  versions: { xcatVersion: '2.19.0', distribution: 'debian 12' },
+  addresses: [{ nic: 'eth0', ip: '10.88.0.2', prefix: 24 }],
+  interfaces: { dhcp: '', networks: ['eth0', 'gone0'] },
+  owners: { users: [33], groups: [], accounts: { users: { www: 33 }, groups: {} } },
+};
+const exchanged = { activeNode: 'mn2', needs, blocked: [], clockAhead: 0 };
+const unit = (name: string, installed: boolean) => ({
+  name,
+  realName: name,
+  installed,
+  enabled: false,
+  running: false,
+});
+const holder = {
+  protocol: 'udp',
+  port: 53,
+  address: '*',
+  nic: undefined,
+  pid: 7,
+  program: 'dnsmasq',
+  unit: 'dnsmasq',
+} as const;
+
+/** The reasons against a passive node that is well but for `changes`, and the questions that were asked for them. */
+async function tested(changes: Partial<StandbyLook> = {}) {
+  const look: StandbyLook = {
+    ...(await passiveLook()),
+    exchanged,
+    needs: { known: needs },
+    consoleServers: ['conserver'],
+    neededUnits: { known: [unit('named', true), unit('xcatd', true), unit('goconserver', false)] },
+    programFaults: { known: [] },
+    webServerError: { known: undefined },
+    moduleFailure: { known: undefined },
+    missingLocales: { known: [] },
+    portHolders: { known: [] },
+    link: { known: 'up' },
+    linksDown: [],
+    mountNeeds: { known: { agents: [], devices: [], types: [] } },
+    ...changes,
+  };
+  const asked: string[] = [];
+  const questions = Object.entries(look).map(([name, answer]) => [name, async () => asked.push(name) && answer]);
+  const reasons = await reasonsAgainst(Object.fromEntries(questions));
+  return { asked, reasons: reasons.map(({ id, evidence }) => `${id}: ${evidence}`) };
+}
+
+test('a healthy node is ready, and neither the database nor the virtual address is asked', async (t) => {
+  const { reasons, asked } = await tested();
+  t.same(reasons, []);
+  t.same(
+    asked.filter((name) => /database|tables|xcatd|otherHolder|owners/.test(name)),
+    [],
+  );
+  t.equal(new Set(asked).size, asked.length, 'each question once');
+});
+
+test('each fault gives one reason', async (t) => {
+  const cases: [Partial<StandbyLook>, RegExp][] = [
+    [{ neededUnits: { known: [unit('named', false)] } }, /^standby-units: the unit named is masked/],
+    [{ siteUnits: { known: [unit('slurmctld', false)] } }, /^standby-units: the unit slurmctld/],
+    [
+      {
+        neededUnits: { known: [unit('named', false)] },
+        programFaults: { known: [{ service: 'named', fault: 'missing' }] },
+        roleServices: { known: { running: [], missing: [{ name: 'named', unit: 'named' }] } },
+      },
+      /^services-installed: /,
+    ],
+    [{ missingLocales: { known: ['de_DE.UTF-8'] } }, /^standby-locales: .*de_DE/],
+    [{ accounts: { known: { users: {}, groups: {} } } }, /^standby-accounts: named lacks the user www$/],
+    [{ accounts: { known: { users: { www: 34 }, groups: {} } } }, /^nodes-accounts: user 33/],
+    [{ portHolders: { known: [holder] } }, /^standby-ports: udp port 53 of named is held by process 7 \(dnsmasq/],
+    [{ portHolders: { known: [{ ...holder, protocol: 'tcp', port: 3001, address: '127.0.0.1' }] } }, /tcp port 3001/],
+    [{ link: { known: 'absent' } }, /^standby-link: this node has no interface eth0/],
+    [{ linksDown: ['eth0'] }, /^nodes-interfaces: .*eth0, which has no address on mn1/],
+    [{ mountNeeds: { known: { agents: [], devices: ['/dev/sdb'], types: [] } } }, /^standby-mount: .*\/dev\/sdb/],
+    [
+      { exchanged: { ...exchanged, clockAhead: -300 } },
+      /^standby-clock: the clock is at least 300 s behind that of mn2$/,
+    ],
+    [
+      { exchanged: { ...exchanged, unansweredSeconds: 480 } },
+      /^nodes-reporting: the test is incomplete, because mn2 has not answered for 8 min$/,
+    ],
+    [{ versions: { known: { xcatVersion: '2.19.0', distribution: 'debian 13' } } }, /^nodes-versions: .*debian 13/],
+    [{ storage: { why: 'the storage hangs' } }, /^storage-answers: the storage hangs$/],
+    [{ moduleFailure: { why: 'perl does not run' } }, /^standby-modules: a test failed: perl does not run$/],
+  ];
+  for (const [changes, reason] of cases) {
+    const { reasons } = await tested(changes);
+    t.equal(reasons.length, 1, reasons.join('; '));
+    t.match(reasons[0], reason);
+  }
+});
+
+test('what does not hinder a takeover is no reason', async (t) => {
+  const harmless = [{ address: '127.0.0.53' }, { nic: 'virbr0' }, { unit: 'xcatd' }].map((one) => ({
+    ...holder,
+    ...one,
+  }));
+  t.same((await tested({ portHolders: { known: harmless } })).reasons, []);
+  t.same((await tested({ time: { known: { service: undefined, synchronised: false } } })).reasons, []);
+  t.same((await tested({ exchanged: { ...exchanged, clockAhead: 30 } })).reasons, []);
+  t.same((await tested({ exchanged: { ...exchanged, unansweredSeconds: 200 } })).reasons, []);
+});
+
+test('what the active node could not find out is named as not tested', async (t) => {
+  t.same(unknownNeeds({ ...needs, modules: [], locales: [] }), []);
+  t.same(unknownNeeds({ ...needs, locales: [], owners: undefined }), ['Perl modules', 'the owners of shared files']);
+});
+
+test('the time that an answer takes is no difference between the clocks', async (t) => {
+  t.same(
+    [100, 130, 160, 20, 500].map((other) => leastLead(100, 160, other)),
+    [0, 0, 0, 80, -340],
+  );
+});
+
+const good: Verdict = {
+  boot: 'b',
+  uptime: 1000,
+  at: 0,
+  activeAt: 0,
+  demands: ['a'],
+  reasons: [],
+  remarks: [],
+  blocked: [],
+};
+const fault = { id: 'room-here', severity: 'warning', evidence: 'full' } as const;
+
+test('a test is due after its period, sooner after a fault, and at once on demand', async (t) => {
+  t.ok(isTestDue(undefined, [], 5));
+  t.same(
+    [1100, 1240].map((uptime) => isTestDue(good, ['a'], uptime)),
+    [false, true],
+  );
+  t.same(
+    [1010, 1100].map((uptime) => isTestDue({ ...good, reasons: [fault] }, [], uptime)),
+    [false, true],
+  );
+  t.ok(isTestDue(good, ['a', 'new'], 1001));
+});
+
+test('a verdict counts until it is stale, and a missing one is a fault only where one was due', async (t) => {
+  const recorded = await clusterOf();
+  const start = Math.max(...operations(recorded.cib).map(({ ended }) => ended));
+  const judged = (
+    seconds: number,
+    verdict?: Partial<Verdict>,
+    testing: Published['testing'] = ['mn1'],
+    node = 'mn2',
+  ) => {
+    const verdicts = new Map(verdict && [['mn1', { ...good, at: start, activeAt: start, ...verdict }]]);
+    const all = readinessOf({ ...recorded, node }, { verdicts, testing }, start + seconds);
+    return all
+      .map((one) => [one.node, one.state, one.ageSeconds, ...one.reasons.map(({ id }) => id)].join(' ').trim())
+      .join();
+  };
+  t.equal(judged(40, {}), 'mn1 ready 40');
+  t.equal(judged(40, { reasons: [fault] }), 'mn1 not-ready 40 room-here');
+  t.equal(judged(500, {}), 'mn1 stale 500 nodes-reporting');
+  t.equal(judged(-5000, {}), 'mn1 stale 5000 nodes-reporting', 'the clock was set back');
+  t.equal(judged(40, { at: start + 9000 }), 'mn1 ready 40', "the other node's clock does not count");
+  t.equal(judged(40, { activeAt: start + 9000 }, ['mn1'], 'mn1'), 'mn1 ready 40');
+  t.equal(judged(40), 'mn1 untested', 'just after a start');
+  t.equal(judged(40, { activeAt: start - 9000 }), 'mn1 untested', 'a verdict from before it was the active node');
+  t.equal(judged(500), 'mn1 untested  nodes-reporting', 'its timer does not run');
+  t.equal(judged(500, undefined, []), 'mn1 untested', 'an earlier release');
+  const old = { verdicts: new Map([['mn1', { ...good, activeAt: start - 9000 }]]), testing: [] };
+  const excused = [40, 500].flatMap((seconds) => readinessOf(recorded, old, start + seconds).map(isExcused));
+  t.same(excused, [true, false], 'the attribute becomes stale only when the verdict does');
+});
+
+test('a node that has rebooted and is not probed yet is not taken for an earlier release', async (t) => {
+  const cluster = await clusterOf({
+    cib: (text) => text.replace(/(<node_state [^>]*uname="mn1"[^>]*>).*?(<\/node_state>)/s, '$1$2'),
+  });
+  const [one] = readinessOf(cluster, { verdicts: new Map(), testing: [] }, Date.now() / 1000);
+  t.match(one, { state: 'untested', remarks: [/first test is due/] });
+});
+
+test('a node that the cluster would not choose is not ready, whatever its test says', async (t) => {
+  const cluster = await clusterOf({
+    mon: (text) => text.replace(/(<node name="mn1"[^>]* standby=)"false"/, '$1"true"'),
+  });
+  const [one] = readinessOf(cluster, { verdicts: new Map([['mn1', good]]), testing: [] }, 10);
+  t.match(one, { state: 'not-ready', reasons: [{ id: 'cluster-nodes', evidence: 'mn1 is in standby' }] });
+});
+
+test('the firewall may close the port of a database that no service node uses', async (t) => {
+  const sockets = [{ protocol: 'tcp', port: 5432, address: '*' }];
+  const services = [...needs.services, { ...service, name: 'postgresql', units: ['postgresql'], sockets }];
+  const ports = (localService) => publicPorts({ ...needs, services, localService }).map(({ port }) => port);
+  t.same(ports(undefined), [53, 3001, 5432]);
+  t.same(ports('postgresql'), [53, 3001]);
+});

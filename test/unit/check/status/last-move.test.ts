@@ -1,0 +1,333 @@
+import { test } from 'tap';
+import { type LastMove, lastMove, secondsInto } from '../../../../lib/check/status/last-move';
+import { type Operated, operations } from '../../../../lib/cluster/state/history';
+import { parseLog, wholeHistory } from '../../../../lib/cluster/state/log';
+import type { FencingEvent } from '../../../../lib/cluster/state/situation';
+import { parseCib } from '../../../../lib/pacemaker/cib';
+import { secondsOf } from '../../../../lib/pacemaker/time';
+import { parseSituation } from '../../crm-mon';
+import { recorded } from '../samples';
+
+// The recorded log has the time of its node.
+process.env.TZ = 'UTC';
+
+function operated(node: string, task: string, since: number, changes: Partial<Operated> = {}): Operated {
+  return { node, resource: 'xcat-vip', task, interval: 0, code: 0, reason: '', since, ended: since + 1, ...changes };
+}
+
+const fenced: FencingEvent = {
+  target: 'mn2',
+  action: 'off',
+  status: 'success',
+  by: 'mn1',
+  client: 'stonith_admin',
+  at: '2026-11-25 04:06:25Z',
+};
+const at = secondsOf(fenced.at) + 2;
+
+test('a node was fenced: as recorded', async (t) => {
+  const { fencing } = await parseSituation(recorded('crm_mon-fenced.xml'));
+  const move = lastMove(operations(await parseCib(recorded('cib-fenced.xml'))), fencing, 'mn1');
+  t.match(move, {
+    from: 'mn2',
+    to: 'mn1',
+    why: /^mn2 was fenced \(reboot by mn1, 2026-11-\d\d \d\d:\d\d:25\): cause unknown$/,
+  });
+});
+
+test('an administrator had it fenced, or it was long ago, or failed', async (t) => {
+  const history = [operated('mn1', 'start', at)];
+  t.match(lastMove(history, [fenced], 'mn1')?.why, /stonith_admin asked for it/);
+  t.equal(lastMove([operated('mn1', 'start', at + 3600)], [fenced], 'mn1')?.from, undefined);
+  t.equal(lastMove(history, [{ ...fenced, status: 'failed' }], 'mn1')?.from, undefined);
+});
+
+test('a node was fenced, and the group has been moved twice since: the last move is none of the fencing', async (t) => {
+  const history = [operated('mn2', 'stop', at + 118), operated('mn1', 'start', at + 120)];
+  t.match(lastMove(history, [fenced], 'mn1'), { at: at + 120, from: 'mn2', why: /^cause unknown: .*stopped cleanly/ });
+  const failedHere = operated('mn1', 'monitor', at + 60, { resource: 'xcat-db', code: 1 });
+  t.match(lastMove([failedHere, operated('mn1', 'start', at + 70)], [fenced], 'mn1'), {
+    from: 'mn1',
+    why: 'restarted in place: monitor of xcat-db failed on mn1: return code 1',
+  });
+  t.equal(lastMove([operated('mn1', 'start', at + 600)], [fenced], 'mn1')?.from, undefined, 'not shortly before');
+});
+
+test('a node that was back before the start did not lose the group to it', async (t) => {
+  const probe = operated('mn2', 'monitor', at + 88, { code: 7 });
+  t.match(lastMove([probe, operated('mn1', 'start', at + 90)], [fenced], 'mn1'), {
+    from: undefined,
+    why: /^cause unknown/,
+  });
+});
+
+test('it was fenced because a stop had failed there', async (t) => {
+  const stop = operated('mn2', 'stop', at - 60, { code: 1, reason: 'it hangs' });
+  const history = [stop, operated('mn1', 'start', at)];
+  const lost = { what: 'lost', subject: 'mn2', at: at - 3, exact: true } as const;
+  const told = lastMove(history, [fenced], 'mn1', [lost]);
+  t.match(told?.why, /^mn2 was fenced/);
+  t.match(told?.course.slice(0, 2), [{ event: 'failed' }, { event: 'fenced' }]);
+  const byCluster = { ...fenced, client: 'pacemaker-controld' };
+  t.match(lastMove(history, [byCluster], 'mn1', [lost])?.why, /: stop of xcat-vip failed on mn2: it hangs$/);
+});
+
+test('a parameter was changed since: the cluster writes a reload down as a start', async (t) => {
+  const member = (resource: string, since: number) => operated('mn1', 'start', since, { resource });
+  const since = [member('xcat-shareddata', at + 1), member('xcat-db', at + 2), member('xcat-services', at + 4)];
+  const history = [operated('mn2', 'stop', at - 10), operated('mn1', 'start', at + 500), ...since];
+  const told = lastMove(history, [], 'mn1');
+  t.match(told, { at: at + 1, from: 'mn2', to: 'mn1', why: /^cause unknown: .*stopped cleanly/ });
+  t.equal(courseText(told), 'asked 0 → stopped 1 → data 12 → database 13 → DNS 15 → xcatd 15 → address ?');
+  const logged = operated('mn1', 'start', at);
+  t.match(lastMove([...history, logged], [], 'mn1'), { at, from: 'mn2' }, 'the log knows the true start');
+  t.match(courseText(lastMove([...history, logged], [], 'mn1')), /^asked 0 → stopped 1 → address 11 → data 12 /);
+});
+
+test('it was stopped cleanly on the other node', async (t) => {
+  const history = [operated('mn2', 'stop', at - 10), operated('mn1', 'start', at)];
+  t.match(lastMove(history, [], 'mn1'), { at, from: 'mn2', to: 'mn1', why: /^cause unknown: .*stopped cleanly/ });
+  t.equal(lastMove([operated('mn2', 'stop', at - 4000), operated('mn1', 'start', at)], [], 'mn1')?.from, undefined);
+  t.equal(lastMove([operated('mn2', 'stop', at + 5), operated('mn1', 'start', at)], [], 'mn1')?.from, undefined);
+});
+
+test('it was to move, a start failed there, and it came back', async (t) => {
+  const last = (task: string, since: number) => operated('mn2', task, since, { resource: 'xcat-services' });
+  const back = [operated('mn2', 'stop', at - 10), operated('mn1', 'start', at)];
+  const failed = operated('mn2', 'start', at - 20, { resource: 'xcat-db', code: 1, reason: 'no room [db-disk-full]' });
+  const never = last('stop', at - 5000);
+  t.match(lastMove([...back, never, failed], [], 'mn1'), {
+    from: undefined,
+    to: 'mn1',
+    why: 'start of xcat-db failed on mn2: no room [db-disk-full]',
+  });
+  const cleaned = lastMove([...back, last('monitor', at + 60)], [], 'mn1');
+  t.match(cleaned, { from: undefined, why: /^cause unknown/ }, 'when that has been cleaned up');
+  t.match(lastMove([...back, last('stop', at - 12)], [], 'mn1'), { from: 'mn2', why: /cleanly/ }, 'it was there');
+});
+
+test('a member had failed on the other node', async (t) => {
+  const failed = { resource: 'xcat-db', code: 1, reason: 'it does not run [db-down]' };
+  const history = [
+    operated('mn2', 'monitor', at - 30, failed),
+    operated('mn2', 'monitor', at - 20, { resource: 'xcat-services', code: 190, reason: 'only degraded' }),
+    operated('mn2', 'stop', at - 10),
+    operated('mn1', 'start', at),
+  ];
+  t.equal(lastMove(history, [], 'mn1')?.why, 'monitor of xcat-db failed on mn2: it does not run [db-down]');
+  const bare = [operated('mn2', 'start', at - 30, { code: 5 }), operated('mn1', 'start', at)];
+  t.equal(lastMove(bare, [], 'mn1')?.why, 'start of xcat-vip failed on mn2: return code 5');
+});
+
+test('it was restarted in place', async (t) => {
+  const history = [operated('mn1', 'monitor', at - 5, { code: 1, reason: 'gone' }), operated('mn1', 'start', at)];
+  t.match(lastMove(history, [], 'mn1'), {
+    from: 'mn1',
+    why: 'restarted in place: monitor of xcat-vip failed on mn1: gone',
+  });
+});
+
+test('it was restarted in place, shortly after a move', async (t) => {
+  const failed = (since: number) => operated('mn1', 'monitor', since, { code: 1, reason: 'gone' });
+  const moved = [operated('mn2', 'stop', at - 600), operated('mn1', 'start', at)];
+  t.match(lastMove([...moved, failed(at - 5)], [], 'mn1'), { from: 'mn1', why: /^restarted in place: .* gone$/ });
+  t.match(lastMove([...moved, failed(at - 700)], [], 'mn1'), { from: 'mn2', why: /cleanly/ }, 'not what failed before');
+});
+
+test('nothing is remembered', async (t) => {
+  t.match(lastMove([operated('mn1', 'start', at)], [], 'mn1'), { from: undefined, why: /^cause unknown/ });
+  t.equal(lastMove([], [], 'mn1'), undefined);
+  t.equal(lastMove([operated('mn1', 'start', at, { code: 1 })], [], 'mn1'), undefined);
+});
+
+test('times as different releases of crm_mon write them', async (t) => {
+  const wanted = Date.UTC(2026, 10, 25, 3, 0, 5) / 1000;
+  for (const text of [
+    '2026-11-25 03:00:05Z',
+    '2026-11-25 03:00:05.123456 Z',
+    '2026-11-25 04:00:05 +01:00',
+    '2026-11-25 04:00:05 +0100',
+  ]) {
+    t.equal(secondsOf(text), wanted, text);
+  }
+  t.ok(Number.isNaN(secondsOf('')));
+});
+
+/** The last move as mn1 told of it at a time of that day, by its log alone; Pacemaker 2.1.5. */
+function toldAt(time: string, active: string, fencing: readonly FencingEvent[] = []): LastMove | undefined {
+  const lines = recorded('pacemaker.log').split('\n');
+  const until = lines.filter((line) => (/ (\d\d:\d\d:\d\d)/.exec(line)?.[1] ?? '') <= time);
+  const names = new Map([
+    ['1', 'mn1'],
+    ['2', 'mn2'],
+  ]);
+  const log = parseLog(until.join('\n'), names, new Date('2026-12-18'));
+  return lastMove(wholeHistory([], log), fencing, active, log.notices);
+}
+
+function courseText(move: LastMove | undefined): string {
+  const seconds = secondsInto(move?.course ?? []);
+  return (move?.course ?? []).map(({ event }, at) => `${event} ${seconds[at] ?? '?'}`).join(' → ');
+}
+
+test('why and what took how long, by the log of a day', async (t) => {
+  const lost = { target: 'mn2', action: 'reboot', status: 'success', by: 'mn1', client: 'pacemaker-controld' };
+  const rows: readonly [when: string, active: string, from: string | undefined, why: RegExp, course: string][] = [
+    [
+      '12:47:10',
+      'mn1',
+      undefined,
+      /^cause unknown/,
+      'begun 0.0 → address 1.2 → data 3.3 → database 4.0 → DNS 13.7 → xcatd 13.7',
+    ],
+    [
+      '12:47:40',
+      'mn2',
+      'mn1',
+      /^moved by an administrator \(cli-prefer-g-xcat\)$/,
+      'asked 0.0 → stopped 2.3 → address 3.5 → data 4.6 → database 4.8 → DNS 12.9 → xcatd 12.9',
+    ],
+    [
+      '12:48:20',
+      'mn1',
+      'mn2',
+      /^mn2 was put in standby$/,
+      'asked 0.0 → stopped 3.4 → address 4.6 → data 6.2 → database 6.6 → DNS 17.2 → xcatd 17.2',
+    ],
+    [
+      '12:50:40',
+      'mn2',
+      'mn1',
+      /^monitor of xcat-services failed on mn1: \[service-down\] xcatd/,
+      'failed 0.0 → stopped 1.4 → address 2.7 → data 4.1 → database 4.4 → DNS 14.0 → xcatd 14.0',
+    ],
+    [
+      '12:51:05',
+      'mn1',
+      'mn2',
+      /^mn2 was shut down cleanly/,
+      'asked 0.0 → stopped 2.8 → address 4.0 → data 5.4 → database 5.8 → DNS ? → xcatd ?',
+    ],
+    [
+      '12:52:00',
+      'mn2',
+      'mn1',
+      /^mn2 had just come back$/,
+      'asked 0.0 → stopped 0.5 → address 1.7 → data 3.4 → database 3.8 → DNS 13.2 → xcatd 13.2',
+    ],
+    [
+      '12:56:00',
+      'mn1',
+      'mn2',
+      /^mn2 was fenced .*: the cluster had lost it$/,
+      'lost 0.0 → fenced 1.4 → address 2.7 → data 4.5 → database 4.9 → DNS 15.1 → xcatd 15.1',
+    ],
+  ];
+  for (const [when, active, from, why, course] of rows) {
+    const move = toldAt(when, active, when < '12:54' ? [] : [{ ...lost, at: '2026-12-17 12:54:41Z' }]);
+    t.match(move?.why, why, when);
+    t.equal(move?.from, from, when);
+    t.equal(courseText(move), course, when);
+  }
+});
+
+test('a member that was restarted since: nobody remembers when it was up first', async (t) => {
+  const member = (resource: string, since: number) => operated('mn1', 'start', since, { resource });
+  const starts = [member('xcat-shareddata', at + 1), member('xcat-network', at + 2), member('xcat-db', at + 2)];
+  const history = [operated('mn2', 'stop', at - 4), operated('mn1', 'start', at), ...starts];
+  const late = member('xcat-services', at + 3600);
+  t.equal(
+    courseText(lastMove([...history, late], [], 'mn1')),
+    'asked 0 → stopped 1 → address 5 → data 6 → DNS 7 → database 7 → xcatd ?',
+  );
+});
+
+test('an administrator restarts it in place', async (t) => {
+  const history = [operated('mn1', 'start', at + 2), operated('mn1', 'stop', at)];
+  t.match(lastMove(history, [], 'mn1'), { from: 'mn1', why: /^restarted in place: cause unknown/ });
+});
+
+test('the first start follows the registration, also after a removal', async (t) => {
+  const line =
+    'Nov 25 04:06:20.108 mn1 pacemaker-based     [77] (log_info) \tinfo: ++ /cib/configuration/resources:  <group id="g-xcat"/>';
+  const { notices } = parseLog(line, new Map(), new Date('2026-11-26'));
+  const first = [operated('mn1', 'stop', at - 40), operated('mn1', 'start', at)];
+  t.match(lastMove(first, [], 'mn1', notices), { from: undefined, why: 'first start after the set-up' });
+  const withNetwork = [...first, operated('mn1', 'start', at + 2, { resource: 'xcat-network' })];
+  t.notOk(
+    lastMove(withNetwork, [], 'mn1', notices)?.course.some(({ event }) => event === 'DNS'),
+    'named starts later than its resource',
+  );
+  const moved = [...first, operated('mn1', 'stop', at + 60), operated('mn2', 'start', at + 62)];
+  t.match(lastMove(moved, [], 'mn2', notices), { from: 'mn1', why: /stopped cleanly/ });
+});
+
+test('both hosts lost their power: what the log has from before that is not the cause', async (t) => {
+  const line =
+    'Nov 25 04:06:20.108 mn1 pacemaker-controld  [81] (do_started) \tnotice: Pacemaker controller successfully started and accepting connections';
+  const { notices } = parseLog(line, new Map(), new Date('2026-11-26'));
+  const earlier = [operated('mn2', 'stop', at - 140), operated('mn1', 'monitor', at - 80, { code: 1 })];
+  t.match(lastMove([...earlier, operated('mn1', 'start', at)], [], 'mn1', notices), {
+    from: undefined,
+    why: /^cause unknown: .*Pacemaker started on this node \(2026-11-25 04:06:20\)/,
+  });
+  const since = [operated('mn2', 'stop', at + 60), operated('mn1', 'start', at + 62)];
+  t.equal(lastMove([...earlier, ...since], [], 'mn1', notices)?.from, 'mn2', 'a later move is told as ever');
+});
+
+test("the failure of a site's own group member is a cause, that of an unrelated resource is none", async (t) => {
+  const failure = operated('mn2', 'monitor', at - 60, { resource: 'ldap', interval: 10_000, code: 7 });
+  const slowStop = operated('mn2', 'stop', at - 58, { resource: 'ldap', ended: at - 11 });
+  const history = [failure, slowStop, operated('mn2', 'stop', at - 10), operated('mn1', 'start', at)];
+  t.equal(lastMove(history, [], 'mn1', [], ['ldap'])?.why, 'monitor of ldap failed on mn2: return code 7');
+  t.equal(lastMove(history, [], 'mn1')?.why, 'cause unknown: it was stopped cleanly on mn2');
+});
+
+test('only a constraint that leads away from the node explains a move', async (t) => {
+  const why = (subject: string, from: string) =>
+    lastMove([operated(from, 'stop', at - 10), operated('mn1', 'start', at)], [], 'mn1', [
+      { what: 'constraint', subject, at: at - 11, exact: true },
+    ])?.why;
+  t.match(why('cli-ban-g-xcat-on-mn2', 'mn2'), /^moved by an administrator/);
+  t.match(why('cli-ban-g-xcat-on-mn3', 'mn2'), /^cause unknown/);
+  t.match(why('cli-prefer-g-xcat', 'mn1'), /^restarted in place: cause unknown/);
+});
+
+test('after the fencing history is cleaned up, the log still has the fencing', async (t) => {
+  t.match(toldAt('12:56:00', 'mn1'), {
+    from: 'mn2',
+    why: 'mn2 was fenced (reboot by mn1, 2026-12-17 12:54:41): the cluster had lost it',
+  });
+});
+
+test('without any record of the fencing, the move before it is not given as the cause', async (t) => {
+  const left = [operated('mn1', 'monitor', at - 205, { code: 1 }), operated('mn1', 'stop', at - 200)];
+  const start = operated('mn1', 'start', at);
+  t.match(lastMove([...left, start], [], 'mn1'), { from: undefined, why: /^cause unknown/ });
+  const quick = [operated('mn1', 'stop', at - 30), operated('mn2', 'start', at - 28), start];
+  t.match(lastMove(quick, [], 'mn1'), { from: undefined, why: /^cause unknown/ });
+});
+
+test('a node that was fenced for its unflushed writes was not lost first', async (t) => {
+  const reason = '[owned] mn2 may still write to the shared data; Pacemaker has been asked to fence it';
+  const request = operated('mn1', 'start', at - 20, { resource: 'xcat-shareddata', code: 1, reason });
+  const lost = { what: 'lost', subject: 'mn2', at: at - 3, exact: true } as const;
+  const stop = operated('mn1', 'stop', at - 18, { resource: 'xcat-shareddata' });
+  const move = lastMove(
+    [request, stop, operated('mn1', 'start', at)],
+    [{ ...fenced, client: 'pacemaker-controld' }],
+    'mn1',
+    [lost],
+  );
+  t.match(move?.why, /^mn2 was fenced .*may still write/);
+});
+
+test('during a takeover, the starts from an earlier time on that node do not count', async (t) => {
+  const earlier = [
+    operated('mn1', 'start', at - 700),
+    operated('mn1', 'start', at - 695, { resource: 'xcat-services' }),
+  ];
+  const between = [operated('mn2', 'start', at - 400), operated('mn2', 'stop', at - 5)];
+  t.equal(lastMove([...earlier, ...between], [], 'mn1'), undefined);
+  t.match(lastMove([...earlier, ...between, operated('mn1', 'start', at)], [], 'mn1'), { at, from: 'mn2' });
+});

@@ -1,0 +1,318 @@
+import { test } from 'tap';
+import { reportOf, type StatusReport, statusCode } from '../../../lib/check/status/report';
+import { describeStatus, statusAsJson } from '../../../lib/cli/status';
+import type { Terminal } from '../../../lib/cli/terminal';
+import { emptyLog } from '../../../lib/cluster/state/log';
+import { known } from '../../../lib/site/fact';
+import type { Look } from '../../../lib/site/site';
+import { clusterOf, type Edits, goodLook, recorded } from '../check/samples';
+import { parseSituation } from '../crm-mon';
+
+const plain: Terminal = { write: () => {}, interactive: false, colour: false, columns: 80 };
+const coloured: Terminal = { ...plain, interactive: true, colour: true };
+const now = new Date('2026-11-25T04:10:00Z');
+
+async function report(
+  changes: Partial<Look> = {},
+  edits: Edits = {},
+  retrying?: string,
+  leaseWaits: string[] = [],
+): Promise<StatusReport> {
+  return reportOf({
+    ...(await goodLook({}, edits)),
+    ...changes,
+    log: emptyLog,
+    readiness: [],
+    retrying: { known: retrying },
+    leaseWaits: { known: leaseWaits },
+    isRetryTimerActive: { known: true },
+  });
+}
+
+const notesOf = (one: StatusReport) => JSON.parse(statusAsJson(one)).notes;
+
+/** The recorded cluster after mn2 was fenced: mn1 has the group. */
+async function fencedCluster(): Promise<Look['cluster']> {
+  const cluster = await clusterOf();
+  return { known: { ...cluster, node: 'mn1', situation: await parseSituation(recorded('crm_mon-fenced.xml')) } };
+}
+
+test('the management node runs, after its other node was fenced', async (t) => {
+  const fenced = await report({ cluster: await fencedCluster() });
+  t.match(fenced, { state: 'running', thisNode: 'mn1', activeNode: 'mn1', address: '10.88.0.100', hostname: 'xcatmn' });
+  t.equal(fenced.since, fenced.members[0]?.since, 'since it came there');
+  t.ok((fenced.members[3]?.since ?? 0) > (fenced.since ?? 0), 'whatever was restarted since');
+  t.match(fenced.lastMove, { from: 'mn2', to: 'mn1' });
+  const text = describeStatus(fenced, plain, now);
+  t.match(
+    text,
+    /^management node {2}xcatmn \(10\.88\.0\.100\) runs on mn1 since 2026-11-25 \d\d:\d\d:\d\d \(3 min\)\n/,
+  );
+  t.match(text, /\nnodes +mn1 online \(this node\)\n +mn2 offline\n/);
+  t.match(text, /\nresources +xcat-vip +Started on mn1 since /);
+  t.match(text, /\nlast move +2026-11-25 .* from mn2 to mn1: mn2 was fenced/);
+  t.match(text, /\nfenced +2026-11-\d\d \d\d:\d\d:25: reboot of mn2: success\n/);
+  t.notMatch(text, /\x1b/);
+  t.match(describeStatus(fenced, coloured, now), /\x1b\[32mxcatmn/);
+});
+
+test('the last move has no time for DNS where named does not run, and a missing package is no clean status', async (t) => {
+  const cluster = await fencedCluster();
+  const events = ({ lastMove }: StatusReport) => lastMove?.course.map(({ event }) => event);
+  t.ok(events(await report({ cluster }))?.includes('DNS'));
+  const roleServices = { known: { running: [], missing: [{ name: 'named', unit: 'named' }] } } as const;
+  t.notOk(events(await report({ cluster, roleServices }))?.includes('DNS'));
+  const lacking = await report({ roleServices });
+  t.match(notesOf(lacking), [/^this node lacks package bind9? \(service named\)$/]);
+  t.equal(statusCode(lacking), 1);
+});
+
+test('a failure that "degraded" has overwritten in the CIB is shown from the log, while its fail count lasts', async (t) => {
+  const at = now.getTime() / 1000;
+  const result = { node: 'mn1', resource: 'xcat-services', task: 'monitor', interval: 20_000, since: at, ended: at };
+  const operations = [
+    { ...result, code: 190, reason: '[parameter-ignored] a typo', since: at + 9 },
+    { ...result, code: 1, reason: '[service-down] xcatd' },
+  ];
+  const failuresWith = async (edits: Edits) =>
+    reportOf({
+      ...(await goodLook({}, edits)),
+      log: { ...emptyLog, operations },
+      retrying: { known: undefined },
+      leaseWaits: { known: [] },
+      readiness: [],
+      isRetryTimerActive: { known: true },
+    }).failures;
+  const place = '<nvpair id="status-1-.feature-set"';
+  const count = '<nvpair id="q" name="fail-count-xcat-services#monitor_20000" value="1"/>';
+  t.match(await failuresWith({ cib: (text) => text.replace(place, count + place) }), [
+    /on mn1: \[service-down\] xcatd$/,
+  ]);
+  t.strictSame(await failuresWith({}), []);
+});
+
+const stoppedByHand =
+  '<meta_attributes id="by-hand"><nvpair id="role" name="target-role" value="Stopped"/></meta_attributes>';
+
+test('exit codes and words of what is not well', async (t) => {
+  const good = await report();
+  t.equal(statusCode(good), 0);
+  t.notMatch(describeStatus(good, plain, now), /degraded|failed|note/);
+
+  const degraded = await report({
+    cluster: { known: { ...(await clusterOf()), situation: await parseSituation(recorded('crm_mon-degraded.xml')) } },
+  });
+  t.equal(statusCode(degraded), 1);
+  t.match(
+    describeStatus(degraded, plain, now),
+    /\ndegraded +xcat-services on mn2: http: unit apache2 has no process \[service-degraded\]\n/,
+  );
+
+  const banned = await report(
+    {},
+    {
+      cib: (text) =>
+        text.replace('</constraints>', '<rsc_location id="cli-ban-g-xcat-on-mn1" rsc="g-xcat"/></constraints>'),
+    },
+  );
+  t.equal(statusCode(banned), 1);
+  t.match(describeStatus(banned, plain, now), /\nnote +cli-ban-g-xcat-on-mn1 is left over/);
+
+  for (const change of ['online="false"', 'standby="true"', 'unclean="true"', 'pending="true"']) {
+    const [key = ''] = change.split('=');
+    const node = (text: string) => text.replace(new RegExp(`(<node name="mn1"[^>]*) ${key}="[a-z]+"`), `$1 ${change}`);
+    const alone = await report({}, { mon: node });
+    t.equal(statusCode(alone), 1, `the other node: ${change}`);
+    t.match(describeStatus(alone, plain, now), /\nnote +the management node cannot fail over: mn1 (is|has) /);
+  }
+
+  const stopped = await report(
+    {},
+    {
+      cib: (text) => text.replace('<group id="g-xcat">', `<group id="g-xcat">${stoppedByHand}`),
+      mon: (text) => text.replace(/(id="xcat-[^>]*) role="Started"([^>]*)>\s*<node [^>]*>/g, '$1 role="Stopped"$2>'),
+    },
+  );
+  t.equal(stopped.state, 'stopped');
+  t.equal(statusCode(stopped), 2);
+  t.match(
+    describeStatus(stopped, plain, now),
+    /does not run[\s\S]*\nnote +g-xcat has been stopped by an administrator: /,
+  );
+
+  const partly = await report(
+    {},
+    {
+      mon: (text) => text.replace(/(id="xcat-db"[^>]*) role="Started"([^>]*)>\s*<node [^>]*>/, '$1 role="Stopped"$2>'),
+    },
+  );
+  t.equal(partly.state, 'partly');
+  t.equal(statusCode(partly), 2);
+
+  const lame = await report({ services: { known: [{ name: 'http', units: ['apache2'], problem: 'no process' }] } });
+  t.equal(statusCode(lame), 1);
+  t.match(describeStatus(lame, plain, now), /\nservices +http +no process \(apache2\)\n/);
+});
+
+test('a constraint on the only other node is a note', async (t) => {
+  const bar = (node: string) => (text: string) =>
+    text.replace(
+      /<constraints\/>|<constraints>/,
+      (open) =>
+        `<constraints><rsc_location id="noway" rsc="g-xcat" node="${node}" score="-INFINITY"/>${open.endsWith('/>') ? '</constraints>' : ''}`,
+    );
+  const barred = await report({}, { cib: bar('mn1') });
+  t.match(notesOf(barred), ['the management node cannot fail over: mn1 is banned by the constraint noway']);
+  t.equal(statusCode(barred), 1);
+  t.same(notesOf(await report({}, { cib: bar('mn2') })), [], 'on the active node it says nothing of a failover');
+});
+
+test('without a cluster it says so', async (t) => {
+  const down = await report({ cluster: { why: 'the cluster does not answer on this node' } });
+  t.equal(statusCode(down), 2);
+  t.match(describeStatus(down, plain, now), /is unknown: the cluster does not answer on this node\n/);
+  const none = await report({ cluster: { known: undefined }, settings: undefined, storage: { why: 'not set up' } });
+  t.match(describeStatus(none, plain, now), /^management node {2}is unknown: no cluster software on this node\n/);
+  t.equal(none.storageProblem, undefined);
+});
+
+test('storage that hangs, and an owner record that names another node', async (t) => {
+  const hung = await report({ storage: { why: 'the storage under /shared/xcat hangs' } });
+  t.equal(statusCode(hung), 1);
+  t.match(describeStatus(hung, plain, now), /\ndata +the storage under \/shared\/xcat hangs\n/);
+  const good = await goodLook();
+  const storage = {
+    known: { ...('known' in good.storage ? good.storage.known : {}), owner: { node: 'mn1', state: 'held' } },
+  } as Look['storage'];
+  t.match(
+    describeStatus(await report({ storage }), plain, now),
+    /held by mn1, although the cluster has the group on mn2/,
+  );
+});
+
+test('for machines: times in ISO 8601, nothing left out', async (t) => {
+  const parsed = JSON.parse(statusAsJson(await report({ cluster: await fencedCluster() }))) as Record<string, unknown>;
+  t.match(parsed.since, /^2026-11-25T04:06:\d\d\.000Z$/);
+  t.match(parsed.lastMove, { at: /^2026-11-25T/, from: 'mn2' });
+  t.equal(parsed.clusterProblem, null);
+  t.same(Object.keys(parsed).sort(), Object.keys(await report()).sort());
+});
+
+test('what an agent tries again is told while it does', async (t) => {
+  const text = describeStatus(await report({}, {}, 'start named: try 1 of 5 failed: makedns timed out'), plain, now);
+  t.match(text, /the agent on this node is retrying: start named: try 1 of 5 failed/);
+});
+
+test('a start that waits for an NFS lease is a note', async (t) => {
+  const wait = 'xcat-db is waiting for the NFS server to release /etc/xcat';
+  t.match(describeStatus(await report({}, {}, undefined, [wait]), plain, now), wait);
+});
+
+const move =
+  '<rsc_location id="cli-prefer-g-xcat" rsc="g-xcat" role="Started" node="mn1" score="INFINITY"/></constraints>';
+
+test("a move's own constraint is no leftover while it is under way", async (t) => {
+  const cib = (text: string) => text.replace('</constraints>', move);
+  const starting = (text: string) => text.replace(/(id="xcat-db"[^>]*) role="Started"/, '$1 role="Starting"');
+  t.same(notesOf(await report({}, { cib, mon: starting })), ['a move to mn1 is under way (cli-prefer-g-xcat)']);
+  t.match(notesOf(await report({}, { cib })), [/^cli-prefer-g-xcat is left over: /]);
+  const ends = '<date_expression id="end" operation="lt" end="2026-11-25 05:00:00Z"/>';
+  const timed = (text: string) =>
+    cib(text).replace(/(score="INFINITY")\/>(<\/constraints>)/, `$1><rule id="r">${ends}</rule></rsc_location>$2`);
+  t.match(notesOf(await report({}, { cib: timed })), [
+    /is under way, or was interrupted \(cli-prefer-g-xcat\): crm resource clear/,
+  ]);
+});
+
+test('a removal that was killed is named, with the command that goes on', async (t) => {
+  const parting = await report({ removing: { known: true } });
+  t.match(notesOf(parting), ['a removal on this node was interrupted: run xcatha-setup remove again']);
+  t.equal(statusCode(parting), 1);
+  t.same(notesOf(await report({ removing: { known: true }, atWork: 42 })), [], 'it is at work');
+});
+
+test('a degraded result that a monitor has published in a node attribute counts where the resource runs', async (t) => {
+  const attributes = [20_000, 60_000].map(
+    (interval) =>
+      `<nvpair id="a${interval}" name="xcatha-degraded-xcat-network-${interval}" value="[service-degraded] http"/>`,
+  );
+  const set = `<transient_attributes id="t"><instance_attributes id="i">${attributes.join('')}</instance_attributes></transient_attributes>`;
+  const on = (node: string) => ({
+    cib: (text: string) => text.replace('</status>', `<node_state uname="${node}">${set}</node_state></status>`),
+  });
+  const active = await report({}, on('mn2'));
+  t.same(active.degraded, ['xcat-network on mn2: [service-degraded] http']);
+  t.equal(statusCode(active), 1);
+  t.same((await report({}, on('mn1'))).degraded, []);
+});
+
+test('while the group is leaving a node, the move that brought it there is not shown', async (t) => {
+  const cluster = await clusterOf();
+  const edited = async (from: RegExp, to: string) => {
+    const situation = await parseSituation(recorded('crm_mon-fenced.xml').replace(from, to));
+    return report({ cluster: { known: { ...cluster, situation } } });
+  };
+  const stopping = await edited(/(id="xcat-services"[^>]*) role="Started"/, '$1 role="Stopping"');
+  t.equal(stopping.lastMove, undefined);
+  t.ok((await edited(/(id="xcat-services"[^>]*) role="Started"/, '$1 role="Starting"')).lastMove, 'it is arriving');
+  const lost = await edited(/(<node name="mn1"[^>]*) unclean="false"/, '$1 unclean="true"');
+  t.equal(lost.lastMove, undefined);
+  t.equal(statusCode(lost), 2);
+  t.match(describeStatus(lost, plain, now), /is unknown: it ran on mn1, which has failed and is not yet fenced\n/);
+});
+
+test('a service that is not up yet is no failure while the group is starting', async (t) => {
+  const services = { known: [{ name: 'xcatd', units: ['xcatd'], problem: 'its main process is gone' }] } as const;
+  const starting = (text: string) => text.replace(/(id="xcat-services"[^>]*) role="Started"/, '$1 role="Starting"');
+  const line = async (edits: Edits) => describeStatus(await report({ services } as never, edits), plain, now);
+  t.match(await line({ mon: starting }), /xcatd +not up: the group is starting or stopping/);
+  t.match(await line({}), /xcatd +its main process is gone/);
+});
+
+test('the readiness of the passive node, with its age, decides on the exit code', async (t) => {
+  const well = await report();
+  const ready = { node: 'mn1', state: 'ready', ageSeconds: 40, reasons: [], remarks: [] } as const;
+  t.match(
+    describeStatus({ ...well, readiness: [ready] }, plain, now),
+    /\nreadiness +mn1 is ready to fail over \(tested 40 s ago\)\n/,
+  );
+  t.equal(statusCode({ ...well, readiness: [ready] }), 0);
+  const reason = {
+    id: 'standby-units',
+    severity: 'problem',
+    evidence: 'named is masked',
+    remedy: 'unmask it',
+  } as const;
+  const bad: StatusReport = { ...well, readiness: [{ ...ready, state: 'not-ready', reasons: [reason] }] };
+  const text = describeStatus(bad, plain, now);
+  t.match(text, /\nreadiness +mn1 is not ready \(tested 40 s ago\)\n +named is masked: unmask it\n/);
+  t.notMatch(text, 'ready to fail over');
+  t.equal(statusCode(bad), 1);
+  t.strictSame(JSON.parse(statusAsJson(bad)).readiness, [
+    {
+      ...ready,
+      state: 'not-ready',
+      reasons: [{ id: reason.id, severity: 'problem', evidence: reason.evidence, advice: 'unmask it' }],
+    },
+  ]);
+});
+
+test('while a restore is unfinished, no node advises starting the group', async (t) => {
+  const edits: Edits = {
+    cib: (text) => text.replace('<group id="g-xcat">', `<group id="g-xcat">${stoppedByHand}`),
+    mon: (text) => text.replace(/(id="xcat-[^>]*) role="Started"([^>]*)>\s*<node [^>]*>/g, '$1 role="Stopped"$2>'),
+  };
+  const empty = { ...known((await goodLook()).storage), manifest: undefined };
+  const start = /resource (start|enable) g-xcat/;
+  const views: Readonly<Record<string, Partial<Look>>> = {
+    'the restoring node': { storage: { known: empty }, unfinished: { known: true } },
+    'the other node': { storage: { known: { ...empty, unfinishedOn: 'mn2' } } },
+    'the other node, before there is a manifest': { storage: { known: empty } },
+  };
+  for (const [what, view] of Object.entries(views)) {
+    const notes = notesOf(await report(view, edits)).join('\n');
+    t.notMatch(notes, start, what);
+    t.match(notes, /continue.*xcatha-setup rollback/, what);
+  }
+  t.match(notesOf(await report({}, edits)).join('\n'), start, 'with complete data it does');
+});

@@ -1,0 +1,142 @@
+import { test } from 'tap';
+import { examineFencing, requireFencing as requireOfNodes } from '../../../../lib/cluster/change/fencing-requirements';
+import { requireSymmetry } from '../../../../lib/cluster/change/register';
+import { foreignResourcesProblem, ownedObjects } from '../../../../lib/cluster/change/unregister';
+import { plannedFencing } from '../../../../lib/cluster/configuration/arbiter';
+import type { FenceRequest } from '../../../../lib/cluster/configuration/fencing';
+import { allNodes, type Cib, parseCib } from '../../../../lib/pacemaker/cib';
+import { corosyncNodes, requireNodeNames } from '../../../../lib/pacemaker/corosync';
+import { readFencing } from '../../../../lib/pacemaker/fencing/topology';
+import { cib, cibText, failureOf } from '../sources';
+
+const corosync = (name: string) => `totem {
+    version: 2
+    interface {
+        name: not-a-node
+    }
+}
+# nodelist { node { name: comment } }
+nodelist {
+    node {
+        ring0_addr: 10.0.0.1
+        name: mn1
+        nodeid: 1
+    }
+    node {
+        ring0_addr: 10.0.0.2
+        ${name}
+        nodeid: 2
+    }
+}
+`;
+
+test('names in the nodelist of corosync', async (t) => {
+  t.same(corosyncNodes(corosync('name: mn2')), [
+    { name: 'mn1', address: '10.0.0.1' },
+    { name: 'mn2', address: '10.0.0.2' },
+  ]);
+  requireNodeNames(corosync('name: mn2'));
+  t.throws(() => requireNodeNames(corosync('')), { id: 'nodes-unnamed', message: /gives no name to 10\.0\.0\.2: / });
+  t.throws(() => requireNodeNames('totem {\n}\n'), { id: 'nodes-unnamed', message: /has no nodelist/ });
+  t.equal(await failureOf(() => requireNodeNames('')), 'nodes-unnamed');
+});
+
+function requireFencing(live: Cib, fences: FenceRequest[] = [], corosync = '') {
+  requireOfNodes(live, plannedFencing(readFencing(live), fences), ['mn1', 'mn2'], corosync);
+}
+
+test('fencing is required unless the risk is accepted in so many words', async (t) => {
+  const property = (name: string, value: string) =>
+    `<cluster_property_set id="p"><nvpair id="p1" name="${name}" value="${value}"/></cluster_property_set>`;
+  const noDevice = await parseCib(cibText().replace(/<primitive id="fence".*?\/>/, ''));
+  requireFencing(await cib());
+  requireFencing(await cib('', '', property('stonith-enabled', 'true')));
+  t.throws(() => requireFencing(noDevice), { id: 'no-fencing', message: /no fencing device.*--no-fencing/ });
+  for (const name of ['stonith-enabled', 'fencing-enabled']) {
+    for (const value of ['false', '0', 'no', 'off']) {
+      const off = await cib('', '', property(name, value));
+      t.throws(
+        () => requireFencing(off),
+        { id: 'no-fencing', message: /turned off.*--no-fencing/ },
+        `${name}=${value}`,
+      );
+      await examineFencing(off, { noFencing: true });
+    }
+  }
+  await examineFencing(noDevice, { noFencing: true });
+  const watchdog = noDevice.text.replace(
+    '<crm_config>',
+    `<crm_config>${property('have-watchdog', 'true').replace('</cluster', '<nvpair id="p2" name="stonith-watchdog-timeout" value="10s"/></cluster')}`,
+  );
+  requireFencing(await parseCib(watchdog), [], 'quorum {\n  device {\n    model: net\n  }\n}\n');
+  const bare = await parseCib(watchdog);
+  t.throws(() => requireFencing(bare, [], ''), { id: 'no-fencing', message: /no fencing device/ });
+});
+
+test('a device that somebody has disabled fences nobody', async (t) => {
+  const stopped = (id: string) =>
+    `<meta_attributes id="${id}-meta"><nvpair id="${id}-role" name="target-role" value="Stopped"/></meta_attributes>`;
+  const device = '<primitive id="fence" class="stonith" type="fence_dummy"';
+  const own = cibText().replace(`${device}/>`, `${device}>${stopped('fence')}</primitive>`);
+  const ofGroup = cibText().replace(`${device}/>`, `<group id="fences">${stopped('fences')}${device}/></group>`);
+  for (const text of [own, ofGroup]) {
+    t.equal(await failureOf(async () => requireFencing(await parseCib(text))), 'no-fencing');
+  }
+  const disabled = await parseCib(own.replaceAll('"fence', '"fence-mn1'));
+  const again = [{ node: 'mn1', agent: 'fence_dummy', params: {} }];
+  t.equal(await failureOf(() => requireFencing(disabled, again)), 'no-fencing', 'it stays disabled');
+});
+
+test('a cluster that runs nothing unasked is refused', async (t) => {
+  const property =
+    '<cluster_property_set id="p"><nvpair id="p1" name="symmetric-cluster" value="false"/></cluster_property_set>';
+  requireSymmetry(await cib());
+  t.equal(await failureOf(async () => requireSymmetry(await cib('', '', property))), 'opt-in');
+  requireSymmetry(await cib('<group id="g-xcat"><primitive id="xcat-vip"/></group>', '', property));
+});
+
+test('remote and guest nodes are nodes that resources could run on, though they are listed as resources', async (t) => {
+  const guest =
+    '<meta_attributes id="vm-meta"><nvpair id="vm-node" name="remote-node" value="guest1"/></meta_attributes>';
+  const live = await cib(
+    `<primitive id="remote1" class="ocf" provider="pacemaker" type="remote"/><primitive id="vm" class="ocf" provider="heartbeat" type="VirtualDomain">${guest}</primitive>`,
+  );
+  t.same(allNodes(live), ['mn1', 'mn2', 'far', 'remote1', 'guest1']);
+});
+
+test('what unregistering takes away', async (t) => {
+  const group = '<group id="g-xcat"><primitive id="xcat-vip" class="ocf" provider="xcat" type="xcat-vip"/></group>';
+  const live = await cib(
+    group,
+    `<rsc_location id="cli-ban" rsc="g-xcat" node="mn1" score="-INFINITY"/>
+     <rsc_location id="g-xcat-not-on-mn3" rsc="g-xcat" node="mn3" score="-INFINITY"/>
+     <rsc_location id="other" rsc="fs" node="mn1" score="5"/>
+     <rsc_order id="g-xcat-after-storage" first="fs" then="g-xcat"/>
+     <rsc_colocation id="set"><resource_set id="s"><resource_ref id="fs"/><resource_ref id="xcat-vip"/></resource_set></rsc_colocation>`,
+  );
+  t.same(
+    ownedObjects(live).map((object) => object.attributes.id),
+    ['cli-ban', 'g-xcat-not-on-mn3', 'g-xcat-after-storage', 'set', 'g-xcat', 'h1', 'h2'],
+  );
+  t.same(ownedObjects(await cib()), []);
+  const slower = await parseCib(live.text.replace('value="1000%"', 'value="90%"'));
+  t.notOk(
+    ownedObjects(slower).some((object) => object.attributes.id === 'h1'),
+    "a load-threshold of an administrator's own stays",
+  );
+  const taken = await cib('<clone id="g-xcat"/>');
+  t.equal(await failureOf(() => ownedObjects(taken)), 'id-taken');
+});
+
+test('a resource of somebody else in the group would be removed with it', async (t) => {
+  const primitive = (id: string) => `<primitive id="${id}" class="ocf" provider="pacemaker" type="Dummy"/>`;
+  const group = (...ids: string[]) => cib(`<group id="g-xcat">${ids.map(primitive).join('')}</group>`);
+  const own = ['xcat-vip', 'xcat-shareddata', 'xcat-db', 'xcat-services'];
+  t.equal(foreignResourcesProblem(await cib()), undefined);
+  t.equal(foreignResourcesProblem(await group(...own)), undefined);
+  t.equal(
+    foreignResourcesProblem(await group(...own, 'my-dummy')),
+    'my-dummy is in the group g-xcat and would be removed with it: take it out of the group first (crm configure modgroup g-xcat remove my-dummy)',
+  );
+  t.match(foreignResourcesProblem(await group('a', ...own, 'b')), /^a, b are in .* remove a, crm .* remove b\)$/);
+});

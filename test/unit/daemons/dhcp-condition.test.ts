@@ -1,0 +1,47 @@
+import { rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { type Test, test } from 'tap';
+import { dhcpConditionCode } from '../../../lib/daemons/dhcp-condition';
+import { takeLock } from '../../../lib/host/lock';
+import { lockFile } from '../../../lib/site/journal';
+import { machine } from '../agents/machine';
+import { recorded } from '../check/samples';
+
+const cibFile = '/var/lib/pacemaker/cib/cib.xml';
+const setFile = '/var/lib/xcatha/set.json';
+const cib = recorded('cib-fenced.xml');
+const withExcept = cib.replace(
+  'type="xcat-services">',
+  '$&<instance_attributes id="a"><nvpair id="b" name="except" value="dhcpd"/></instance_attributes>',
+);
+
+function passiveNode(t: Test) {
+  const node = machine(t, {
+    files: { [setFile]: '{"set":"our-set"}', [cibFile]: cib },
+    units: { pacemaker: { processes: ['/usr/sbin/pacemakerd'] } },
+  });
+  node.systemd.systemctl(['start', 'pacemaker'], '');
+  return node;
+}
+
+test('DHCP does not start on a passive node, and the journal says why', async (t) => {
+  passiveNode(t);
+  const said: string[] = [];
+  t.equal(await dhcpConditionCode((line) => said.push(line)), 1);
+  t.match(said, [/this node is passive/]);
+});
+
+const exceptions: Readonly<Record<string, (node: ReturnType<typeof passiveNode>) => unknown>> = {
+  'the shared data is attached': () => symlinkSync('/shared/xcat/install', '/install'),
+  'the node is not set up': () => rmSync(setFile),
+  'xcatha-setup is running': () => takeLock(lockFile),
+  'Pacemaker is stopped and disabled': (node) => node.systemd.end('pacemaker'),
+  'the site runs DHCP itself': () => writeFileSync(cibFile, withExcept),
+  'the CIB cannot be read': () => writeFileSync(cibFile, '<cib'),
+};
+
+for (const [situation, make] of Object.entries(exceptions)) {
+  test(`it may start if ${situation}`, async (t) => {
+    make(passiveNode(t));
+    t.equal(await dhcpConditionCode(t.fail), 0);
+  });
+}

@@ -1,0 +1,28 @@
+import { test } from 'tap';
+import { withoutAccess } from '../../../../lib/database/mariadb/provision';
+
+const [mn1, mn2, vip] = ['10.88.0.1', '10.88.0.2', '10.88.0.100'];
+
+test('what mysqlsetup leaves lets its own node in alone, though an account fits every host', async (t) => {
+  const accounts = [
+    { host: '%', mayUse: false },
+    { host: 'localhost', mayUse: true },
+    { host: mn1, mayUse: true },
+  ];
+  t.same(withoutAccess(accounts, [mn1, mn2, vip]), [mn2, vip]);
+});
+
+test('the account that names a host most exactly counts, whatever the others may do', async (t) => {
+  const accounts = [
+    { host: '%', mayUse: true },
+    { host: '10.88.0.%', mayUse: false },
+    { host: '10.88.0.10_', mayUse: true },
+    { host: mn1, mayUse: true },
+    { host: '10.99.0.0/255.255.255.0', mayUse: false },
+  ];
+  t.same(withoutAccess(accounts, [mn1, mn2, vip, '192.0.2.1', '10.99.0.7']), [mn2, '10.99.0.7']);
+});
+
+test('without an account nobody is let in', async (t) => {
+  t.same(withoutAccess([], [mn1]), [mn1]);
+});

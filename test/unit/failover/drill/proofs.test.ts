@@ -1,0 +1,75 @@
+import { execFileSync } from 'node:child_process';
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
+import { createServer as createHttpServer } from 'node:http';
+import type { AddressInfo, Server } from 'node:net';
+import { createServer as createTlsServer } from 'node:tls';
+import { type Test, test } from 'tap';
+import { prove } from '../../../../lib/failover/drill/proofs';
+import { askTftpServer, askTimeServer } from '../../../../lib/host/network/datagrams';
+import { Deadline } from '../../../../lib/ocf/deadline';
+import { type Site, unknownSite } from '../../../../lib/xcat/client';
+
+const ip = '127.0.0.1';
+
+async function portOf(t: Test, server: Server): Promise<number> {
+  await once(server.listen(0, ip), 'listening');
+  t.teardown(() => server.close());
+  return (server.address() as AddressInfo).port;
+}
+
+function askOnce(service: 'xcatd' | 'http', site: Partial<Site>) {
+  const target = { ip, extraIps: [], site: { ...unknownSite, ...site }, isHere: true };
+  return prove(service, target, new AbortController().signal, Deadline.in(0));
+}
+
+test('xcatd has to name its database, at the port of the site table', async (t) => {
+  const words = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=mn -keyout -'.split(' ');
+  const pem = execFileSync('openssl', words, { stdio: 'pipe' });
+  let reply = '<data>dbengine=Pg</data>';
+  const server = createTlsServer({ key: pem, cert: pem }, (socket) => {
+    socket.on('error', () => {});
+    socket.once('data', () => socket.write(`<xcatresponse>${reply}<serverdone></serverdone></xcatresponse>`));
+  });
+  const xcatdPort = await portOf(t, server);
+  t.match(await askOnce('xcatd', { xcatdPort }), { result: 'passed', detail: 'lsxcatd -d: database Pg' });
+  reply = '<error>Permission denied for request</error>';
+  t.match(await askOnce('xcatd', { xcatdPort }), { result: 'failed', detail: /: Permission denied for request$/ });
+});
+
+test('the web server has to know /install', async (t) => {
+  let status = 200;
+  const httpPort = await portOf(
+    t,
+    createHttpServer((_request, response) => response.writeHead(status).end()),
+  );
+  for (const [code, result] of Object.entries({ 200: 'passed', 404: 'failed', 503: 'failed' })) {
+    status = Number(code);
+    t.match(await askOnce('http', { httpPort }), { result, detail: `HEAD /install/: status ${code}` });
+  }
+});
+
+test('without directory listings, it has to serve a postscript', async (t) => {
+  let status = 200;
+  const server = createHttpServer(({ url }, response) => response.writeHead(url === '/install/' ? 403 : status).end());
+  const httpPort = await portOf(t, server);
+  for (const [code, result] of Object.entries({ 200: 'passed', 403: 'failed', 404: 'failed' })) {
+    status = Number(code);
+    const detail = `HEAD /install/postscripts/xcatdsklspost: status ${code}`;
+    t.match(await askOnce('http', { httpPort }), { result, detail });
+  }
+});
+
+test('a UDP server counts only if it answers in its protocol', async (t) => {
+  const socket = createSocket('udp4');
+  await once(socket.bind(0, ip), 'listening');
+  t.teardown(() => socket.close());
+  const server = { address: ip, port: socket.address().port };
+  let reply = [0, 5, 0, 1, 0];
+  socket.on('message', (_request, client) => socket.send(Buffer.from(reply), client.port, client.address));
+  t.equal(await askTftpServer(server, 'file', 60_000), true);
+  t.equal(await askTimeServer(server, 200), false);
+  reply = [0x24, 2];
+  t.equal(await askTimeServer(server, 60_000), true);
+  t.equal(await askTftpServer(server, 'file', 200), false);
+});

@@ -1,0 +1,39 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'tap';
+import { replaceFile } from '../../../../lib/host/files/atomic-file';
+import { readLocalFile } from '../../../../lib/host/files/local-file';
+import { decodeLossless, encodeLossless } from '../../../../lib/host/files/lossless-text';
+import { serveStorageRequest } from '../../../../lib/host/storage/storage-child';
+import { Deadline } from '../../../../lib/ocf/deadline';
+import { readShared } from '../../../../lib/xcat/manifest';
+
+// Latin-1, UTF-8 of two and four bytes, an encoded surrogate, an overlong form, and a sequence that is cut short.
+const mixed = Buffer.concat([
+  Buffer.from('# M\xfcller\n', 'latin1'),
+  Buffer.from('# é \u{1f480}'),
+  Buffer.from('80edb280e08080e282', 'hex'),
+]);
+
+test('UTF-8 is read as usual, also beside other bytes, and every byte comes back', async (t) => {
+  t.match(decodeLossless(mixed), '# é \u{1f480}');
+  t.same(encodeLossless(decodeLossless(mixed)), mixed);
+  const pairs = Buffer.from(Array.from({ length: 65_536 }, (_none, index) => [index >> 8, index & 255]).flat());
+  t.ok(encodeLossless(decodeLossless(pairs)).equals(pairs));
+});
+
+test('a local file keeps its bytes on the way through JSON', async (t) => {
+  const path = join(t.testdir({}), 'named.conf');
+  writeFileSync(path, mixed);
+  await replaceFile(path, JSON.parse(Buffer.from(JSON.stringify(readLocalFile(path))).toString()));
+  t.same(readFileSync(path), mixed);
+});
+
+test('so does a file on the shared directory', async (t) => {
+  const directory = t.testdir({});
+  const path = join(directory, 'named.conf');
+  writeFileSync(path, mixed);
+  const text = await readShared(directory, path, Deadline.in(20_000));
+  t.equal(serveStorageRequest(JSON.stringify({ op: 'write', path, text, expires: Number.MAX_VALUE })), '{}');
+  t.same(readFileSync(path), mixed);
+});

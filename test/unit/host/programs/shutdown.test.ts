@@ -1,0 +1,38 @@
+import { type Test, test } from 'tap';
+import { unlessShuttingDown } from '../../../../lib/host/programs/shutdown';
+import { Failure } from '../../../../lib/ocf/failure';
+import { machine } from '../../agents/machine';
+import { failureFrom } from '../../support';
+
+/** A node with these lines of `systemctl list-jobs`, on which the cluster owns named. */
+function withJobs(t: Test, ...jobs: string[]): void {
+  const files = { '/run/systemd/system/named.service.d/50-xcatha.conf': '' };
+  machine(t, { files, programs: { systemctl: () => jobs.map((job, id) => ` ${id} ${job}\n`).join('') } });
+}
+
+const pacemakerStops = 'pacemaker.service stop running';
+const endless = () => new Promise<void>(() => undefined);
+const failing = () => Promise.reject(new Failure('unit-start', 'refused'));
+
+for (const job of [
+  'resource-agents-deps.target stop waiting',
+  'named.service stop waiting',
+  'ntpd.service start waiting',
+]) {
+  test(`a start is given up while Pacemaker stops and "${job}"`, async (t) => {
+    withJobs(t, pacemakerStops, job);
+    t.match(await failureFrom(() => unlessShuttingDown(endless())), { id: 'node-stopping' });
+    t.match(await failureFrom(() => unlessShuttingDown(failing())), { id: 'node-stopping', message: /\(refused\)$/ });
+    await t.resolves(unlessShuttingDown(Promise.resolve()));
+  });
+}
+
+for (const jobs of [
+  [pacemakerStops, 'corosync.service stop waiting', 'time-sync.target start waiting', 'named.service start running'],
+  ['named.service start waiting'],
+]) {
+  test(`a start keeps its own result with the jobs: ${jobs.join(', ')}`, async (t) => {
+    withJobs(t, ...jobs);
+    t.match(await failureFrom(() => unlessShuttingDown(failing())), { id: 'unit-start' });
+  });
+}

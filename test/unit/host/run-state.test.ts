@@ -1,0 +1,113 @@
+import { execFileSync } from 'node:child_process';
+import { chmodSync, closeSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type Test, test } from 'tap';
+import { contentOf, scratchFile } from '../../../lib/host/files/scratch-file';
+import { readSecretLine, withSecretFile } from '../../../lib/host/files/secret-file';
+import { editNameFile } from '../../../lib/host/names/text-block';
+import { forget, ResourceMemory, remember, remembersLike } from '../../../lib/host/run-state';
+
+/** A number that no process has: above the kernel's highest. */
+const nobody = 5_000_000;
+
+function scene(t: Test): string {
+  process.env.HA_RSCTMP = t.testdir();
+  remember('value', 1);
+  return join(process.env.HA_RSCTMP, 'xcatha');
+}
+
+test('what actions that were killed have left goes with the next value that is forgotten', async (t) => {
+  const directory = scene(t);
+  const left = [`.secret.04f03d3c-30c5-498e-9716-dcaf8d99d6b5.${nobody}`, `.value.${nobody}`];
+  const own = `.secret.04f03d3c-30c5-498e-9716-dcaf8d99d6b5.${process.pid}`;
+  for (const name of [...left, own]) writeFileSync(join(directory, name), 'secret');
+  forget('value');
+  t.strictSame(readdirSync(directory), [own], 'that of a process which lives stays');
+});
+
+test('each resource of an agent remembers its own', async (t) => {
+  const directory = scene(t);
+  remember('vip', { text: 'of the version before' });
+  remember('vip-other', 'of another agent');
+  const memory = new ResourceMemory<{ readonly text: string }>('vip', 'xcat-vip', { text: 'string' });
+  const texts = (exceptFor?: string) =>
+    memory
+      .all(exceptFor)
+      .map(({ text }) => text)
+      .sort();
+  t.equal(memory.recall('xcat-vip')?.text, 'of the version before', 'which had one for the agent');
+  t.equal(memory.recall('six'), undefined, 'it never ran here');
+  memory.remember('six', { text: 'v6' });
+  memory.remember('a/../b=c', { text: 'odd' });
+  t.strictSame(texts(), ['odd', 'of the version before', 'v6']);
+  t.strictSame(texts('six'), ['odd', 'of the version before']);
+  memory.forget('a/../b=c');
+  memory.leave('six');
+  memory.leave('six');
+  t.equal(memory.recall('six')?.text, 'v6', 'a stop that was killed finds it again');
+  t.strictSame(texts(), ['of the version before'], 'the others do not count on it any more');
+  memory.remember('six', { text: 'again' });
+  t.strictSame(texts('xcat-vip'), ['again']);
+  for (const resource of ['xcat-vip', 'six']) {
+    memory.leave(resource);
+    memory.forget(resource);
+  }
+  memory.leave('never');
+  memory.forget('never');
+  t.strictSame(readdirSync(directory).sort(), ['value.json', 'vip-other.json']);
+});
+
+test('what is remembered without what it needs is as good as forgotten', async (t) => {
+  scene(t);
+  const memory = new ResourceMemory<{ readonly ip: string; readonly nics: readonly string[] }>('vip', 'xcat-vip', {
+    ip: 'string',
+    nics: 'list',
+  });
+  for (const damaged of [null, 'text', [], {}, { ip: '10.0.0.1' }, { ip: 1, nics: [] }, { ip: '', nics: {} }]) {
+    remember('vip', damaged);
+    t.equal(memory.recall('xcat-vip'), undefined, JSON.stringify(damaged));
+  }
+  memory.remember('xcat-vip', { ip: '10.0.0.1', nics: [] });
+  t.strictSame(memory.recall('xcat-vip'), { ip: '10.0.0.1', nics: [] });
+});
+
+test('a secret is in a file for root alone, and is forgotten under a name by which its writer is known', async (t) => {
+  const directory = scene(t);
+  await withSecretFile('secret', async (path) => {
+    t.match(path, new RegExp(`\\.${process.pid}$`));
+    t.equal(readFileSync(path, 'utf8'), 'secret');
+  });
+  t.strictSame(readdirSync(directory), ['value.json']);
+});
+
+test('a scratch file has no name, also where one of that name was left', async (t) => {
+  const directory = scene(t);
+  writeFileSync(join(directory, `.scratch.${process.pid}`), 'old');
+  const file = scratchFile('text');
+  t.equal(contentOf(file), 'text');
+  closeSync(file);
+  t.strictSame(readdirSync(directory), ['value.json']);
+  t.ok(remembersLike('val'));
+  t.notOk(remembersLike('storage+'));
+});
+
+test('a secret is read from a file for its owner alone, and nobody waits for a pipe', async (t) => {
+  const directory = t.testdir({ open: 'x', empty: '\n', good: 'word\nmore' });
+  const at = (name: string) => join(directory, name);
+  execFileSync('mkfifo', ['-m', '600', at('pipe')]);
+  chmodSync(at('open'), 0o644);
+  for (const name of ['empty', 'good']) chmodSync(at(name), 0o600);
+  t.equal(readSecretLine(at('good')), 'word');
+  t.throws(() => readSecretLine(at('pipe')), /pipe is not a regular file/);
+  t.throws(() => readSecretLine(at('open')), /open can be read by others: chmod 600/);
+  t.throws(() => readSecretLine(at('empty')), /empty has nothing in its first line/);
+  t.throws(() => readSecretLine(at('absent')), /absent cannot be read/);
+});
+
+test('a name file in whatever encoding goes back byte for byte', async (t) => {
+  const path = join(t.testdir(), 'resolv.conf');
+  const bytes = Buffer.from([0x23, 0x20, 0xe4, 0x0d, 0x0a, 0xc3, 0xa4, 0x0a]);
+  writeFileSync(path, bytes);
+  await editNameFile(path, (text) => `# ours\n${text}`);
+  t.ok(readFileSync(path).equals(Buffer.concat([Buffer.from('# ours\n'), bytes])));
+});

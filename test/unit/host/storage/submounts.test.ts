@@ -1,0 +1,38 @@
+import { test } from 'tap';
+import { strayMounts } from '../../../../lib/host/storage/attachment';
+import { parseMounts } from '../../../../lib/host/storage/mounts';
+import { mountFilters, mountsPlan } from '../../../../lib/steps/copy';
+
+const host = `1 0 8:1 / / rw - ext4 /dev/sda1 rw
+2 1 8:16 / /shared rw - xfs /dev/sdb rw
+3 1 7:0 / /install/iso ro - iso9660 /dev/loop0 ro
+4 1 0:5 / /install/img[1]/dev rw - devtmpfs udev rw
+5 4 0:6 / /install/img[1]/dev/pts rw - devpts devpts rw
+6 1 0:7 / /installed/proc rw - proc proc rw
+`;
+
+test('a copy leaves out pseudo file systems, and touches none in its target', async (t) => {
+  const mounts = parseMounts(host);
+  t.strictSame(mountFilters('/install', '/shared/install', mounts), ['--filter=hide /img\\[1]/dev/*']);
+  t.strictSame(mountFilters('/shared/install', '/install', mounts), [
+    '--filter=exclude /img\\[1]/dev',
+    '--filter=protect /img\\[1]',
+  ]);
+  t.strictSame(mountsPlan('/install', mounts), [
+    'skip /install/img[1]/dev (devtmpfs): a pseudo file system is mounted there',
+    'copy the content of /install/iso (iso9660) too: unmount it first if that is not wanted',
+  ]);
+});
+
+test("mounts that the bind mount covers, and those that the site had before, are the host's own", async (t) => {
+  const mounts = parseMounts(`${host}7 2 8:32 / /shared/install/archive rw - xfs /dev/sdc rw
+8 1 8:16 /install /install rw - xfs /dev/sdb rw
+9 8 0:7 / /install/new/proc rw - proc proc rw
+10 2 0:7 / /shared/install/new/proc rw - proc proc rw
+`);
+  const attachment = { path: '/install', source: '/shared/install', siteMounts: ['/shared/install/archive'] };
+  t.strictSame(
+    strayMounts(attachment, mounts).map(({ id }) => id),
+    ['9', '10'],
+  );
+});

@@ -1,0 +1,58 @@
+import { type Test, test } from 'tap';
+import { Deadline } from '../../../lib/ocf/deadline';
+import type * as FirstResult from '../../../lib/pacemaker/deferred-degraded';
+
+const monitor = { resource: 'xcat-network', node: 'mn1', interval: 20_000 };
+const name = 'xcatha-degraded-xcat-network-20000';
+const deadline = Deadline.in(600_000);
+
+/** The module on a simulated cluster: whether the monitor is pending, whether attrd answers, its attributes, and what was run. */
+function simulated(t: Test) {
+  process.env.HA_RSCTMP = t.testdir({});
+  const cluster = { isPending: true, answers: true, attributes: new Map<string, string>(), ran: [] as string[] };
+  const run = async (program: string, [, attribute = '', , , change = '']: readonly string[]) => {
+    cluster.ran.push(program);
+    if (program === 'cibadmin') return { code: cluster.isPending ? 0 : 105 };
+    // In the C locale attrd_updater refuses what is not ASCII.
+    if (!cluster.answers || /[^\p{ASCII}]/u.test(change)) return { code: 64 };
+    if (change === '--delete') cluster.attributes.delete(attribute);
+    else cluster.attributes.set(attribute, change.replace('--update=', ''));
+    return { code: 0 };
+  };
+  const mocks = { '../../../lib/host/programs/run.js': { run } };
+  return { cluster, ...t.mockRequire<typeof FirstResult>('../../../lib/pacemaker/deferred-degraded.js', mocks) };
+}
+
+test('a degraded result is deferred only while the monitor is pending, and its reason is published', async (t) => {
+  const { cluster, deferDegraded, monitorOfAttribute } = simulated(t);
+  t.equal(await deferDegraded(monitor, '[storage-full] /srv/données', deadline), true);
+  t.same([...cluster.attributes], [[name, '[storage-full] /srv/donn?es']]);
+  t.same(monitorOfAttribute(name), { resource: 'xcat-network', interval: 20_000 });
+  cluster.isPending = false;
+  t.equal(await deferDegraded(monitor, 'reason', deadline), false);
+});
+
+test('a reason that cannot be published is not deferred', async (t) => {
+  const { cluster, deferDegraded } = simulated(t);
+  cluster.answers = false;
+  t.equal(await deferDegraded(monitor, 'reason', deadline), false);
+});
+
+test('no program is started for a healthy monitor', async (t) => {
+  const { cluster, withdrawDegraded } = simulated(t);
+  await withdrawDegraded(monitor, deadline);
+  t.same(cluster.ran, []);
+});
+
+test('a monitor withdraws its own reason, a stop all of them, and what fails is tried again', async (t) => {
+  const { cluster, deferDegraded, withdrawDegraded } = simulated(t);
+  const deep = { ...monitor, interval: 60_000 };
+  for (const each of [monitor, deep]) await deferDegraded(each, 'reason', deadline);
+  await withdrawDegraded(deep, deadline);
+  t.same([...cluster.attributes.keys()], [name]);
+  cluster.answers = false;
+  await withdrawDegraded(monitor, deadline);
+  cluster.answers = true;
+  await withdrawDegraded({ ...monitor, interval: 0 }, deadline);
+  t.equal(cluster.attributes.size, 0);
+});

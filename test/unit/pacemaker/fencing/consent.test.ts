@@ -1,0 +1,41 @@
+import { test } from 'tap';
+import { parseCib } from '../../../../lib/pacemaker/cib';
+import { whyRefuse } from '../../../../lib/pacemaker/fencing/consent';
+import { arbiter, cluster, level, ownDevices, ownLevels } from '../../cluster/fencing/clusters';
+
+const written = 'Fri Dec 25 03:00:00 2026';
+const after = (seconds: number) => ({
+  target: 'mn2',
+  self: 'mn1',
+  action: 'off' as const,
+  startedAt: Date.parse(written) + 1000 * seconds,
+});
+
+async function configurations() {
+  const { text } = await cluster([arbiter, ...ownDevices], ownLevels);
+  const repaired = await parseCib(text.replace('<cib ', `<cib cib-last-written="${written}" `));
+  return { repaired, broken: await cluster([arbiter, ...ownDevices], [level('mn2', 1, 'fence-xcatha')]) };
+}
+
+test('an attempt that may have begun before the repair of its level is refused, once', async (t) => {
+  process.env.HA_RSCTMP = t.testdir();
+  const { broken, repaired } = await configurations();
+  t.equal(whyRefuse(repaired, after(1)), undefined, 'a recent change alone is no reason');
+  t.match(whyRefuse(broken, after(-1)), /no fencing device/);
+  t.match(whyRefuse(repaired, after(1)), /may have begun before/);
+  t.equal(whyRefuse(repaired, after(2)), undefined);
+});
+
+test('a later attempt is not, nor is a call by a person', async (t) => {
+  process.env.HA_RSCTMP = t.testdir();
+  const { broken, repaired } = await configurations();
+  whyRefuse(broken, after(-1));
+  t.equal(whyRefuse(repaired, { ...after(1), startedAt: undefined }), undefined);
+  t.equal(whyRefuse(repaired, after(60)), undefined);
+});
+
+test('the fencer asks for a reboot only where no device follows, whatever the CIB says by now', async (t) => {
+  const { repaired } = await configurations();
+  t.match(whyRefuse(repaired, { ...after(60), action: 'reboot' }), /may have begun before/);
+  t.equal(whyRefuse(repaired, { ...after(60), action: 'reboot', startedAt: undefined }), undefined);
+});

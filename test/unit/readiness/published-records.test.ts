@@ -1,0 +1,67 @@
+import { chmodSync } from 'node:fs';
+import { deflateSync } from 'node:zlib';
+import { type Test, test } from 'tap';
+import { Deadline } from '../../../lib/ocf/deadline';
+import { readReports } from '../../../lib/readiness/comparison/report';
+import { standbyQuestions } from '../../../lib/readiness/facts';
+import { readVerdicts } from '../../../lib/readiness/messages';
+import { type Needs, readNeeds } from '../../../lib/readiness/needs';
+import { machine } from '../agents/machine';
+
+// Every member of haclient can write node attributes.
+
+/** Returns what sets the value of all attributes of mn2, and gives a deadline for reading them. */
+function publisher(t: Test): (record: object) => Deadline {
+  let value = '';
+  machine(t, { programs: { attrd_updater: () => `name="any" host="mn2" value="${value}"` } });
+  return (record) => {
+    value = deflateSync(JSON.stringify(record)).toString('base64url');
+    return Deadline.in(60_000);
+  };
+}
+
+const service = {
+  ...{ name: 'postgresql', units: ['postgresql@15-main'], programs: ['/usr/bin/postgres'], users: [], groups: [] },
+  sockets: [{ protocol: 'tcp', port: 5432, address: '*' }],
+} as const;
+const needs: Needs = {
+  services: [service],
+  versions: { xcatVersion: '2.17.0' },
+  addresses: [],
+  modules: ['xCAT::Table'],
+  locales: ['en_US.UTF-8'],
+};
+
+test('needs that name a file or an option in place of a module, locale, unit or program are ignored', async (t) => {
+  const publish = publisher(t);
+  t.strictSame(await readNeeds('mn2', publish(needs)), needs);
+  for (const change of [
+    { modules: ['/tmp/code'] },
+    { modules: ['..::..::tmp::code'] },
+    { locales: ['/tmp/locale'] },
+    { services: [{ ...service, units: ['--host=other'] }] },
+    { services: [{ ...service, programs: ['--help'] }] },
+  ])
+    t.equal(await readNeeds('mn2', publish({ ...needs, ...change })), undefined, JSON.stringify(change));
+});
+
+test('ldd gets no program that another user may have put there', async (t) => {
+  const node = machine(t, { files: { '/tmp/program': '' }, programs: { ldd: () => '' } });
+  chmodSync('/tmp', 0o1777);
+  chmodSync('/tmp/program', 0o755);
+  const named = { ...needs, services: [{ ...service, units: [], programs: ['/tmp/program'] }] };
+  const exchanged = { activeNode: 'mn2', needs: named, blocked: [], clockAhead: 0 };
+  await standbyQuestions(exchanged, undefined as never, undefined as never, Deadline.in(60_000)).programFaults();
+  t.strictSame(node.changes(), ['ldd /bin/true']);
+});
+
+test('so are reports and verdicts with an invalid field', async (t) => {
+  const publish = publisher(t);
+  const scope = { sources: ['/etc/motd'], users: ['alice'], following: [] };
+  const report = { at: 1, key: 'k', scope, version: 1, forwarding: {}, digests: {} };
+  t.equal((await readReports(publish(report))).length, 1);
+  t.strictSame(await readReports(publish({ ...report, scope: { ...scope, users: ['--service=x'] } })), []);
+  const verdict = { boot: 'b', uptime: 1, at: 1, demands: [], reasons: [], remarks: [], blocked: [] };
+  t.equal((await readVerdicts(publish(verdict))).size, 1);
+  t.equal((await readVerdicts(publish({ ...verdict, reasons: [null] }))).size, 0);
+});

@@ -1,0 +1,79 @@
+import { test } from 'tap';
+import { withoutNodeLines } from '../../../lib/role-state/hosts-entries';
+
+const before = '127.0.0.1 localhost\n\n10.0.0.1 mn1\n';
+const made = '10.0.0.11 cn1 cn1.cluster \n10.0.0.12 cn2 cn2.cluster \n';
+
+function without(text: string, nodes: readonly string[] = ['cn1', 'cn2'], original = before): string {
+  return withoutNodeLines(text, nodes, original.split('\n'));
+}
+
+test('what makehosts added goes, byte for byte', async (t) => {
+  t.equal(without(before + made), before);
+  t.equal(without(before), before);
+  t.equal(without(made, ['cn1', 'cn2'], ''), '');
+});
+
+test('a file without a newline at its end has none again', async (t) => {
+  const bare = '127.0.0.1 localhost\n10.0.0.1 mn1';
+  t.equal(without(`${bare}\n${made}`, ['cn1', 'cn2'], bare), bare);
+});
+
+test('a line that makehosts wrote its own in place of comes back, where it was', async (t) => {
+  const own = '127.0.0.1 localhost\n10.0.0.11 cn1 # by hand\n\n10.0.0.1 mn1\n10.0.0.12\tother\n\n';
+  const after = '127.0.0.1 localhost\n10.0.0.11 cn1 cn1.cluster \n\n10.0.0.1 mn1\n10.0.0.12 cn2 cn2.cluster \n\n';
+  t.equal(without(after, ['cn1', 'cn2'], own), own, 'by its name, and by its address');
+});
+
+test("a node's line that was there before, unchanged, stays", async (t) => {
+  const own = `${before}10.0.0.11 cn1 cn1.cluster \n`;
+  t.equal(without(before + made, ['cn1', 'cn2'], own), own);
+});
+
+test('what others changed meanwhile stays changed', async (t) => {
+  const text = `# first\n127.0.0.1 localhost\n\n10.0.0.1 mn1\n10.0.0.9 printer\n${made}`;
+  t.equal(without(text), '# first\n127.0.0.1 localhost\n\n10.0.0.1 mn1\n10.0.0.9 printer\n');
+  t.equal(without(`127.0.0.1 localhost\n\n${made}`), '127.0.0.1 localhost\n\n', 'mn1 was taken out by hand');
+});
+
+test('comments and names in comments are no node lines', async (t) => {
+  const text = `${before}# cn1 is down\n10.0.0.9 printer # beside cn1\n`;
+  t.equal(without(text), text);
+});
+
+test('lines of makehosts that name no node, such as those of other interfaces, go too', async (t) => {
+  const text = `${before}10.1.0.11 cn1-ib0 cn1-ib0.cluster \n10.0.0.9 printer\n${made}`;
+  const ofMakehosts = ['10.1.0.11 cn1-ib0 cn1-ib0.cluster '];
+  const left = withoutNodeLines(text, ['cn1', 'cn2'], before.split('\n'), ofMakehosts);
+  t.equal(left, `127.0.0.1 localhost\n\n10.0.0.1 mn1\n10.0.0.9 printer\n`);
+});
+
+test('after a crash nobody knows the nodes that came since the start: their lines are known by their form', async (t) => {
+  const text = `${before}10.0.0.9 printer printer.cluster\n${made}`;
+  t.equal(without(text, []), `${before}10.0.0.9 printer printer.cluster\n`);
+});
+
+test('node lines go in any letter case, and after the file was saved with CRLF', async (t) => {
+  t.equal(without(`${before}10.0.0.11 CN1\n`), before);
+  const crlf = (text: string) => text.replaceAll('\n', '\r\n');
+  const own = `${before}10.0.0.11 cn1 # by hand\n`;
+  const now = crlf(`${own}10.1.0.12 cn2-ib\n10.0.0.13 cn3 cn3.cluster \n`);
+  t.equal(withoutNodeLines(now, ['cn1', 'cn2'], own.split('\n'), ['10.1.0.12 cn2-ib']), crlf(own));
+});
+
+test('a line that was taken out comes back in its place; one that was deleted does not', async (t) => {
+  const [hidden = '', deleted = ''] = made.split('\n');
+  const own = `10.0.0.9 printer\n\n${hidden}\n${deleted}\n10.0.0.1 mn1\n`.split('\n');
+  const left = (text: string) => withoutNodeLines(text, ['cn1', 'cn2'], own, [], { hidden: [hidden] });
+  t.equal(left('10.0.0.9 printer\n\n10.0.0.1 mn1\n'), `10.0.0.9 printer\n\n${hidden}\n10.0.0.1 mn1\n`);
+  t.equal(left('10.0.0.9 printer\n10.0.0.1 mn1\n'), `10.0.0.9 printer\n${hidden}\n10.0.0.1 mn1\n`, 'no empty line');
+  t.equal(left('10.0.0.1 mn1\n10.0.0.9 printer\n'), `10.0.0.1 mn1\n10.0.0.9 printer\n${hidden}\n`, 'sorted');
+});
+
+// Work that grows with the square of the lines would take half an hour, which is beyond the limit of a test file.
+test("300,000 lines of nodes come back before as many of the site's own", async (t) => {
+  const numbers = Array.from({ length: 300_000 }, (_, index) => index);
+  const ofNodes = numbers.map((number) => `10.0.0.11 n${number} n${number}.cluster \n`).join('');
+  const own = numbers.map((number) => `10.0.0.9 desk${number}\n`).join('');
+  t.ok(without(own, [], ofNodes + own) === ofNodes + own);
+});

@@ -1,0 +1,105 @@
+import { test } from 'tap';
+import { chooseDhcp } from '../../../../lib/services/dhcp/dhcpd';
+import { named } from '../../../../lib/services/dns/named';
+import { afterMove, withServers } from '../../../../lib/services/peer-addresses';
+import { type DhcpBackend, distributionOf } from '../../../../lib/xcat/distribution';
+
+const namedData = named.data as NonNullable<typeof named.data>;
+
+function usual(id: string, version: string): DhcpBackend {
+  return distributionOf({ id, version, like: [] }).dhcp;
+}
+
+test('which DHCP server xCAT takes by itself, by distribution', async (t) => {
+  const kea = ['rhel 10.0', 'rocky 10', 'almalinux 10.1', 'ol 10', 'ubuntu 22.04', 'ubuntu 24.04', 'ubuntu 26.04'];
+  const isc = ['rhel 9.5', 'rocky 8.10', 'ubuntu 20.04', 'debian 12', 'debian 13', 'sles 15.6', 'frobix 99', 'frobix'];
+  for (const name of kea) t.equal(usual(name.split(' ')[0] ?? '', name.split(' ')[1] ?? ''), 'kea', name);
+  for (const name of isc) t.equal(usual(name.split(' ')[0] ?? '', name.split(' ')[1] ?? ''), 'isc', name);
+});
+
+test('site.dhcpbackend decides, in any capitals; auto and what xCAT does not know leave it to the distribution', async (t) => {
+  const both = () => true;
+  const chosen = (asked: string | undefined, dhcp: DhcpBackend) => chooseDhcp(asked, { name: 'X', dhcp }, both);
+  t.strictSame(chosen('kea', 'isc'), { backend: 'kea' });
+  t.strictSame(chosen(' ISC ', 'kea'), { backend: 'isc' });
+  for (const asked of [undefined, '', 'auto', 'frob'])
+    t.strictSame(chosen(asked, 'kea'), { backend: 'kea' }, `asked: ${asked}`);
+});
+
+test('where the one is not installed, the other is taken, and why is said', async (t) => {
+  const only = (installed: DhcpBackend) => (backend: DhcpBackend) => backend === installed;
+  const distribution = { name: 'rocky 10', dhcp: 'kea' } as const;
+  t.match(chooseDhcp(undefined, distribution, only('isc')), {
+    backend: 'isc',
+    note: /kea \(usual on rocky 10\) is not installed/,
+  });
+  t.match(chooseDhcp('isc', distribution, only('kea')), { backend: 'kea', note: /isc \(site.dhcpbackend says so\)/ });
+  t.strictSame(
+    chooseDhcp('isc', distribution, () => false),
+    { backend: 'isc' },
+    'with none of them nothing is gained',
+  );
+});
+
+test('what xCAT wrote on one node serves on the other: the management node in place of its address, and hosts as they are', async (t) => {
+  const isc = (address: string) => `subnet 10.0.0.0 netmask 255.255.255.0 {
+    next-server  ${address};
+    option ntp-servers ${address},10.0.0.11;
+    filename = "http://${address}:80/tftpboot/xcat/xnba/nets/10.0.0.0_24";
+    range dynamic-bootp 10.0.0.1 10.0.0.9;
+}
+host mn1 { hardware ethernet 52:54:00:00:00:01; fixed-address 10.0.0.1; }
+`;
+  const servers = new Map([
+    ['10.0.0.1', '10.0.0.100'],
+    ['10.5.0.1', '10.5.0.2'],
+  ]);
+  t.equal(withServers(isc('10.0.0.1'), servers), isc('10.0.0.100'));
+  t.equal(withServers(isc('10.5.0.1'), servers), isc('10.5.0.2'), 'another network has a server of its own');
+  const kea = (address: string) =>
+    JSON.stringify({ 'next-server': address, reservations: [{ 'ip-address': '10.0.0.1' }] }, null, 3);
+  t.equal(withServers(kea('10.0.0.1'), servers), kea('10.0.0.100'));
+  t.equal(withServers(kea('10.0.0.3'), servers), kea('10.0.0.3'));
+  const ddns = (address: string) =>
+    JSON.stringify({ DhcpDdns: { 'dns-servers': [{ 'ip-address': address }] } }, null, 3);
+  t.equal(withServers(ddns('10.0.0.1'), servers), ddns('10.0.0.100'), 'where Kea sends the names of leases');
+});
+
+test('a host on one line keeps its address and gets the new server, also where that is given by name', async (t) => {
+  const servers = new Map([
+    ['10.0.0.1', '10.0.0.100'],
+    ['mn1', '10.0.0.100'],
+  ]);
+  const host = (address: string, name: string) =>
+    `host mn1 { fixed-address 10.0.0.1; next-server ${address}; option ntp-servers ${name}; option host-name "mn1"; }\nlease 10.0.0.1 {\n`;
+  t.equal(withServers(host('10.0.0.1', 'MN1'), servers), host('10.0.0.100', '10.0.0.100'));
+});
+
+test('named listens where the node has its addresses; other lists of hosts stay', async (t) => {
+  const conf = (address: string) => `options {
+\tlisten-on {
+\t\t127.0.0.1;
+\t\t${address};
+\t};
+\tallow-transfer { 10.5.0.1; };
+};
+`;
+  const servers = new Map([['10.5.0.1', '10.5.0.2']]);
+  t.equal(afterMove(conf('10.5.0.1'), { servers, listeners: servers }, namedData), conf('10.5.0.2'));
+});
+
+test('after a move named listens on the own address of the new host, and sends from the virtual one', async (t) => {
+  const hosts = { servers: new Map([['10.0.0.1', '10.0.0.100']]), listeners: new Map([['10.0.0.1', '10.0.0.2']]) };
+  const conf = (list: string, source: string) => `listen-on { ${list} /* } 10.0.0.1 */ }; notify-source ${source};`;
+  const moved = (list: string) => afterMove(conf(list, '10.0.0.1'), hosts, namedData);
+  t.equal(moved('10.0.0.100; 10.0.0.1;'), conf('10.0.0.100; 10.0.0.2;', '10.0.0.100'));
+  t.equal(moved('10.0.0.1; 10.0.0.2;'), conf('10.0.0.1; 10.0.0.2;', '10.0.0.100'), 'a list with both hosts stays');
+});
+
+test('comments keep the address of the host, and hide no statement', async (t) => {
+  const servers = new Map([['10.0.0.1', '10.0.0.100']]);
+  const isc = (ip: string) =>
+    `# the range of 10.0.0.1, 19" rack\nnext-server ${ip}; # was 10.0.0.1\noption wpad "http://${ip}/#${ip}";\n`;
+  const kea = (ip: string) => `{ // 10.0.0.1\n/* 10.0.0.1\n*/ "comment": "on \\"10.0.0.1\\"", "next-server": "${ip}" }`;
+  for (const conf of [isc, kea]) t.equal(withServers(conf('10.0.0.1'), servers), conf('10.0.0.100'));
+});

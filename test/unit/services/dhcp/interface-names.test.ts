@@ -1,0 +1,56 @@
+import { test } from 'tap';
+import {
+  type Interfaces,
+  namedInterfaces,
+  renamingFor,
+  withRenamedInterfaces,
+} from '../../../../lib/services/dhcp/interface-names';
+
+/** A node by the third byte of the network on each interface. */
+function node(networks: Readonly<Record<string, number>>): Interfaces {
+  const addresses = Object.entries(networks).map(([nic, net]) => ({ nic, ip: `10.0.${net}.1`, prefix: 24 }));
+  return { names: Object.keys(networks), addresses };
+}
+
+/** The text after moves from the first node to each of the others. */
+function moved(text: string, first: Interfaces, ...others: readonly Interfaces[]): string | undefined {
+  let named = namedInterfaces([text], first);
+  for (const next of others) {
+    const renaming = renamingFor(named, next);
+    if (!renaming) return undefined;
+    [text, named] = [withRenamedInterfaces(text, renaming), renaming.result];
+  }
+  return text;
+}
+
+const mn1 = node({ eth0: 0, eth1: 1, eth2: 2 });
+const isc = (one: string, other: string) =>
+  `# such as "eth0 eth2"\nINTERFACESv4="${one} ${other}" # ours\nshared-network ${one} {\n option host-name "eth0";\n} # ${one} nic_end\n`;
+
+test('interfaces are matched by their networks, also where the names are swapped', async (t) => {
+  t.same(namedInterfaces([isc('eth0', 'eth1')], mn1).interfaces, ['eth0', 'eth1']);
+  t.equal(moved(isc('eth0', 'eth1'), mn1, node({ br0: 0, 'bond0.5': 1 })), isc('br0', 'bond0.5'));
+  t.equal(moved(isc('eth0', 'eth1'), mn1, node({ eth0: 1, eth1: 0 })), isc('eth1', 'eth0'));
+  t.equal(moved('DHCPDARGS=eth0\n', mn1, node({ ens3: 0 })), 'DHCPDARGS="ens3"\n');
+});
+
+test('an interface that a node lacks is left out there, and comes back', async (t) => {
+  const mn2 = node({ eth0: 0 });
+  t.equal(moved('INTERFACES="eth0 eth1"\n', mn1, mn2), 'INTERFACES="eth0"\n');
+  t.equal(moved(isc('eth0', 'eth1'), mn1, mn2, mn2, mn1), isc('eth0', 'eth1'));
+  t.equal(moved('INTERFACES="eth1"\n', mn1, mn2), undefined, 'unless it is the only one');
+});
+
+test("Kea's list and subnets", async (t) => {
+  const kea = (interfaces: string[], ofSubnets: string[]) => ({
+    interfaces,
+    subnet4: ofSubnets.map((name) => ({ interface: name })),
+  });
+  const text = JSON.stringify(kea(['eth0/10.0.0.100', 'eth1'], ['eth0', 'eth1']), null, 3);
+  t.same(JSON.parse(moved(text, mn1, node({ ens3: 0 })) ?? ''), kea(['ens3/10.0.0.100'], ['ens3', '']));
+});
+
+test('the note of the first release has no addresses to match by', async (t) => {
+  t.equal(renamingFor({ interfaces: ['ens9'] }, mn1), undefined);
+  t.equal(renamingFor({ interfaces: ['eth0'] }, mn1)?.names.size, 0);
+});

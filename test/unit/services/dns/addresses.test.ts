@@ -1,0 +1,72 @@
+import { test } from 'tap';
+import { routesIn, withVirtualAddresses } from '../../../../lib/services/dns/addresses';
+
+const virtual = ['10.0.0.100', '10.1.0.100'].map((ip) => ({ ip, prefix: 24 }));
+const onLink = (net: string) => ({ dst: `${net}.0/24`, prefsrc: `${net}.1` });
+const routes = (...further: object[]) =>
+  routesIn(JSON.stringify([...further, ...['10.0.0', '10.1.0', '10.2.0'].map(onLink)]));
+const sources = (ip: string) => `notify-source ${ip}; transfer-source ${ip}; query-source address ${ip};`;
+const server = (network: string, ip: string) => `server ${network} { ${sources(ip)} }; /* xcatha */\n`;
+const both = server('10.0.0.0/24', '10.0.0.100') + server('10.1.0.0/24', '10.1.0.100');
+
+function corrected(text: string, addresses = virtual, table = routes()): string {
+  return withVirtualAddresses(new Map([['named.conf', text]]), addresses, table).get('named.conf') ?? text;
+}
+
+test('named sends from the virtual address of the network that a peer is reached through', async (t) => {
+  const text = 'options { };\n';
+  t.equal(corrected(text), text + both);
+  t.equal(
+    corrected(text, virtual, routes({ dst: 'default', gateway: '10.2.0.254' })),
+    text + both,
+    'not through a public network',
+  );
+  const routed = routes({ dst: 'default', gateway: '10.0.0.254' }, { dst: 'default', gateway: '10.2.0.254' });
+  t.equal(
+    corrected(text, virtual, routed),
+    text + server('0.0.0.0/0', '10.0.0.100') + both + server('10.2.0.0/24', '*') + server('127.0.0.0/8', '*'),
+    'other networks are exempt from a default route',
+  );
+});
+
+test("the site's own statements get what they lack, and keep what they say", async (t) => {
+  const own =
+    'server 10.0.0.0/24 { notify-source 10.0.0.7; };\nserver 10.1.0.9 { keys { k; }; };\n// server 10.1.0.0/24 { };\n';
+  const text = corrected(`options { query-source port 53; };\n${own}`).replaceAll(' /* xcatha */', '');
+  t.same(text.split('\n').slice(1, -1), [
+    'server 10.0.0.0/24 { transfer-source 10.0.0.100; notify-source 10.0.0.7; };',
+    'server 10.1.0.9 { notify-source 10.1.0.100; transfer-source 10.1.0.100; keys { k; }; };',
+    '// server 10.1.0.0/24 { };',
+    'server 10.1.0.0/24 { notify-source 10.1.0.100; transfer-source 10.1.0.100; };',
+  ]);
+});
+
+test('a list of addresses to listen on gets the main virtual address, and the others of its networks', async (t) => {
+  const added = (list: string) => corrected(`options { ${list} };\n`, virtual, []).match(/[\d.]+(?=; \/\* xcatha)/g);
+  t.same(added('listen-on { 127.0.0.1; 10.0.0.1; 10.1.0.1; };'), ['10.0.0.100', '10.1.0.100']);
+  t.same(added('listen-on port 53 { 127.0.0.1; };'), ['10.0.0.100']);
+  for (const list of [
+    'listen-on { 10.0.0.100; };',
+    'listen-on { any; };',
+    'listen-on port 5353 { 10.0.0.1; };',
+    'listen-on-v6 { ::1; };',
+  ])
+    t.equal(added(list), null, list);
+});
+
+test('a second correction changes nothing, and without virtual addresses the original is back', async (t) => {
+  const text = 'options {\n\tlisten-on {\n\t\t10.0.0.1;\n\t};\n};\nserver 10.0.0.9 { keys { k; }; }; # caf\xe9\n';
+  const once = corrected(text);
+  t.not(once, text);
+  t.equal(corrected(once), once);
+  t.equal(corrected(once, []), text);
+});
+
+test('a list has a virtual address only once', async (t) => {
+  const listening = (list: string) => corrected(`listen-on {${list} };`, virtual, []);
+  t.equal(
+    listening(' 10.0.0.100; /* xcatha */ 10.0.0.100; 10.0.0.1; 10.0.0.100;'),
+    'listen-on { 10.0.0.100; 10.0.0.1; };',
+  );
+  t.equal(listening(' 10.0.0.100; # a\n10.0.0.100;'), 'listen-on { 10.0.0.100; # a\n };');
+});

@@ -1,0 +1,94 @@
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { type Test, test } from 'tap';
+import { configuredExports } from '../../../../lib/host/exports';
+import { nfsSetting } from '../../../../lib/host/nfs/settings';
+import { Deadline } from '../../../../lib/ocf/deadline';
+import { type RoleState, roleStateIn } from '../../../../lib/role-state/role-state';
+import {
+  installExports,
+  keepExports,
+  restoreOwnExports,
+  saveExports,
+  saveFirstExports,
+  withdrawExports,
+} from '../../../../lib/services/nfs/exports';
+import { exportsBelongToRole } from '../../../../lib/services/nfs/service';
+import { rememberAttached } from '../../../../lib/xcat/attached';
+import { machine } from '../../agents/machine';
+
+const places = ['/install', '/srv/b\u00fccher'];
+const more = '/etc/exports.d/site.exports';
+const exported = () => configuredExports().map(({ path, client }) => `${path} ${client}`);
+
+function node(t: Test, files: Readonly<Record<string, string>>): RoleState {
+  machine(t, { files });
+  share(places);
+  return roleStateIn('/shared', Deadline.in(60_000));
+}
+
+function share(paths: readonly string[]): void {
+  const attachments = paths.map((path) => ({ path, source: `/shared${path}` }));
+  rememberAttached('xcat-shareddata', { directory: '/shared', attachments });
+}
+
+test("a node's own files come back byte for byte after it has been active", async (t) => {
+  const roleState = node(t, { [more]: '"/srv/b\u00fccher" c(ro)\r\n' });
+  const own = Buffer.from('# caf\xe9 \\\n/install a(ro) \\\n  b(rw) # $& \\\n/home d(rw)\n\n/install/x e', 'latin1');
+  writeFileSync('/etc/exports', own);
+  const all = exported();
+  await saveFirstExports(places, roleState);
+  await withdrawExports(places);
+  const passive = readFileSync('/etc/exports');
+  t.strictSame(exported(), ['/home d']);
+  for (const round of ['first', 'second']) {
+    t.strictSame(await installExports(roleState), []);
+    t.strictSame(exported().sort(), all.toSorted(), `${round} start`);
+    await withdrawExports(places);
+    t.strictSame(readFileSync('/etc/exports'), passive, `${round} stop`);
+  }
+  await restoreOwnExports();
+  t.strictSame(readFileSync('/etc/exports'), own);
+  t.equal(readFileSync(more, 'utf8'), '"/srv/b\u00fccher" c(ro)\r\n');
+});
+
+test('edits of the active node follow; those of a passive node are reported', async (t) => {
+  const roleState = node(t, { '/etc/exports': '/install old\n', [more]: '' });
+  await installExports(roleState);
+  writeFileSync('/etc/exports', readFileSync('/etc/exports', 'utf8').replace(/^\/install old/m, '/install new'));
+  writeFileSync(more, '/install/added *\n');
+  await saveExports(roleState);
+  await withdrawExports(places);
+  t.strictSame([exported(), existsSync(more), exportsBelongToRole()], [[], false, true]);
+
+  writeFileSync('/etc/exports', '/install passive\n', { flag: 'a' });
+  t.strictSame(await installExports(roleState), ['/install passive']);
+  t.strictSame(exported(), ['/install new', '/install/added *']);
+});
+
+test('a path that is no longer shared gets its own line back', async (t) => {
+  const roleState = node(t, { '/etc/exports': '/install a\n/srv/b\u00fccher b\n' });
+  await saveFirstExports(places, roleState);
+  await withdrawExports(places);
+  share(['/install']);
+  await installExports(roleState);
+  await withdrawExports(['/install']);
+  t.strictSame(exported(), ['/srv/b\u00fccher b']);
+});
+
+test("the node that goes on with xCAT alone keeps the management node's lines", async (t) => {
+  const roleState = node(t, { '/etc/exports': '/home d\n/install own\n' });
+  await roleState.write('nfs-exports', { files: { '/etc/exports': ['/install shared\n'] } });
+  await withdrawExports(places);
+  for (const run of ['first', 'repeated']) {
+    await keepExports(places, roleState);
+    t.equal(readFileSync('/etc/exports', 'utf8'), '/install shared\n/home d\n', run);
+  }
+});
+
+test('the last value of nfs.conf in the section counts', async (t) => {
+  node(t, {
+    '/etc/nfs.conf': '[nfsdcld]\n# storagedir=/no\nstoragedir=/first\n[nfsdcltrack]\nstoragedir=/other\n',
+    '/etc/nfs.conf.d/site.conf': '[ nfsdcld ]\r\n storagedir = "/last"\r\n',
+  });
+  t.strictSame([nfsSetting('nfsdcld', 'storagedir'), nfsSetting('statd', 'storagedir')], ['/last', undefined]);
+});

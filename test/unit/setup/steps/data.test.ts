@@ -1,0 +1,59 @@
+import { existsSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { outputJsonSync } from 'fs-extra';
+import { type Test, test } from 'tap';
+import { setSelfCommand } from '../../../../lib/host/programs/self';
+import { startUnit } from '../../../../lib/host/programs/units';
+import { Deadline } from '../../../../lib/ocf/deadline';
+import { data } from '../../../../lib/setup/steps/data';
+import { machine } from '../../agents/machine';
+import { compiledProgram } from '../../support';
+import { sampleContext } from '../samples';
+
+/** A shared directory with a manifest, and a data step of mn1 that is taken back; returns whether the manifest is still there. */
+async function takenBack(t: Test, owner: object): Promise<boolean> {
+  const top = t.testdir({ shared: { '.xcatha': { 'manifest.json': '{}' } }, state: {} });
+  process.env.HA_RSCTMP = join(top, 'state');
+  setSelfCommand(compiledProgram);
+  const directory = join(top, 'shared');
+  outputJsonSync(join(directory, '.xcatha', 'owner.json'), { boot: 'b', claim: 'c', ...owner });
+  await data.undo?.({
+    memo: { directory, node: 'mn1', running: [], moved: [] },
+    progress: () => {},
+    warn: () => {},
+  });
+  return existsSync(join(directory, '.xcatha', 'manifest.json'));
+}
+
+test('what is taken back is what this node has put there, not what a faster one has', async (t) => {
+  t.notOk(await takenBack(t, { node: 'mn1', state: 'held' }));
+  t.ok(await takenBack(t, { node: 'mn2', state: 'held' }));
+  t.ok(await takenBack(t, { node: 'mn2', state: 'released' }), 'also when that one has done');
+});
+
+test('a node that joins is told at once what would keep the management node from starting there', async (t) => {
+  const top = t.testdir({ elsewhere: {}, own: {} });
+  symlinkSync(join(top, 'elsewhere'), join(top, 'install'));
+  const manifest = { layout: 1, set: 'set-1', database: 'sqlite', xcatVersion: '2.17.0', paths: [] } as const;
+  const found = (name: string) => {
+    const attachments = [{ path: join(top, name), source: '/shared/install' }];
+    return data.check(
+      sampleContext(join(top, 'journal.json'), { mode: 'join', registeredAttach: 'bind', manifest, attachments }),
+    );
+  };
+  t.match(await found('install'), {
+    state: 'impossible',
+    problems: [/install is a link to .*elsewhere.*mount --bind/],
+  });
+  t.match(await found('own'), { state: 'done' });
+});
+
+test('an xcatd on the local data stops a continued set-up, but not a restore, whose tables come from elsewhere', async (t) => {
+  machine(t, { units: { xcatd: { processes: ['xcatd: SSL listener'] } } });
+  await startUnit('xcatd', Deadline.in(60_000));
+  const context = sampleContext('/var/lib/xcatha/journal.json');
+  await context.journal.finish('data');
+  t.match(await data.check(context), { state: 'impossible', problems: [/xCAT has been started on mn1/] });
+  const restore = { path: '/backups/one', shares: [], kept: [], records: [] };
+  t.match(await data.check({ ...context, options: { ...context.options, restore } }), { state: 'done' });
+});

@@ -1,0 +1,41 @@
+import { test } from 'tap';
+import { parseDrbdStates } from '../../../lib/host/drbd/state';
+import { Deadline } from '../../../lib/ocf/deadline';
+import { Failure } from '../../../lib/ocf/failure';
+import { unlessSuspended } from '../../../lib/shared-data/suspension';
+import { fakeClock } from '../fake-clock';
+
+const state = ({ role = 'Primary', suspended = 'no', connection = 'Connected', pending = 0 }) =>
+  parseDrbdStates(`exists resource name:r0 role:${role} suspended:${suspended}
+exists connection name:r0 peer-node-id:0 connection:${connection}
+exists peer-device name:r0 peer-node-id:0 pending:${pending}`);
+
+const hung = () => Promise.reject(new Failure('storage-hung', 'no answer'));
+const frozen = { suspended: 'fencing', connection: 'Connecting' };
+
+/** The id that a monitor ends with while DRBD goes through these states, one each second. */
+function result(monitor: Promise<never>, states: Parameters<typeof state>[0][], limitMs = 19_000) {
+  const next = async () => state((states.length > 1 ? states.shift() : states[0]) ?? {});
+  return unlessSuspended(monitor, { deadline: Deadline.in(limitMs) }, next).then(
+    ({ id }) => id,
+    ({ id }) => id,
+  );
+}
+
+test('a monitor is degraded, and does not fail, while DRBD waits for a lost peer', async (t) => {
+  fakeClock(t);
+  t.equal(await result(hung(), [frozen]), 'storage-suspended');
+  t.equal(await result(hung(), [{ pending: 3 }, { pending: 3 }, frozen]), 'storage-suspended', 'not noticed yet');
+  t.equal(await result(hung(), [{ pending: 3 }, { connection: 'Connecting' }]), 'storage-suspended', 'just over');
+  t.equal(await result(new Promise(() => {}), [frozen], 2001), 'storage-suspended', 'a monitor that hangs');
+});
+
+test('any other failure stays one', async (t) => {
+  const clock = fakeClock(t);
+  t.equal(await result(hung(), [{}]), 'storage-hung');
+  t.equal(await result(hung(), [{ connection: 'Connecting' }]), 'storage-hung', 'the peer has been away for long');
+  t.equal(await result(hung(), [{ ...frozen, role: 'Secondary' }]), 'storage-hung');
+  t.equal(await result(hung(), [{ suspended: 'no-data' }]), 'storage-hung');
+  t.equal(clock.now(), 0, 'and is reported at once');
+  t.equal(await result(hung(), [{ pending: 3 }]), 'storage-hung', 'a peer that stays connected');
+});

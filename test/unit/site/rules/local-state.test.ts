@@ -1,0 +1,22 @@
+import { test } from 'tap';
+import type { Look } from '../../../../lib/site/site';
+import { comparison } from '../../check/reports';
+import { checked, goodLook } from '../../check/samples';
+
+async function synclists(reports: Look['comparison']): Promise<string> {
+  const found = checked(await goodLook({ comparison: reports })).find(({ id }) => id === 'nodes-synclists');
+  return `${found?.state}: ${found?.evidence}`;
+}
+
+test('a verdict gives the age of the report, and an old report proves no agreement', async (t) => {
+  const at = Date.parse('2026-11-24') / 1000;
+  t.equal(await synclists(comparison()), 'ok: 1 compared with mn1 (its report is 60 s old)');
+  t.equal(await synclists(comparison({ at })), 'unknown: 1 compared with mn1 (its report is 24 h old)');
+  t.match(await synclists(comparison({ at }, { synclists: {} })), /^warning: .* 24 h old/);
+});
+
+test('a report for other synclists or an earlier boot gives no verdict', async (t) => {
+  t.match(await synclists(comparison({ version: 0 }, { synclists: {} })), /^skipped: mn1 has not compared them yet/);
+  t.match(await synclists(comparison({ digests: {} })), /^skipped: mn1 has not compared them yet/);
+  t.match(await synclists({ known: { ...comparison().known, others: [] } }), /^skipped: no other node has reported/);
+});

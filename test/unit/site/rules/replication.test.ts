@@ -1,0 +1,200 @@
+import { test } from 'tap';
+import { reportOf, statusCode } from '../../../../lib/check/status/report';
+import { describeStatus, statusAsJson } from '../../../../lib/cli/status';
+import { retriedResources } from '../../../../lib/cluster/state/group';
+import { emptyLog } from '../../../../lib/cluster/state/log';
+import { destinations } from '../../../../lib/failover/failover-state';
+import { requiredCluster } from '../../../../lib/site/facts/cluster';
+import { drbdLook, fenced, type Pair, withConstraint } from '../../check/drbd-samples';
+import { checked } from '../../check/samples';
+
+/** What status, check and xcatha-failover say on a node of that pair. */
+async function answers(pair: Pair) {
+  const look = await drbdLook(pair);
+  const report = reportOf({
+    ...look,
+    log: emptyLog,
+    retrying: { known: undefined },
+    leaseWaits: { known: [] },
+    readiness: [],
+    isRetryTimerActive: { known: true },
+  });
+  const cluster = requiredCluster(look.cluster);
+  const results = checked(look);
+  let move: string;
+  try {
+    const found = { ...cluster, parameters: {}, leftovers: [], others: [] };
+    move = `to ${destinations(found, pair.on ? 'activate' : 'deactivate')}`;
+  } catch (error) {
+    move = String(error);
+  }
+  return {
+    cluster,
+    move,
+    code: statusCode(report),
+    text: describeStatus(report, { write: () => {}, interactive: false, colour: false, columns: 80 }, new Date()),
+    json: JSON.parse(statusAsJson(report)),
+    result: (id: string) => results.find((result) => result.id === id),
+    wrong: results.filter(({ state }) => state !== 'ok' && state !== 'skipped').map(({ id }) => id),
+  };
+}
+
+test('a pair in sync is well on both nodes', async (t) => {
+  for (const pair of [{}, { on: 'mn1' }, { drbd: 'Primary UpToDate Connected VerifyS UpToDate' }] as const) {
+    const { code, text, json, wrong, move } = await answers(pair);
+    t.same({ code, wrong, move }, { code: 0, wrong: [], move: 'to mn1' });
+    t.match(text, /\nreplication +DRBD r0 in sync: mn\d \w+\/UpToDate, mn\d \w+\/UpToDate\n/);
+    t.match(json.replication, [{ resource: 'r0', connection: 'Connected', inSync: true, percent: null }]);
+  }
+});
+
+test('the passive node says that it cannot see the data', async (t) => {
+  const { text, json } = await answers({ on: 'mn1' });
+  t.match(text, /\ndata +\/shared\/xcat: not mounted here; the cluster mounts it on the active node\n/);
+  t.equal(json.mountedElsewhere, true);
+  t.equal((await answers({})).json.mountedElsewhere, false);
+});
+
+test('while the storage starts, status says that, and not that a synchronisation has to finish', async (t) => {
+  const drbd = 'Secondary UpToDate Connected SyncSource Inconsistent';
+  const mon = (text: string) => text.replace(/role="Started"([^>]*>)\s*<node name="mn2"[^>]*>/g, 'role="Stopped"$1');
+  const { code, json } = await answers({ drbd, mon, roles: { mn1: 'Unpromoted', mn2: 'Promoting' } });
+  t.same([code, json.notes], [2, ['it starts when its storage is up: p is promoting on mn2']]);
+});
+
+const disconnected = 'UpToDate Connecting Off DUnknown';
+
+test('status and check say "cannot fail over", and a move is refused', async (t) => {
+  const cases: [Pair, RegExp][] = [
+    [{ drbd: `Primary ${disconnected}` }, /r0 is disconnected/],
+    [{ on: 'mn1', drbd: `Secondary ${disconnected}` }, /r0 is disconnected/],
+    [{ drbd: 'Primary UpToDate Connecting Off Outdated', cib: fenced }, /r0 is disconnected/],
+    [{ drbd: 'Primary UpToDate StandAlone Off DUnknown' }, /StandAlone on mn2, as after a split brain/],
+    [{ on: 'mn1', drbd: 'Secondary UpToDate StandAlone Off DUnknown' }, /StandAlone on mn1/],
+    [{ drbd: 'Primary UpToDate Connected SyncSource Inconsistent', cib: fenced }, /synchronising to mn1, 42% done/],
+    [{ on: 'mn1', drbd: 'Secondary Inconsistent Connected PausedSyncT UpToDate' }, /to mn1, 42% done, paused/],
+    [{ drbd: 'Primary UpToDate Connected Ahead Outdated' }, /on mn1 is Outdated/],
+    [{ drbd: 'Primary UpToDate Connected Established Inconsistent' }, /on mn1 is Inconsistent/],
+    [{ drbd: 'Primary UpToDate Connected Established Diskless' }, /no disk on mn1/],
+    [{ on: 'mn1', drbd: 'Secondary Diskless Connected Established UpToDate' }, /no disk on mn1/],
+    [{ drbd: `Primary ${disconnected} fencing` }, /I\/O on DRBD r0 is suspended on mn2 \(fencing\)/],
+    [{ cib: fenced }, /mn1 is up to date again, but still banned by DRBD's constraint drbd-fence-by-handler-r0-ms/],
+    [{ cib: (text) => fenced(text).replace('drbd-fence-by-handler', 'site') }, /constraint site-r0-ms/],
+    [{ drbd: `Primary ${disconnected}`, roles: { mn2: 'Master' } }, /not started DRBD r0 on mn1/],
+    [{ on: 'mn1', drbd: 'down', roles: { mn2: 'Promoted' } }, /not started DRBD r0 on mn1/],
+    [{ cib: (text) => text.replace('name="master-p"', 'name="other"') }, /no promotion score on mn1/],
+    [{ mon: (text) => text.replaceAll('romoted" managed="true', 'romoted" managed="false') }, /ms is unmanaged/],
+  ];
+  for (const [pair, why] of cases) {
+    const { code, json, result, move } = await answers(pair);
+    t.equal(code, 1, `${why}`);
+    t.match(json.notes[0], /^the management node cannot fail over: /);
+    t.match(json.notes[0], why);
+    t.match(result('drbd-replication'), { state: 'problem', evidence: /^the management node cannot fail over: / });
+    t.match(result('drbd-replication')?.evidence, why);
+    t.match(move, why);
+    if (pair.drbd) t.notMatch(json.notes.join(), /configure delete|constraint delete/, 'fencing stays');
+  }
+});
+
+test('a state that cannot be read is not taken for a good one', async (t) => {
+  const { code, result, move, text } = await answers({ drbd: 'hangs' });
+  t.equal(code, 1);
+  t.match(text, /DRBD r0 state unknown/);
+  t.match(result('drbd-replication'), { state: 'unknown', evidence: /drbdsetup timed out/ });
+  t.match(move, /cannot be read/);
+});
+
+test('an active node that has lost its disk is reported, and may hand over', async (t) => {
+  const { code, json, result, move } = await answers({ drbd: 'Primary Diskless Connected Established UpToDate' });
+  t.same({ code, move }, { code: 1, move: 'to mn1' });
+  t.match(json.notes, [/^DRBD r0 has no disk on mn2/]);
+  t.match(result('drbd-replication'), { state: 'problem', evidence: /^DRBD r0 has no disk on mn2/ });
+});
+
+test('a ban or a fail count of the storage keeps a node from taking over', async (t) => {
+  const ban = '<rsc_location id="cli-ban-ms-on-mn1" rsc="ms" role="Master" node="mn1" score="-INFINITY"/>';
+  t.match((await answers({ cib: withConstraint(ban) })).move, /mn1 is banned by the constraint cli-ban-ms-on-mn1/);
+  const count = '<nvpair id="n" name="fail-count-fs#start_0" value="INFINITY"/>';
+  const { move, result } = await answers({ cib: (text) => text.replace('<nvpair id="score"', `${count}$&`) });
+  t.match(move, /fail count of fs: fix the cause, then \w+ resource cleanup fs,/);
+  t.match(result('group-failures'), { state: 'warning', advice: /resource cleanup fs$/ });
+});
+
+test('an outdated survivor says why it does not start, and advises nothing that would start it', async (t) => {
+  const failure = '<failures><failure op_key="xcat-db_monitor_20000" node="mn1" exitcode="1"/></failures>';
+  const survivor = {
+    on: 'mn1',
+    isLost: true,
+    mon: (text: string) => text.replace('</resources>', `$&${failure}`),
+  } as const;
+  const cases: [Pair, RegExp][] = [
+    [{ drbd: `Secondary ${disconnected}`, cib: fenced }, /was fenced .* when mn2 went on without it.*accept the loss/],
+    [{ drbd: 'Secondary Outdated Connecting Off DUnknown' }, /is outdated/],
+    [{ drbd: 'Secondary Consistent Connecting Off DUnknown' }, /may be outdated/],
+    [{ drbd: 'Secondary Inconsistent Connecting Off DUnknown' }, /is unusable \(Inconsistent\).*restore a backup/],
+  ];
+  for (const [pair, why] of cases) {
+    const { code, json, result, move, cluster } = await answers({ ...survivor, ...pair });
+    t.equal(code, 2);
+    t.equal(json.notes.length, 1);
+    const { evidence, advice } = result('group-started') ?? {};
+    for (const said of [json.notes[0], move, `${evidence}: ${advice}`]) {
+      t.match(said, /must not start on mn1: .*bring mn2 back/);
+      t.match(said, why);
+      t.notMatch(said, /cleanup|delete/);
+    }
+    t.notOk(retriedResources(cluster.cib).includes('p'), 'the retry timer leaves DRBD alone');
+  }
+  const current = await answers({ ...survivor, drbd: `Secondary ${disconnected}` });
+  t.equal(current.move, 'to mn1', 'a survivor that was in sync may start');
+  t.notMatch(current.text, /must not start/);
+});
+
+test('DRBD is found through a set of resources, or by its device', async (t) => {
+  const plain = /<rsc_order id="o1".*?<rsc_colocation id="c1"[^>]*>/s;
+  const sets = (attribute: string) =>
+    `<resource_set ${attribute}><resource_ref id="ms"/></resource_set><resource_set><resource_ref id="disks"/></resource_set>`;
+  const bySets = `<rsc_order id="o">${sets('action="promote"')}</rsc_order><rsc_colocation id="c" score="INFINITY">${sets('role="Promoted"')}</rsc_colocation>`;
+  const tied = await answers({ cib: (text) => text.replace(plain, bySets).replace('/dev/drbd0', '/dev/vg/lv') });
+  t.same([tied.json.replication.length, tied.wrong], [1, []]);
+  const loose = await answers({ cib: (text) => text.replace(plain, '') });
+  t.match(loose.result('drbd-settings'), { state: 'problem', evidence: /no order and no colocation ties/ });
+  const withoutClone = await answers({
+    cib: (text) => text.replace(plain, '').replace(/<clone id="ms">.*<\/clone>/s, ''),
+    drbd: `Primary ${disconnected}`,
+    settings: { startsAtBoot: true },
+  });
+  t.match(withoutClone.move, /r0 is disconnected/);
+  t.same(withoutClone.wrong, ['drbd-replication']);
+  const foreign = await answers({ cib: (text) => text.replace(plain, '').replace('/dev/drbd0', '/dev/sdb') });
+  t.same(foreign.json.replication, [], 'a DRBD of another service does not count');
+});
+
+test('unsafe settings are found', async (t) => {
+  const add = (line: string) => ({ dump: (text: string) => `${text}\n    ${line};` });
+  const edit = (what: RegExp | string, by = '') => ({ dump: (text: string) => text.replace(what, by) });
+  const cases: [Pair, string, RegExp][] = [
+    [add('protocol A'), 'problem', /uses protocol A/],
+    [add('allow-two-primaries yes'), 'problem', /allows two primaries/],
+    [add('after-sb-0pri discard-younger-primary'), 'problem', /after-sb-0pri discard-younger-primary/],
+    [add('after-sb-1pri discard-secondary'), 'problem', /after-sb-1pri discard-secondary/],
+    [edit(/fencing .*/), 'problem', /no fencing policy/],
+    [edit('resource-and-stonith', 'resource-only'), 'warning', /resource-only/],
+    [edit(/ fence-peer .*/), 'problem', /no fence-peer handler/],
+    [edit(/unfence-peer .*/), 'warning', /no unfence handler/],
+    [{ settings: { version: '9.2.5' } }, 'problem', /handler of r0 is not for DRBD 9/],
+    [{ settings: { missingHandlers: ['/x.sh'] } }, 'problem', /handler \/x.sh is not on this node/],
+    [{ settings: { hostname: 'mn2.example.org' } }, 'problem', /would ban this node too/],
+    [{ settings: { startsAtBoot: true } }, 'warning', /drbd.service is enabled/],
+    [{ cib: (text) => text.replace(/<op id="m2"[^>]*>/, '') }, 'warning', /no monitor for the role Unpromoted/],
+  ];
+  for (const [pair, state, evidence] of cases) {
+    const { result, wrong } = await answers(pair);
+    t.match(result('drbd-settings'), { state, evidence }, `${evidence}`);
+    t.same(wrong, ['drbd-settings']);
+  }
+  for (const line of ['protocol C', 'allow-two-primaries no', 'after-sb-0pri discard-zero-changes']) {
+    t.same((await answers(add(line))).wrong, [], line);
+  }
+});

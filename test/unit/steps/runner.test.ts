@@ -1,0 +1,227 @@
+import { existsSync, mkdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'tap';
+import { Journal, type StepId } from '../../../lib/site/journal';
+import { Interrupted, Refusal, SetupFailure } from '../../../lib/site/refusal';
+import { checkPlan, hasWork, performPlan, performRemoval } from '../../../lib/steps/runner';
+import { Finding, type RemovalContext, type RemovalStep, type Step } from '../../../lib/steps/step';
+import { recordingReporter, sampleContext } from '../setup/samples';
+
+/** A step that writes down what is done with it. */
+function fakeStep(id: StepId, events: string[], changes: Partial<Step> = {}): Step {
+  return {
+    id,
+    name: `the ${id}`,
+    title: () => `${id} is so`,
+    check: async () => Finding.todo(`do ${id}`),
+    run: async ({ note }) => {
+      await note({ id });
+      events.push(`run ${id}`);
+    },
+    undo: async ({ memo }) => {
+      events.push(`undo ${id} ${JSON.stringify(memo)}`);
+    },
+    ...changes,
+  };
+}
+
+const never = new AbortController().signal;
+
+test('what is to be done is done in order, the rest is passed over', async (t) => {
+  const events: string[] = [];
+  const context = sampleContext(join(t.testdir(), 'journal.json'));
+  const steps = [
+    fakeStep('vip', events),
+    fakeStep('attributes', events, { check: async () => Finding.done('names are set') }),
+    fakeStep('database', events, { check: async () => Finding.unneeded('no need') }),
+    fakeStep('data', events),
+  ];
+  const reporter = recordingReporter();
+  await performPlan(await checkPlan(steps, context), context, reporter, never);
+  t.same(events, ['run vip', 'run data']);
+  t.same(
+    reporter.said.filter((line) => line.startsWith('end')),
+    ['end passed', 'end already names are set', 'end unneeded no need', 'end passed'],
+  );
+  t.notOk(Journal.read(join(t.testdirName, 'journal.json'))?.unfinished);
+});
+
+test('one impossible step refuses the whole plan, and all problems are told at once', async (t) => {
+  const events: string[] = [];
+  const context = sampleContext(join(t.testdir(), 'journal.json'));
+  const steps = [
+    fakeStep('vip', events),
+    fakeStep('data', events, { check: async () => Finding.impossible('no room', 'no rights') }),
+    fakeStep('register', events, { check: async () => Finding.impossible('no fencing') }),
+  ];
+  await t.rejects(checkPlan(steps, context), new Refusal(['no room', 'no rights', 'no fencing']));
+  const blind = fakeStep('vip', [], { check: () => Promise.reject(new Error('cannot read table site')) });
+  await t.rejects(
+    checkPlan([blind], context),
+    new Refusal(['cannot read table site']),
+    'nothing was changed here either',
+  );
+  t.same(events, []);
+});
+
+test('a plan without work changes nothing, not even the journal', async (t) => {
+  const context = sampleContext(join(t.testdir(), 'journal.json'));
+  const checked = await checkPlan([fakeStep('vip', [], { check: async () => Finding.done('there') })], context);
+  t.equal(hasWork(checked), false);
+  await performPlan(checked, context, recordingReporter(), never);
+  t.notOk(existsSync(join(t.testdirName, 'journal.json')));
+});
+
+test('a failing step is taken back with all before it, last first, from the memos', async (t) => {
+  const events: string[] = [];
+  const context = sampleContext(join(t.testdir(), 'journal.json'));
+  const broken = fakeStep('data', events, {
+    run: async ({ note }) => {
+      await note({ half: true });
+      throw new Error('disk full');
+    },
+  });
+  const steps = [fakeStep('vip', events), fakeStep('attributes', events), broken, fakeStep('policy', events)];
+  const failure = await performPlan(await checkPlan(steps, context), context, recordingReporter(), never).catch(
+    (error: unknown) => error,
+  );
+  t.type(failure, SetupFailure);
+  t.match(failure, { message: 'failed at data is so: disk full', leftovers: [] });
+  t.same(events, [
+    'run vip',
+    'run attributes',
+    'undo data {"half":true}',
+    'undo attributes {"id":"attributes"}',
+    'undo vip {"id":"vip"}',
+  ]);
+  t.notOk(existsSync(join(t.testdirName, 'journal.json')), 'nothing is left to take back');
+});
+
+test('all is done, and only the journal cannot say so: nothing is taken back', async (t) => {
+  const events: string[] = [];
+  const path = join(t.testdir(), 'journal.json');
+  const context = sampleContext(path);
+  const checked = await checkPlan([fakeStep('vip', events)], context);
+  const reporter = {
+    ...recordingReporter(),
+    end: () => {
+      rmSync(path);
+      mkdirSync(join(path, 'in the way'), { recursive: true });
+    },
+  };
+  await t.rejects(
+    performPlan(checked, context, reporter, never),
+    /^all steps finished, but the journal cannot be written: .*run the same command again$/,
+  );
+  t.same(events, ['run vip']);
+});
+
+test('what cannot be taken back is told and stays in the journal, the rest is taken back all the same', async (t) => {
+  const events: string[] = [];
+  const path = join(t.testdir(), 'journal.json');
+  const context = sampleContext(path);
+  const stuck = fakeStep('attributes', events, {
+    undo: async () => {
+      throw new Error('no way');
+    },
+  });
+  const broken = fakeStep('data', events, {
+    run: async () => {
+      throw new Error('disk full');
+    },
+  });
+  const checked = await checkPlan([fakeStep('vip', events), stuck, broken], context);
+  const failure = await performPlan(checked, context, recordingReporter(), never).catch((error: unknown) => error);
+  t.match(failure, { leftovers: ['not rolled back: the attributes: no way'] });
+  t.ok(events.includes('undo vip {"id":"vip"}'));
+  t.same(
+    Journal.read(path)?.entries.map((entry) => entry.step),
+    ['attributes'],
+  );
+});
+
+test('stopped between two steps: what is done stays, and the next run continues', async (t) => {
+  const events: string[] = [];
+  const path = join(t.testdir(), 'journal.json');
+  const context = sampleContext(path);
+  const stop = new AbortController();
+  const first = fakeStep('vip', events, {
+    run: async () => {
+      events.push('run vip');
+      stop.abort();
+    },
+  });
+  const checked = await checkPlan([first, fakeStep('data', events)], context);
+  const error = await performPlan(checked, context, recordingReporter(), stop.signal).catch(
+    (thrown: unknown) => thrown,
+  );
+  t.type(error, Interrupted);
+  t.match(error, { doneSteps: ['the vip'] });
+  t.same(events, ['run vip']);
+  t.equal(Journal.read(path)?.unfinished, true);
+});
+
+test('stopped within a step: only that step is taken back', async (t) => {
+  const events: string[] = [];
+  const path = join(t.testdir(), 'journal.json');
+  const context = sampleContext(path);
+  const stop = new AbortController();
+  const copying = fakeStep('data', events, {
+    run: async ({ note }) => {
+      await note({ half: true });
+      stop.abort();
+      throw new Error('rsync was killed');
+    },
+  });
+  const checked = await checkPlan([fakeStep('vip', events), copying], context);
+  await t.rejects(performPlan(checked, context, recordingReporter(), stop.signal), { name: 'Interrupted' });
+  t.same(events, ['run vip', 'undo data {"half":true}']);
+  t.same(
+    Journal.read(path)?.entries.map((entry) => entry.step),
+    ['vip'],
+  );
+});
+
+test('stopped within a step that cannot be taken back alone: the next run goes on with what it has noted', async (t) => {
+  const path = join(t.testdir(), 'journal.json');
+  const context = sampleContext(path);
+  const stop = new AbortController();
+  const { undo: _none, ...moving } = fakeStep('database', [], {
+    run: async ({ note }) => {
+      await note({ created: true });
+      stop.abort();
+      throw new Error('the server hangs');
+    },
+  });
+  const checked = await checkPlan([fakeStep('vip', []), moving], context);
+  await t.rejects(performPlan(checked, context, recordingReporter(), stop.signal), { name: 'Interrupted' });
+  t.match(Journal.read(path)?.entry('database'), { state: 'begun', memo: { created: true } });
+});
+
+test('a removal takes nothing back: it stops at what fails, and the next one goes on there', async (t) => {
+  const context = sampleContext(join(t.testdir(), 'journal.json')) as unknown as RemovalContext;
+  const isDone = new Set<string>();
+  let disk = 'full';
+  const part = (id: string): RemovalStep => ({
+    id,
+    title: () => `${id} is so`,
+    check: async () => (isDone.has(id) ? Finding.done('by an earlier run') : Finding.todo(`do ${id}`)),
+    run: async () => {
+      if (id === 'copy' && disk === 'full') throw new Error('disk full');
+      isDone.add(id);
+    },
+  });
+  const parts = [part('group'), part('copy'), part('leave')];
+  const first = performRemoval(await checkPlan(parts, context), context, recordingReporter(), never);
+  await t.rejects(first, { message: /^failed at: copy is so: disk full; fix the cause and run the command again/ });
+  t.same([...isDone], ['group']);
+  disk = 'free';
+  const reporter = recordingReporter();
+  await performRemoval(await checkPlan(parts, context), context, reporter, never);
+  t.same(
+    reporter.said.filter((line) => line.startsWith('end')),
+    ['end already by an earlier run', 'end passed', 'end passed'],
+  );
+  const stopped = performRemoval(await checkPlan(parts, context), context, reporter, AbortSignal.abort());
+  await t.rejects(stopped, { message: 'interrupted: run the command again to continue' });
+});

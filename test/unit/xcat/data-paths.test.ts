@@ -1,0 +1,130 @@
+import { symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'tap';
+import { Deadline } from '../../../lib/ocf/deadline';
+import { hostFiles, type OutsidePlace, outsidePlaces } from '../../../lib/site/facts/unshared-paths';
+import { findingText } from '../../../lib/site/finding';
+import { outsideFinding, type Unshared, unsharedFindings } from '../../../lib/site/rules/data';
+import type { Row } from '../../../lib/xcat/client';
+import { namedPlaces } from '../../../lib/xcat/data-paths';
+
+const placesIn = (tables: Record<string, Row[]>) => namedPlaces(async (table) => tables[table] ?? []);
+
+test("the paths in xCAT's tables", async (t) => {
+  const places = await placesIn({
+    site: [
+      { key: 'tftpdir', value: '/srv/tftp/' },
+      { key: 'tftpflags', value: '-v -l -s /srv/boot -m /etc/tftpmapfile4xcat.conf' },
+      { key: 'binddir', value: '/srv/old', disable: '1' },
+      { key: 'databaseloc', value: '/var/lib' },
+    ],
+    noderes: [{ node: 'rack1', tftpdir: '/srv//tftp' }],
+    linuximage: [
+      {
+        imagename: 'gpu',
+        pkgdir: '/srv/base, http://mirror/updates jammy main,file:///srv/url,/srv/more',
+        partitionfile: 's:d:/root/disks.sh',
+      },
+    ],
+  });
+  t.strictSame(
+    places.map(({ namedBy, path, kind }) => `${namedBy}: ${path} ${kind}`),
+    [
+      'site.tftpdir: /srv/tftp data',
+      'site.tftpflags: /srv/boot data',
+      'linuximage.pkgdir of gpu: /srv/base data',
+      'linuximage.pkgdir of gpu: /srv/more data',
+      'linuximage.partitionfile of gpu: /root/disks.sh input',
+    ],
+  );
+});
+
+test('only a plain local directory of data can be shared as it is', async (t) => {
+  const top = t.testdir({ shared: { image: {} }, image: {}, luns: {}, pkglist: '' });
+  symlinkSync(join(top, 'image'), join(top, 'link'));
+  const places = await placesIn({
+    site: [
+      { key: 'iscsidir', value: `${top}/luns` },
+      { key: 'binddir', value: '/var/named/zones' },
+    ],
+    noderes: [{ node: 'rack1', tftpdir: `${top}/on-a-service-node` }],
+    linuximage: [
+      {
+        imagename: 'a',
+        rootimgdir: `${top}/image`,
+        pkgdir: `${top}/link`,
+        otherpkgdir: `${top}/gone`,
+        pkglist: `${top}/pkglist`,
+      },
+      { imagename: 'b', rootimgdir: `${top}/shared/image`, template: '/opt/xcat/share/xcat/install/rh/compute.tmpl' },
+    ],
+  });
+  const shared = { directory: '/proc/shared', paths: [`${top}/shared`], isAttached: false };
+  const found = await outsidePlaces(places, shared, Deadline.in(60_000), [`${top}/shared`]);
+  t.strictSame(
+    found.map(({ path, found }) => `${path.slice(top.length)} ${found}`),
+    ['/luns other', '/image data', '/link other', '/gone absent', '/pkglist other'],
+  );
+});
+
+test('the remedy is the set-up only for what it can share', async (t) => {
+  const text = (path: string, found: OutsidePlace['found']) => {
+    const place = { namedBy: 'site.tftpdir', path, isRemote: false, ...(found && { found }) };
+    const finding = outsideFinding([place], { directory: '/shared', database: 'sqlite' });
+    return finding && findingText(finding);
+  };
+  t.match(text('/srv/tftp', 'data'), /run xcatha-setup again on the active node/);
+  t.match(text('/srv/tftp', 'absent'), /which does not exist on this node.*--share/);
+  t.notMatch(text('/var/lib', 'data'), /again/);
+});
+
+test('the files that only this host has', async (t) => {
+  const top = t.testdir({ install: { own: '' }, site: { extra: '', motd: '', linked: '', bmc: '', old: '' } });
+  const includes = [`${top}/site/extra`, `${top}/site/gone`, 'own', 'link', '/usr/bin/env'];
+  writeFileSync(`${top}/install/pkglist`, includes.map((path) => `#INCLUDE:${path}#\n`).join(''));
+  symlinkSync(`${top}/site/linked`, `${top}/install/link`);
+  const sources = [`${top}/site/motd`, `${top}/install/own`, '/etc/hosts'];
+  writeFileSync(`${top}/site/synclist`, sources.map((path) => `${path} -> /etc/\n`).join(''));
+  const tables = {
+    linuximage: [{ imagename: 'a', pkglist: `${top}/install/pkglist` }],
+    osimage: [{ imagename: 'a', synclists: `${top}/site/synclist` }],
+    firmware: [
+      { node: 'cn1', cfgfile: `${top}/site/bmc` },
+      { node: 'cn2', cfgfile: `${top}/site/old`, disable: '1' },
+    ],
+  };
+  const found = (...paths: string[]) => hostFiles(tables, { directory: '/proc/shared', paths, isAttached: false });
+  const { named, synced } = found(`${top}/install`);
+  t.strictSame(
+    named.map(({ namedBy, path }) => `${namedBy}: ${path}`.replaceAll(top, '')),
+    [
+      'include in /install/pkglist: /site/extra',
+      'include in /install/pkglist: /site/linked',
+      'firmware.cfgfile of cn1: /site/bmc',
+    ],
+  );
+  t.strictSame(synced, [`${top}/site/synclist`, `${top}/site/motd`]);
+  t.strictSame(found(`${top}/install`, `${top}/site`), { named: [], synced: [] });
+});
+
+test("the first node's plan names what stays on the host, unless the run shares it", async (t) => {
+  const place = (namedBy: string, path: string) => ({ namedBy, path, isRemote: false, found: 'other' as const });
+  const list = place('linuximage.pkglist of a', '/srv/list');
+  const synced = ['/srv/synclist', ...[1, 2, 3, 4].map((number) => `/srv/files/${number}`)];
+  const unshared: Unshared = {
+    outside: { known: [list] },
+    hostFiles: { known: { named: [list, place('include in /srv/list', '/srv/more')], synced } },
+    hostCredentials: { known: ['/home/alice/.xcat'] },
+  };
+  const texts = (facts: Unshared, ...shares: string[]) =>
+    unsharedFindings(facts, { directory: '/shared', database: 'sqlite', shares }).map(findingText);
+  t.match(texts(unshared), [
+    /data: linuximage.pkglist of a leads to \/srv\/list; include in \/srv\/list leads to \/srv\/more\W.*--share/,
+    /: \/srv\/synclist and 4 files in \/srv\/files\W.*copy.*--share/,
+    /locks them out: \/home\/alice\/.xcat\W.*copy.*--share/,
+  ]);
+  t.strictSame(texts(unshared, '/srv', '/home/alice/.xcat'), []);
+  t.match(texts({ ...unshared, hostFiles: { why: 'no answer' } }, '/srv', '/home'), [
+    /may stay on this host: no answer/,
+  ]);
+});
