@@ -1,5 +1,6 @@
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { basename } from 'node:path';
+import { runRole } from './lib/daemons/roles';
 import { writeOut } from './lib/host/files/output';
 import { setSelfCommand } from './lib/host/programs/self';
 import type { Agent } from './lib/ocf/agent';
@@ -40,7 +41,7 @@ async function main(): Promise<number> {
         );
       return (await import('./lib/cli/failover.js')).runFailover(args);
     default:
-      if (args[0] === 'internal') return runInternal(args.slice(1));
+      if (args[0] === 'internal') return runRole(args.slice(1), (text) => write(1, text));
       if (args[0] === '--version') {
         write(1, `xcatha ${release}\n`);
         return 0;
@@ -97,82 +98,6 @@ async function runFencing(args: readonly string[]): Promise<number> {
     stdout: (text) => write(1, text),
     stderr: (text) => write(2, text),
   });
-}
-
-/** The roles in which the program starts itself: what touches shared storage, and what runs on after an action; or systemd starts it. */
-async function runInternal([role, ...args]: readonly string[]): Promise<number> {
-  if (role === 'storage') {
-    const { serveStorageRequest } = await import('./lib/host/storage/storage-child.js');
-    write(1, serveStorageRequest(readFileSync(0, 'utf8')));
-    return 0;
-  }
-  if (role === 'announce') {
-    const { announce } = await import('./lib/host/network/neighbours.js');
-    await announce(args);
-    return 0;
-  }
-  if (role === 'written') {
-    const { awaitOwnWrites } = await import('./lib/shared-data/flush-report.js');
-    const [directory = '', node = ''] = args;
-    await awaitOwnWrites(directory, node);
-    return 0;
-  }
-  if (role === 'carry') return (await import('./lib/services/save-state.js')).saveChanges();
-  if (role === 'flush') {
-    const say = (line: string) => write(1, `${line}\n`);
-    if (args[0] === '--once') return (await import('./lib/services/save-state.js')).saveCommandResult(say);
-    await (await import('./lib/shared-data/flush.js')).keepFlushing(say);
-    return 0;
-  }
-  if (role === 'compare' && args[0] === '--now') {
-    const { refreshReport } = await import('./lib/readiness/comparison/refresh.js');
-    write(1, JSON.stringify((await refreshReport(JSON.parse(readFileSync(0, 'utf8')))) ?? null));
-    return 0;
-  }
-  if (role === 'compare') {
-    const { runCompareTimer } = await import('./lib/daemons/compare.js');
-    const { answerRequests } = await import('./lib/setup/relay/answer.js');
-    const say = (line: string) => write(1, `${line}\n`);
-    const answering = answerRequests().catch((error: unknown) => say(messageOf(error)));
-    await runCompareTimer(say).finally(() => answering);
-    return 0;
-  }
-  if (role === 'ssh') {
-    await (await import('./lib/services/ssh.js')).loadSshRules();
-    return 0;
-  }
-  if (role === 'clients') {
-    const stop = new AbortController();
-    process.on('SIGTERM', () => stop.abort());
-    const { trackClients } = await import('./lib/services/client-tracker.js');
-    await trackClients(stop.signal, (line) => write(1, `${line}\n`));
-    return 0;
-  }
-  if (role === 'dhcp') {
-    const { correctDhcpConfiguration } = await import('./lib/services/dhcp/configuration.js');
-    for (const line of await correctDhcpConfiguration(args[0])) write(1, `${line}\n`);
-    return 0;
-  }
-  if (role === 'dns') {
-    const { correctRunningDns } = await import('./lib/services/dns/addresses.js');
-    for (const line of await correctRunningDns()) write(1, `${line}\n`);
-    return 0;
-  }
-  if (role === 'dhcp-condition') {
-    const { dhcpConditionCode } = await import('./lib/daemons/dhcp-condition.js');
-    return dhcpConditionCode((line) => write(1, `${line}\n`));
-  }
-  if (role === 'tidy') return (await import('./lib/daemons/boot-cleanup.js')).runTidy();
-  if (role === 'drill-guard') {
-    await (await import('./lib/failover/drill/guard.js')).guardDrill((line) => write(1, `${line}\n`));
-    return 0;
-  }
-  if (role === 'retry') {
-    const { retryFailedResources } = await import('./lib/daemons/retry.js');
-    await retryFailedResources((line) => write(1, `${line}\n`));
-    return 0;
-  }
-  return 2;
 }
 
 /** Bun says the called name in argv0 and Node in argv[1]; both leave the arguments from argv[2] on. */

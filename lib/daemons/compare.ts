@@ -3,7 +3,7 @@ import type { Answered } from '../check/readiness/answer';
 import { uptimeSeconds } from '../host/clock';
 import { bootId } from '../host/run-state';
 import { Deadline } from '../ocf/deadline';
-import { attempt } from '../ocf/failure';
+import { attempt, messageOf } from '../ocf/failure';
 import { recallState } from '../readiness/cache';
 import { refreshReport, stateDirectory } from '../readiness/comparison/refresh';
 import { readDemands, readRequests, readVerdicts, staleSeconds, type Verdict } from '../readiness/messages';
@@ -17,6 +17,18 @@ const limitMs = 170_000;
 
 /** One run of xcatha-compare.timer. Most runs find nothing due, and load none of the test. `say` logs a line. */
 export async function runCompareTimer(say: (line: string) => void): Promise<void> {
+  const relaying = answerRelayRequests().catch((error: unknown) => say(messageOf(error)));
+  await compareAndTest(say).finally(() => relaying);
+}
+
+/** On the active node, does what the set-up of another node asks for. */
+async function answerRelayRequests(): Promise<void> {
+  if (attachedSet() === undefined) return;
+  const { serve } = await import('../setup/relay/channel.js');
+  await serve(async (node, request) => (await import('../setup/relay/requests.js')).handleRequest(node, request));
+}
+
+async function compareAndTest(say: (line: string) => void): Promise<void> {
   if (!isSetUp()) return;
   attempt(() => mkdirSync(stateDirectory, { recursive: true, mode: 0o700 }));
   const deadline = Deadline.in(limitMs);

@@ -9,7 +9,7 @@ import { Deadline } from '../../../lib/ocf/deadline';
 import { noLog } from '../../../lib/ocf/log';
 import { parseCib } from '../../../lib/pacemaker/cib';
 import { roleStateIn } from '../../../lib/role-state/role-state';
-import { tidyAfterCrash } from '../../../lib/services/boot-cleanup';
+import { tidyAfterCrash } from '../../../lib/daemons/boot-cleanup';
 import { savedConsoleServer } from '../../../lib/services/consoles';
 import { rollBack } from '../../../lib/setup/setup';
 import { readOwner } from '../../../lib/shared-data/owner';
