@@ -108,6 +108,7 @@ async function start(values: Values, context: ActionContext): Promise<void> {
   const steps = await import('../lib/shared-data/start.js');
   const { databaseFor, serverKinds } = await import('../lib/database/engines.js');
   const { withdrawReport } = await import('../lib/shared-data/flush-report.js');
+  const { endXcatdOnOwnData } = await import('../lib/services/stop.js');
   const { database } = values;
   const { deadline, log } = context;
   if (values.owner_timeout < shortOwnerTimeoutMs) {
@@ -127,9 +128,12 @@ async function start(values: Values, context: ActionContext): Promise<void> {
   await takeOwnership(directory, me, values.owner_timeout, deadline.keeping(10_000), log, database);
   const serverAccount = database === 'sqlite' ? undefined : serverKinds[database].account;
   await steps.prepareRoom(directory, database, serverAccount, context);
-  const stopDatabase = (by: Deadline) => databaseFor(database).stop({ deadline: by, log, statementTimeoutMs: 0 });
+  const stopLocalDaemons = async (by: Deadline): Promise<void> => {
+    await endXcatdOnOwnData(by, log);
+    await databaseFor(database).stop({ deadline: by, log, statementTimeoutMs: 0 });
+  };
   await steps.recordAddedPaths(directory, manifest, selection.attachments, context);
-  await steps.attachPaths(directory, selection, values.attach, stopDatabase, context);
+  await steps.attachPaths(directory, selection, values.attach, stopLocalDaemons, context);
 }
 
 /** Uses only the local disk and the mount table; where the storage is gone, the owner record stays as it is. */

@@ -140,12 +140,16 @@ function validate({ ip, cidr_netmask: netmask }: Values): string | undefined {
 }
 
 async function start(values: Values, context: ActionContext): Promise<void> {
-  const { planAddress, stopStrayXcatd, bringUpAddress, applyNames } = await import('../lib/vip/start.js');
+  const { planAddress, bringUpAddress, applyNames } = await import('../lib/vip/start.js');
+  const { holdClients } = await import('../lib/vip/drop-refusals.js');
+  const { holdUntilExported } = await import('../lib/services/nfs/block-clients.js');
+  const { stopStrayXcatd } = await import('../lib/services/stop.js');
   const ip = canonicalIp(values.ip);
   const earlier = vipState.recall(context.instance);
   if (earlier && earlier.address.ip !== ip) await stop(values, context);
   const state = await planAddress(ip, values, context);
   await stopStrayXcatd(context);
+  await Promise.all([holdClients([state], context), holdUntilExported(ip, context)]);
   await bringUpAddress(state, values, context);
   await applyNames(state, context);
 }
@@ -154,6 +158,7 @@ async function start(values: Values, context: ActionContext): Promise<void> {
 async function stop(values: KnownValues<typeof parameters>, context: ActionContext): Promise<void> {
   const { restoreNames, resetConnections, takeDownAddress } = await import('../lib/vip/stop.js');
   const { endHold } = await import('../lib/vip/drop-refusals.js');
+  const { releaseNfsClients } = await import('../lib/services/nfs/block-clients.js');
   const state = vipState.recall(context.instance);
   // The parameter may have changed since the start.
   const ip = state?.address.ip ?? (values.ip === undefined ? undefined : canonicalIp(values.ip));
@@ -169,6 +174,7 @@ async function stop(values: KnownValues<typeof parameters>, context: ActionConte
   await restoreNames(ip, hostname, early);
   if (values.cut_connections) await resetConnections(ip, early);
   await takeDownAddress(ip, context);
+  await releaseNfsClients([ip], context);
   await endHold(ip, context);
   vipState.forget(context.instance);
 }

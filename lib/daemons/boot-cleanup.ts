@@ -1,19 +1,19 @@
-import { noLog, type Log } from '../ocf/log';
-import { savedCib } from '../pacemaker/access';
-import { settingsKnown } from '../site/facts/settings';
-import { Journal } from '../site/journal';
 import { undoNameEdits } from '../host/names/name-service';
 import { takeOverUnits } from '../host/programs/owned-units';
 import { remembersLike } from '../host/run-state';
 import { type Attachment, detach } from '../host/storage/attachment';
 import { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
+import { type Log, noLog } from '../ocf/log';
+import { savedCib } from '../pacemaker/access';
 import { dropRoleLines } from '../role-state/hosts-entries';
 import { restoreOwnRootKeys } from '../role-state/root-keys';
 import { removeFlushHook } from '../services/flush-hook';
 import { tidyNfs } from '../services/nfs/stop';
 import { restoreOwnTimeConfig } from '../services/ntp/time-config';
 import { roleOwnedUnits } from '../services/selection';
+import { settingsKnown } from '../site/facts/settings';
+import { Journal } from '../site/journal';
 
 /** What xcatha-tidy.service runs at boot, before anything that could work on xCAT's data. Returns the exit code. */
 export async function runTidy(say: (line: string) => void): Promise<number> {

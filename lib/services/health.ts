@@ -1,3 +1,4 @@
+import { xcatdUnit } from '../xcat/layout';
 import { uptimeSeconds } from '../host/clock';
 import { type ListeningPorts, listeningPorts } from '../host/network/ports';
 import { takesConnections } from '../host/network/service-requests';
@@ -21,7 +22,7 @@ import { storageLimitMs } from '../xcat/manifest';
 import { catalogue, type ServiceName } from './catalogue';
 import { isStarting, type Running } from './running';
 import type { AskedServices, Chosen } from './selection';
-import { holderText, xcatdIsStarting, xcatdIsUp, xcatdProblem, xcatdProcesses, xcatdUnit } from './xcatd';
+import { holderText, xcatdIsStarting, xcatdIsUp, xcatdProblem, xcatdProcesses } from './xcatd';
 
 /** Time of a monitor reserved for evaluating a request, ms. */
 const verdictMs = 2000;

@@ -1,3 +1,4 @@
+import { xcatdUnit } from '../xcat/layout';
 import { inTurn } from '../host/lock';
 import { listeningPorts } from '../host/network/ports';
 import { killProcess } from '../host/programs/processes';
@@ -21,7 +22,7 @@ import type { Making } from './service';
 import { keepFormer, noteMade, restoreServiceData } from './service-data';
 import { wakeSuspended } from './stop';
 import { runService, type ServiceContext } from './with-retries';
-import { holderText, orphanedTftp, xcatdPoliteMs, xcatdProblem, xcatdProcesses, xcatdUnit } from './xcatd';
+import { holderText, orphanedTftp, xcatdPoliteMs, xcatdProblem, xcatdProcesses } from './xcatd';
 
 /** How long a started service may take until its ports are held, and one that ran before until it answers, ms. */
 const visibleLimitMs = 10_000;

@@ -1,13 +1,17 @@
+import { xcatdUnit } from '../xcat/layout';
+import type { ActionContext } from '../ocf/agent';
+import { attachedSet } from '../xcat/attached';
+import { localSet } from '../xcat/manifest';
 import { isSuspended, killProcess } from '../host/programs/processes';
 import { unitProcesses } from '../host/programs/unit-processes';
 import { killUnit, restlessUnits, stopUnit } from '../host/programs/units';
 import { type Deadline, waitUntil } from '../ocf/deadline';
-import { attempt, Failure } from '../ocf/failure';
+import { attempt, Failure, messageOf } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 import { catalogue } from './catalogue';
 import type { Chosen } from './selection';
 import { runService, type ServiceContext } from './with-retries';
-import { xcatdConsoleRequests, xcatdProcesses, xcatdUnit, xcatdWaitingToEnd } from './xcatd';
+import { xcatdConsoleRequests, xcatdProcesses, xcatdWaitingToEnd } from './xcatd';
 
 /** How long a unit may take to end by itself, ms. */
 const usualMs = 20_000;
@@ -89,4 +93,11 @@ async function endStrayXcatd(deadline: Deadline): Promise<void> {
   for (const pid of xcatdProcesses()) killProcess(pid);
   if (await waitUntil(() => xcatdProcesses().length === 0, deadline.within(10_000))) return;
   throw new Failure('xcatd-stays', `processes of xcatd are left after SIGKILL: ${xcatdProcesses().join(', ')}`);
+}
+
+/** Before the shared data is attached, a running xcatd works on this node's own data and must not answer at the address. */
+export async function stopStrayXcatd({ deadline, log }: ActionContext): Promise<void> {
+  if (localSet() === undefined || attachedSet() !== undefined) return;
+  // xcat-shareddata fails where it still runs.
+  await endXcatdOnOwnData(deadline.keeping(10_000), log).catch((error: unknown) => log.warning(messageOf(error)));
 }

@@ -1,3 +1,4 @@
+import { xcatdUnit } from '../xcat/layout';
 import { uptimeSeconds } from '../host/clock';
 import { type ListeningPorts, listenersAmong, listeningPorts, whoListens } from '../host/network/ports';
 import { beganAt, commandLine, findProcesses, isSuspended, parentOf, programName } from '../host/programs/processes';
@@ -5,8 +6,6 @@ import { unitProcesses } from '../host/programs/unit-processes';
 import { Failure } from '../ocf/failure';
 import type { Site } from '../xcat/client';
 import { runBy, type Service } from './service';
-
-export const xcatdUnit = 'xcatd';
 
 /** How long xcatd may take to end by itself, ms: it lets a running command finish, and its unit allows 30 s. */
 export const xcatdPoliteMs = 40_000;

@@ -7,7 +7,6 @@ import { onStorage } from '../host/storage/storage';
 import type { ActionContext } from '../ocf/agent';
 import type { Deadline } from '../ocf/deadline';
 import { Failure, messageOf } from '../ocf/failure';
-import { endXcatdOnOwnData } from '../services/stop';
 import { attachedBy, rememberAttached } from '../xcat/attached';
 import { configurationDirectory, type DatabaseEngine, standardPaths } from '../xcat/layout';
 import { addToManifest, localSet, type Manifest, readAnyManifest, storageLimitMs } from '../xcat/manifest';
@@ -124,7 +123,7 @@ export async function attachPaths(
   directory: string,
   { attachments, leftOut }: Selection,
   mode: AttachMode,
-  stopDatabase: (deadline: Deadline) => Promise<void>,
+  stopLocalDaemons: (deadline: Deadline) => Promise<void>,
   context: ActionContext,
 ): Promise<void> {
   const { deadline, log } = context;
@@ -134,10 +133,8 @@ export async function attachPaths(
   rememberAttached(context.instance, { directory, attachments: noted, leftOut, since });
   if (since !== undefined) return;
   try {
-    if (attachments.some(({ path }) => path === configurationDirectory)) {
-      await endXcatdOnOwnData(deadline.keeping(10_000), log);
-      await stopDatabase(deadline.keeping(10_000));
-    }
+    if (attachments.some(({ path }) => path === configurationDirectory))
+      await stopLocalDaemons(deadline.keeping(10_000));
     for (const attachment of attachments) {
       await attach(attachment, mode, deadline, log.warning);
       log.info(`attached ${attachment.path} to ${attachment.source} (${attachment.by ?? mode})`);

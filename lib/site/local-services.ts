@@ -1,3 +1,4 @@
+import { xcatdUnit } from '../xcat/layout';
 import type { DatabaseContext } from '../database/database';
 import { databaseFor } from '../database/engines';
 import { unitProcesses } from '../host/programs/unit-processes';
@@ -5,7 +6,6 @@ import { startUnit, stopUnit } from '../host/programs/units';
 import { Deadline } from '../ocf/deadline';
 import { noLog } from '../ocf/log';
 import { catalogue, roleUnits, serviceNames, unitsOf } from '../services/catalogue';
-import { xcatdUnit } from '../services/xcatd';
 import { engineOf } from '../xcat/cfgloc';
 import { databaseInUse } from '../xcat/client';
 import type { DatabaseEngine } from '../xcat/layout';

@@ -1,7 +1,6 @@
 import { allowRefusals, suppressRefusals } from '../host/network/refusals';
 import type { ActionContext } from '../ocf/agent';
 import { messageOf } from '../ocf/failure';
-import { releaseNfsClients } from '../services/nfs/block-clients';
 import type { VipState } from './state';
 
 // An address arrives before its services and leaves after them. A failure here is only logged: clients are then refused.
@@ -18,9 +17,7 @@ export async function holdClients(states: readonly VipState[], { deadline, log }
   );
 }
 
-export async function endHold(ip: string, context: ActionContext): Promise<void> {
-  const { deadline, log } = context;
-  await releaseNfsClients([ip], context);
+export async function endHold(ip: string, { deadline, log }: ActionContext): Promise<void> {
   await allowRefusals(ip, deadline).catch((error: unknown) =>
     log.warning(`the nftables table for ${ip} was not removed; it blocks nothing: ${messageOf(error)}`),
   );

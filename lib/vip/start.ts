@@ -8,11 +8,6 @@ import { announceInBackground } from '../host/network/neighbours';
 import type { ActionContext } from '../ocf/agent';
 import { waitUntil } from '../ocf/deadline';
 import { Failure, messageOf } from '../ocf/failure';
-import { holdUntilExported } from '../services/nfs/block-clients';
-import { endXcatdOnOwnData } from '../services/stop';
-import { attachedSet } from '../xcat/attached';
-import { localSet } from '../xcat/manifest';
-import { holdClients } from './drop-refusals';
 import { restrainNetworkManagers } from './network-managers';
 import { hostnamesOf, nameSettingsOf, type VipState, vipState } from './state';
 
@@ -58,23 +53,11 @@ async function awaitLink(nic: string, { deadline, log }: ActionContext): Promise
   throw new Failure('link-down', `interface ${nic} has no link; check its cable and switch`);
 }
 
-/** Before the shared data is attached, a running xcatd works on this node's own data and must not answer at the address. */
-export async function stopStrayXcatd({ deadline, log }: ActionContext): Promise<void> {
-  if (localSet() === undefined || attachedSet() !== undefined) return;
-  // xcat-shareddata fails where it still runs.
-  await endXcatdOnOwnData(deadline.keeping(10_000), log).catch((error: unknown) => log.warning(messageOf(error)));
-}
-
 /** Adds the address and announces it. @throws Failure as claimAddress. */
 export async function bringUpAddress(state: VipState, options: Options, context: ActionContext): Promise<void> {
   const { instance, deadline, log } = context;
   const { address } = state;
-  const [held] = await Promise.all([
-    heldAddresses(deadline),
-    holdClients([state], context),
-    holdUntilExported(address.ip, context),
-  ]);
-  const added = await claimAddress(address, held, options.conflict_check, deadline);
+  const added = await claimAddress(address, await heldAddresses(deadline), options.conflict_check, deadline);
   if (added && options.conflict_check) vipState.remember(instance, { ...state, askedAt: uptimeSeconds() });
   if (added) log.info(`added ${address.ip}/${address.prefix} to ${address.nic}`);
   await announceInBackground(address, options.announce_count, options.announce_interval).catch((error: unknown) =>

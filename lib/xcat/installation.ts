@@ -1,3 +1,4 @@
+import { xcatdUnit } from './layout';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { readLocalFile } from '../host/files/local-file';
@@ -7,7 +8,6 @@ import { installedUnit } from '../host/programs/units';
 import { asidePath, notAttached } from '../host/storage/attachment';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
-import { xcatdUnit } from '../services/xcatd';
 import { xcat } from './client';
 import { attachmentsOf, configurationDirectory } from './layout';
 

@@ -8,6 +8,8 @@ export type DatabaseEngine = 'sqlite' | ServerEngine;
 
 export const databaseEngines: readonly DatabaseEngine[] = ['sqlite', ...serverEngines];
 
+export const xcatdUnit = 'xcatd';
+
 /** The directory of xCAT's configuration, and with SQLite of its tables. */
 export const configurationDirectory = '/etc/xcat';
 

@@ -1,3 +1,4 @@
+import { xcatdUnit } from '../../xcat/layout';
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
@@ -10,7 +11,6 @@ import { unitProcesses } from '../../host/programs/unit-processes';
 import { stopTrigger } from '../../host/programs/units';
 import { Deadline } from '../../ocf/deadline';
 import { running } from '../../services/running';
-import { xcatdUnit } from '../../services/xcatd';
 import { attachedSet } from '../../xcat/attached';
 import { readTable } from '../../xcat/client';
 import { isSetUp } from '../../xcat/manifest';

@@ -1,3 +1,4 @@
+import type { PairAddresses } from '../../xcat/references/host-naming';
 import { existsSync } from 'node:fs';
 import { readLocalFile } from '../../host/files/local-file';
 import { type HeldAddress, heldAddresses } from '../../host/network/addresses';
@@ -10,16 +11,10 @@ import { claimantFor } from '../../shared-data/owner';
 import { hostnamesOf, vipState, virtualAddressesHere } from '../../vip/state';
 import type { DhcpBackend } from '../../xcat/distribution';
 import { readNodeRecord } from '../../xcat/manifest';
-import type { Host } from '../../xcat/references/host-naming';
 import { chooseDhcp } from './dhcpd';
 
 /** The interfaces of the cluster's nodes, as xCAT sees them while this node is active. */
-export interface Placement {
-  /** This node first. */
-  readonly hosts: readonly [Host, ...Host[]];
-  /** The main address first. */
-  readonly virtual: readonly [HeldAddress, ...HeldAddress[]];
-  readonly hostname: string | undefined;
+export interface Placement extends PairAddresses {
   /** The interface or alias on which xcatprobe finds the main address. */
   readonly probed: string;
   /** The bridges that makedhcp recognises: none without brctl. */

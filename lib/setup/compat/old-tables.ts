@@ -1,10 +1,10 @@
+import { xcatdUnit } from '../../xcat/layout';
 import { databaseFor } from '../../database/engines';
 import type { ServerBefore } from '../../database/provision';
 import { provisionFor } from '../../database/provisions';
 import { readLocalFile } from '../../host/files/local-file';
 import { stopUnit } from '../../host/programs/units';
 import { Deadline } from '../../ocf/deadline';
-import { xcatdUnit } from '../../services/xcatd';
 import { databaseContext, startXcatd, stopXcatd } from '../../site/local-services';
 import { Finding, type RemovalContext } from '../../steps/step';
 import { cfglocFile } from '../../xcat/cfgloc';

@@ -1,3 +1,4 @@
+import { xcatdUnit } from '../../xcat/layout';
 import { existsSync, mkdirSync, renameSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { syncDirectory } from '../../host/files/atomic-file';
@@ -23,7 +24,6 @@ import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { roleStateDirectory } from '../../role-state/role-state';
 import { knownDirectories } from '../../services/service-data';
-import { xcatdUnit } from '../../services/xcatd';
 import { readOwner } from '../../shared-data/owner';
 import { reserveDirectory } from '../../shared-data/reserve';
 import { ownersCommand, ownersIn } from '../../site/facts/node-differences';

@@ -1,3 +1,4 @@
+import { xcatdUnit } from '../../xcat/layout';
 import { databaseFor } from '../../database/engines';
 import {
   areFilesKept,
@@ -50,7 +51,6 @@ import { keepTimeConfig } from '../../services/ntp/time-config';
 import { type Chosen, chooseServices, roleOwnedUnits, withChosenDhcp } from '../../services/selection';
 import { readdressUnit, siteConfigurations } from '../../services/site-configuration';
 import { isPlain, type PlainService, startService } from '../../services/start';
-import { xcatdUnit } from '../../services/xcatd';
 import { bootUnits, idleUnits, runningServices, stopServices } from '../../site/local-services';
 import { knownProgress } from '../../site/removal-progress';
 import {

@@ -1,9 +1,9 @@
+import { xcatdUnit } from '../../xcat/layout';
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { readLocalFile } from '../../host/files/local-file';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import type { Deadline } from '../../ocf/deadline';
-import { xcatdUnit } from '../../services/xcatd';
 import { cfglocFile, parseCfgloc } from '../../xcat/cfgloc';
 import { readTable, readTableFile } from '../../xcat/client';
 import { configurationDirectory, type DatabaseEngine } from '../../xcat/layout';

@@ -1,9 +1,9 @@
+import { xcatdUnit } from '../../xcat/layout';
 import { databaseFor } from '../../database/engines';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import type { Deadline } from '../../ocf/deadline';
 import { roleStateIn } from '../../role-state/role-state';
 import { readSavedSite } from '../../role-state/saved-site';
-import { xcatdUnit } from '../../services/xcatd';
 import { type Row, readTable, readTableFile, type Site, siteOf } from '../../xcat/client';
 import { engineHere } from './own-xcat';
 

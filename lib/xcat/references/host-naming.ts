@@ -1,3 +1,4 @@
+import type { HeldAddress } from '../../host/network/addresses';
 import type { VirtualAddress } from '../../host/network/virtual-address';
 import type { OwnAddress } from '../manifest';
 import { enabledRows, type TableRows } from './rows';
@@ -8,6 +9,15 @@ import { enabledRows, type TableRows } from './rows';
 export interface Host {
   readonly node: string;
   readonly addresses: readonly OwnAddress[];
+}
+
+/** The hosts of the pair, and the addresses and name of the management node. */
+export interface PairAddresses {
+  /** This node first. */
+  readonly hosts: readonly [Host, ...Host[]];
+  /** The main address first. */
+  readonly virtual: readonly [HeldAddress, ...HeldAddress[]];
+  readonly hostname: string | undefined;
 }
 
 /** The IPv4 addresses in /etc/hosts, by lower-case name. */

@@ -1,5 +1,5 @@
+import type { PairAddresses } from './host-naming';
 import { wordsOf } from '../../ocf/parameters';
-import type { Placement } from '../../services/dhcp/placement';
 import { hostNaming, type Resolved } from './host-naming';
 import { enabledRows, type TableRows } from './rows';
 
@@ -15,7 +15,7 @@ const hostServices = ['ftpserver', 'ldapserver', 'proxydhcp', 'ipforward'];
 /** The settings that name some of the hosts and not all, each as a sentence. */
 export function oneHostSettings(
   tables: TableRows,
-  { hosts, virtual, hostname }: Pick<Placement, 'hosts' | 'virtual' | 'hostname'>,
+  { hosts, virtual, hostname }: PairAddresses,
   resolved: Resolved,
 ): string[] {
   const { includesHost } = hostNaming(tables, [{ ...virtual[0], hostname }, ...virtual.slice(1)], resolved);
