@@ -1,6 +1,8 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { shareddata } from '../cluster/configuration/resources';
+import { readDrbdRecord } from '../cluster/state/drbd-record';
+import { registeredUnits } from '../cluster/state/site-units';
 import { isStarted } from '../cluster/state/situation';
 import { provisionFor } from '../database/provisions';
 import { missingReader } from '../database/sqlite-migration';
@@ -8,20 +10,21 @@ import { takeLock } from '../host/lock';
 import { shieldCommands } from '../host/programs/run';
 import { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
+import type { Cib } from '../pacemaker/cib';
 import { writeLastBackup } from '../shared-data/last-backup';
 import { readOwner } from '../shared-data/owner';
 import { type Fact, required, seen } from '../site/fact';
 import type { Cluster } from '../site/facts/cluster';
+import type { Settings } from '../site/facts/settings';
 import { Refusal } from '../site/refusal';
 import { siteQuestions } from '../site/site';
 import type { Running } from '../steps/step';
 import { attachedSet } from '../xcat/attached';
 import { standardPaths } from '../xcat/layout';
-import { isSetUp } from '../xcat/manifest';
+import { isSetUp, type NodeRecord } from '../xcat/manifest';
 import { type Saving, saveContents } from './contents';
 import { beginBackup, deleteOldBackups, discard, examineDestination, finishBackup } from './destination';
-import { type BackupIndex, backupName, type LeftOut, sealBackup } from './format';
-import { optionsOfPair } from './pair-options';
+import { type BackupIndex, backupName, type LeftOut, type SavedOptions, sealBackup } from './format';
 
 const lookMs = 60_000;
 const watchMs = 500;
@@ -153,4 +156,29 @@ async function whileActive<T>(saving: Saving, work: (saving: Saving) => Promise<
   } finally {
     clearInterval(timer);
   }
+}
+
+/** The options that would set the pair up on new hosts. Not fencing: the old hosts' devices may control other machines by then. */
+export function optionsOfPair(settings: Settings, record: NodeRecord, cib: Cib | undefined): SavedOptions {
+  const { directory, ip, database, attach, extraVips } = settings;
+  const { nic, after, filesystem, nodes, prefer, ping, tuneCluster } = record;
+  const units = cib ? registeredUnits(cib) : (record.units ?? []);
+  const replication = cib && readDrbdRecord(cib);
+  const drbd = replication && (replication.device ?? filesystem?.device);
+  const texts = {
+    ...{ directory, nic, ip, database, attach, after, drbd, prefer, tuneCluster },
+    hostname: settings.hostname ?? record.hostname,
+    netmask: String(settings.prefix ?? record.prefix),
+    extraVips: extraVips.map((one) =>
+      [one.prefix === undefined ? one.ip : `${one.ip}/${one.prefix}`, one.nic ?? nic, one.hostname ?? []].flat().join(),
+    ),
+    units: units.map(({ name, critical }) => (critical ? `${name}:critical` : name)),
+    drbdAddresses: replication?.hosts.map((host) => `${host.node}=${host.ip}`),
+    device: drbd === undefined ? filesystem?.device : undefined,
+    fstype: filesystem?.type,
+    mountOptions: filesystem?.options,
+    nodes: nodes?.join(),
+    ping: ping?.join(),
+  };
+  return Object.fromEntries(Object.entries(texts).filter(([, text]) => text !== undefined && String(text) !== ''));
 }

@@ -9,7 +9,7 @@ import { literalPattern } from '../host/storage/submounts';
 import { Deadline } from '../ocf/deadline';
 import { parentsOf } from '../steps/copy';
 import type { Running } from '../steps/step';
-import { foreignMounts } from '../xcat/files/foreign-mounts';
+import { foreignMounts } from '../xcat/files/table-files';
 import { credentialHomes } from '../xcat/files/users';
 import type { TableRows } from '../xcat/references/rows';
 import type { LeftOut, SiteFiles } from './format';

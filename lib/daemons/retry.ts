@@ -6,7 +6,6 @@ import { ReturnCode } from '../ocf/return-codes';
 import { clusterAtRest, queryCib, runToolOk, thisNode } from '../pacemaker/access';
 import { type ClusterState, clusterState, type ResourceStatus } from '../pacemaker/crm-mon';
 import { secondsOf } from '../pacemaker/time';
-import { isTransient } from './permanent-failures';
 
 // The one job of xcatha-retry.timer. A failed start bans a resource from its node until failure-timeout, which must be longer than any
 // operation. So a switch that restarts for a few minutes would leave the management node down for an hour (test/cluster/comeback.test.ts).
@@ -106,4 +105,41 @@ function stoppedResources(resources: readonly ResourceStatus[], hasData: boolean
   const first = stopped.find(({ id }) => id !== network.name);
   const beside = hasData ? stopped.find(({ id }) => id === network.name) : undefined;
   return [first, beside].flatMap((resource) => (resource && !resource.disabled ? [resource.id] : []));
+}
+
+/** The exit reasons that only an administrator can fix. docs/exit-reasons.md marks the same ones. */
+export const permanentFailures: readonly string[] = [
+  'bad-parameter',
+  'not-root',
+  'missing-program',
+  'no-host-address',
+  'no-hostname',
+  'bad-manifest',
+  'wrong-set',
+  'bad-set-record',
+  'wrong-database',
+  'data-missing',
+  'path-foreign',
+  'path-mounted',
+  'path-fixed',
+  'database-mismatch',
+  'bad-cfgloc',
+  'sqlite-tables',
+  'sqlite-damaged',
+  'db-no-server',
+  'db-no-data',
+  'db-version',
+  'data-not-shared',
+  'db-owner',
+  'db-not-on-vip',
+  'db-access',
+  'db-tables',
+  'service-absent',
+  'xcatd-certificates',
+];
+
+/** Whether a retry might succeed, by the exit reason. An action that was killed has none, and counts as transient. */
+export function isTransient(reason: string): boolean {
+  const id = /^\[([a-z-]+)\]/.exec(reason)?.[1];
+  return id === undefined || !permanentFailures.includes(id);
 }

@@ -14,9 +14,8 @@ import {
   setRoleLines,
   wholeHostsText,
 } from './hosts-entries';
-import { extendHistory, historyName, outdatedLines } from './hosts-history';
+import { extendHistory, historyName, type OwnNames, outdatedLines, ownNames, staysOnHost } from './hosts-history';
 import { namingOneOf } from './makehosts-lines';
-import { type OwnNames, ownNames, staysOnHost } from './own-names';
 import type { RoleState } from './role-state';
 
 const savedName = 'hosts';

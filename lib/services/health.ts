@@ -1,4 +1,3 @@
-import { xcatdUnit } from '../xcat/layout';
 import { uptimeSeconds } from '../host/clock';
 import { type ListeningPorts, listeningPorts } from '../host/network/ports';
 import { takesConnections } from '../host/network/service-requests';
@@ -17,7 +16,7 @@ import { differsFromSaved } from '../role-state/saved-site';
 import { predatesSharedData } from '../xcat/attached';
 import { engineOf } from '../xcat/cfgloc';
 import { type DatabaseInUse, databaseInUse, readSite, type Site } from '../xcat/client';
-import { configurationDirectory } from '../xcat/layout';
+import { configurationDirectory, xcatdUnit } from '../xcat/layout';
 import { storageLimitMs } from '../xcat/manifest';
 import { catalogue, type ServiceName } from './catalogue';
 import { isStarting, type Running } from './running';

@@ -1,4 +1,3 @@
-import { xcatdUnit } from '../xcat/layout';
 import { inTurn } from '../host/lock';
 import { listeningPorts } from '../host/network/ports';
 import { killProcess } from '../host/programs/processes';
@@ -13,6 +12,7 @@ import type { RoleState } from '../role-state/role-state';
 import { predatesSharedData } from '../xcat/attached';
 import { parseCfgloc, readCfgloc } from '../xcat/cfgloc';
 import { type DatabaseInUse, databaseInUse, make, readSite, type Site } from '../xcat/client';
+import { xcatdUnit } from '../xcat/layout';
 import { belongsToRole, catalogue, rivalsOf, type ServiceName } from './catalogue';
 import { startDuringRecall } from './delegations';
 import { askService, databaseProblem, portProblem } from './health';

@@ -1,13 +1,13 @@
-import { xcatdUnit } from '../xcat/layout';
-import type { ActionContext } from '../ocf/agent';
-import { attachedSet } from '../xcat/attached';
-import { localSet } from '../xcat/manifest';
 import { isSuspended, killProcess } from '../host/programs/processes';
 import { unitProcesses } from '../host/programs/unit-processes';
 import { killUnit, restlessUnits, stopUnit } from '../host/programs/units';
+import type { ActionContext } from '../ocf/agent';
 import { type Deadline, waitUntil } from '../ocf/deadline';
 import { attempt, Failure, messageOf } from '../ocf/failure';
 import type { Log } from '../ocf/log';
+import { attachedSet } from '../xcat/attached';
+import { xcatdUnit } from '../xcat/layout';
+import { localSet } from '../xcat/manifest';
 import { catalogue } from './catalogue';
 import type { Chosen } from './selection';
 import { runService, type ServiceContext } from './with-retries';

@@ -1,10 +1,10 @@
-import { xcatdUnit } from '../xcat/layout';
 import { uptimeSeconds } from '../host/clock';
 import { type ListeningPorts, listenersAmong, listeningPorts, whoListens } from '../host/network/ports';
 import { beganAt, commandLine, findProcesses, isSuspended, parentOf, programName } from '../host/programs/processes';
 import { unitProcesses } from '../host/programs/unit-processes';
 import { Failure } from '../ocf/failure';
 import type { Site } from '../xcat/client';
+import { xcatdUnit } from '../xcat/layout';
 import { runBy, type Service } from './service';
 
 /** How long xcatd may take to end by itself, ms: it lets a running command finish, and its unit allows 30 s. */

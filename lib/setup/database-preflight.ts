@@ -1,10 +1,14 @@
 import { filesOutside, locationsText } from '../database/outside-files';
 import type { FileLocation } from '../database/provision';
 import { provisionFor } from '../database/provisions';
+import { readSecretLine } from '../host/files/secret-file';
 import { unitProcesses } from '../host/programs/unit-processes';
 import { startUnit, stopUnit } from '../host/programs/units';
 import { Deadline } from '../ocf/deadline';
+import { messageOf } from '../ocf/failure';
+import { Refusal } from '../site/refusal';
 import { isActiveHere, type SetupContext } from '../steps/step';
+import type { DatabaseEngine } from '../xcat/layout';
 
 const queryLimitMs = 60_000;
 /** A server may have a long log to recover. */
@@ -68,4 +72,37 @@ export async function testStoppedServer(
 /** @throws Failure `unit-stop`. */
 export function stopTestedServer(unit: string): Promise<void> {
   return stopUnit(unit, Deadline.in(serverLimitMs), serverLimitMs / 2);
+}
+
+/**
+ * The password for xCAT's account in a database server that it is to move to: the first line of a file, else from the
+ * environment. Never from the command line, which everybody can see. @throws Refusal when there is none, or not one to use.
+ */
+export function databasePassword(
+  engine: DatabaseEngine,
+  file: string | undefined,
+  environment: Readonly<Record<string, string | undefined>>,
+): string {
+  const variable = provisionFor(engine)?.passwordVariable ?? '';
+  const password = file === undefined ? environment[variable] : firstLineOf(file);
+  if (!password) {
+    throw new Refusal([
+      `${engine} needs a password for xCAT's account: give one with --database-password-file FILE, or in the variable ${variable}`,
+    ]);
+  }
+  // xCAT's own rule (docs/xcat.md, section 3): others would break cfgloc, and the programs that read it.
+  if (!/^[A-Za-z0-9]+$/.test(password)) {
+    throw new Refusal([
+      `the password for xCAT's account in ${engine} may have letters and digits only: xCAT takes no other`,
+    ]);
+  }
+  return password;
+}
+
+function firstLineOf(file: string): string {
+  try {
+    return readSecretLine(file).trim();
+  } catch (error) {
+    throw new Refusal([`--database-password-file ${messageOf(error)}`]);
+  }
 }

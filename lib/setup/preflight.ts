@@ -47,19 +47,17 @@ import {
   settle,
   withoutLost,
 } from '../site/rules/agreement';
-import { conflicts, nodeNamesFinding, quorumDeviceFinding } from '../site/rules/cluster';
+import { conflicts, nodeNamesFinding, quorumDeviceFinding, releaseFinding, unlistedNodes } from '../site/rules/cluster';
 import { unsharedFindings } from '../site/rules/data';
 import { unsafeRepairProblem } from '../site/rules/device';
 import { keaDdnsFinding } from '../site/rules/dhcp';
+import { selinuxFinding } from '../site/rules/host';
 import { absentDeviceProblems, mountProblems } from '../site/rules/mounts';
 import { resolverFinding } from '../site/rules/network-managers';
 import { engineProblem, leftBehindProblem } from '../site/rules/own-xcat';
-import { releaseFinding } from '../site/rules/pacemaker-release';
-import { selinuxFinding } from '../site/rules/selinux';
 import { exportsFinding, namedVariantFinding } from '../site/rules/services';
 import { accessFindings, directoryFinding, symlinkFinding } from '../site/rules/storage';
 import { quorumFinding, startupFinding } from '../site/rules/takeover-obstacles';
-import { unlistedNodes } from '../site/rules/unlisted-nodes';
 import { bootAddressFinding } from '../site/rules/vip';
 import { setupQuestions } from '../site/site';
 import { Hold } from '../steps/owner-lease';
@@ -68,7 +66,7 @@ import { virtualAddressesHere } from '../vip/state';
 import { notInstalled } from '../xcat/installation';
 import { configuredAttachments, standardPaths } from '../xcat/layout';
 import type { OwnAddress } from '../xcat/manifest';
-import { databasePassword } from './database-password';
+import { databasePassword } from './database-preflight';
 import { type DrbdSetup, isMounted, nodesOf, settleDrbd, storageAfterFormat } from './drbd';
 import { placeExtraVips } from './extra-vips';
 import { reviewFencing } from './fencing';

@@ -1,4 +1,3 @@
-import { xcatdUnit } from '../xcat/layout';
 import type { DatabaseContext } from '../database/database';
 import { databaseFor } from '../database/engines';
 import { unitProcesses } from '../host/programs/unit-processes';
@@ -9,6 +8,7 @@ import { catalogue, roleUnits, serviceNames, unitsOf } from '../services/catalog
 import { engineOf } from '../xcat/cfgloc';
 import { databaseInUse } from '../xcat/client';
 import type { DatabaseEngine } from '../xcat/layout';
+import { xcatdUnit } from '../xcat/layout';
 
 const stopLimitMs = 60_000;
 const politeMs = 40_000;

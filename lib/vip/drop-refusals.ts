@@ -1,5 +1,7 @@
-import { allowRefusals, suppressRefusals } from '../host/network/refusals';
+import { familyOf, hexDigits } from '../host/network/ip-address';
+import { removeTable, replaceTable } from '../host/network/nftables';
 import type { ActionContext } from '../ocf/agent';
+import type { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
 import type { VipState } from './state';
 
@@ -21,4 +23,39 @@ export async function endHold(ip: string, { deadline, log }: ActionContext): Pro
   await allowRefusals(ip, deadline).catch((error: unknown) =>
     log.warning(`the nftables table for ${ip} was not removed; it blocks nothing: ${messageOf(error)}`),
   );
+}
+
+// The kernel refuses a client whose service does not listen yet, and boot loaders take a refusal as final. Where the refusal is
+// dropped, the client repeats its packet and gets through as soon as the service listens. Nothing that a service sends is dropped,
+// and the kernel ends the suppression by itself, so a killed action leaves nothing blocked.
+
+/**
+ * From here on, ports are chosen by the kernel, as for NFS's lockd. They differ on each node, and a client looks up the new port only after
+ * a refusal.
+ */
+const firstDynamicPort = 32_768;
+
+/** Drops the refusals that `ip` sends to other hosts, for `ms` from now. Does nothing without nft. @throws Failure as runOk. */
+export function suppressRefusals(ip: string, ms: number, deadline: Deadline): Promise<void> {
+  const [header, type, icmp] = familyOf(ip) === 6 ? ['ip6', 'ipv6_addr', 'icmpv6'] : ['ip', 'ipv4_addr', 'icmp'];
+  const fromAddress = `oifname != "lo" ${header} saddr @address`;
+  // A reset that answers a SYN has the sequence number 0; those that end a connection still pass.
+  const body = `
+    set address { type ${type}; flags timeout; elements = { ${ip} timeout ${Math.ceil(ms / 1000)}s }; }
+    chain output {
+      type filter hook output priority 0; policy accept;
+      ${fromAddress} tcp sport < ${firstDynamicPort} tcp flags & (rst | ack) == rst | ack tcp sequence 0 drop
+      ${fromAddress} ${icmp} type destination-unreachable ${icmp} code port-unreachable drop
+    }
+  `;
+  return replaceTable(tableOf(ip), body, deadline);
+}
+
+/** Removes the rules of suppressRefusals, if there are any. @throws Failure as runOk. */
+export function allowRefusals(ip: string, deadline: Deadline): Promise<void> {
+  return removeTable(tableOf(ip), deadline);
+}
+
+function tableOf(ip: string): string {
+  return `${familyOf(ip) === 6 ? 'ip6' : 'ip'} xcatha_${hexDigits(ip)}`;
 }

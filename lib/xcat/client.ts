@@ -1,5 +1,6 @@
 import { uptimeSeconds } from '../host/clock';
 import { trimSlash } from '../host/files/paths';
+import { listenersAmong } from '../host/network/ports';
 import { beganAt, findProcesses } from '../host/programs/processes';
 import { type CommandResult, failureCause, failureText, type RunOptions, run } from '../host/programs/run';
 import { onStorage, rememberStuckChild } from '../host/storage/storage';
@@ -7,7 +8,6 @@ import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { attachedSet } from './attached';
 import { storageLimitMs } from './manifest';
-import { clientEnvironment, defaultXcatdPort } from './port';
 
 const commandLimitMs = 15_000;
 
@@ -198,6 +198,9 @@ export interface Site {
   readonly tftpFlags?: string | undefined;
 }
 
+/** The port that xCAT's clients connect to, whatever site.xcatdport says, unless XCATHOST names another (docs/xcat.md, section 2). */
+export const defaultXcatdPort = 3001;
+
 /** Before anybody knows, with xCAT's usual ports. */
 export const unknownSite: Site = { master: '', xcatdPort: defaultXcatdPort, installPort: 3002 };
 
@@ -255,4 +258,11 @@ export async function serviceNodes(deadline: Deadline): Promise<string[]> {
   // Groups too: what remains is names.
   const answer = await xcat('nodels', [named.join(',')], { deadline });
   return answer.stdout.split('\n').filter((name) => /^[\w.-]+$/.test(name));
+}
+
+/** The environment with which xCAT's clients reach the xcatd of this node. Its port is taken from /proc: only xcatd can read the table. */
+export function clientEnvironment(): Record<string, string> {
+  const main = findProcesses((words) => words.startsWith('xcatd: SSL listener'));
+  const ports = listenersAmong(main).flatMap(({ protocol, port }) => (protocol === 'tcp' ? [port] : []));
+  return ports.length === 0 || ports.includes(defaultXcatdPort) ? {} : { XCATHOST: `localhost:${ports[0]}` };
 }

@@ -1,4 +1,3 @@
-import { xcatdUnit } from './layout';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { readLocalFile } from '../host/files/local-file';
@@ -9,7 +8,7 @@ import { asidePath, notAttached } from '../host/storage/attachment';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { xcat } from './client';
-import { attachmentsOf, configurationDirectory } from './layout';
+import { attachmentsOf, configurationDirectory, xcatdUnit } from './layout';
 
 /** Why xCAT counts as not installed on this node; undefined where it is. */
 export function notInstalled(): string | undefined {

@@ -1,5 +1,5 @@
 import { setTimeout as setFileTimeout, test } from 'tap';
-import { propertySetXml } from '../../lib/cluster/change/property-set';
+import { propertySetXml } from '../../lib/cluster/property-set';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { problemsOf } from './findings';

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
-import { isTransient, permanentFailures } from '../../lib/daemons/permanent-failures';
+import { isTransient, permanentFailures } from '../../lib/daemons/retry';
 import { sourceTree } from './support';
 
 function textOf(file: string): string {

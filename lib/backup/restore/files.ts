@@ -6,7 +6,8 @@ import { runOk } from '../../host/programs/run';
 import { bytesText } from '../../host/storage/directory';
 import { Deadline } from '../../ocf/deadline';
 import { roleStateDirectory } from '../../role-state/role-state';
-import { type DataMemo, data, localSize, manifestOf, roomProblem } from '../../setup/steps/data';
+import { type DataMemo, data, isOurs, localSize, manifestOf, roomProblem } from '../../setup/steps/data';
+import { readOwner } from '../../shared-data/owner';
 import {
   flushStorage,
   incomingPlace,
@@ -14,12 +15,13 @@ import {
   moveTree,
   removeEmptyParents,
   removeIncoming,
+  removeRecord,
   treeThere,
 } from '../../steps/copy';
 import { Finding, type SetupContext, type Step, type Work } from '../../steps/step';
 import { attachedSet } from '../../xcat/attached';
 import { recordsDirectory } from '../../xcat/layout';
-import { nodeRecordPath, writeManifest, writeNodeRecord } from '../../xcat/manifest';
+import { manifestPath, nodeRecordPath, writeManifest, writeNodeRecord } from '../../xcat/manifest';
 import { renewBootFiles } from './boot-files';
 import { type Restore, restoredPaths } from './source';
 
@@ -184,4 +186,31 @@ async function removeStaging(staging: string): Promise<void> {
 
 async function removeTree(place: string): Promise<void> {
   await runOk('rm', ['-rf', '--one-file-system', '--', place], { timeoutMs: archiveMs });
+}
+
+const limitMs = 30_000;
+
+/** The step "restore-files", whose undo deletes only what nothing has worked on. */
+export const guardedFiles: typeof files = {
+  ...files,
+  async undo(work) {
+    const { directory, node, placed } = work.memo;
+    if (!(await isOurs({ directory, node, moved: placed }))) return;
+    // First, so that nothing starts on the half that a killed rollback leaves.
+    await removeRecord(manifestPath(directory));
+    const wasAttached = (await readOwner(directory, Deadline.in(limitMs)))?.byCluster;
+    if (wasAttached && !attachedSet()) await setAside(directory, placed, work.warn);
+    await files.undo?.(work);
+  },
+};
+
+/** The run's own xcatd has answered at the virtual address, and still does after a kill: someone may have worked with it. */
+async function setAside(directory: string, paths: readonly string[], warn: (text: string) => void): Promise<void> {
+  const kept = join(recordsDirectory(directory), 'kept', `restore-${Date.now()}`);
+  // Without the directories above them, such as /root, the paths might be readable by others.
+  await runOk('mkdir', ['-p', '-m', '700', kept], { timeoutMs: limitMs });
+  for (const path of paths) {
+    if (await treeThere(directory, directory + path)) await moveTree(directory + path, kept + path);
+  }
+  warn(`xCAT has run on the restored files, so they are kept in ${kept}; remove it if nobody has worked with them`);
 }

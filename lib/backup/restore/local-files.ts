@@ -7,7 +7,7 @@ import { runOk } from '../../host/programs/run';
 import { bytesText, freeRoom } from '../../host/storage/directory';
 import { Deadline } from '../../ocf/deadline';
 import { Finding, type SetupContext, type Step, type Work } from '../../steps/step';
-import { foreignMounts } from '../../xcat/files/foreign-mounts';
+import { foreignMounts } from '../../xcat/files/table-files';
 import { homesOf } from '../../xcat/files/users';
 import { systemPaths } from '../selection';
 import { restoreOf } from './files';

@@ -5,10 +5,9 @@ import type { StepId } from '../../site/journal';
 import { Finding, type SetupContext, type Step } from '../../steps/step';
 import { isDataUsed, overwriteProblem } from '../../steps/used-data';
 import { standardPaths } from '../../xcat/layout';
-import { ownData, ownPart, restoreOf } from './files';
+import { guardedFiles, ownData, ownPart, restoreOf } from './files';
 import { gapWarnings, listMissing } from './gaps';
 import { startGroup, stopGroup, unrestoredResources } from './group';
-import { guardedFiles } from './guarded-undo';
 import { localFiles } from './local-files';
 import { csvDump, isSameServer, serverDump } from './tables';
 

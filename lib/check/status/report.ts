@@ -21,6 +21,7 @@ import { readLastBackup } from '../../shared-data/last-backup';
 import { answersTo, fact, once, seen } from '../../site/fact';
 import type { Cluster } from '../../site/facts/cluster';
 import { type Finding, together } from '../../site/finding';
+import { unlistedFinding, unlistedNodes } from '../../site/rules/cluster';
 import { type OwnRuns, unfinishedRun } from '../../site/rules/host';
 import { copyFinding, holders, isAvailable, outdatedSurvivor, replicationReport } from '../../site/rules/replication';
 import { groupFailures } from '../../site/rules/running';
@@ -33,7 +34,6 @@ import {
   successors,
 } from '../../site/rules/takeover-obstacles';
 import { startObstacles, unfinishedData } from '../../site/rules/unfinished-data';
-import { unlistedFinding, unlistedNodes } from '../../site/rules/unlisted-nodes';
 import { isGroupInTransition, isMountedElsewhere, siteQuestions } from '../../site/site';
 import { lastMove, withoutDns } from './last-move';
 

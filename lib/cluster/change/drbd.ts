@@ -5,9 +5,9 @@ import { type Cib, constraints, findResource, type XmlElement } from '../../pace
 import { clusterState } from '../../pacemaker/crm-mon';
 import { drbdCloneId, drbdId } from '../configuration/drbd';
 import { filesystemId } from '../configuration/model';
+import { createPropertySet, dropPropertySet, propertySetXml } from '../property-set';
 import { type DrbdRecord, drbdRecordId, drbdRecordValues, readDrbdRecord } from '../state/drbd-record';
 import { applyPatch, backUp, backupDirectory, draftPatch } from './draft';
-import { createPropertySet, dropPropertySet, propertySetXml } from './property-set';
 import { namesAny } from './unregister';
 
 // The changes to the CIB that --drbd needs besides the registration.

@@ -1,10 +1,9 @@
 import type { Deadline } from '../../ocf/deadline';
 import { attempt, Failure, messageOf } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/return-codes';
-import { foreignForm, textLines } from '../files/text-file';
+import { foreignForm, lineWords, textLines } from '../files/text-file';
 import { familyOf, sameIp } from '../network/ip-address';
 import { type HostsLine, hostsFile, namesInLine, parseHostsLine, readHosts } from './hosts-file';
-import { filesComeFirst, hostsLine } from './nsswitch';
 import {
   addResolvedServer,
   nameserversOf,
@@ -225,4 +224,20 @@ export function misreadHosts(): string | undefined {
   // A BOM hides the line that it stands in, also below a block of ours.
   const [hiddenEntry] = /^\xEF\xBB\xBF[ \t]*[^\s#]/m.exec(text) ?? [];
   return foreignForm(hiddenEntry ?? text.replace(/^\xEF\xBB\xBF/, ''));
+}
+
+/** The line of nsswitch.conf for host names, as glibc finds it: in lower case, indented or not, with or without the colon. */
+export const hostsLine = /^[ \t]*hosts(?=[\s:]|$)/;
+
+/**
+ * Whether host names are looked up in files before DNS, or DNS is not asked at all. If there are several lines, all must say so: which
+ * one counts depends on the version of glibc.
+ */
+export function filesComeFirst(text: string): boolean {
+  const lines = text.split('\n').filter((line) => hostsLine.test(line));
+  return lines.length > 0 && lines.every((line) => firstSource(line) === 'files');
+}
+
+function firstSource(line: string): string | undefined {
+  return lineWords(line.replace(/:|\[.*?\]/g, ' ')).find((word) => ['files', 'dns', 'resolve'].includes(word));
 }

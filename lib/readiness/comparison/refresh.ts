@@ -1,4 +1,3 @@
-import { xcatdUnit } from '../../xcat/layout';
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
@@ -13,6 +12,7 @@ import { Deadline } from '../../ocf/deadline';
 import { running } from '../../services/running';
 import { attachedSet } from '../../xcat/attached';
 import { readTable } from '../../xcat/client';
+import { xcatdUnit } from '../../xcat/layout';
 import { isSetUp } from '../../xcat/manifest';
 import { withdrawReadiness } from '../attributes';
 import { forwarding, measure } from './measure';

@@ -1,4 +1,3 @@
-import type { PairAddresses } from '../../xcat/references/host-naming';
 import { existsSync } from 'node:fs';
 import { readLocalFile } from '../../host/files/local-file';
 import { type HeldAddress, heldAddresses } from '../../host/network/addresses';
@@ -11,6 +10,7 @@ import { claimantFor } from '../../shared-data/owner';
 import { hostnamesOf, vipState, virtualAddressesHere } from '../../vip/state';
 import type { DhcpBackend } from '../../xcat/distribution';
 import { readNodeRecord } from '../../xcat/manifest';
+import type { PairAddresses } from '../../xcat/references/host-naming';
 import { chooseDhcp } from './dhcpd';
 
 /** The interfaces of the cluster's nodes, as xCAT sees them while this node is active. */

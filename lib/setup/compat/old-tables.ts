@@ -1,4 +1,3 @@
-import { xcatdUnit } from '../../xcat/layout';
 import { databaseFor } from '../../database/engines';
 import type { ServerBefore } from '../../database/provision';
 import { provisionFor } from '../../database/provisions';
@@ -9,6 +8,7 @@ import { databaseContext, startXcatd, stopXcatd } from '../../site/local-service
 import { Finding, type RemovalContext } from '../../steps/step';
 import { cfglocFile } from '../../xcat/cfgloc';
 import type { DatabaseEngine } from '../../xcat/layout';
+import { xcatdUnit } from '../../xcat/layout';
 import { changeAttribute, type WrongAttribute } from '../../xcat/tables';
 import { putCfgloc } from '../steps/database';
 

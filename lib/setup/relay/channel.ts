@@ -1,4 +1,4 @@
-import { deletePropertySet, putPropertySet } from '../../cluster/change/property-set';
+import { deletePropertySet, putPropertySet } from '../../cluster/property-set';
 import { anyText, anything, fields, optional, requireShape } from '../../host/files/shape';
 import { run } from '../../host/programs/run';
 import { Deadline } from '../../ocf/deadline';

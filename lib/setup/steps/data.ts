@@ -1,4 +1,3 @@
-import { xcatdUnit } from '../../xcat/layout';
 import { existsSync, mkdirSync, renameSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { syncDirectory } from '../../host/files/atomic-file';
@@ -57,7 +56,7 @@ import {
   type Step,
   type Work,
 } from '../../steps/step';
-import { attachmentsOf, standardPaths } from '../../xcat/layout';
+import { attachmentsOf, standardPaths, xcatdUnit } from '../../xcat/layout';
 import {
   type Manifest,
   manifestPath,

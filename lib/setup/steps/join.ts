@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { dropPropertySet } from '../../cluster/change/property-set';
-import { pendingSetupId } from '../../cluster/property-set';
+import { dropPropertySet, pendingSetupId } from '../../cluster/property-set';
 import { forgetKeptFiles } from '../../host/files/original-files';
 import { isTriggerActive, startTrigger, stopTrigger } from '../../host/programs/units';
 import { Deadline } from '../../ocf/deadline';

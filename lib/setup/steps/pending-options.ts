@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { createPropertySet, deletePropertySet } from '../../cluster/change/property-set';
-import { pendingSetupId, readPropertySet } from '../../cluster/property-set';
+import { createPropertySet, deletePropertySet, pendingSetupId, readPropertySet } from '../../cluster/property-set';
 import { messageOf } from '../../ocf/failure';
 import { queryCib } from '../../pacemaker/access';
 import { Finding, type SetupContext, type Step } from '../../steps/step';

@@ -1,10 +1,9 @@
 import { unregisterDrbd } from '../../cluster/change/drbd';
-import { deletePropertySet } from '../../cluster/change/property-set';
 import { planRegistration, type RegistrationRequest, register as registerGroup } from '../../cluster/change/register';
 import { foreignResourcesProblem, ownedObjects, unregister } from '../../cluster/change/unregister';
 import { fencesOf } from '../../cluster/configuration/fencing';
 import { network, services as xcatServices } from '../../cluster/configuration/resources';
-import { pendingSetupId, readPropertySet } from '../../cluster/property-set';
+import { deletePropertySet, pendingSetupId, readPropertySet } from '../../cluster/property-set';
 import { registeredParameters } from '../../cluster/state/group';
 import { registeredUnits } from '../../cluster/state/site-units';
 import { Deadline } from '../../ocf/deadline';

@@ -1,4 +1,3 @@
-import { xcatdUnit } from '../../xcat/layout';
 import { databaseFor } from '../../database/engines';
 import {
   areFilesKept,
@@ -64,7 +63,7 @@ import {
   type Step,
 } from '../../steps/step';
 import { readSite, type Site } from '../../xcat/client';
-import { attachmentsOf } from '../../xcat/layout';
+import { attachmentsOf, xcatdUnit } from '../../xcat/layout';
 import { localSet } from '../../xcat/manifest';
 import { startedForOldSetup } from '../compat/old-tables';
 import { ownAddressing } from './attributes';

@@ -1,4 +1,3 @@
-import { xcatdUnit } from '../../xcat/layout';
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { readLocalFile } from '../../host/files/local-file';
@@ -6,7 +5,7 @@ import { unitProcesses } from '../../host/programs/unit-processes';
 import type { Deadline } from '../../ocf/deadline';
 import { cfglocFile, parseCfgloc } from '../../xcat/cfgloc';
 import { readTable, readTableFile } from '../../xcat/client';
-import { configurationDirectory, type DatabaseEngine } from '../../xcat/layout';
+import { configurationDirectory, type DatabaseEngine, xcatdUnit } from '../../xcat/layout';
 
 /* The xCAT that this node has before the set-up: what it holds, and the database that it is on. */
 

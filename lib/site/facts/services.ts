@@ -1,15 +1,31 @@
 import { registeredParameters } from '../../cluster/state/group';
+import { configuredExports } from '../../host/exports';
+import { isBelow } from '../../host/files/paths';
+import { clientTracker } from '../../host/nfs/client-records';
 import { findProcesses } from '../../host/programs/processes';
+import { isInstalled } from '../../host/programs/run';
 import { unitProcesses } from '../../host/programs/unit-processes';
+import { installedUnit, isEnabledAtBoot } from '../../host/programs/units';
+import type { Attachment } from '../../host/storage/attachment';
 import type { Deadline } from '../../ocf/deadline';
+import { wordsOf } from '../../ocf/parameters';
+import type { Cib } from '../../pacemaker/cib';
+import { dhcpUnits, wantedDhcp } from '../../services/dhcp/dhcpd';
+import { kea } from '../../services/dhcp/kea';
 import { hasFlushHook } from '../../services/flush-hook';
+import { hasExportsMark, nfs, rolePlaces } from '../../services/nfs/service';
+import { packageOf } from '../../services/packages';
 import { installedServices, missingServices } from '../../services/required-services';
-import { roleServices } from '../../services/role-services';
+import { roleServices, serviceResources } from '../../services/role-services';
 import { isStarting, running } from '../../services/running';
-import type { Expected } from '../../services/selection';
+import { askedServices, type Expected } from '../../services/selection';
 import { xcatdTitles } from '../../services/xcatd';
 import { cachingFileSystems, flushUnit } from '../../shared-data/flush';
+import { isEnabled, siteOf } from '../../xcat/client';
+import { unitNames } from '../../xcat/distribution';
+import { NotApplicable } from '../fact';
 import type { Cluster } from './cluster';
+import { readOwnTable } from './site-table';
 
 export interface RoleServiceFacts {
   /** The services that the management node runs, on whichever node. */
@@ -47,4 +63,71 @@ export function flushingFacts(): FlushingFacts | undefined {
     commands: listeners.some(hasFlushHook),
     otherWrites: cachingFileSystems().length === 0 || unitProcesses(flushUnit).length > 0,
   };
+}
+
+/** The package of Kea's DDNS server, if this node's xCAT needs it and it is not installed. @throws as readOwnTable. */
+export async function missingKeaDdns(deadline: Deadline): Promise<string | undefined> {
+  const [server, ...others] = dhcpUnits('kea');
+  if (server === undefined) throw new NotApplicable('Kea is not installed');
+  const candidates = unitNames(kea.ddnsServer);
+  if (others.some((unit) => candidates.includes(unit))) return undefined;
+  const rows = await readOwnTable('site', deadline);
+  const { dhcpBackend, externalDhcp } = siteOf(rows);
+  const usesDdns = rows.filter(isEnabled).some(({ key, value }) => key === 'dnshandler' && value?.includes('ddns'));
+  if (wantedDhcp(dhcpBackend) !== 'kea' || externalDhcp || !usesDdns)
+    throw new NotApplicable('xCAT does not use Kea with DDNS');
+  // From the same source as the server: the distribution's packages, or ISC's.
+  return packageOf(server.replace('dhcp4', 'dhcp-ddns'));
+}
+
+/** Red Hat's other units for BIND. xCAT stops and starts only `named`, so the cluster does not run them either. */
+const variants = ['named-chroot', 'named-sdb-chroot', 'named-sdb', 'named-pkcs11'];
+
+/**
+ * Those of them that run on this node or start at boot, and so would hold the port of the cluster's name server. None where the cluster
+ * runs no name server, by its parameters or because `hasExternalDns`.
+ */
+export async function namedVariantsInUse(
+  cib: Cib | undefined,
+  hasExternalDns: () => Promise<boolean>,
+  deadline: Deadline,
+): Promise<string[]> {
+  const inUse: string[] = [];
+  // Where named.service is a link to one of them, xCAT and the cluster run that one.
+  for (const unit of variants.filter((name) => installedUnit([name]) === name && installedUnit(['named']) !== name)) {
+    if (unitProcesses(unit).length > 0 || (await isEnabledAtBoot(unit, deadline))) inUse.push(unit);
+  }
+  return inUse.length > 0 && runsNamed(cib) && !(await hasExternalDns()) ? inUse : [];
+}
+
+function runsNamed(cib: Cib | undefined): boolean {
+  const parameters = cib && registeredParameters(cib);
+  if (!parameters) return true;
+  return serviceResources.some((id) => {
+    const { services, except } = parameters[id] ?? {};
+    const { names } = askedServices({ services: wordsOf(services), except: wordsOf(except) });
+    return id in parameters && names.includes('named');
+  });
+}
+
+/** This node's NFS server. */
+export interface NfsFacts {
+  /** The paths in the exports files: those of the shared data, and the host's own. */
+  readonly shared: readonly string[];
+  readonly own: readonly string[];
+  /** Programs that a failover of NFS needs and that are not installed. */
+  readonly missing: readonly string[];
+  /** xcatha-clients.service runs. */
+  readonly isTracked: boolean;
+}
+
+/** Undefined where the management node exports nothing, as far as this node knows. Throws system errors. */
+export function nfsFacts(attachments: readonly Attachment[]): NfsFacts | undefined {
+  const places = [...rolePlaces(), ...attachments.flatMap(({ path, source }) => [path, source])];
+  const paths = [...new Set(configuredExports().map(({ path }) => path))];
+  const shared = paths.filter((path) => isBelow(path, places));
+  if (nfs.units().length === 0 || (shared.length === 0 && !hasExportsMark())) return undefined;
+  const missing = [...(isInstalled('nft') ? [] : ['nft']), ...(clientTracker() ? [] : ['nfsdcld'])];
+  const own = paths.filter((path) => !shared.includes(path));
+  return { shared, own, missing, isTracked: unitProcesses('xcatha-clients').length > 0 };
 }

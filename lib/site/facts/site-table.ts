@@ -1,10 +1,10 @@
-import { xcatdUnit } from '../../xcat/layout';
 import { databaseFor } from '../../database/engines';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import type { Deadline } from '../../ocf/deadline';
 import { roleStateIn } from '../../role-state/role-state';
 import { readSavedSite } from '../../role-state/saved-site';
 import { type Row, readTable, readTableFile, type Site, siteOf } from '../../xcat/client';
+import { xcatdUnit } from '../../xcat/layout';
 import { engineHere } from './own-xcat';
 
 /** A set-up does not hang on an xcatd that does, ms. */

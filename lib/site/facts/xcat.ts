@@ -1,11 +1,10 @@
-import { xcatdUnit } from '../../xcat/layout';
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { onStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { cfglocFile } from '../../xcat/cfgloc';
-import { configurationDirectory } from '../../xcat/layout';
+import { configurationDirectory, xcatdUnit } from '../../xcat/layout';
 import { storageLimitMs } from '../../xcat/manifest';
 import { readServerTables } from '../../xcat/references/corrections';
 

@@ -3,14 +3,14 @@ import { remedy } from '../../cluster/remedy';
 import { optInCluster, registeredParameters } from '../../cluster/state/group';
 import { startAdvice } from '../../pacemaker/access';
 import { type Cib, clusterProperty, isBarred, primitives } from '../../pacemaker/cib';
-import { missingNodeNames } from '../../pacemaker/corosync';
+import { corosyncNodes, missingNodeNames } from '../../pacemaker/corosync';
+import { isSameNode } from '../../pacemaker/fencing/devices';
 import { known, NotApplicable, seen } from '../fact';
+import type { Cluster } from '../facts/cluster';
 import { type Finding, listText, ok, problem, together, warning } from '../finding';
 import { type Check, check, theCluster } from '../site';
-import { releaseFinding } from './pacemaker-release';
 import { failCountFinding, nodeFinding, probeFinding, quorumFinding } from './takeover-obstacles';
 import { startObstacles } from './unfinished-data';
-import { unlistedFinding, unlistedNodes } from './unlisted-nodes';
 
 /** Corosync and Pacemaker. */
 export const clusterChecks: readonly Check[] = [
@@ -135,4 +135,58 @@ export function conflicts(cib: Cib, database: keyof typeof databaseTypes, nodes:
         remedy`stop it (${{ stop: id }}), delete it, and start the service with systemctl`,
       ),
     );
+}
+
+/** The first release with each feature that the agents rely on, oldest first. */
+const features = [
+  {
+    since: '2.0.5',
+    severity: 'problem',
+    effect: 'it takes a "degraded" result (190) for a failure, and would restart or move a working management node',
+  },
+  {
+    since: '2.1.0',
+    severity: 'warning',
+    effect: 'it has no reload-agent action, so changing a reloadable parameter restarts the resource and all after it',
+  },
+] as const;
+
+/**
+ * Judges the release on this node and that of the Designated Controller, which differ while a cluster is upgraded: the oldest node is
+ * elected DC. Either may be unknown, and may have a build suffix, as in 2.0.4-6.el8. Undefined where both are recent enough.
+ */
+export function releaseFinding(here: string | undefined, ofDc: string | undefined): Finding | undefined {
+  const places = [
+    ['this node', here],
+    ["the cluster's DC", ofDc],
+  ] as const;
+  for (const { since, severity, effect } of features) {
+    for (const [place, version] of places) {
+      const release = /^\d+\.\d+\.\d+/.exec(version ?? '')?.[0];
+      if (release === undefined || release.localeCompare(since, 'en', { numeric: true }) >= 0) continue;
+      const evidence = `${place} has Pacemaker ${release}, which is older than ${since}; ${effect}`;
+      return { severity, evidence, remedy: 'upgrade Pacemaker to 2.1.0 or later on all nodes' };
+    }
+  }
+  return undefined;
+}
+
+/**
+ * Nodes that have been taken out of corosync.conf, and that Pacemaker still has. In some releases, such as 2.1.5, crm_node --remove does
+ * not reach the controller, which enters the node again whenever another one joins. A node that awaits fencing does not count: it may
+ * still be running.
+ */
+export function unlistedNodes({ situation }: Pick<Cluster, 'situation'>, corosync: string): string[] {
+  const listed = corosyncNodes(corosync).map(({ name }) => name);
+  if (listed.length === 0 || listed.includes(undefined)) return [];
+  return situation.nodes
+    .filter(({ name, isMember, unclean }) => !isMember && !unclean && !listed.some((one = '') => isSameNode(one, name)))
+    .map(({ name }) => name);
+}
+
+export function unlistedFinding(node: string): Finding {
+  return problem(
+    `${node} is no longer in corosync.conf, but Pacemaker would wait to fence it after a restart of the cluster`,
+    `run crm_node --force --remove ${node}; if it comes back, restart Pacemaker on each node while that is passive, and repeat it`,
+  );
 }

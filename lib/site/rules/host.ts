@@ -1,3 +1,4 @@
+import { type SelinuxState, selinuxConfig } from '../../host/selinux';
 import { bytesText } from '../../host/storage/directory';
 import { known, NotApplicable } from '../fact';
 import { databaseTool, requiredTools, type Tool, usefulTools } from '../facts/tools';
@@ -114,4 +115,34 @@ export function toolFinding(
   const evidence = missing.map(({ names, purpose }) => `${names.join(' or ')} (for ${purpose})`);
   const advice = `install ${listText(missing.map(({ from }) => from))}`;
   return (needed ? problem : warning)(`not installed: ${evidence.join('; ')}`, advice);
+}
+
+export const selinuxCheck: Check = check('selinux', 'SELinux is disabled or permissive', (look) => {
+  const state = known(look.selinux);
+  const finding = selinuxFinding(state) ?? ok('it is not enforcing, now or after a reboot');
+  // On the active node the services are seen to work. On a passive one they may not start.
+  return state.isEnforcing && look.role === 'passive' ? { ...finding, severity: 'problem' } : finding;
+});
+
+const bootFindings = {
+  configuration: warning(
+    `${selinuxConfig} makes SELinux enforcing at the next boot`,
+    `sed -i 's/^SELINUX=.*/SELINUX=permissive/' ${selinuxConfig}`,
+  ),
+  kernel: warning(
+    "the kernel's command line makes SELinux enforcing at the next boot",
+    'grubby --update-kernel=ALL --remove-args=enforcing',
+  ),
+};
+
+/** xCAT has no SELinux policy, and the files on the shared directory have no labels that would let the services read them. */
+export function selinuxFinding(state: SelinuxState | undefined): Finding | undefined {
+  const { isEnforcing, atBoot } = state ?? {};
+  if (!isEnforcing && atBoot === undefined) return undefined;
+  return together(
+    isEnforcing
+      ? warning('SELinux is enforcing, which can deny the services their shared files', 'setenforce 0')
+      : undefined,
+    atBoot && bootFindings[atBoot],
+  );
 }

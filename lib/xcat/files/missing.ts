@@ -3,10 +3,9 @@ import { isSkipped } from '../../host/files/path-lookup';
 import type { Deadline } from '../../ocf/deadline';
 import type { TableRows } from '../references/rows';
 import { bootTargets } from './boot-targets';
-import { foreignMounts } from './foreign-mounts';
 import { kernelsInUse } from './images';
 import { namedFiles } from './includes';
-import { siteDirectories } from './table-files';
+import { foreignMounts, siteDirectories } from './table-files';
 
 export interface MissingFile {
   readonly path: string;

@@ -1,5 +1,5 @@
-import type { PairAddresses } from './host-naming';
 import { wordsOf } from '../../ocf/parameters';
+import type { PairAddresses } from './host-naming';
 import { hostNaming, type Resolved } from './host-naming';
 import { enabledRows, type TableRows } from './rows';
 

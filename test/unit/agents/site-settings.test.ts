@@ -4,8 +4,7 @@ import { agent } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
 import { saveChanges } from '../../../lib/services/save-state';
 import { xcatdTitles } from '../../../lib/services/xcatd';
-import { siteOf } from '../../../lib/xcat/client';
-import { clientEnvironment } from '../../../lib/xcat/port';
+import { clientEnvironment, siteOf } from '../../../lib/xcat/client';
 import { machine } from './machine';
 
 const well = { code: 0, reason: '' };

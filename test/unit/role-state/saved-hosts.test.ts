@@ -1,6 +1,6 @@
 import { test } from 'tap';
 import { parseHostsLine } from '../../../lib/host/names/hosts-file';
-import type { OwnNames } from '../../../lib/role-state/own-names';
+import type { OwnNames } from '../../../lib/role-state/hosts-history';
 import { linesToAdd, linesToSave } from '../../../lib/role-state/saved-hosts';
 
 const own: OwnNames = {

@@ -1,8 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
-import { propertySetXml } from '../../../lib/cluster/change/property-set';
-import { pendingSetupId } from '../../../lib/cluster/property-set';
+import { pendingSetupId, propertySetXml } from '../../../lib/cluster/property-set';
 import { parseCib } from '../../../lib/pacemaker/cib';
 import { completedBy, takenText } from '../../../lib/setup/known-options';
 import { pendingValues } from '../../../lib/setup/pending-options';

@@ -3,9 +3,9 @@ import { objectsOfFormerNodes } from '../../../lib/cluster/change/former-nodes';
 import { diskIn, resourceText, withPeer } from '../../../lib/host/drbd/resource-file';
 import { parseCib } from '../../../lib/pacemaker/cib';
 import { withoutLost } from '../../../lib/site/rules/agreement';
+import { unlistedNodes } from '../../../lib/site/rules/cluster';
 import { hostsWith, noPlaceProblem } from '../../../lib/site/rules/drbd-admission';
 import { probeFinding } from '../../../lib/site/rules/takeover-obstacles';
-import { unlistedNodes } from '../../../lib/site/rules/unlisted-nodes';
 import { printed } from '../support';
 import { record } from './samples';
 

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { test } from 'tap';
-import { optionsOfPair } from '../../../../lib/backup/pair-options';
+import { optionsOfPair } from '../../../../lib/backup/backup';
 import { restorePlan } from '../../../../lib/backup/restore/plan';
 import { requestedSettings } from '../../../../lib/site/facts/settings';
 import { Journal } from '../../../../lib/site/journal';

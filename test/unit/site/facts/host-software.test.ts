@@ -7,8 +7,8 @@ import { selinuxState } from '../../../../lib/host/selinux';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { noLog } from '../../../../lib/ocf/log';
 import { installedServices, missingServices, packagesText } from '../../../../lib/services/required-services';
-import { missingKeaDdns } from '../../../../lib/site/facts/kea';
 import { packagedFileFacts } from '../../../../lib/site/facts/packaged-files';
+import { missingKeaDdns } from '../../../../lib/site/facts/services';
 import { machine, type Program } from '../../agents/machine';
 import { checked, goodLook, networkdLink, passiveLook } from '../../check/samples';
 

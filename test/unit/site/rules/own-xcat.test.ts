@@ -2,7 +2,7 @@ import { chmodSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { type Test, test } from 'tap';
 import { Deadline } from '../../../../lib/ocf/deadline';
-import { databasePassword } from '../../../../lib/setup/database-password';
+import { databasePassword } from '../../../../lib/setup/database-preflight';
 import { inventoryText } from '../../../../lib/site/facts/own-xcat';
 import { outsidePlaces } from '../../../../lib/site/facts/unshared-paths';
 import { elsewhereProblem, leftBehindProblem } from '../../../../lib/site/rules/own-xcat';
