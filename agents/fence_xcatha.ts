@@ -61,13 +61,13 @@ export const agent: FenceAgent<typeof parameters> = { definition, hazard, object
 
 type Values = ParameterValues<typeof parameters>;
 
-export interface View {
+export interface ClusterView {
   /** Whether this node, the management node, is itself to be fenced, since a stop has failed here. */
-  readonly isDoomed: () => Promise<boolean>;
+  readonly isFencingPending: () => Promise<boolean>;
   /** Whether the node to fence is in this node's partition. */
   readonly isMember: () => Promise<boolean>;
   /** Why this node does not reach the network; undefined: it does. */
-  readonly whyCutOff: () => Promise<string | undefined>;
+  readonly whyIsolated: () => Promise<string | undefined>;
   /** Whether another node is the management node, and is alive. */
   readonly isServedElsewhere: () => Promise<boolean>;
 }
@@ -95,7 +95,7 @@ async function objection(target: string, values: Values, log: Log): Promise<stri
  * for the management node to fence first, ms.
  */
 export async function reasonAgainst(
-  { isDoomed, isMember, whyCutOff, isServedElsewhere }: View,
+  { isFencingPending: isDoomed, isMember, whyIsolated: whyCutOff, isServedElsewhere }: ClusterView,
   patience: Readonly<Record<'network' | 'rejoin' | 'tie', number>>,
   deadline: Deadline,
   log: Log,
@@ -120,15 +120,16 @@ export async function reasonAgainst(
 
 const rejoined = 'it has joined the cluster again';
 
-async function viewOf(target: string, values: Values, deadline: Deadline): Promise<View> {
+async function viewOf(target: string, values: Values, deadline: Deadline): Promise<ClusterView> {
   const ip = canonicalIp(values.ip);
   const nic = await interfaceFor(ip, values.nic, deadline);
   const { ping = [] } = values;
   const hasAddress = () => isHeldAndUp(ip, undefined, undefined);
   return {
-    isDoomed: async () => hasAddress() && (await import('../lib/pacemaker/fencing/node-state.js')).isToBeFenced(),
+    isFencingPending: async () =>
+      hasAddress() && (await import('../lib/pacemaker/fencing/node-state.js')).isToBeFenced(),
     isMember: () => isInPartition(target),
-    whyCutOff: async () => {
+    whyIsolated: async () => {
       // A missing interface proves nothing: it may have been renamed.
       if (linkState(nic) === 'down') return `interface ${nic} of this node has no link`;
       if (ping.length === 0) return undefined;

@@ -8,7 +8,13 @@ import { monitoredServices, outdatedOutcome, watchServices, xcatdElsewhere } fro
 import { recordServices, reportServices } from '../lib/services/reports';
 import { withMissing } from '../lib/services/required-services';
 import { recallRunning } from '../lib/services/running';
-import { askedOf, exceptProblem, needsNoXcatd, serviceListProblem, servicesProblem } from '../lib/services/selection';
+import {
+  exceptProblem,
+  needsNoXcatd,
+  requestedForAction,
+  serviceListProblem,
+  servicesProblem,
+} from '../lib/services/selection';
 import { maintainUnits } from '../lib/services/unit-maintenance';
 import { requireSharedData } from '../lib/xcat/attached';
 import { type DatabaseEngine, databaseEngines } from '../lib/xcat/layout';
@@ -117,7 +123,7 @@ async function stop(values: KnownValues<typeof parameters>, context: ActionConte
 
 async function monitor(values: Values, context: ActionContext): Promise<Outcome> {
   const state = recallRunning(context.instance);
-  const asked = askedOf(values, context, state?.asked);
+  const asked = requestedForAction(values, context, state?.asked);
   if (context.isProbe) await Promise.all([reportServices(state, asked, context), announceTestSupport()]);
   if (!state) return { code: ReturnCode.notRunning };
   const { critical, database } = values;

@@ -8,7 +8,7 @@ import { type KnownValues, type ParameterTable, type ParameterValues, parseDurat
 import { ReturnCode } from '../lib/ocf/return-codes';
 import { pacemakerRuns } from '../lib/pacemaker/installation';
 import { logAssumptions } from '../lib/services/assumptions';
-import { fullDisk, fullOutcome, keepReserve, leftOutOutcome, pathsOutcome } from '../lib/shared-data/monitor';
+import { fullOutcome, keepReserve, leftOutOutcome, pathsOutcome, probeWrite } from '../lib/shared-data/monitor';
 import { claimantFor, renewOwnership, requireOwnership, takeOwnership } from '../lib/shared-data/owner';
 import { attachedBy, attachedSets, forgetAttached } from '../lib/xcat/attached';
 import { configuredAttachments, databaseEngines, standardPaths } from '../lib/xcat/layout';
@@ -107,7 +107,7 @@ function ownerTimeoutProblem(text: string): string | undefined {
 async function start(values: Values, context: ActionContext): Promise<void> {
   const steps = await import('../lib/shared-data/start.js');
   const { databaseFor, serverKinds } = await import('../lib/database/engines.js');
-  const { withdrawReport } = await import('../lib/shared-data/flush-report.js');
+  const { withdrawFlushReport: withdrawReport } = await import('../lib/shared-data/flush-report.js');
   const { endXcatdOnOwnData } = await import('../lib/services/stop.js');
   const { database } = values;
   const { deadline, log } = context;
@@ -125,9 +125,9 @@ async function start(values: Values, context: ActionContext): Promise<void> {
   await withdrawReport(directory, deadline);
   const me = { ...claimantFor(context.node), ...(context.isTrial && { bySetup: true as const }) };
   // Some time is reserved for attaching.
-  await takeOwnership(directory, me, values.owner_timeout, deadline.keeping(10_000), log, database);
+  await takeOwnership(directory, me, values.owner_timeout, deadline.reserving(10_000), log, database);
   const serverAccount = database === 'sqlite' ? undefined : serverKinds[database].account;
-  await steps.prepareRoom(directory, database, serverAccount, context);
+  await steps.prepareDiskSpace(directory, database, serverAccount, context);
   const stopLocalDaemons = async (by: Deadline): Promise<void> => {
     await endXcatdOnOwnData(by, log);
     await databaseFor(database).stop({ deadline: by, log, statementTimeoutMs: 0 });
@@ -146,13 +146,13 @@ async function stop(values: KnownValues<typeof parameters>, context: ActionConte
     const text = 'parameter directory is missing or invalid, and nothing was attached here';
     throw new Failure('bad-parameter', text, ReturnCode.configured);
   }
-  if (known) await steps.takeInNewer(known, context);
+  if (known) await steps.importNewerContent(known, context);
   const attachments = [...(known?.attachments ?? []), ...(known?.adding ? [known.adding] : [])];
   const others = attachedSets(context.instance);
   const taken = [...attachments, ...others.flatMap((set) => set.attachments)];
   const configured = configuredAttachments(directory, values.links ?? standardPaths(values.database), values.shares);
   const all = [...attachments, ...configured.filter((own) => !taken.some((other) => other.path === own.path))];
-  await steps.detachPaths(all, deadline.keeping(7000), log);
+  await steps.detachPaths(all, deadline.reserving(7000), log);
   steps.requireDetached(all);
   const isLast = !others.some((set) => set.directory === directory);
   if (isLast) await steps.release(directory, values.database, known, context);
@@ -166,7 +166,7 @@ async function monitor(values: Values, context: ActionContext): Promise<Outcome>
   const set = attachedBy(context.instance);
   if (!set) {
     if (context.isProbe && context.node !== undefined && pacemakerRuns()) {
-      const { announceWrites } = await import('../lib/shared-data/flush-report.js');
+      const { publishFlushReport: announceWrites } = await import('../lib/shared-data/flush-report.js');
       await announceWrites(trimSlash(values.directory));
     }
     return { code: ReturnCode.notRunning };
@@ -185,7 +185,7 @@ async function monitor(values: Values, context: ActionContext): Promise<Outcome>
   await requireOwnership(set.directory, me, context.deadline);
   // Busy storage has written once: a second write would wait as long, and for longer than there is time.
   if (performance.now() - began > busyMs) return outcome;
-  const full = await fullDisk(set.directory, context.deadline);
+  const full = await probeWrite(set.directory, context.deadline);
   if (performance.now() - began > busyMs) return full ?? outcome;
   return (await keepReserve(set, values.database, context.deadline)) ?? full ?? outcome;
 }

@@ -169,7 +169,7 @@ async function stop(values: KnownValues<typeof parameters>, context: ActionConte
   const hostname =
     state?.hostname ?? (values.set_hostname ? (values.hostname ?? attempt(() => ownNameOf(ip))) : undefined);
   // The last seconds are reserved for the address.
-  const early = { ...context, deadline: context.deadline.keeping(5000) };
+  const early = { ...context, deadline: context.deadline.reserving(5000) };
   vipState.leave(context.instance);
   await restoreNames(ip, hostname, early);
   if (values.cut_connections) await resetConnections(ip, early);

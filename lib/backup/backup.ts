@@ -5,25 +5,25 @@ import { readDrbdRecord } from '../cluster/state/drbd-record';
 import { registeredUnits } from '../cluster/state/site-units';
 import { isStarted } from '../cluster/state/situation';
 import { provisionFor } from '../database/provisions';
-import { missingReader } from '../database/sqlite-migration';
+import { sqliteReaderProblem } from '../database/sqlite-migration';
 import { takeLock } from '../host/lock';
-import { shieldCommands } from '../host/programs/run';
+import { useSeparateProcessGroups } from '../host/programs/run';
 import { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
 import type { Cib } from '../pacemaker/cib';
 import { writeLastBackup } from '../shared-data/last-backup';
 import { readOwner } from '../shared-data/owner';
-import { type Fact, required, seen } from '../site/fact';
+import { type Fact, requiredValue, valueIfKnown } from '../site/fact';
 import type { Cluster } from '../site/facts/cluster';
 import type { Settings } from '../site/facts/settings';
 import { Refusal } from '../site/refusal';
 import { siteQuestions } from '../site/site';
-import type { Running } from '../steps/step';
+import type { StepIo } from '../steps/step';
 import { attachedSet } from '../xcat/attached';
 import { standardPaths } from '../xcat/layout';
 import { isSetUp, type NodeRecord } from '../xcat/manifest';
-import { type Saving, saveContents } from './contents';
-import { beginBackup, deleteOldBackups, discard, examineDestination, finishBackup } from './destination';
+import { type BackupJob, saveContents } from './contents';
+import { beginBackup, deleteOldBackups, discardPartial, examineDestination, finishBackup } from './destination';
 import { type BackupIndex, backupName, type LeftOut, type SavedOptions, sealBackup } from './format';
 
 const lookMs = 60_000;
@@ -49,7 +49,7 @@ type Site = ReturnType<typeof siteQuestions>;
  * Saves the management node if it runs here, and returns the path of the backup. On a passive node it returns the active one.
  * @throws Refusal; Error, also where no node is active: a nightly job must not be skipped in silence on both.
  */
-export async function backUp(request: BackupRequest, running: Running): Promise<Written | { activeOn: string }> {
+export async function backUp(request: BackupRequest, running: StepIo): Promise<Written | { activeOn: string }> {
   if (!isSetUp()) throw new Refusal(['this node is not set up, so there is no management node to back up']);
   const site = siteQuestions(Deadline.in(lookMs));
   const directory = attachedSet()?.directory;
@@ -58,7 +58,7 @@ export async function backUp(request: BackupRequest, running: Running): Promise<
   const release = lock();
   // The tools that write the files inherit it.
   process.umask(0o077);
-  shieldCommands();
+  useSeparateProcessGroups();
   try {
     return await backUpHere(request, directory, site, running);
   } finally {
@@ -75,7 +75,7 @@ function lock(): () => void {
 }
 
 function otherActiveNode(answer: Fact<Cluster | undefined>): string {
-  const cluster = seen(answer);
+  const cluster = valueIfKnown(answer);
   const data = cluster?.situation.resources.find(({ id }) => id === shareddata.name);
   const [node] = data && isStarted(data) ? data.nodes : [];
   if (node !== undefined && node !== cluster?.node) return node;
@@ -85,7 +85,7 @@ function otherActiveNode(answer: Fact<Cluster | undefined>): string {
   throw new Error(`no backup was made: ${why}; see xcatha-setup status`);
 }
 
-async function backUpHere(request: BackupRequest, directory: string, site: Site, running: Running): Promise<Written> {
+async function backUpHere(request: BackupRequest, directory: string, site: Site, running: StepIo): Promise<Written> {
   const { destination, withInstall, keep } = request;
   const { manifest, about, cib } = await describe(directory, site);
   // Names have whole seconds.
@@ -101,7 +101,7 @@ async function backUpHere(request: BackupRequest, directory: string, site: Site,
     await sealBackup(target, { created, ...about, ...contents }, running.stop);
     await finishBackup(target, path);
   } catch (error) {
-    discard(target);
+    discardPartial(target);
     throw new Error(`no backup was made: ${running.stop.aborted ? 'interrupted' : messageOf(error)}`);
   }
   try {
@@ -115,19 +115,19 @@ async function backUpHere(request: BackupRequest, directory: string, site: Site,
 
 /** What the index says about the pair. @throws Refusal; Failure `storage-*`. */
 async function describe(directory: string, site: Site) {
-  const { manifest, owner, records } = required(await site.storage());
+  const { manifest, owner, records } = requiredValue(await site.storage());
   const settings = await site.registered();
   const record = records.find(({ node }) => node === owner?.node) ?? records[0];
   if (!manifest || !owner || !settings || !record)
     throw new Error(`no backup was made: ${directory} holds no complete data set; see xcatha-setup status`);
   const { set, database, paths } = manifest;
-  const missing = database === 'sqlite' ? missingReader() : undefined;
+  const missing = database === 'sqlite' ? sqliteReaderProblem() : undefined;
   if (missing !== undefined) throw new Refusal([missing]);
-  const cib = seen(await site.cluster())?.cib;
+  const cib = valueIfKnown(await site.cluster())?.cib;
   const about: Omit<BackupIndex, 'format' | 'created' | 'trees' | 'files'> = {
     ...{ node: owner.node, set, database, records },
     shares: paths.filter((path) => !standardPaths(database).includes(path)),
-    versions: required(await site.versions()),
+    versions: requiredValue(await site.versions()),
     serverUnit: (await provisionFor(database)?.before(Deadline.in(lookMs)))?.unit,
     options: optionsOfPair(settings, record, cib),
   };
@@ -138,7 +138,7 @@ async function describe(directory: string, site: Site) {
  * Does the work only while this node keeps the data. It ends as soon as the data is detached, so that it does not hold up a move. The
  * owner record shows a takeover that this node has not noticed.
  */
-async function whileActive<T>(saving: Saving, work: (saving: Saving) => Promise<T>): Promise<T> {
+async function whileActive<T>(saving: BackupJob, work: (saving: BackupJob) => Promise<T>): Promise<T> {
   const heldClaim = async () => {
     const owner = await readOwner(saving.directory, Deadline.in(lookMs));
     return owner?.state === 'held' && attachedSet() ? owner.claim : undefined;

@@ -9,15 +9,15 @@ import { messageOf } from '../ocf/failure';
 import { roleStateDirectory, roleStateIn } from '../role-state/role-state';
 import { readSavedSite } from '../role-state/saved-site';
 import { named } from '../services/dns/named';
-import { knownDirectories } from '../services/service-data';
-import { treeThere } from '../steps/copy';
-import { readTable, readTableFile, type Site } from '../xcat/client';
+import { sharedServiceDirectories } from '../services/service-data';
+import { existsOnStorage } from '../steps/copy';
+import { readTable, readTableFile, type SiteTable } from '../xcat/client';
 import { readFileTables } from '../xcat/files/table-files';
 import { configurationDirectory, standardPaths } from '../xcat/layout';
 import { type Manifest, manifestPath } from '../xcat/manifest';
 import type { TableRows } from '../xcat/references/rows';
 import type { BackupIndex, FileArchive, TreeArchive } from './format';
-import { saveSiteFiles, type Target } from './site-files';
+import { type BackupTarget, saveSiteFiles } from './site-files';
 
 // What goes into a backup, and how each part is saved while it is in use.
 
@@ -28,10 +28,10 @@ const zonePasses = 10;
 const roleState = roleStateDirectory('/');
 
 /** Sorts the paths of a data set and the directories of its `services` into archives. A server's data directory is in none. */
-export function sortPaths(
+export function pathsByArchive(
   { database, paths }: Pick<Manifest, 'database' | 'paths'>,
   services: readonly string[],
-  { installDirectory, tftpDirectory, zoneDirectories = [] }: Partial<Site>,
+  { installDirectory, tftpDirectory, zoneDirectories = [] }: Partial<SiteTable>,
 ): Record<Exclude<TreeArchive, 'sqlite.tar'>, string[]> {
   const all = [...new Set([...paths, ...services])];
   const outermost = all.filter((path) => !all.some((other) => path.startsWith(`${other}/`)));
@@ -48,17 +48,17 @@ export function sortPaths(
   };
 }
 
-export interface Saving extends Target {
+export interface BackupJob extends BackupTarget {
   readonly manifest: Manifest;
 }
 
 /** Writes the archives and the dump. Returns what the index says about them. @throws Error; Failure `storage-*`. */
-export async function saveContents(saving: Saving): Promise<Pick<BackupIndex, 'trees' | 'siteFiles'>> {
+export async function saveContents(saving: BackupJob): Promise<Pick<BackupIndex, 'trees' | 'siteFiles'>> {
   const { directory, manifest, withInstall, say } = saving;
   const deadline = Deadline.in(lookMs);
   const site = await readSavedSite(roleStateIn(directory, deadline));
-  const services = await knownDirectories(directory, deadline);
-  const sorted = sortPaths(manifest, services, site);
+  const services = await sharedServiceDirectories(directory, deadline);
+  const sorted = pathsByArchive(manifest, services, site);
   const { 'dns.tar': dns, 'shares.tar': shares, 'install.tar': install } = sorted;
   const own = [...sorted['xcat.tar'], ...(await existing(directory, [roleState]))];
   const isSqlite = manifest.database === 'sqlite';
@@ -91,7 +91,7 @@ export async function saveContents(saving: Saving): Promise<Pick<BackupIndex, 't
 }
 
 /** A backup is most needed while xcatd has trouble, so the tables are then read without it. */
-async function readTables({ progress, warn, stop }: Saving): Promise<TableRows> {
+async function readTables({ progress, warn, stop }: BackupJob): Promise<TableRows> {
   progress('reading the tables');
   const readWith = (read: typeof readTable) =>
     readFileTables((table) => {
@@ -108,7 +108,7 @@ async function readTables({ progress, warn, stop }: Saving): Promise<TableRows> 
 }
 
 async function existing(directory: string, paths: readonly string[]): Promise<string[]> {
-  const found = await Promise.all(paths.map((path) => treeThere(directory, directory + path)));
+  const found = await Promise.all(paths.map((path) => existsOnStorage(directory, directory + path)));
   return paths.filter((_path, at) => found[at]);
 }
 
@@ -116,7 +116,7 @@ async function existing(directory: string, paths: readonly string[]): Promise<st
 async function save(
   name: TreeArchive | FileArchive,
   paths: readonly string[],
-  { directory, target, progress, stop }: Saving,
+  { directory, target, progress, stop }: BackupJob,
   excluded: readonly string[] = [],
 ): Promise<string | undefined> {
   if (paths.length === 0) return undefined;
@@ -124,7 +124,7 @@ async function save(
   return pack(join(target, name), { top: directory, paths, excluded }, stop);
 }
 
-async function saveDatabase(saving: Saving): Promise<void> {
+async function saveDatabase(saving: BackupJob): Promise<void> {
   const { directory, manifest, target, progress, warn, stop } = saving;
   progress('dumping the database');
   if (manifest.database !== 'sqlite') {
@@ -151,7 +151,7 @@ async function saveDatabase(saving: Saving): Promise<void> {
  * named does not load a zone whose journal belongs to another version of its file, so they are saved again until no journal has changed
  * meanwhile. `rndc freeze` would make xCAT's updates fail, and for good if this process were killed.
  */
-async function saveZones(paths: readonly string[], saving: Saving): Promise<void> {
+async function saveZones(paths: readonly string[], saving: BackupJob): Promise<void> {
   if (paths.length === 0) return;
   const { directory, warn, stop } = saving;
   const search = [...paths.map((path) => directory + path), '-name', '*.jnl', '-printf', '%p %i %s %T@\n'];

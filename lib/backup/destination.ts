@@ -11,7 +11,7 @@ import { type BackupIndex, backupsIn, readIndex } from './format';
 // The directory that holds the backups. A backup grows there under a hidden name, and gets its own when it is complete.
 
 /** Where a path is on its file system, whichever mount shows it. */
-function placeOf(
+function fileSystemLocation(
   path: string,
   mounts: readonly Mount[],
 ): { readonly device: string | undefined; readonly path: string } {
@@ -25,7 +25,7 @@ export function overlapOf(
   directory: string,
   mounts: readonly Mount[],
 ): 'inside' | 'same-file-system' | undefined {
-  const [own, shared] = [placeOf(destination, mounts), placeOf(directory, mounts)];
+  const [own, shared] = [fileSystemLocation(destination, mounts), fileSystemLocation(directory, mounts)];
   if (own.device !== shared.device) return undefined;
   return shared.path === '/' || isBelow(own.path, [shared.path]) ? 'inside' : 'same-file-system';
 }
@@ -55,18 +55,18 @@ export function beginBackup(destination: string, set: string): string {
   try {
     mkdirSync(destination, { recursive: true, mode: 0o700 });
     for (const name of readdirSync(destination).filter((one) => one.startsWith(partialPrefix(set))))
-      discard(join(destination, name));
+      discardPartial(join(destination, name));
     mkdirSync(partial, { mode: 0o700 });
   } catch (error) {
     throw new Refusal([`cannot write to ${destination}: ${messageOf(error)}`]);
   }
   if ((statSync(partial).mode & 0o077) === 0) return partial;
-  discard(partial);
+  discardPartial(partial);
   throw new Refusal([`${destination} ignores file modes, so other users could read the keys: give another directory`]);
 }
 
 /** Never throws: the next backup tries again. */
-export function discard(partial: string): void {
+export function discardPartial(partial: string): void {
   attempt(() => rmSync(partial, { recursive: true, force: true }));
 }
 

@@ -14,7 +14,7 @@ import type { LeftOut } from './format';
 // shared directory.
 
 /** Where the management node has its data. */
-export interface Layout {
+export interface DataLayout {
   readonly directory: string;
   /** All paths whose data is on that directory. */
   readonly shared: readonly string[];
@@ -26,7 +26,7 @@ export interface Layout {
   readonly destination: string;
 }
 
-export interface Selection {
+export interface FileSelection {
   /** Files and directories outside the shared data, and the links that lead to them. */
   readonly local: string[];
   /** Files that xCAT reads and that are inside something that is left out, such as a package list in an image's root. */
@@ -44,10 +44,10 @@ const elsewhere = 'on network storage, mounted media or a pseudo file system';
 const generalDirectories = ['/', '/home', '/media', '/mnt', '/tmp', '/var/tmp'];
 
 /** Links that may leave their tree. nodeset makes a plain relative one for each node. */
-const leavingLinks = ['-type', 'l', '(', '-lname', '/*', '-o', '-lname', '*..*', ')'];
+const escapingLinkTests = ['-type', 'l', '(', '-lname', '/*', '-o', '-lname', '*..*', ')'];
 
 /** Where a path's data is: on the shared directory, or on this host. */
-export function placeOf(path: string, { directory, shared }: Pick<Layout, 'directory' | 'shared'>): string {
+export function storedPath(path: string, { directory, shared }: Pick<DataLayout, 'directory' | 'shared'>): string {
   return isBelow(path, shared) ? directory + path : path;
 }
 
@@ -55,9 +55,9 @@ export function placeOf(path: string, { directory, shared }: Pick<Layout, 'direc
 export async function selectFiles(
   tables: TableRows,
   credentials: readonly string[],
-  layout: Layout,
+  layout: DataLayout,
   stop: AbortSignal,
-): Promise<Selection> {
+): Promise<FileSelection> {
   const { shared, install, foreign, destination } = layout;
   const directory = realpathSync(layout.directory);
   const asSeen = (place: string) => {
@@ -110,10 +110,10 @@ export async function selectFiles(
     ...files.flatMap(({ path, kind }) => add(path, kind !== 'packages')),
     ...credentials.flatMap((path) => add(path, true)),
   ];
-  const places = (paths: readonly string[]) => paths.map((path) => placeOf(path, { directory, shared }));
+  const places = (paths: readonly string[]) => paths.map((path) => storedPath(path, { directory, shared }));
   const pruned = [...places(leftOut), ...foreign, destination];
   while (trees.length > 0) {
-    const links = await findPaths(places(trees), { pruned, tests: leavingLinks }, stop);
+    const links = await findPaths(places(trees), { pruned, tests: escapingLinkTests }, stop);
     trees = links.flatMap((link) => add(link, false));
   }
   // A path of --share is saved whole.

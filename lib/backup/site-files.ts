@@ -8,15 +8,15 @@ import { treeSize } from '../host/storage/directory';
 import { literalPattern } from '../host/storage/submounts';
 import { Deadline } from '../ocf/deadline';
 import { parentsOf } from '../steps/copy';
-import type { Running } from '../steps/step';
+import type { StepIo } from '../steps/step';
 import { foreignMounts } from '../xcat/files/table-files';
 import { credentialHomes } from '../xcat/files/users';
 import type { TableRows } from '../xcat/references/rows';
 import type { LeftOut, SiteFiles } from './format';
-import { type Layout, placeOf, type Selection, selectFiles } from './selection';
+import { type DataLayout, type FileSelection, selectFiles, storedPath } from './selection';
 
 /** A backup being written: from the shared `directory` into `target`. */
-export interface Target extends Running {
+export interface BackupTarget extends StepIo {
   readonly directory: string;
   readonly target: string;
   readonly withInstall: boolean;
@@ -28,8 +28,8 @@ export interface Target extends Running {
  */
 export async function saveSiteFiles(
   tables: TableRows,
-  paths: Pick<Layout, 'shared' | 'install'>,
-  saving: Target,
+  paths: Pick<DataLayout, 'shared' | 'install'>,
+  saving: BackupTarget,
 ): Promise<SiteFiles> {
   const { directory, target, withInstall, progress, warn, stop } = saving;
   progress("looking for the site's own files");
@@ -48,13 +48,13 @@ export async function saveSiteFiles(
     progress(`measuring ${one.path}`);
     stop.throwIfAborted();
     // du fails if genimage is at work there.
-    const size = await treeSize(placeOf(one.path, layout), Deadline.in(archiveMs)).catch(() => undefined);
+    const size = await treeSize(storedPath(one.path, layout), Deadline.in(archiveMs)).catch(() => undefined);
     measured.push({ ...one, ...(size && { bytes: size.bytes }) });
   }
   return { trees, local, homes, leftOut: [...measured, ...selection.unsaved] };
 }
 
-async function saveInstall(selection: Selection, { install }: Layout, saving: Target): Promise<void> {
+async function saveInstall(selection: FileSelection, { install }: DataLayout, saving: BackupTarget): Promise<void> {
   const { directory, target, progress, say, stop } = saving;
   progress('writing boot.tar');
   const exceptions = selection.exceptions.filter((path) => isBelow(path, install)).map((path) => directory + path);
@@ -69,9 +69,9 @@ async function saveInstall(selection: Selection, { install }: Layout, saving: Ta
 
 /** The directories above each path are saved too, for their owners and modes. Returns the paths. */
 async function saveLocal(
-  selection: Selection,
-  layout: Layout,
-  { target, progress, say, warn, stop }: Target,
+  selection: FileSelection,
+  layout: DataLayout,
+  { target, progress, say, warn, stop }: BackupTarget,
 ): Promise<string[]> {
   const { shared, foreign, destination } = layout;
   const exceptions = selection.exceptions.filter((path) => !isBelow(path, shared));

@@ -4,17 +4,25 @@ import { addressesOfName } from '../host/names/name-service';
 import { sameIp } from '../host/network/ip-address';
 import { fencingState, findResource, isFalse, isTrue, valuesOf } from '../pacemaker/cib';
 import { readFencing } from '../pacemaker/fencing/topology';
-import { known, NotApplicable } from '../site/fact';
-import { type Finding, ok, problem, together } from '../site/finding';
+import { NotApplicable, valueOrSkip } from '../site/fact';
+import { type Finding, mergeFindings, ok, problem } from '../site/finding';
 import { groupObstacles, nodeFinding } from '../site/rules/takeover-obstacles';
-import { type Check, isActive, type Look, registeredCluster, theCluster, theSettings, theStorage } from '../site/site';
+import {
+  type Check,
+  clusterOrSkip,
+  type Facts,
+  isActive,
+  registeredCluster,
+  settingsOrSkip,
+  storageOrSkip,
+} from '../site/site';
 
 /*
  * Checks of earlier releases that are now part of a wider one. Each is judged on its own subject, by today's rules: mostly by showing its
  * successor only the facts that belong to that subject. lib/cli/compat.ts gives them their ids.
  */
 
-export type FormerCheck = (look: Look, successor: Check['judge']) => Finding;
+export type FormerCheck = (look: Facts, successor: Check['judge']) => Finding;
 
 /** The half of a check that applies to the passive node. */
 export const onPassiveNode: FormerCheck = (look, successor) => {
@@ -23,24 +31,28 @@ export const onPassiveNode: FormerCheck = (look, successor) => {
 };
 
 export const quorum: FormerCheck = (look) => {
-  const cluster = theCluster(look);
+  const cluster = clusterOrSkip(look);
   const obstacle = groupObstacles(cluster).find(({ id }) => id === 'no-quorum');
   if (obstacle) return obstacle;
   if (cluster.cib.configuration.parent?.attributes['have-quorum'] !== '0') return ok('quorate');
   return problem('no quorum, which no-quorum-policy ignores', 'bring the other nodes back: corosync-quorumtool');
 };
 
-export const standby: FormerCheck = (look) => together(ok('no node is in standby'), ...nodesIn('standby', look));
+export const standby: FormerCheck = (look) => mergeFindings(ok('no node is in standby'), ...nodesIn('standby', look));
 
 export const maintenance: FormerCheck = (look) => {
-  const mode = theCluster(look).situation.maintenanceMode
-    ? groupObstacles(theCluster(look)).filter(({ id }) => id === 'group-unmanaged')
+  const mode = clusterOrSkip(look).situation.maintenanceMode
+    ? groupObstacles(clusterOrSkip(look)).filter(({ id }) => id === 'group-unmanaged')
     : [];
-  return together(ok('neither the cluster nor a node is in maintenance'), ...mode, ...nodesIn('maintenance', look));
+  return mergeFindings(
+    ok('neither the cluster nor a node is in maintenance'),
+    ...mode,
+    ...nodesIn('maintenance', look),
+  );
 };
 
-function nodesIn(mode: 'standby' | 'maintenance', look: Look): Finding[] {
-  return theCluster(look).situation.nodes.flatMap((node) => {
+function nodesIn(mode: 'standby' | 'maintenance', look: Facts): Finding[] {
+  return clusterOrSkip(look).situation.nodes.flatMap((node) => {
     const inModeOnly: NodeStatus = { ...node, online: true, unclean: false, standby: mode === 'standby' };
     const obstacle = node[mode] && nodeFinding(node.name, inModeOnly);
     return obstacle ? [obstacle] : [];
@@ -62,11 +74,11 @@ export const groupManaged: FormerCheck = (look) => {
   const findings = groupObstacles({ cib, situation: { ...situation, maintenanceMode: false, resources } }).filter(
     ({ id }) => id !== 'no-quorum',
   );
-  return together(ok('nothing is stopped or unmanaged'), ...findings);
+  return mergeFindings(ok('nothing is stopped or unmanaged'), ...findings);
 };
 
 export const fencingDevices: FormerCheck = (look, successor) => {
-  const { cib } = theCluster(look);
+  const { cib } = clusterOrSkip(look);
   const hasDevice = readFencing(cib).devices.some(({ kind }) => kind !== 'arbiter');
   if (!fencingState(cib).enabled || !hasDevice) throw new NotApplicable('there is no fencing device');
   return successor(withSituation(look, { fencing: [] }));
@@ -74,26 +86,26 @@ export const fencingDevices: FormerCheck = (look, successor) => {
 
 export const fencingHistory: FormerCheck = (look, successor) => successor(withSituation(look, { failures: [] }));
 
-function withSituation(look: Look, changes: Partial<Situation>): Look {
-  const cluster = theCluster(look);
+function withSituation(look: Facts, changes: Partial<Situation>): Facts {
+  const cluster = clusterOrSkip(look);
   return { ...look, cluster: { known: { ...cluster, situation: { ...cluster.situation, ...changes } } } };
 }
 
 export const storageWritable: FormerCheck = (look, successor) => {
-  const storage = theStorage(look);
+  const storage = storageOrSkip(look);
   const finding = successor({ ...look, storage: { known: { ...storage, mode: 0o755 } } });
   return storage.writable ? ok('writable for root') : finding;
 };
 
 export const dataPaths: FormerCheck = (look, successor) => {
-  const { manifest } = theStorage(look);
+  const { manifest } = storageOrSkip(look);
   if (!manifest) throw new NotApplicable('there is no data set');
   return successor({ ...look, localSet: manifest.set });
 };
 
 export const hostsEntry: FormerCheck = (look, successor) => {
-  const { ip, hostname } = theSettings(look);
-  const names = known(look.names);
+  const { ip, hostname } = settingsOrSkip(look);
+  const names = valueOrSkip(look.names);
   const finding = successor({ ...look, names: { known: { ...names, lost: [] } } });
   const isMissing = hostname !== undefined && !addressesOfName(names.hosts, hostname).some((one) => sameIp(one, ip));
   if (finding.severity === 'ok' && isMissing) throw new NotApplicable('on the management node, see names-resolution');
@@ -101,13 +113,13 @@ export const hostsEntry: FormerCheck = (look, successor) => {
 };
 
 export const cfglocEngine: FormerCheck = (look, successor) => {
-  theSettings(look);
-  return successor({ ...look, cfgloc: { known: { ...known(look.cfgloc), host: undefined } } });
+  settingsOrSkip(look);
+  return successor({ ...look, cfgloc: { known: { ...valueOrSkip(look.cfgloc), host: undefined } } });
 };
 
 export const cfglocHost: FormerCheck = (look, successor) => {
-  const { database } = theSettings(look);
-  const { host } = known(look.cfgloc);
+  const { database } = settingsOrSkip(look);
+  const { host } = valueOrSkip(look.cfgloc);
   if (host === undefined) throw new NotApplicable('cfgloc names no server');
   return successor({ ...look, cfgloc: { known: { engine: database, word: '', host } } });
 };

@@ -22,10 +22,10 @@ import { storageChecks } from '../site/rules/storage';
 import { upgradeChecks } from '../site/rules/upgrades';
 import { networkChecks, sshCheck } from '../site/rules/vip';
 import { xcatChecks } from '../site/rules/xcat';
-import { type Check, type Look, siteQuestions } from '../site/site';
+import { type Check, type Facts, siteQuestions } from '../site/site';
 
 /** All checks by group, with what the group is about, in the order in which they are shown. */
-export const groups: Readonly<Record<string, readonly [about: string, checks: readonly Check[]]>> = {
+export const checkGroups: Readonly<Record<string, readonly [about: string, checks: readonly Check[]]>> = {
   host: ['this node', [...hostChecks, selinuxCheck]],
   cluster: ['the cluster', clusterChecks],
   fencing: ['fencing', fencingChecks],
@@ -43,29 +43,29 @@ export const groups: Readonly<Record<string, readonly [about: string, checks: re
 };
 
 /** What came of one check. */
-export interface Result extends Finding {
+export interface CheckResult extends Finding {
   readonly id: string;
   readonly group: string;
   readonly title: string;
 }
 
 /** No look takes longer than this, ms; each part of it has a limit of its own. */
-const lookMs = 60_000;
+const gatherTimeoutMs = 60_000;
 
 /** Looks at everything, changing nothing. What cannot be found out is kept as such; never throws. */
-export function lookAtSite(): Promise<Look> {
-  return answersTo(siteQuestions(Deadline.in(lookMs)));
+export function gatherSiteFacts(): Promise<Facts> {
+  return answersTo(siteQuestions(Deadline.in(gatherTimeoutMs)));
 }
 
 /** Every check's finding on what was gathered, in the order of the table. Never throws. */
-export function inspect(look: Look): Result[] {
-  return Object.entries(groups).flatMap(([group, [, checks]]) =>
+export function inspect(look: Facts): CheckResult[] {
+  return Object.entries(checkGroups).flatMap(([group, [, checks]]) =>
     checks.map(({ id, title, judge }) => ({ ...findingOf(judge, look), id, group, title })),
   );
 }
 
 export function checkNamed(id: string): Check {
-  const found = Object.values(groups)
+  const found = Object.values(checkGroups)
     .flatMap(([, checks]) => checks)
     .find((check) => check.id === id);
   if (!found) throw new Error(`there is no check ${id}`);
@@ -73,7 +73,7 @@ export function checkNamed(id: string): Check {
 }
 
 /** The finding of one check, whatever it throws. */
-export function findingOf(judge: Check['judge'], look: Look): Finding {
+export function findingOf(judge: Check['judge'], look: Facts): Finding {
   try {
     return judge(look);
   } catch (error) {

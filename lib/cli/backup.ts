@@ -8,7 +8,7 @@ import { messageOf } from '../ocf/failure';
 import { type OptionTexts, optionTable } from '../site/options';
 import { Refusal } from '../site/refusal';
 import { addSubcommand } from './command';
-import { guarded, interruption } from './interaction';
+import { abortOnSignals, reportingErrors } from './interaction';
 import { print } from './terminal';
 
 const help = `
@@ -26,7 +26,7 @@ export function addBackupCommand(program: Command): void {
   addSubcommand(program, 'backup', 'save what is needed to rebuild the management node, while it runs')
     .argument('<directory>', 'where the backups are kept, away from the shared storage')
     .addHelpText('after', help)
-    .action((directory: string, texts: OptionTexts) => guarded(() => run(directory, texts)));
+    .action((directory: string, texts: OptionTexts) => reportingErrors(() => run(directory, texts)));
 }
 
 async function run(directory: string, { withInstall = false, keep }: OptionTexts): Promise<void> {
@@ -39,7 +39,7 @@ async function run(directory: string, { withInstall = false, keep }: OptionTexts
   // cron mails all other output.
   const tellPerson = (text: string) => process.stderr.isTTY && tell(text);
   const running = {
-    stop: interruption(),
+    stop: abortOnSignals(),
     progress: tellPerson,
     say(text: string) {
       log(text);

@@ -1,13 +1,13 @@
 import type { Command } from 'commander';
-import { exitCodeOf, groups, inspect, lookAtSite, type Result } from '../check/inspect';
-import { remedyText, shellHere } from '../cluster/remedy';
+import { type CheckResult, checkGroups, exitCodeOf, gatherSiteFacts, inspect } from '../check/inspect';
+import { localClusterShell, remedyText } from '../cluster/remedy';
 import { awaitJoin } from '../cluster/state/joining';
-import { seen } from '../site/fact';
+import { valueIfKnown } from '../site/fact';
 import { type Finding, type Severity, severities } from '../site/finding';
-import type { Look } from '../site/site';
-import { addLookingCommand } from './command';
+import type { Facts } from '../site/site';
+import { addReadOnlyCommand } from './command';
 import { checkAliases } from './compat';
-import { painted, print, standardTerminal, type Terminal } from './terminal';
+import { coloured, print, standardTerminal, type Terminal } from './terminal';
 
 const exitCodes = `
 Exit codes: 0 all checks passed or do not apply to this node; 1 a warning, or a check with an unknown result;
@@ -16,24 +16,24 @@ Exit codes: 0 all checks passed or do not apply to this node; 1 a warning, or a 
 /** Adds `check`, which tests this node and the pair against every rule and changes nothing. */
 export function addCheckCommand(program: Command): void {
   const description = 'check this node, the cluster and the shared data; changes nothing';
-  addLookingCommand(program, 'check', description, exitCodes, async ({ json, all, verbose }) => {
+  addReadOnlyCommand(program, 'check', description, exitCodes, async ({ json, all, verbose }) => {
     await awaitJoin((text) => process.stderr.write(`xcatha-setup: ${text}\n`));
-    const look = await lookAtSite();
+    const look = await gatherSiteFacts();
     const results = inspect(look);
     const terminal = standardTerminal(process.stdout, process.env);
     const shown = verbose ? 'evidence' : all ? 'all' : 'found';
-    print(json ? resultsAsJson(results, look) : describeResults(rendered(results, look), terminal, shown));
+    print(json ? resultsAsJson(results, look) : describeResults(withAdvice(results, look), terminal, shown));
     return exitCodeOf(results.map(({ severity }) => severity));
   });
 }
 
 /** Findings as they are printed, with each remedy in the commands of this node's cluster shell. */
-export function rendered<T extends Finding>(findings: readonly T[], { tools }: Look) {
-  const shell = shellHere((name) => seen(tools)?.[name]);
+export function withAdvice<T extends Finding>(findings: readonly T[], { tools }: Facts) {
+  const shell = localClusterShell((name) => valueIfKnown(tools)?.[name]);
   return findings.map((one) => ({ ...one, state: one.severity, advice: remedyText(one.remedy ?? '', shell) }));
 }
 
-type Row = ReturnType<typeof rendered<Result>>[number];
+type Row = ReturnType<typeof withAdvice<CheckResult>>[number];
 
 const marks: Readonly<Record<Severity, readonly [string, 'green' | 'yellow' | 'red' | 'dim']>> = {
   ok: ['ok', 'green'],
@@ -47,14 +47,14 @@ const marks: Readonly<Record<Severity, readonly [string, 'green' | 'yellow' | 'r
 const idWidth = 22;
 
 /** Of which checks there is a line: `found`, those that found something; `all`; `evidence`, all with what was seen. */
-export type Shown = 'found' | 'all' | 'evidence';
+export type Verbosity = 'found' | 'all' | 'evidence';
 
 /** The results for people, by group, with evidence and advice where something is wrong, and one line of counts. */
-export function describeResults(results: readonly Row[], terminal: Terminal, shown: Shown): string {
-  const lines = Object.entries(groups).flatMap(([group, [heading]]) => {
+export function describeResults(results: readonly Row[], terminal: Terminal, shown: Verbosity): string {
+  const lines = Object.entries(checkGroups).flatMap(([group, [heading]]) => {
     const own = results.filter((result) => result.group === group && (shown !== 'found' || hasFound(result)));
     if (own.length === 0) return [];
-    return [painted(terminal, 'bold', heading), ...own.flatMap((result) => resultLines(result, terminal, shown))];
+    return [coloured(terminal, 'bold', heading), ...own.flatMap((result) => resultLines(result, terminal, shown))];
   });
   return `${[...lines, ...(lines.length > 0 ? [''] : []), summary(results, terminal)].join('\n')}\n`;
 }
@@ -63,10 +63,10 @@ function hasFound({ state, advice }: Row): boolean {
   return (state !== 'ok' && state !== 'skipped') || advice !== '';
 }
 
-function resultLines(result: Row, terminal: Terminal, shown: Shown): string[] {
+function resultLines(result: Row, terminal: Terminal, shown: Verbosity): string[] {
   const { id, title, state, evidence, advice } = result;
   const [word, colour] = marks[state];
-  const line = `  ${painted(terminal, colour, word.padEnd(8))} ${id.padEnd(idWidth)} ${title}`;
+  const line = `  ${coloured(terminal, colour, word.padEnd(8))} ${id.padEnd(idWidth)} ${title}`;
   if (!hasFound(result) && shown !== 'evidence') return [line];
   return [
     line,
@@ -79,14 +79,14 @@ function summary(results: readonly Row[], terminal: Terminal): string {
   const counts = [...severities].reverse().flatMap((state) => {
     const count = results.filter((result) => result.state === state).length;
     const [word, colour] = marks[state];
-    return count === 0 ? [] : [painted(terminal, colour, `${count} ${word}`)];
+    return count === 0 ? [] : [coloured(terminal, colour, `${count} ${word}`)];
   });
   return `${results.length} checks: ${counts.join(', ')}`;
 }
 
 /** The results for machines: a JSON array whose members and their order of keys stay as they are. Aliases come last. */
-export function resultsAsJson(results: readonly Result[], look: Look): string {
-  const all: (Omit<Result, 'title'> & { replacedBy?: readonly string[] })[] = [...results, ...checkAliases(look)];
+export function resultsAsJson(results: readonly CheckResult[], look: Facts): string {
+  const all: (Omit<CheckResult, 'title'> & { replacedBy?: readonly string[] })[] = [...results, ...checkAliases(look)];
   const keys = ['id', 'group', 'state', 'evidence', 'advice', 'replacedBy'];
-  return `${JSON.stringify(rendered(all, look), keys, 2)}\n`;
+  return `${JSON.stringify(withAdvice(all, look), keys, 2)}\n`;
 }

@@ -8,7 +8,7 @@ import { guardValues, subcommandFirst } from './arguments';
 export const exit = { done: 0, failed: 1, refused: 2 } as const;
 
 /** Exit code of a command that only looks, when it has not looked at all. */
-const notLooked = 3;
+const exitNotChecked = 3;
 
 /** The command line of a program, as data: help, manual page and completion are made from it. */
 export function newProgram(name: string, usage: string, description: string, examples: string): Command {
@@ -19,11 +19,11 @@ export function newProgram(name: string, usage: string, description: string, exa
     .addHelpText('after', examples)
     .allowExcessArguments(false)
     .exitOverride()
-    .configureOutput({ outputError: (text, write) => write(complaint(text, name)) });
+    .configureOutput({ outputError: (text, write) => write(usageError(text, name)) });
 }
 
 /** commander's own complaint, in the form of ours: one line. */
-export function complaint(text: string, program: string, command = program): string {
+export function usageError(text: string, program: string, command = program): string {
   const line = text
     .replace(/^error: /, '')
     .trim()
@@ -74,11 +74,11 @@ export function addSubcommand(program: Command, name: CommandName, description: 
   const help = `${program.name()} ${name}`;
   return addOptions(program.command(name), name)
     .description(description)
-    .configureOutput({ outputError: (text, write) => write(complaint(text, program.name(), help)) });
+    .configureOutput({ outputError: (text, write) => write(usageError(text, program.name(), help)) });
 }
 
 /** Adds a command to xcatha-setup that only looks, as root: `work` returns its exit code. */
-export function addLookingCommand(
+export function addReadOnlyCommand(
   program: Command,
   name: 'check' | 'status',
   description: string,
@@ -87,7 +87,7 @@ export function addLookingCommand(
 ): void {
   addSubcommand(program, name, description)
     .addHelpText('after', exitCodes)
-    .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : notLooked))
+    .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : exitNotChecked))
     .action(async (flags: Options) => {
       process.exitCode = await asRoot(name, () => work(flags));
     });
@@ -103,6 +103,6 @@ async function asRoot(name: string, work: () => Promise<number>): Promise<number
     return await work();
   } catch (error) {
     process.stderr.write(`xcatha-setup: ${messageOf(error)}\n`);
-    return notLooked;
+    return exitNotChecked;
   }
 }

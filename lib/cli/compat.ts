@@ -1,14 +1,14 @@
 import * as former from '../check/compat';
-import { checkNamed, findingOf, type Result } from '../check/inspect';
-import { known } from '../site/fact';
+import { type CheckResult, checkNamed, findingOf } from '../check/inspect';
+import { valueOrSkip } from '../site/fact';
 import { requiredTools, usefulTools } from '../site/facts/tools';
 import type { StepId } from '../site/journal';
 import { authorityFinding } from '../site/rules/certificates';
-import { keptOffFinding } from '../site/rules/group';
+import { bannedNodesFinding } from '../site/rules/group';
 import { databaseToolFinding, toolFinding } from '../site/rules/host';
 import { joinedFinding, setsFinding, versionFinding } from '../site/rules/nodes';
 import { attributesFinding, siteFinding } from '../site/rules/xcat';
-import type { Look } from '../site/site';
+import type { Facts } from '../site/site';
 
 type CheckAlias = readonly [group: string, replacedBy: readonly [string, ...string[]], judge: former.FormerCheck];
 type StepAlias = readonly [replacedBy: StepId, title: string];
@@ -19,15 +19,19 @@ type StepAlias = readonly [replacedBy: StepId, title: string];
  */
 const aliases: { checks: Record<string, CheckAlias>; steps: Record<string, StepAlias> } = {
   checks: {
-    'tools-required': ['host', ['tools-installed'], ({ tools }) => toolFinding(known(tools), requiredTools, true)],
-    'tools-useful': ['host', ['tools-installed'], ({ tools }) => toolFinding(known(tools), usefulTools, false)],
+    'tools-required': [
+      'host',
+      ['tools-installed'],
+      ({ tools }) => toolFinding(valueOrSkip(tools), requiredTools, true),
+    ],
+    'tools-useful': ['host', ['tools-installed'], ({ tools }) => toolFinding(valueOrSkip(tools), usefulTools, false)],
     'tools-database': ['host', ['tools-installed'], databaseToolFinding],
     'cluster-quorum': ['cluster', ['cluster-in-charge'], former.quorum],
     'cluster-standby': ['cluster', ['cluster-nodes'], former.standby],
     'cluster-maintenance': ['cluster', ['cluster-in-charge', 'cluster-nodes'], former.maintenance],
     'fencing-running': ['fencing', ['fencing-failures'], former.fencingDevices],
     'fencing-history': ['fencing', ['fencing-failures'], former.fencingHistory],
-    'group-kept-off': ['group', ['group-nodes'], keptOffFinding],
+    'group-kept-off': ['group', ['group-nodes'], bannedNodesFinding],
     'group-managed': ['group', ['cluster-in-charge'], former.groupManaged],
     'storage-writable': ['storage', ['storage-access'], former.storageWritable],
     'data-paths': ['data', ['data-set'], former.dataPaths],
@@ -61,7 +65,7 @@ function columns(table: string, ...names: string[]): former.FormerCheck {
 }
 
 /** The results of the replaced checks. Never throws for what it finds. */
-export function checkAliases(look: Look): (Omit<Result, 'title'> & { readonly replacedBy: readonly string[] })[] {
+export function checkAliases(look: Facts): (Omit<CheckResult, 'title'> & { readonly replacedBy: readonly string[] })[] {
   return Object.entries(aliases.checks).map(([id, [group, replacedBy, judge]]) => {
     const successor = checkNamed(replacedBy[0]);
     return { ...findingOf(() => judge(look, successor.judge), look), id, group, replacedBy };

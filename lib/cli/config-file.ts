@@ -9,7 +9,7 @@ import { allOptions, mayRepeat, warn } from './arguments';
 export const configFile = '/etc/xcatha.conf';
 
 /** One line of the file that says something. */
-export interface Setting {
+export interface ConfigEntry {
   readonly key: string;
   readonly value: string;
   readonly line: number;
@@ -62,7 +62,7 @@ export function addConfigFile(program: Command): (problem: string) => string {
   };
 }
 
-function warnOfUnused(settings: readonly Setting[], action: Command, program: Command, file: string): void {
+function warnOfUnused(settings: readonly ConfigEntry[], action: Command, program: Command, file: string): void {
   const keys = new Set(settings.map(({ key }) => key));
   const unused = [...keys].filter((key) => !action.options.some((option) => option.name() === key));
   const user = action === program ? 'the set-up' : action.name();
@@ -80,7 +80,7 @@ export function settableOptions(program: Command): Option[] {
 }
 
 /** Root reads it and does what it says: nobody else may write it. @throws Refusal. */
-function readSettings(file: string, isNeeded: boolean): Setting[] {
+function readSettings(file: string, isNeeded: boolean): ConfigEntry[] {
   const stats = statSync(file, { throwIfNoEntry: false });
   if (!stats && !isNeeded) return [];
   if (!stats) throw new Refusal([`there is no file ${file}: correct --config`]);
@@ -102,11 +102,11 @@ export function trustProblem({ uid, mode }: Pick<Stats, 'uid' | 'mode'>, user: n
  * Reads the lines. Letter case does not count in a key. `#` begins a comment, and so does `;` at the start of a line. Quotes hold a value
  * with blanks or `#`. @throws Refusal naming every bad line.
  */
-export function parseSettings(text: string, file: string): Setting[] {
+export function parseSettings(text: string, file: string): ConfigEntry[] {
   if (text.includes('\0'))
     throw new Refusal([`${file} is not a text file, or is UTF-16 without a BOM: save it as UTF-8`]);
   const problems: string[] = [];
-  const settings = textLines(text).flatMap((raw, index): Setting[] => {
+  const settings = textLines(text).flatMap((raw, index): ConfigEntry[] => {
     const line = raw.trim();
     if (line === '' || /^[#;]/.test(line)) return [];
     const [, name, rest = ''] = /^([\w-]+)\s*=\s*(.*)$/.exec(line) ?? [];
@@ -135,7 +135,7 @@ function lineProblem(key: string | undefined, value: string | undefined): string
   return `${key} has no value: set one, or remove the line`;
 }
 
-function requireKnownKeys(settings: readonly Setting[], program: Command, file: string): void {
+function requireKnownKeys(settings: readonly ConfigEntry[], program: Command, file: string): void {
   const options = settableOptions(program);
   const firstLines = new Map(settings.toReversed().map(({ key, line }) => [key, line]));
   const problems = settings.flatMap(({ key, line }) => {
@@ -152,7 +152,7 @@ function requireKnownKeys(settings: readonly Setting[], program: Command, file: 
 }
 
 /** Gives a command the option, unless it has no such option or the command line has given it. @throws Refusal. */
-function apply({ key, value, line }: Setting, command: Command, file: string): void {
+function apply({ key, value, line }: ConfigEntry, command: Command, file: string): void {
   const option = command.options.find((candidate) => candidate.name() === key);
   if (!option) return;
   const name = option.attributeName();

@@ -4,7 +4,7 @@ import { openSyslog } from '../host/syslog';
 import { attempt } from '../ocf/failure';
 import type { Options } from '../site/options';
 import { exit } from './command';
-import { interruption, newReporter } from './interaction';
+import { abortOnSignals, newReporter } from './interaction';
 import { print } from './terminal';
 
 const program = 'xcatha-failover';
@@ -24,7 +24,7 @@ export async function performDrill(plan: DrillPlan, { dryRun, json, waitForReque
   show.line(
     `the drill goes on if this session ends; its report is also in journalctl -t ${program} on ${plan.found.node}`,
   );
-  const stop = interruption(program, ['SIGINT', 'SIGTERM']);
+  const stop = abortOnSignals(program, ['SIGINT', 'SIGTERM']);
   const report = await new Drill(plan, { show, stop }, waitForRequests).run();
   const text = describeDrill(report);
   openSyslog(program)(text.trimEnd());

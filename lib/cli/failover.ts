@@ -1,16 +1,22 @@
 import type { Command } from 'commander';
-import { reportOf, statusFacts } from '../check/status/report';
+import { buildStatusReport, statusFacts } from '../check/status/report';
 import { planDrill } from '../failover/drill/plan';
-import { alone, changedNothing, disagreements, planFailover, textProblems } from '../failover/failover';
+import {
+  changedNothing,
+  conflictingOptions,
+  givenOptionProblems,
+  planFailover,
+  withFailoverLock,
+} from '../failover/failover';
 import type { FailoverPlan } from '../failover/plan';
 import { requestsWarning, waitForRequests } from '../failover/requests';
 import { Failure, messageOf } from '../ocf/failure';
 import { pacemakerRuns } from '../pacemaker/installation';
-import { flagsOf, type Options, type OptionTexts, optionTable, valuesOf } from '../site/options';
+import { flagsOf, type Options, type OptionTexts, optionTable, optionValues } from '../site/options';
 import { warn } from './arguments';
 import { addOptions, exit, newProgram, runProgram } from './command';
 import { performDrill } from './drill';
-import { interruption, newReporter } from './interaction';
+import { abortOnSignals, newReporter } from './interaction';
 import { moveLines } from './status';
 import { print } from './terminal';
 
@@ -54,19 +60,19 @@ export function failoverCommand(): Command {
 }
 
 async function failOver(texts: OptionTexts): Promise<number> {
-  const options = valuesOf(texts);
+  const options = optionValues(texts);
   let begun = false;
   try {
     requireValid(texts, options);
-    return await alone(async () => {
+    return await withFailoverLock(async () => {
       if (options.drill) {
-        const drill = await prepared((isRepeated) => planDrill(options, isRepeated), options);
+        const drill = await preparePlan((isRepeated) => planDrill(options, isRepeated), options);
         begun = !options.dryRun;
         return performDrill(drill, options);
       }
-      const way = await prepared(() => planFailover(options.activate ? 'activate' : 'deactivate', options), options);
+      const way = await preparePlan(() => planFailover(options.activate ? 'activate' : 'deactivate', options), options);
       if (options.dryRun || way.plan.length === 0) {
-        print(`${[...way.plan, ...(way.plan.length > 0 ? [] : [`nothing to do: ${way.standing}`])].join('\n')}\n`);
+        print(`${[...way.plan, ...(way.plan.length > 0 ? [] : [`nothing to do: ${way.currentState}`])].join('\n')}\n`);
       } else {
         begun = true;
         await perform(way);
@@ -88,7 +94,7 @@ function requireValid(texts: OptionTexts, options: Options): void {
   if (!drill && activate === deactivate) {
     throw refusal('give either --activate or --deactivate: see xcatha-failover --help');
   }
-  for (const { option, problem } of textProblems(options)) throw refusal(`${flagsOf(option)}: ${problem}`);
+  for (const { option, problem } of givenOptionProblems(options)) throw refusal(`${flagsOf(option)}: ${problem}`);
   if (ownerIsOff !== undefined && !activate) throw refusal('--owner-is-off can only be used with --activate');
   if (json && !drill) throw refusal('--json can only be used with --drill');
   const badTime = texts.waitForRequests !== undefined && optionTable.waitForRequests.problem(texts.waitForRequests);
@@ -96,12 +102,12 @@ function requireValid(texts: OptionTexts, options: Options): void {
 }
 
 /** Makes a plan, compares it with the options, and waits for running requests or warns of them. */
-async function prepared<Plan extends Pick<FailoverPlan, 'parameters' | 'stops' | 'warnings'>>(
+async function preparePlan<Plan extends Pick<FailoverPlan, 'parameters' | 'stops' | 'warnings'>>(
   makePlan: (isRepeated: boolean) => Promise<Plan>,
   options: Options,
 ): Promise<Plan> {
   let plan = await makePlan(false);
-  for (const problem of disagreements(options, plan.parameters))
+  for (const problem of conflictingOptions(options, plan.parameters))
     throw refusal(`${problem}: omit the option, or correct it`);
   if (options.ownerIsOff !== undefined && pacemakerRuns()) {
     warn(program, '--owner-is-off has no effect while Pacemaker runs: the cluster relies on fencing');
@@ -120,10 +126,10 @@ async function prepared<Plan extends Pick<FailoverPlan, 'parameters' | 'stops' |
 
 async function perform(way: FailoverPlan): Promise<void> {
   const show = newReporter(program);
-  show.line(`done: ${await way.go({ show, stop: interruption(program) })}`);
+  show.line(`done: ${await way.execute({ show, stop: abortOnSignals(program) })}`);
   // It is done, whether the cluster tells of it or not.
   const report = await statusFacts()
-    .then(reportOf)
+    .then(buildStatusReport)
     .catch(() => undefined);
   if (report?.lastMove) process.stdout.write(`last move: ${moveLines(report.lastMove).join('\n')}\n`);
   for (const line of report?.degraded ?? []) process.stdout.write(`degraded: ${line}\n`);

@@ -1,9 +1,14 @@
 import { plannedFencing } from '../cluster/configuration/arbiter';
-import { exposedSecrets, type FenceRequest, readFence, strippedValues } from '../cluster/configuration/fencing';
+import {
+  exposedSecretWarnings,
+  type FenceRequest,
+  readFence,
+  strippedValueWarnings,
+} from '../cluster/configuration/fencing';
 import { inspectDevice } from '../cluster/fencing/traits';
 import { queryCib } from '../pacemaker/access';
 import { fenceId, isArbiterId } from '../pacemaker/fencing/devices';
-import { type Fencing, readFencing, unknownCluster } from '../pacemaker/fencing/topology';
+import { defaultFencing, type Fencing, readFencing } from '../pacemaker/fencing/topology';
 
 export interface GeneratedFencing {
   readonly fences: readonly FenceRequest[];
@@ -17,16 +22,16 @@ export interface GeneratedFencing {
  */
 export async function fencingToGenerate(texts: readonly string[]): Promise<GeneratedFencing> {
   const requested = texts.map(readFence);
-  if (requested.length === 0) return { fences: [], existing: unknownCluster, warnings: [] };
+  if (requested.length === 0) return { fences: [], existing: defaultFencing, warnings: [] };
   const fences = await Promise.all(requested.map(async (fence) => ({ ...fence, traits: await inspectDevice(fence) })));
-  const live = await queryCib().then(readFencing, () => unknownCluster);
+  const live = await queryCib().then(readFencing, () => defaultFencing);
   const printed = fences.map(({ node }) => fenceId(node));
   const existing = {
     ...live,
     levels: [],
     devices: live.devices.filter(({ id }) => !printed.includes(id) && !isArbiterId(id)),
   };
-  const warnings = [...texts.flatMap(exposedSecrets), ...fences.flatMap(strippedValues)];
+  const warnings = [...texts.flatMap(exposedSecretWarnings), ...fences.flatMap(strippedValueWarnings)];
   if (live.levels.length > 0) {
     warnings.push(
       'the cluster has fencing levels, which loading this replaces or duplicates: xcatha-setup --fence keeps them',

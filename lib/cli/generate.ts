@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { drbdFileSystem, drbdProblems } from '../cluster/configuration/drbd';
 import { extraVipProblems, readExtraVip } from '../cluster/configuration/extra-vips';
-import { buildModel, type Surroundings } from '../cluster/configuration/model';
+import { buildModel, type ClusterOptions } from '../cluster/configuration/model';
 import { type Format, render } from '../cluster/configuration/render';
 import { type GroupOptions, optionProblems } from '../cluster/configuration/resources';
 import { mergeUnits, readUnit } from '../cluster/configuration/site-units';
@@ -13,7 +13,7 @@ import { Failure, messageOf } from '../ocf/failure';
 import { printable } from '../ocf/parameters';
 import { ReturnCode } from '../ocf/return-codes';
 import { queryCib } from '../pacemaker/access';
-import { fenceProblems, flagsOf, type Options, type OptionTexts, optionTable, valuesOf } from '../site/options';
+import { fenceProblems, flagsOf, type Options, type OptionTexts, optionTable, optionValues } from '../site/options';
 import { extrasProblems } from '../site/share-and-unit-options';
 import { addOptions } from './command';
 import { fencingToGenerate } from './generate-fencing';
@@ -46,7 +46,7 @@ async function printConfiguration(texts: OptionTexts): Promise<number> {
 
 /** The configuration's text. @throws Failure `bad-option` (2), `bad-template` (2), `after-unknown`, `after-fencing`, `after-not-promotable`. */
 export async function generate(texts: OptionTexts): Promise<string> {
-  const options = valuesOf(texts);
+  const options = optionValues(texts);
   const problems = optionProblems(options);
   const missing = problems.filter((problem) => problem.text === undefined).map((problem) => flagsOf(problem.option));
   if (missing.length > 0) {
@@ -105,7 +105,7 @@ async function storageOf(text: string): Promise<Storage> {
 }
 
 /** Where a cluster answers, it knows the names of the roles, and what a set-up with --drbd has chosen. */
-async function onDrbd(options: Options): Promise<Pick<Surroundings, 'filesystem' | 'drbd'>> {
+async function onDrbd(options: Options): Promise<Pick<ClusterOptions, 'filesystem' | 'drbd'>> {
   const cib = await queryCib().catch(() => undefined);
   const record = cib && readDrbdRecord(cib);
   return {

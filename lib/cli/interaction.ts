@@ -1,27 +1,28 @@
 import { openSyslog } from '../host/syslog';
 import { messageOf } from '../ocf/failure';
 import { type Log, noLog } from '../ocf/log';
-import { alone } from '../setup/setup';
+import { withExclusiveLock } from '../setup/setup';
 import { Interrupted, Refusal, SetupFailure } from '../site/refusal';
-import type { Checked } from '../steps/runner';
-import type { Finding } from '../steps/step';
+import type { CheckedStep } from '../steps/runner';
+import type { StepPlan } from '../steps/step';
 import { exit } from './command';
 import { ProgressReporter } from './progress';
 import { standardTerminal } from './terminal';
 
 /** Does the work of a command, says what went wrong, and sets the exit code. */
-export async function guarded(work: () => Promise<void>): Promise<void> {
+export async function reportingErrors(work: () => Promise<void>): Promise<void> {
   const say = (text: string) => process.stderr.write(`xcatha-setup: ${text}\n`);
   try {
     await work();
   } catch (error) {
     process.exitCode = error instanceof Refusal ? exit.refused : exit.failed;
-    for (const line of error instanceof Refusal ? error.problems : [messageOf(error), ...standOf(error)]) say(line);
+    for (const line of error instanceof Refusal ? error.problems : [messageOf(error), ...recoveryAdvice(error)])
+      say(line);
   }
 }
 
 /** How things stand after a run that ended early, and how to go on. */
-function standOf(error: unknown): readonly string[] {
+function recoveryAdvice(error: unknown): readonly string[] {
   if (error instanceof Interrupted) {
     const { doneSteps } = error;
     const advice = 'run the same command again to continue, or undo it with xcatha-setup rollback';
@@ -37,8 +38,8 @@ function standOf(error: unknown): readonly string[] {
 /** Changes this node, as root, until `stop` is raised; nobody else does meanwhile. @throws Refusal. */
 export function changeNode(work: (stop: AbortSignal) => Promise<void>): Promise<void> {
   if (process.getuid?.() !== 0) throw new Refusal(['this command changes the host and the cluster: run it as root']);
-  const stop = interruption();
-  return alone(() => work(stop));
+  const stop = abortOnSignals();
+  return withExclusiveLock(() => work(stop));
 }
 
 /** Shows a run on the terminal, and keeps its lines in the system log. */
@@ -47,7 +48,7 @@ export function newReporter(program = 'xcatha-setup', stream: NodeJS.WriteStream
 }
 
 /** Ctrl-C, kill and a lost connection: the step under way is finished or taken back, then the run ends. */
-export function interruption(
+export function abortOnSignals(
   program = 'xcatha-setup',
   signals: readonly NodeJS.Signals[] = ['SIGINT', 'SIGTERM', 'SIGHUP'],
 ): AbortSignal {
@@ -66,11 +67,11 @@ export interface PlanLine {
   /** Its name for machines. */
   readonly id: string;
   readonly title: string;
-  readonly finding: Finding;
+  readonly finding: StepPlan;
 }
 
-export function linesOf<Context>(
-  checked: readonly Checked<{ readonly id: string; title(context: Context): string }>[],
+export function planLines<Context>(
+  checked: readonly CheckedStep<{ readonly id: string; title(context: Context): string }>[],
   context: Context,
 ): PlanLine[] {
   return checked.map(({ step, finding }) => ({ id: step.id, title: step.title(context), finding }));
@@ -85,7 +86,7 @@ export function describePlan(plan: readonly PlanLine[]): string {
   return `${lines.join('\n')}\n`;
 }
 
-function headline(finding: Finding): string {
+function headline(finding: StepPlan): string {
   switch (finding.state) {
     case 'done':
       return `[done] ${finding.found}`;
@@ -102,7 +103,7 @@ function headline(finding: Finding): string {
  * Shows the plan to the person at the terminal and asks whether to go on. Where no terminal is, the command itself is the answer.
  * @throws Refusal for every answer but yes, and when `stop` is raised meanwhile.
  */
-export async function consent(plan: string, question: string, stop: AbortSignal): Promise<void> {
+export async function confirmPlan(plan: string, question: string, stop: AbortSignal): Promise<void> {
   if (!process.stdin.isTTY || !process.stdout.isTTY) return;
   process.stdout.write(plan);
   const { createInterface } = await import('node:readline/promises');

@@ -1,13 +1,13 @@
 import { openSyslog } from '../host/syslog';
 import { messageOf } from '../ocf/failure';
-import type { Prepared } from '../setup/setup';
+import type { PreparedSetup } from '../setup/setup';
 import { notJoined, outdatedNodes } from '../setup/steps/register';
 import { Interrupted, SetupFailure } from '../site/refusal';
 import type { Reporter, StepResult } from '../site/reporter';
 import { hasWork } from '../steps/runner';
 import { detailOf, type SetupContext } from '../steps/step';
 import { withStepAliases } from './compat';
-import { linesOf, type PlanLine } from './interaction';
+import { type PlanLine, planLines } from './interaction';
 import { print } from './terminal';
 
 /*
@@ -78,7 +78,7 @@ export class JsonReporter implements Reporter {
  * Does the work of steps with these names, and prints one document of what came of it. What was refused before anything was done goes
  * the way of all refusals, without one.
  */
-export async function tellAtEnd(
+export async function runWithJsonReport(
   ids: readonly string[],
   work: (reporter: JsonReporter) => Promise<unknown>,
   document: (reporter: JsonReporter, error?: unknown) => string,
@@ -94,13 +94,13 @@ export async function tellAtEnd(
 }
 
 /** The plan of the set-up: what --dry-run found. */
-export function planAsJson({ context, checked, warnings }: Prepared): string {
+export function planAsJson({ context, checked, warnings }: PreparedSetup): string {
   return text({
     node: context.node,
     mode: context.mode,
     changes: hasWork(checked) || context.journal.unfinished,
     warnings,
-    steps: withStepAliases(linesOf(checked, context).map(planned)),
+    steps: withStepAliases(planLines(checked, context).map(planLineAsJson)),
     takes: context.inventory ?? null,
   });
 }
@@ -108,11 +108,11 @@ export function planAsJson({ context, checked, warnings }: Prepared): string {
 /** The same where one step comes first, such as the installation of xCAT. `rest` says what becomes of the others. */
 export function firstStepAsJson(line: PlanLine, rest: string, node: string | null = null): string {
   const changes = line.finding.state === 'todo';
-  return text({ node, mode: null, changes, warnings: [rest], steps: [planned(line)], takes: null });
+  return text({ node, mode: null, changes, warnings: [rest], steps: [planLineAsJson(line)], takes: null });
 }
 
 /** What came of a run of the set-up; `error` is what ended it early. */
-export function runAsJson({ context, warnings }: Prepared, reporter: JsonReporter, error?: unknown): string {
+export function runAsJson({ context, warnings }: PreparedSetup, reporter: JsonReporter, error?: unknown): string {
   const waitingFor = error === undefined ? [...notJoined(context), ...outdatedNodes(context)] : [];
   return outcomeAsJson({ ...context, warnings, waitingFor }, reporter, error);
 }
@@ -145,7 +145,7 @@ export function removalPlanAsJson(
   takesBack?: readonly string[],
 ): string {
   const changes = takesBack !== undefined || lines.some(({ finding }) => finding.state === 'todo');
-  return text({ node, changes, takesBack: takesBack ?? [], steps: lines.map(planned) });
+  return text({ node, changes, takesBack: takesBack ?? [], steps: lines.map(planLineAsJson) });
 }
 
 /** What came of a removal; `error` is what ended it early. */
@@ -161,7 +161,7 @@ export function removalAsJson(node: string | null, reporter: JsonReporter, error
   });
 }
 
-function planned({ id, title, finding }: PlanLine) {
+function planLineAsJson({ id, title, finding }: PlanLine) {
   const plan = finding.state === 'todo' ? finding.plan : [];
   return { id, title, state: finding.state, detail: detailOf(finding), plan };
 }

@@ -1,5 +1,5 @@
 import type { Reporter, StepResult } from '../site/reporter';
-import { painted, type Terminal } from './terminal';
+import { coloured, type Terminal } from './terminal';
 
 /** How often progress is written where it cannot be rewritten in place, in ms. */
 const plainEveryMs = 10_000;
@@ -57,7 +57,7 @@ export class ProgressReporter implements Reporter {
     const [word, colour] = words[result];
     const seconds = (performance.now() - this.stepStarted) / 1000;
     const took = result === 'passed' && seconds >= 0.1 ? ` ${seconds.toFixed(1)} s` : '';
-    this.line(`${this.title} ${painted(this.terminal, colour, word)}${took}${detail ? ` ${detail}` : ''}`);
+    this.line(`${this.title} ${coloured(this.terminal, colour, word)}${took}${detail ? ` ${detail}` : ''}`);
   }
 
   undoing(title: string): void {
@@ -66,7 +66,7 @@ export class ProgressReporter implements Reporter {
   }
 
   warn(text: string): void {
-    this.line(painted(this.terminal, 'yellow', `warning: ${text}`));
+    this.line(coloured(this.terminal, 'yellow', `warning: ${text}`));
   }
 
   say(text: string): void {

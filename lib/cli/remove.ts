@@ -7,8 +7,16 @@ import type { Reporter } from '../site/reporter';
 import { checkPlan, performRemoval } from '../steps/runner';
 import type { RemovalContext } from '../steps/step';
 import { addSubcommand } from './command';
-import { changeNode, consent, describePlan, guarded, linesOf, newReporter, warningLog } from './interaction';
-import { removalAsJson, removalPlanAsJson, tellAtEnd } from './json';
+import {
+  changeNode,
+  confirmPlan,
+  describePlan,
+  newReporter,
+  planLines,
+  reportingErrors,
+  warningLog,
+} from './interaction';
+import { removalAsJson, removalPlanAsJson, runWithJsonReport } from './json';
 import { print } from './terminal';
 
 /** Adds `xcatha-setup rollback` and `xcatha-setup remove`. */
@@ -24,7 +32,7 @@ export function addRemoveCommands(program: Command): void {
         await requireUndoable();
         await work({ ...program.opts<Options>(), ...flags }, stop);
       });
-    addSubcommand(program, name, about).action((flags: Options) => guarded(() => run(flags)));
+    addSubcommand(program, name, about).action((flags: Options) => reportingErrors(() => run(flags)));
   };
   add('rollback', 'roll back an interrupted run', undo);
   add('remove', 'remove the set-up: the data is copied back to the local disk of the active node', remove);
@@ -35,9 +43,9 @@ async function undo({ dryRun, yes, json }: Options, stop: AbortSignal): Promise<
   const plan = unfinishedText(unfinished);
   if (dryRun) return print(json ? removalPlanAsJson(null, [], unfinished) : plan);
   // The document is that of a removal that has no steps of its own.
-  if (json) return tellAtEnd([], rollBack, (reporter, error) => removalAsJson(null, reporter, error));
+  if (json) return runWithJsonReport([], rollBack, (reporter, error) => removalAsJson(null, reporter, error));
   if (!unfinished) return print(plan);
-  if (!yes) await consent(plan, 'Roll it back?', stop);
+  if (!yes) await confirmPlan(plan, 'Roll it back?', stop);
   const reporter = newReporter();
   await rollBack(reporter);
   reporter.line('the interrupted run has been rolled back');
@@ -50,9 +58,9 @@ function unfinishedText(steps: readonly string[] | undefined): string {
 }
 
 async function remove(options: Options, stop: AbortSignal): Promise<void> {
-  if (options.dryRun) print(await planned(options));
-  else if (options.json) await removeForMachines(options, stop);
-  else await removeForPeople(options, stop);
+  if (options.dryRun) print(await dryRunPlan(options));
+  else if (options.json) await removeWithJson(options, stop);
+  else await removeWithProgress(options, stop);
 }
 
 /** Without the storage, it says what that costs before anything is asked or changed. */
@@ -63,22 +71,22 @@ async function prepare({ withoutStorage }: Options): Promise<RemovalContext | un
 }
 
 /** What would be done. What follows a run of the set-up that is to be taken back first is not known before that. */
-async function planned(options: Options): Promise<string> {
+async function dryRunPlan(options: Options): Promise<string> {
   const { json } = options;
   const unfinished = unfinishedSteps();
   if (unfinished) return json ? removalPlanAsJson(null, [], unfinished) : unfinishedText(unfinished);
   const context = await prepare(options);
   if (!context) return json ? removalPlanAsJson(null, []) : nothingToDo;
-  const lines = linesOf(await checkPlan(removalSteps(), context), context);
+  const lines = planLines(await checkPlan(removalSteps(), context), context);
   return json ? removalPlanAsJson(context.node, lines) : describePlan(lines);
 }
 
-async function removeForPeople(options: Options, stop: AbortSignal): Promise<void> {
+async function removeWithProgress(options: Options, stop: AbortSignal): Promise<void> {
   const { yes, withoutStorage } = options;
   const unfinished = unfinishedSteps();
   const reporter = newReporter();
   if (unfinished) {
-    if (!yes) await consent(unfinishedText(unfinished), 'Roll it back?', stop);
+    if (!yes) await confirmPlan(unfinishedText(unfinished), 'Roll it back?', stop);
     await rollBack(reporter);
   }
   const context = await prepare(options);
@@ -88,14 +96,14 @@ async function removeForPeople(options: Options, stop: AbortSignal): Promise<voi
     return;
   }
   const checked = await checkPlan(removalSteps(), context);
-  if (!yes) await consent(describePlan(linesOf(checked, context)), 'Run the steps marked [to do]?', stop);
+  if (!yes) await confirmPlan(describePlan(planLines(checked, context)), 'Run the steps marked [to do]?', stop);
   reporter.line(`removing the set-up from ${context.node}`);
   await performRemoval(checked, context, reporter, stop);
   const command = `xcatha-setup remove${withoutStorage ? ' --without-storage' : ''}`;
   reporter.line(`done; if the other node is still set up, run ${command} there too`);
 }
 
-async function removeForMachines(options: Options, stop: AbortSignal): Promise<void> {
+async function removeWithJson(options: Options, stop: AbortSignal): Promise<void> {
   let node: string | null = null;
   const work = async (reporter: Reporter) => {
     await rollBack(reporter);
@@ -105,7 +113,7 @@ async function removeForMachines(options: Options, stop: AbortSignal): Promise<v
     await performRemoval(await checkPlan(removalSteps(), context), context, reporter, stop);
   };
   const ids = removalSteps().map(({ id }) => id);
-  await tellAtEnd(ids, work, (reporter, error) => removalAsJson(node, reporter, error));
+  await runWithJsonReport(ids, work, (reporter, error) => removalAsJson(node, reporter, error));
 }
 
 const nothingToDo = 'nothing to do: this node is not set up\n';

@@ -6,7 +6,7 @@ import { awaitJoin } from '../cluster/state/joining';
 import { takenText } from '../setup/known-options';
 import type { OptionTexts, SetupOptions } from '../site/options';
 import { addOptions, addSubcommand, givenTexts } from './command';
-import { changeNode, guarded } from './interaction';
+import { changeNode, reportingErrors } from './interaction';
 
 const help = `
 Examples:
@@ -28,7 +28,9 @@ export function addRestoreCommand(
     .argument('<directory>', 'a backup, a directory of backups (the newest is used), or the output of dumpxCATdb')
     .addHelpText('after', help);
   addOptions(command, 'setup').action((directory: string) =>
-    guarded(() => changeNode(async (stop) => perform(await optionsFor(directory, givenTexts(command), stop), stop))),
+    reportingErrors(() =>
+      changeNode(async (stop) => perform(await optionsFor(directory, givenTexts(command), stop), stop)),
+    ),
   );
 }
 

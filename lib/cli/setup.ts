@@ -5,21 +5,36 @@ import { awaitJoin } from '../cluster/state/joining';
 import { completeOptions, takenText } from '../setup/known-options';
 import { hasExposedSecret } from '../setup/pending-options';
 import type { Preliminary } from '../setup/preliminary';
-import { installMissingXcat, installTitle, installWords, type Prepared, prepare, takesEmptyXcat } from '../setup/setup';
+import {
+  installMissingXcat,
+  installTitle,
+  installWords,
+  type PreparedSetup,
+  prepare,
+  takesEmptyXcat,
+} from '../setup/setup';
 import { notJoined, outdatedText } from '../setup/steps/register';
 import { lacksRequired, type OptionTexts, readOptions, type SetupOptions } from '../site/options';
 import { Refusal, XcatMissing } from '../site/refusal';
 import type { Reporter } from '../site/reporter';
-import { handOver } from '../site/rules/mounts';
+import { remountAdvice } from '../site/rules/mounts';
 import { hasWork, performPlan } from '../steps/runner';
-import { Finding } from '../steps/step';
+import { StepPlan } from '../steps/step';
 import { addBackupCommand } from './backup';
 import { addCheckCommand } from './check';
-import { addOptions, complaint, givenTexts, newProgram, runProgram } from './command';
+import { addOptions, givenTexts, newProgram, runProgram, usageError } from './command';
 import { addConfigFile } from './config-file';
 import { addGenerateCommand } from './generate';
-import { changeNode, consent, describePlan, guarded, linesOf, newReporter, warningLog } from './interaction';
-import { firstStepAsJson, outcomeAsJson, planAsJson, runAsJson, tellAtEnd } from './json';
+import {
+  changeNode,
+  confirmPlan,
+  describePlan,
+  newReporter,
+  planLines,
+  reportingErrors,
+  warningLog,
+} from './interaction';
+import { firstStepAsJson, outcomeAsJson, planAsJson, runAsJson, runWithJsonReport } from './json';
 import { addRemoveCommands } from './remove';
 import { addRestoreCommand } from './restore';
 import { addStatusCommand } from './status';
@@ -70,7 +85,7 @@ export function setupCommand(): Command {
     outputError: (text, write) => {
       // commander knows no commands where there is something to do without one.
       const isNoCommand = text.startsWith('error: too many arguments. ');
-      write(complaint(isNoCommand ? `there is no command "${program.args[0]}"` : text, program.name()));
+      write(usageError(isNoCommand ? `there is no command "${program.args[0]}"` : text, program.name()));
     },
   });
   addOptions(program, 'setup');
@@ -81,11 +96,11 @@ export function setupCommand(): Command {
   addCheckCommand(program);
   addStatusCommand(program);
   const placed = addConfigFile(program);
-  return program.action(() => guarded(() => telling(placed, () => setUp(givenTexts(program)))));
+  return program.action(() => reportingErrors(() => withConfigLocations(placed, () => setUp(givenTexts(program)))));
 }
 
 /** Names the line of the file of options behind a problem. */
-async function telling(placed: (problem: string) => string, work: () => Promise<void>): Promise<void> {
+async function withConfigLocations(placed: (problem: string) => string, work: () => Promise<void>): Promise<void> {
   try {
     await work();
   } catch (error) {
@@ -114,23 +129,23 @@ async function perform(options: SetupOptions, stop: AbortSignal): Promise<void> 
   if (process.stderr.isTTY) process.stderr.write('checking this node, xCAT and the cluster ...\n');
   const found = await prepareOrInstall(options, stop);
   if (!found) return;
-  if ('perform' in found) await beginWith(found, options, stop);
+  if ('perform' in found) await runPreliminaryStep(found, options, stop);
   else await carryOut(found, options, stop);
 }
 
-async function carryOut(prepared: Prepared, options: SetupOptions, stop: AbortSignal): Promise<void> {
+async function carryOut(prepared: PreparedSetup, options: SetupOptions, stop: AbortSignal): Promise<void> {
   const { checked, context } = prepared;
   for (const warning of prepared.warnings) process.stderr.write(`xcatha-setup: warning: ${warning}\n`);
   if (options.dryRun) {
-    print(options.json ? planAsJson(prepared) : describePlan(linesOf(checked, context)));
+    print(options.json ? planAsJson(prepared) : describePlan(planLines(checked, context)));
   } else if (options.json) {
     const ids = checked.map(({ step }) => step.id);
     const work = (reporter: Reporter) => performPlan(checked, context, reporter, stop);
-    await tellAtEnd(ids, work, (reporter, error) => runAsJson(prepared, reporter, error));
+    await runWithJsonReport(ids, work, (reporter, error) => runAsJson(prepared, reporter, error));
   } else if (hasWork(checked)) {
     // The difference to the cluster's configuration is a part of the plan.
-    if (!options.yes) await consent(describePlan(linesOf(checked, context)), questionOf(prepared), stop);
-    await performForPeople(prepared, stop);
+    if (!options.yes) await confirmPlan(describePlan(planLines(checked, context)), questionOf(prepared), stop);
+    await performWithProgress(prepared, stop);
   } else {
     // An earlier run may have been ended before it could note that all was done.
     await context.journal.complete();
@@ -139,7 +154,7 @@ async function carryOut(prepared: Prepared, options: SetupOptions, stop: AbortSi
 }
 
 /** Makes the shared directory visible, then plans and runs the other steps. */
-async function beginWith(first: Preliminary, options: SetupOptions, stop: AbortSignal): Promise<void> {
+async function runPreliminaryStep(first: Preliminary, options: SetupOptions, stop: AbortSignal): Promise<void> {
   const { dryRun, yes, json } = options;
   const { node, conclusion } = first;
   const rest = conclusion ?? `the remaining steps are planned after ${options.directory} is mounted`;
@@ -148,9 +163,9 @@ async function beginWith(first: Preliminary, options: SetupOptions, stop: AbortS
   if (json && conclusion !== undefined) {
     const run = { node, mode: 'join', warnings: [conclusion], waitingFor: [], inventory: undefined } as const;
     const work = (reporter: Reporter) => first.perform(reporter, stop);
-    return tellAtEnd([first.id], work, (reporter, error) => outcomeAsJson(run, reporter, error));
+    return runWithJsonReport([first.id], work, (reporter, error) => outcomeAsJson(run, reporter, error));
   }
-  if (!yes && !json && first.finding.state === 'todo') await consent(plan, 'Run this step?', stop);
+  if (!yes && !json && first.finding.state === 'todo') await confirmPlan(plan, 'Run this step?', stop);
   const reporter = newReporter('xcatha-setup', json ? process.stderr : process.stdout);
   await first.perform(reporter, stop);
   if (conclusion !== undefined) return print(`${conclusion}\n`);
@@ -163,14 +178,17 @@ async function beginWith(first: Preliminary, options: SetupOptions, stop: AbortS
   }
 }
 
-function questionOf({ context }: Prepared): string {
+function questionOf({ context }: PreparedSetup): string {
   const usual = 'Run the steps marked [to do]?';
   if (!takesEmptyXcat(context)) return usual;
   return `xCAT on ${context.node} has no nodes defined. Use its data for the management node anyway? ${usual}`;
 }
 
 /** Where xCAT alone is missing and may be installed, that comes first; undefined where it would, and all else hangs on it. */
-async function prepareOrInstall(options: SetupOptions, stop: AbortSignal): Promise<Prepared | Preliminary | undefined> {
+async function prepareOrInstall(
+  options: SetupOptions,
+  stop: AbortSignal,
+): Promise<PreparedSetup | Preliminary | undefined> {
   const { dryRun, yes, json } = options;
   try {
     return await prepare(options, warningLog);
@@ -178,27 +196,27 @@ async function prepareOrInstall(options: SetupOptions, stop: AbortSignal): Promi
     if (!(error instanceof XcatMissing) || options.xcatInstall === undefined) throw error;
   }
   const words = installWords(options.xcatInstall);
-  const line = { id: 'xcat-install', title: installTitle, finding: Finding.todo(words.join(' ')) };
+  const line = { id: 'xcat-install', title: installTitle, finding: StepPlan.todo(words.join(' ')) };
   const plan = describePlan([line]);
   const rest = 'the remaining steps are planned after xCAT is installed';
   if (dryRun) {
     print(json ? firstStepAsJson(line, rest) : `${plan}${rest}\n`);
     return undefined;
   }
-  if (!yes && !json) await consent(`${plan}${rest}\n`, 'Install it?', stop);
+  if (!yes && !json) await confirmPlan(`${plan}${rest}\n`, 'Install it?', stop);
   await installMissingXcat(words, newReporter('xcatha-setup', json ? process.stderr : process.stdout), stop);
   return prepare(options, warningLog);
 }
 
-async function performForPeople(prepared: Prepared, stop: AbortSignal): Promise<void> {
+async function performWithProgress(prepared: PreparedSetup, stop: AbortSignal): Promise<void> {
   const { checked, context } = prepared;
   const reporter = newReporter();
-  reporter.line(`${partOf(context)} of the management node ${context.hostname} (${context.address.ip})`);
+  reporter.line(`${nodeRoleText(context)} of the management node ${context.hostname} (${context.address.ip})`);
   await performPlan(checked, context, reporter, stop);
   process.stdout.write(nextSteps(prepared));
 }
 
-function partOf({ node, mode, records, options, isNew }: Prepared['context']): string {
+function nodeRoleText({ node, mode, records, options, isNew }: PreparedSetup['context']): string {
   if (options.restore) return `${node} restores the data`;
   if (records.some((record) => record.node === node))
     return `${node} ${isNew ? 'replaces the former host as' : 'is'} a node`;
@@ -212,14 +230,14 @@ function secretsAdvice(options: SetupOptions): string {
 }
 
 /** What the administrator does next. */
-function nextSteps({ context }: Prepared): string {
+function nextSteps({ context }: PreparedSetup): string {
   const waiting = notJoined(context);
   if (context.options.restore && context.registered) {
     const others = waiting.length > 0 ? `; then run xcatha-setup on ${waiting.join(', ')}` : '';
     return `\nthe cluster starts the management node: watch it with xcatha-setup status${others}\n`;
   }
   if (waiting.length > 0) {
-    const first = context.drbd ? undefined : context.filesystem && handOver(context.filesystem, context.directory);
+    const first = context.drbd ? undefined : context.filesystem && remountAdvice(context.filesystem, context.directory);
     const command = `run xcatha-setup there${secretsAdvice(context.options)}`;
     // A host with a data set elsewhere waits as well, and neither sees the other.
     const elsewhere = 'if you already did, it used a different directory: run xcatha-setup remove there first';

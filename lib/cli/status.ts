@@ -1,15 +1,15 @@
 import type { Command } from 'commander';
-import { type LastMove, type Moment, secondsInto } from '../check/status/last-move';
-import { type GroupState, reportOf, type StatusReport, statusCode, statusFacts } from '../check/status/report';
+import { elapsedSeconds, type LastMove, type MoveEvent } from '../check/status/last-move';
+import { buildStatusReport, type GroupState, type StatusReport, statusCode, statusFacts } from '../check/status/report';
 import { remedyText } from '../cluster/remedy';
 import { isInTransition } from '../cluster/state/situation';
 import { localTime, localTimeOf } from '../pacemaker/time';
 import { readinessText } from '../readiness/verdict';
 import { type Finding, findingText } from '../site/finding';
 import { replicationText } from '../site/rules/replication';
-import { addLookingCommand } from './command';
+import { addReadOnlyCommand } from './command';
 import { publishFile, statusAsMetrics } from './metrics';
-import { painted, print, standardTerminal, type Terminal } from './terminal';
+import { coloured, print, standardTerminal, type Terminal } from './terminal';
 
 const exitCodes = `
 Exit codes: 0 the management node runs; 1 it runs, and something is degraded, has failed or keeps it from failing over, or a passive
@@ -19,10 +19,10 @@ root, or wrong options).`;
 /** Adds `status`: where the management node runs, since when, and how it is. */
 export function addStatusCommand(program: Command): void {
   const description = 'show the active node, since when and why, what is degraded, and whether it can fail over';
-  addLookingCommand(program, 'status', description, exitCodes, async ({ json, statusFormat, output }) => {
+  addReadOnlyCommand(program, 'status', description, exitCodes, async ({ json, statusFormat, output }) => {
     if (json && statusFormat === 'prometheus') throw new Error('--json and --format prometheus contradict each other');
     const format = json ? 'json' : statusFormat;
-    const report = reportOf(await statusFacts());
+    const report = buildStatusReport(await statusFacts());
     const terminal = standardTerminal(process.stdout, process.env);
     const text = statusAs(format, report, output === undefined ? terminal : { ...terminal, colour: false });
     if (output === undefined) print(text);
@@ -49,8 +49,8 @@ const shownEvents = 3;
 /** The status on one screen. `now` tells how long ago something was. */
 export function describeStatus(report: StatusReport, terminal: Terminal, now: Date): string {
   const { nodes, members, fencing, degraded, failures, notes, thisNode, lastMove: move } = report;
-  const red = (lines: readonly string[]) => lines.map((line) => painted(terminal, 'red', line));
-  const yellow = (lines: readonly string[]) => lines.map((line) => painted(terminal, 'yellow', line));
+  const red = (lines: readonly string[]) => lines.map((line) => coloured(terminal, 'red', line));
+  const yellow = (lines: readonly string[]) => lines.map((line) => coloured(terminal, 'yellow', line));
   const rows: readonly (readonly [string, readonly string[]])[] = [
     ['management node', [headline(report, terminal, now)]],
     ['nodes', nodes.map(({ name, state }) => `${name} ${state}${name === thisNode ? ' (this node)' : ''}`)],
@@ -64,7 +64,7 @@ export function describeStatus(report: StatusReport, terminal: Terminal, now: Da
     ['data', dataLines(report, terminal)],
     [
       'replication',
-      report.replication.map((one) => painted(terminal, one.inSync ? 'green' : 'red', replicationText(one))),
+      report.replication.map((one) => coloured(terminal, one.inSync ? 'green' : 'red', replicationText(one))),
     ],
     ['retry timer', report.retry ? [retryTexts[report.retry]] : []],
     ['last move', move ? moveLines(move) : []],
@@ -90,7 +90,7 @@ function headline(report: StatusReport, terminal: Terminal, now: Date): string {
     unregistered: `none: the cluster has no group g-xcat (${absenceText(report)})`,
     unknown: `is unknown: ${clusterProblem}`,
   };
-  return painted(terminal, state === 'running' ? 'green' : 'red', `${name ? `${name} ` : ''}${texts[state]}`);
+  return coloured(terminal, state === 'running' ? 'green' : 'red', `${name ? `${name} ` : ''}${texts[state]}`);
 }
 
 /** On a node that is set up, another one is not yet, or a removal is under way. */
@@ -103,7 +103,7 @@ function absenceText({ notes, directory }: StatusReport): string {
 
 /** From where to where and why, and what took how long. */
 export function moveLines({ at, from, to, why, course }: LastMove): string[] {
-  const moments = course.map(({ event }, index) => `${event} ${secondsInto(course)[index] ?? '?'}`);
+  const moments = course.map(({ event }, index) => `${event} ${elapsedSeconds(course)[index] ?? '?'}`);
   return [`${localTime(at)} ${from ? `from ${from} ` : ''}to ${to}: ${why}`, `${moments.join(' → ')} s`];
 }
 
@@ -114,7 +114,7 @@ function readinessLines({ readiness, notes }: StatusReport, terminal: Terminal):
       ? `${reason.evidence} (see the note)`
       : findingText(reason);
   return readiness.flatMap((one) => [
-    painted(terminal, one.reasons.length > 0 ? 'red' : one.state === 'ready' ? 'green' : 'yellow', readinessText(one)),
+    coloured(terminal, one.reasons.length > 0 ? 'red' : one.state === 'ready' ? 'green' : 'yellow', readinessText(one)),
     ...[...one.reasons.map(reasonText), ...one.remarks].map((line) => `  ${line}`),
   ]);
 }
@@ -136,10 +136,10 @@ function serviceLines({ services, members, activeNode, thisNode }: StatusReport,
   const isChanging = members.some((member) => member.node === thisNode && isInTransition(member));
   const down = (problem: string) =>
     isChanging
-      ? painted(terminal, 'yellow', 'not up: the group is starting or stopping')
-      : painted(terminal, 'red', problem);
+      ? coloured(terminal, 'yellow', 'not up: the group is starting or stopping')
+      : coloured(terminal, 'red', problem);
   return services.map(({ name, units, problem }) => {
-    const how = problem === undefined ? painted(terminal, 'green', 'runs') : down(problem);
+    const how = problem === undefined ? coloured(terminal, 'green', 'runs') : down(problem);
     return `${name.padEnd(16)} ${how} (${units.join(', ')})`;
   });
 }
@@ -147,13 +147,13 @@ function serviceLines({ services, members, activeNode, thisNode }: StatusReport,
 function dataLines(report: StatusReport, terminal: Terminal): string[] {
   const { directory, owner, storageProblem, activeNode, mountedElsewhere } = report;
   if (directory === undefined) return [];
-  if (storageProblem !== undefined) return [painted(terminal, 'red', storageProblem)];
+  if (storageProblem !== undefined) return [coloured(terminal, 'red', storageProblem)];
   if (mountedElsewhere) return [`${directory}: not mounted here; the cluster mounts it on the active node`];
   const text = owner ? `${owner.state} by ${owner.node}` : 'no owner record found';
   const isRight =
     activeNode === undefined || owner === undefined || (owner.state === 'held' && owner.node === activeNode);
   return [
-    `${directory}: ${isRight ? text : painted(terminal, 'red', `${text}, although the cluster has the group on ${activeNode}`)}`,
+    `${directory}: ${isRight ? text : coloured(terminal, 'red', `${text}, although the cluster has the group on ${activeNode}`)}`,
   ];
 }
 
@@ -185,8 +185,8 @@ export function statusAsJson(report: StatusReport): string {
   return `${JSON.stringify(whole, (_key, value: unknown) => (value === undefined ? null : value), 2)}\n`;
 }
 
-function courseAsJson(course: readonly Moment[]): object[] {
-  const seconds = secondsInto(course);
+function courseAsJson(course: readonly MoveEvent[]): object[] {
+  const seconds = elapsedSeconds(course);
   return course.map(({ event, at }, index) => ({
     event,
     at: isoTime(at),

@@ -26,7 +26,7 @@ export function standardTerminal(stream: NodeJS.WriteStream, env: NodeJS.Process
 const codes = { red: 31, green: 32, yellow: 33, dim: 2, bold: 1 } as const;
 
 /** A text in a colour, where there are colours. */
-export function painted(terminal: Terminal, colour: keyof typeof codes, text: string): string {
+export function coloured(terminal: Terminal, colour: keyof typeof codes, text: string): string {
   return terminal.colour ? `\x1b[${codes[colour]}m${text}\x1b[0m` : text;
 }
 

@@ -88,12 +88,12 @@ export function remedy(texts: TemplateStringsArray, ...parts: readonly Remedy[])
   return texts.flatMap((text, at) => [text, parts[at] ?? ''].flat()).filter((part) => part !== '');
 }
 
-export function joined(remedies: readonly Remedy[], separator: string): Remedy {
+export function joinRemedies(remedies: readonly Remedy[], separator: string): Remedy {
   return remedies.flatMap((one, at) => (at === 0 ? [one] : [separator, one]).flat());
 }
 
 /** A remedy as text, with its actions as commands of one shell. */
-export function remedyText(given: Remedy, shell: ClusterShell = shellHere()): string {
+export function remedyText(given: Remedy, shell: ClusterShell = localClusterShell()): string {
   if (typeof given === 'string') return given;
   if (Array.isArray(given)) return given.map((part) => remedyText(part, shell)).join('');
   const [[name, argument]] = Object.entries(given) as [[keyof Arguments, never]];
@@ -102,6 +102,6 @@ export function remedyText(given: Remedy, shell: ClusterShell = shellHere()): st
 }
 
 /** The shell of this node: crm, unless only pcs is installed. */
-export function shellHere(has: (program: string) => boolean | undefined = isInstalled): ClusterShell {
+export function localClusterShell(has: (program: string) => boolean | undefined = isInstalled): ClusterShell {
   return has('crm') || !has('pcs') ? 'crm' : 'pcs';
 }

@@ -1,6 +1,6 @@
 import { undoNameEdits } from '../host/names/name-service';
 import { takeOverUnits } from '../host/programs/owned-units';
-import { remembersLike } from '../host/run-state';
+import { remembersWithPrefix } from '../host/run-state';
 import { type Attachment, detach } from '../host/storage/attachment';
 import { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
@@ -9,20 +9,20 @@ import { savedCib } from '../pacemaker/access';
 import { dropRoleLines } from '../role-state/hosts-entries';
 import { restoreOwnRootKeys } from '../role-state/root-keys';
 import { removeFlushHook } from '../services/flush-hook';
-import { tidyNfs } from '../services/nfs/stop';
+import { cleanUpNfsAtBoot } from '../services/nfs/stop';
 import { restoreOwnTimeConfig } from '../services/ntp/time-config';
 import { roleOwnedUnits } from '../services/selection';
-import { settingsKnown } from '../site/facts/settings';
+import { configuredSettings } from '../site/facts/settings';
 import { Journal } from '../site/journal';
 
 /** What xcatha-tidy.service runs at boot, before anything that could work on xCAT's data. Returns the exit code. */
-export async function runTidy(say: (line: string) => void): Promise<number> {
+export async function runBootCleanup(say: (line: string) => void): Promise<number> {
   // What a set-up has begun is its own to go on with, or to take back.
   if (Journal.read()?.unfinished) return 0;
-  const settings = settingsKnown(await savedCib());
+  const settings = configuredSettings(await savedCib());
   if (!settings) return 0;
   const { attach, attachments } = settings;
-  const problems = await tidyAfterCrash(
+  const problems = await cleanUpAfterCrash(
     attachments.map((attachment) => ({ ...attachment, by: attach })),
     { ...noLog, warning: say },
   );
@@ -38,9 +38,9 @@ const limitMs = 20_000;
  * this boot. Of the shared directory nothing is touched. Where an agent has been at work since the boot, nothing was left by a crash.
  * Returns what could not be put back.
  */
-export async function tidyAfterCrash(attachments: readonly Attachment[], log: Log): Promise<string[]> {
+export async function cleanUpAfterCrash(attachments: readonly Attachment[], log: Log): Promise<string[]> {
   // The report of a release outlasts a clean stop (pendingwrites.ts).
-  if (remembersLike('', 'xcatha-reported')) return [];
+  if (remembersWithPrefix('', 'xcatha-reported')) return [];
   const deadline = Deadline.in(limitMs);
   const works = [
     dropRoleLines,
@@ -50,7 +50,7 @@ export async function tidyAfterCrash(attachments: readonly Attachment[], log: Lo
     ...[...attachments].reverse().map((attachment) => () => detach(attachment, deadline, log.warning)),
     undoNameEdits,
     () =>
-      tidyNfs(
+      cleanUpNfsAtBoot(
         attachments.flatMap(({ path, source }) => [path, source]),
         deadline,
       ),

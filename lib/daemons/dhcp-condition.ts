@@ -5,8 +5,8 @@ import { attachmentState } from '../host/storage/attachment';
 import { Deadline } from '../ocf/deadline';
 import { savedCib } from '../pacemaker/access';
 import { pacemakerRuns } from '../pacemaker/installation';
-import { askedByParameters, serviceResources } from '../services/role-services';
-import { settingsKnown } from '../site/facts/settings';
+import { requestedByParameters, serviceResources } from '../services/role-services';
+import { configuredSettings } from '../site/facts/settings';
 import { lockFile } from '../site/journal';
 import { attachedSet } from '../xcat/attached';
 import { isSetUp } from '../xcat/manifest';
@@ -28,7 +28,7 @@ async function isLeftToActiveNode(): Promise<boolean> {
   if (!pacemakerRuns() && !(await isEnabledAtBoot('pacemaker', Deadline.in(10_000)))) return false;
   const cib = await savedCib();
   // The agents' memory is elsewhere if Pacemaker has HA_RSCTMP set.
-  if (settingsKnown(cib)?.attachments.some((one) => attachmentState(one) === 'attached')) return false;
+  if (configuredSettings(cib)?.attachments.some((one) => attachmentState(one) === 'attached')) return false;
   const parameters = (cib && registeredParameters(cib)) ?? {};
-  return serviceResources.some((id) => id in parameters && askedByParameters(parameters[id]).includes('dhcpd'));
+  return serviceResources.some((id) => id in parameters && requestedByParameters(parameters[id]).includes('dhcpd'));
 }

@@ -5,7 +5,7 @@ import { recall, remember } from '../host/run-state';
 import { ReturnCode } from '../ocf/return-codes';
 import { clusterAtRest, queryCib, runToolOk, thisNode } from '../pacemaker/access';
 import { type ClusterState, clusterState, type ResourceStatus } from '../pacemaker/crm-mon';
-import { secondsOf } from '../pacemaker/time';
+import { epochSecondsOf } from '../pacemaker/time';
 
 // The one job of xcatha-retry.timer. A failed start bans a resource from its node until failure-timeout, which must be longer than any
 // operation. So a switch that restarts for a few minutes would leave the management node down for an hour (test/cluster/comeback.test.ts).
@@ -23,7 +23,7 @@ export interface Retries {
 }
 
 /** A fail count that has reached the migration threshold. */
-export interface Ban {
+export interface FailCountBan {
   readonly resource: string;
   readonly node: string;
   /** Empty where Pacemaker has none, as after a restart of the node's controller. */
@@ -61,7 +61,7 @@ export function dueRetry(
   node: string,
   now: number,
   earlier?: Retries,
-): { readonly bans: readonly Ban[]; readonly count: number } {
+): { readonly bans: readonly FailCountBan[]; readonly count: number } {
   const nothing = { bans: [], count: 0 };
   const resources = ids.flatMap((id) => state.resources.find((resource) => resource.id === id) ?? []);
   if (!state.mayAct || state.maintenanceMode || resources.some(({ managed }) => !managed)) return nothing;
@@ -85,17 +85,17 @@ export function dueRetry(
 }
 
 /** The bans of these resources on the nodes that could run them. */
-function bansOf({ failCounts, failures, nodes }: ClusterState, ids: readonly string[]): Ban[] {
+function bansOf({ failCounts, failures, nodes }: ClusterState, ids: readonly string[]): FailCountBan[] {
   const available = nodes.filter((one) => one.online && !one.standby && !one.maintenance && !one.unclean);
   const newestFirst = failures
     .filter(({ code }) => code !== ReturnCode.degraded)
-    .toSorted((one, other) => secondsOf(other.at) - secondsOf(one.at));
+    .toSorted((one, other) => epochSecondsOf(other.at) - epochSecondsOf(one.at));
   return failCounts
     .filter(({ count, migrationThreshold }) => migrationThreshold > 0 && count >= migrationThreshold)
     .filter(({ resource, node }) => ids.includes(resource) && available.some(({ name }) => name === node))
     .map(({ resource, node, lastFailure }) => {
       const failure = newestFirst.find((one) => one.resource === resource && one.node === node);
-      return { resource, node, exitReason: failure?.reason ?? '', at: secondsOf(lastFailure) || 0 };
+      return { resource, node, exitReason: failure?.reason ?? '', at: epochSecondsOf(lastFailure) || 0 };
     });
 }
 

@@ -25,7 +25,7 @@ const roles: Readonly<Record<string, Role>> = {
   },
   /** Reports when this node has flushed its writes, after a stop that could not release the owner record. */
   async written({ args: [directory = '', node = ''] }) {
-    await (await import('../shared-data/flush-report.js')).awaitOwnWrites(directory, node);
+    await (await import('../shared-data/flush-report.js')).flushPendingWrites(directory, node);
   },
 
   // Started by the unit xcatha-NAME.
@@ -56,7 +56,7 @@ const roles: Readonly<Record<string, Role>> = {
     await (await import('../services/ssh.js')).loadSshRules();
   },
   async tidy({ say }) {
-    return (await import('./boot-cleanup.js')).runTidy(say);
+    return (await import('./boot-cleanup.js')).runBootCleanup(say);
   },
 
   // Started by hooks in the units of the DHCP and DNS servers.

@@ -17,11 +17,11 @@ import {
   requireOnSharedData,
   sharedStorageAnswers,
 } from '../xcat/attached';
-import { type Connection, parseConnection, readCfgloc } from '../xcat/cfgloc';
-import { placesOf } from '../xcat/database-servers';
+import { type DatabaseConnection, parseConnection, readCfgloc } from '../xcat/cfgloc';
+import { serverPathsOf } from '../xcat/database-servers';
 import { isSetUp, storageLimitMs } from '../xcat/manifest';
 import type { Database, DatabaseContext, Degradation } from './database';
-import { type Answer, ask, failureOf, type Server, type ServerKind } from './server-kind';
+import { failureOf, type QueryResult, querySiteTable, type Server, type ServerKind } from './server-kind';
 
 /** The id that xcatha-setup gives the resource. */
 const registered = 'xcat-db';
@@ -29,13 +29,13 @@ const registered = 'xcat-db';
 const memory = new ResourceMemory<Server>('db-server', registered, { unit: 'string', data: 'string' });
 
 /** How long a server may take to end by itself, as a part of what is left of the action's time. */
-const politePart = 0.5;
+const gracefulFraction = 0.5;
 const suspendedMs = 1000;
 /** How long systemd may take to notice that it has been killed, ms. */
 const killedMs = 5000;
 
 /** How long a server may not answer at xCAT's address although it listens on the port, ms. */
-const deafLimitMs = 15_000;
+const unreachableLimitMs = 15_000;
 const pollMs = 300;
 
 /** A database with a server: what all such servers have in common. */
@@ -62,14 +62,14 @@ async function start(kind: ServerKind, context: DatabaseContext): Promise<void> 
   // One that came up before the virtual address does not listen there, and never will; one from before the data works on other.
   const there = unitProcesses(server.unit);
   const mayStay = there.length > 0 && !there.some(predatesSharedData);
-  const runsWell = mayStay && (await ask(kind, connection, context)).ok;
+  const runsWell = mayStay && (await querySiteTable(kind, connection, context)).ok;
   if (!runsWell) {
-    await end(kind, server, deadline);
+    await shutDownServer(kind, server, deadline);
     const { awaitDatabaseFiles } = await import('../host/storage/delegations.js');
     await awaitDatabaseFiles(server.data, deadline);
     await kind.requireFittingVersion(server, context);
     await kind.removeStaleFiles?.(server, context);
-    await giveDataToServer(kind, server, context);
+    await chownData(kind, server, context);
     const began = Date.now();
     // It may only be slow: recovering a long log outlasts the patience of some units' own start commands.
     const error = await startUnit(server.unit, deadline).then(() => undefined, messageOf);
@@ -86,14 +86,14 @@ async function start(kind: ServerKind, context: DatabaseContext): Promise<void> 
  * where they are right, which one look at the top tells: it is given away last. No server works on the data meanwhile.
  * @throws Failure `db-owner`, `storage-*`.
  */
-async function giveDataToServer(
+async function chownData(
   { engine, account }: ServerKind,
   { data }: Server,
   { deadline, log }: DatabaseContext,
 ): Promise<void> {
   const { users, groups } = localAccounts();
   const [user, group] = [users[account], groups[account]];
-  const { shared } = placesOf(engine);
+  const { shared } = serverPathsOf(engine);
   const top = shared.find((path) => data.startsWith(`${path}/`)) ?? data;
   // With the slash a path that is a link stands for what it leads to.
   const trees = [...shared.filter((path) => path !== top), top].map((path) => `${path}/`);
@@ -134,21 +134,21 @@ interface StartAttempt {
 async function waitForTables(
   kind: ServerKind,
   server: Server,
-  connection: Connection,
+  connection: DatabaseConnection,
   attempt: StartAttempt,
   context: DatabaseContext,
 ): Promise<void> {
   const { deadline } = context;
   let deafSince: number | undefined;
   for (;;) {
-    const answer = await ask(kind, connection, context);
+    const answer = await querySiteTable(kind, connection, context);
     if (answer.ok) return;
-    if (unitProcesses(server.unit).length === 0) throw await whyItEnded(kind, server, attempt, context);
+    if (unitProcesses(server.unit).length === 0) throw await exitFailure(kind, server, attempt, context);
     if (answer.id === 'db-access' || answer.id === 'db-tables') throw failureOf(answer);
     const isDeaf = answer.id === 'db-silent' && listeningPorts().has('tcp', connection.port);
     deafSince = isDeaf ? (deafSince ?? performance.now()) : undefined;
-    if (deafSince !== undefined && performance.now() - deafSince > deafLimitMs) {
-      throw whyItIsDeaf(kind, server, connection, answer);
+    if (deafSince !== undefined && performance.now() - deafSince > unreachableLimitMs) {
+      throw unreachableFailure(kind, server, connection, answer);
     }
     // Another question might outlast the deadline.
     if (deadline.remaining() < context.statementTimeoutMs + pollMs) throw failureOf(answer);
@@ -156,7 +156,7 @@ async function waitForTables(
   }
 }
 
-async function whyItEnded(
+async function exitFailure(
   kind: ServerKind,
   server: Server,
   attempt: StartAttempt,
@@ -175,11 +175,11 @@ async function whyItEnded(
   return new Failure('db-down', `${kind.name} (unit ${unit}) ended after its start${error && `: ${error}`}`);
 }
 
-function whyItIsDeaf(
+function unreachableFailure(
   kind: ServerKind,
   { unit }: Server,
-  { host, port }: Connection,
-  answer: Answer & { readonly ok: false },
+  { host, port }: DatabaseConnection,
+  answer: QueryResult & { readonly ok: false },
 ): Failure {
   const suspended = unitProcesses(unit).find(isSuspended);
   if (suspended !== undefined) {
@@ -198,7 +198,7 @@ async function stop(kind: ServerKind, { resource = registered, deadline, log }: 
   for (const unit of units) {
     // A shutdown in order writes, and would hang beyond SIGKILL; without one the log is recovered at the next start.
     if (!storageAnswers) await killUnit(unit, deadline);
-    await end(kind, { unit, data: started?.data }, deadline, storageAnswers ? undefined : killedMs);
+    await shutDownServer(kind, { unit, data: started?.data }, deadline, storageAnswers ? undefined : killedMs);
   }
   try {
     // Where xcatha-setup has run, the cluster keeps the units: a reload of systemd would slow down each takeover.
@@ -218,15 +218,15 @@ function unitsOnSharedData(kind: ServerKind): string[] {
 }
 
 /** Ends the server: politely, at once, by force; proves that it has left its data. @throws Failure `unit-stop`, `db-stays`. */
-async function end(
+async function shutDownServer(
   kind: ServerKind,
   { unit, data }: { unit: string; data?: string | undefined },
   deadline: Deadline,
-  politeMs = deadline.remaining() * politePart,
+  politeMs = deadline.remaining() * gracefulFraction,
 ): Promise<void> {
   // A stopped process (SIGSTOP) reacts to no signal but SIGKILL.
   if (unitProcesses(unit).some(isSuspended)) await stopUnit(unit, deadline, suspendedMs);
-  else await stopUnit(unit, deadline, politeMs, kind.hurry);
+  else await stopUnit(unit, deadline, politeMs, kind.immediateStopSignal);
   if (data === undefined) return;
   const holders = () => processesBelow(namesOfPath(data)).filter((pid) => kind.isServer(commandLine(pid)));
   for (const pid of holders()) killProcess(pid);
@@ -256,7 +256,7 @@ async function check(kind: ServerKind, { resource, deadline }: DatabaseContext):
 
 async function isSilent(kind: ServerKind, context: DatabaseContext): Promise<boolean> {
   try {
-    const answer = await ask(kind, await xcatConnection(context.deadline), context);
+    const answer = await querySiteTable(kind, await xcatConnection(context.deadline), context);
     return !answer.ok && answer.id === 'db-silent';
   } catch {
     // The storage or the client program is missing, which says nothing of the server.
@@ -271,7 +271,7 @@ async function checkDeeply(kind: ServerKind, context: DatabaseContext): Promise<
   const connection = await xcatConnection(context.deadline);
   const question = async () => {
     await check(kind, context);
-    return ask(kind, connection, context);
+    return querySiteTable(kind, connection, context);
   };
   let answer = await question();
   const isOver = async () => {
@@ -299,6 +299,6 @@ function hung({ name }: ServerKind, pid: number): Failure {
 }
 
 /** How xCAT reaches its database. @throws Failure `storage-*`. */
-async function xcatConnection(deadline: Deadline): Promise<Connection> {
+async function xcatConnection(deadline: Deadline): Promise<DatabaseConnection> {
   return parseConnection((await readCfgloc(deadline)) ?? '');
 }

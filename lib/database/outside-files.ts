@@ -5,7 +5,7 @@ import { programOnStorage } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { cfglocFile } from '../xcat/cfgloc';
-import { placesOf, type ServerEngine } from '../xcat/database-servers';
+import { type ServerEngine, serverPathsOf } from '../xcat/database-servers';
 import { configurationDirectory, type DatabaseEngine } from '../xcat/layout';
 import { readShared } from '../xcat/manifest';
 import { serverKinds } from './engines';
@@ -24,7 +24,7 @@ export interface DatabaseLayout {
 }
 
 /** A symbolic link, or one of the `.isl` files that InnoDB writes for a table with DATA DIRECTORY. */
-export interface Link {
+export interface DatabaseLink {
   readonly path: string;
   readonly target: string;
 }
@@ -42,7 +42,7 @@ export async function filesOutside(layout: DatabaseLayout, deadline: Deadline): 
     const tables = links.filter(({ path }) => path.endsWith('.sqlite')).map(({ path }) => ({ what: 'table', path }));
     return selectOutside([...(await sqliteDirectory(directory, deadline)), ...tables], links, layout);
   }
-  const links = await linksBelow(placesOf(engine).shared, directory, deadline);
+  const links = await linksBelow(serverPathsOf(engine).shared, directory, deadline);
   return selectOutside(await serverLocations(engine, layout, deadline), links, layout);
 }
 
@@ -56,11 +56,11 @@ export function locationsText(locations: readonly FileLocation[]): string {
 /** Follows `links` from `locations`, and returns the places that are reached outside the shared paths and the shared directory. */
 export function selectOutside(
   locations: readonly FileLocation[],
-  links: readonly Link[],
+  links: readonly DatabaseLink[],
   { sharedPaths, directory }: Pick<DatabaseLayout, 'sharedPaths' | 'directory'>,
 ): FileLocation[] {
   const outside: FileLocation[] = [];
-  const followed = new Set<Link>();
+  const followed = new Set<DatabaseLink>();
   const visit = ({ what, path: given }: FileLocation): void => {
     const path = resolve(given);
     if (directory !== undefined && isBelow(path, [directory])) {
@@ -72,7 +72,7 @@ export function selectOutside(
       outside.push({ what, path });
     }
   };
-  const follow = (link: Link): void => {
+  const follow = (link: DatabaseLink): void => {
     followed.add(link);
     const what = link.path.endsWith('.isl') ? `DATA DIRECTORY in ${link.path}` : `symbolic link ${link.path}`;
     visit({ what, path: resolve(dirname(link.path), link.target) });
@@ -82,7 +82,7 @@ export function selectOutside(
 }
 
 /** Whether the server passes the link to reach `path` or the data below it. */
-function isOnTheWay(link: Link, path: string): boolean {
+function isOnTheWay(link: DatabaseLink, path: string): boolean {
   return isBelow(path, [link.path]) || (isBelow(link.path, [path]) && !holdsNoData.test(basename(link.path)));
 }
 
@@ -110,7 +110,7 @@ export async function linksBelow(
   trees: readonly string[],
   directory: string | undefined,
   deadline: Deadline,
-): Promise<Link[]> {
+): Promise<DatabaseLink[]> {
   const root = directory ?? '';
   const symbolic = ['-type', 'l', '-printf', '%p\\0%l\\0'];
   const innodb = ['-name', '*.isl', '-printf', '%p\\0', '-exec', 'cat', '{}', ';', '-printf', '\\0'];

@@ -14,7 +14,7 @@ export interface WantedDatabase {
 }
 
 /** What the server was like before anything was done to it; kept for taking it back. */
-export interface ServerBefore {
+export interface OriginalServerState {
   readonly unit: string;
   /** The addresses that an administrator has set it to listen on, where we change them. */
   readonly listens?: string;
@@ -43,7 +43,7 @@ export interface Provision {
   /** cfgloc's line for it. */
   readonly location: (wanted: WantedDatabase) => string;
   /** What the server is like now. @throws Failure `db-no-server`. */
-  readonly before: (deadline: Deadline) => Promise<ServerBefore>;
+  readonly before: (deadline: Deadline) => Promise<OriginalServerState>;
   /** Whether the server's data directory has been created. @throws Failure `db-no-server`. */
   readonly isInitialized: (deadline: Deadline) => Promise<boolean>;
   /** Why the set-up cannot log in to the running server or lacks privileges there, with what to do. Changes nothing. */
@@ -56,9 +56,9 @@ export interface Provision {
    * Starts the server. Also called where it runs: a restart that an earlier run has begun may be under way still, and is waited for.
    * @throws Failure `unit-start`, `db-provision`.
    */
-  readonly start: (before: ServerBefore, deadline: Deadline) => Promise<void>;
+  readonly start: (before: OriginalServerState, deadline: Deadline) => Promise<void>;
   /** Lets the server, which runs, listen at the address and gives the clients access. @throws Failure `unit-start`, `db-provision`. */
-  readonly open: (wanted: WantedDatabase, before: ServerBefore, deadline: Deadline) => Promise<void>;
+  readonly open: (wanted: WantedDatabase, before: OriginalServerState, deadline: Deadline) => Promise<void>;
   /** The hosts from which xCAT's account has access, where the server keeps that with the account. @throws Failure `db-provision`. */
   readonly hosts: (deadline: Deadline) => Promise<string[]>;
   /** Gives xCAT's existing account access from the address and the clients too, without a restart. @throws Failure `db-provision`. */
@@ -66,14 +66,14 @@ export interface Provision {
   /** Those of these addresses from where xCAT's account cannot use its database. @throws Failure `db-provision`. */
   readonly withoutAccess: (addresses: readonly string[], deadline: Deadline) => Promise<string[]>;
   /** Takes back what `open` and `admit` did; `hosts` are those from before. @throws Failure `unit-start`, `db-provision`. */
-  readonly close: (before: ServerBefore, hosts: readonly string[], deadline: Deadline) => Promise<void>;
+  readonly close: (before: OriginalServerState, hosts: readonly string[], deadline: Deadline) => Promise<void>;
   /**
    * xCAT stays on this node alone, without a virtual address: gives its account access at localhost, and undoes what `open` and
    * `admit` did. `hosts` are those from before, where it is known that they did it. @throws Failure `unit-start`, `db-provision`.
    */
   readonly localize: (
     wanted: WantedDatabase,
-    before: ServerBefore,
+    before: OriginalServerState,
     hosts: readonly string[] | undefined,
     deadline: Deadline,
   ) => Promise<void>;
@@ -89,7 +89,7 @@ export interface Provision {
     stop: AbortSignal,
   ) => Promise<void>;
   /** Takes database, account and settings away again. @throws Failure `db-provision`. */
-  readonly withdraw: (before: ServerBefore, deadline: Deadline) => Promise<void>;
+  readonly withdraw: (before: OriginalServerState, deadline: Deadline) => Promise<void>;
 }
 
 /** The names that xCAT's own set-up programs give the database. */

@@ -4,7 +4,7 @@ import { Readable } from 'node:stream';
 import { redact } from '../host/programs/redact';
 import { type CommandResult, failureCause, isInstalled, run, runOk } from '../host/programs/run';
 import { Deadline } from '../ocf/deadline';
-import { placesOf, type ServerEngine } from '../xcat/database-servers';
+import { type ServerEngine, serverPathsOf } from '../xcat/database-servers';
 import { mariadbDumpProblem, portableMariadbDump, postgresqlDumpProblem } from './dump-compatibility';
 import { sql as mariadbSql } from './mariadb/provision';
 import { runEither, runMariadb } from './mariadb/server';
@@ -44,7 +44,7 @@ const dumpMs = 24 * 3600_000;
 const queryMs = 60_000;
 
 function belowEtc(engine: ServerEngine): string[] {
-  return placesOf(engine).shared.filter((path) => path.startsWith('/etc/'));
+  return serverPathsOf(engine).shared.filter((path) => path.startsWith('/etc/'));
 }
 
 function requireSuccess(what: string, result: CommandResult): void {

@@ -2,7 +2,7 @@ import { type CommandResult, failureCause } from '../host/programs/run';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { ReturnCode } from '../ocf/return-codes';
-import type { Connection } from '../xcat/cfgloc';
+import type { DatabaseConnection } from '../xcat/cfgloc';
 import type { ServerEngine } from '../xcat/database-servers';
 import type { DatabaseContext } from './database';
 
@@ -15,18 +15,20 @@ export interface Server {
 }
 
 /** Why a server did not answer: not in time, still starting, no connection left, xCAT is not let in, or xCAT's tables are not there. */
-export type Silence = 'db-silent' | 'db-starting' | 'db-connections' | 'db-access' | 'db-tables';
+export type QueryFailureId = 'db-silent' | 'db-starting' | 'db-connections' | 'db-access' | 'db-tables';
 
 /** How a server answered a question for xCAT's tables. */
-export type Answer = { readonly ok: true } | { readonly ok: false; readonly id: Silence; readonly text: string };
+export type QueryResult =
+  | { readonly ok: true }
+  | { readonly ok: false; readonly id: QueryFailureId; readonly text: string };
 
 /** The failure that an answer other than ok means. */
-export function failureOf({ id, text }: Answer & { readonly ok: false }): Failure {
+export function failureOf({ id, text }: QueryResult & { readonly ok: false }): Failure {
   return failures[id](text);
 }
 
 /** Written out, since test/unit/exit-reasons.test.ts looks for each id as the literal of a Failure. */
-const failures: Readonly<Record<Silence, (text: string) => Failure>> = {
+const failures: Readonly<Record<QueryFailureId, (text: string) => Failure>> = {
   'db-silent': (text) => new Failure('db-silent', text),
   'db-starting': (text) => new Failure('db-starting', text),
   'db-connections': (text) => new Failure('db-connections', text),
@@ -46,7 +48,7 @@ export interface ServerKind {
   /** Whether a command line is that of the server's program. */
   readonly isServer: (commandLine: string) => boolean;
   /** The signal that ends it at once, leaving its log to be recovered; none where there is nothing gentler than SIGKILL. */
-  readonly hurry?: string;
+  readonly immediateStopSignal?: string;
   /** Lines for the [Service] section of its unit while the cluster owns it. */
   readonly unitSettings: () => readonly string[];
   /** Where the server's configuration says on which addresses it listens, for advice. */
@@ -58,7 +60,7 @@ export interface ServerKind {
   /** The installed server's version, as far as its data depends on it. */
   readonly version: (context: DatabaseContext, expected?: string) => Promise<string | undefined>;
   /** The server that `connection` leads to. @throws Failure `db-no-server`. */
-  readonly find: (connection: Connection, context: DatabaseContext) => Promise<Server>;
+  readonly find: (connection: DatabaseConnection, context: DatabaseContext) => Promise<Server>;
   /** The servers that this node would run on the data below a shared directory, attached or not. @throws Failure `storage-*`. */
   readonly dataBelow: (directory: string, deadline: Deadline) => Promise<Server[]>;
   /** Looks whether the installed server can work on the data. @throws Failure `db-version`, `db-no-data`. */
@@ -68,19 +70,27 @@ export interface ServerKind {
   /** Removes files of a crash that would keep the server from starting. Called when no process uses the data. */
   readonly removeStaleFiles?: (server: Server, context: DatabaseContext) => Promise<void>;
   /** Puts a question over the connection, read-only and time-limited. */
-  readonly query: (question: string, connection: Connection, context: DatabaseContext) => Promise<CommandResult>;
+  readonly query: (
+    question: string,
+    connection: DatabaseConnection,
+    context: DatabaseContext,
+  ) => Promise<CommandResult>;
   /** The column `key`, as the server wants it written. */
   readonly keyColumn: string;
   /** The question for settings under which a power cut or a kill loses what the server has acknowledged. */
-  readonly risks: string;
+  readonly riskySettingsQuery: string;
   /** Text that the client adds to its error messages and that explains nothing. */
-  readonly phrases?: RegExp;
+  readonly errorBoilerplate?: RegExp;
   /** What the words of a failure mean; those that are not understood count as silence. */
-  readonly meanings: readonly (readonly [RegExp, Silence])[];
+  readonly errorPatterns: readonly (readonly [RegExp, QueryFailureId])[];
 }
 
 /** Reads a row of xCAT's site table over the connection. @throws Failure `missing-program` (5). */
-export async function ask(kind: ServerKind, connection: Connection, context: DatabaseContext): Promise<Answer> {
+export async function querySiteTable(
+  kind: ServerKind,
+  connection: DatabaseConnection,
+  context: DatabaseContext,
+): Promise<QueryResult> {
   const { host, database } = connection;
   const question = `SELECT COUNT(*) FROM site WHERE ${kind.keyColumn} = 'xcatdport'`;
   const result = await kind.query(question, connection, context);
@@ -91,18 +101,18 @@ export async function ask(kind: ServerKind, connection: Connection, context: Dat
   if (result.code === 0 && result.stdout.trim() === '1') return { ok: true };
   if (result.code === 0) return { ok: false, id: 'db-tables', text: `table site of database ${database} is empty` };
   // The cluster keeps little of it.
-  const words = failureCause({ ...result, stderr: result.stderr.replace(kind.phrases ?? '', '') });
+  const words = failureCause({ ...result, stderr: result.stderr.replace(kind.errorBoilerplate ?? '', '') });
   const said = result.timedOut ? `no answer within ${context.statementTimeoutMs} ms` : words;
-  const id = kind.meanings.find(([meant]) => meant.test(result.stderr))?.[1] ?? 'db-silent';
+  const id = kind.errorPatterns.find(([meant]) => meant.test(result.stderr))?.[1] ?? 'db-silent';
   return { ok: false, id, text: `${kind.name} at ${host}: ${said}` };
 }
 
 /** The settings under which a power cut or a kill loses what the server has acknowledged, in words; none: it loses nothing. Never throws. */
 export async function riskySettings(
   kind: ServerKind,
-  connection: Connection,
+  connection: DatabaseConnection,
   context: DatabaseContext,
 ): Promise<string[]> {
-  const { code, stdout } = await kind.query(kind.risks, connection, context);
+  const { code, stdout } = await kind.query(kind.riskySettingsQuery, connection, context);
   return code === 0 ? stdout.split('\n').filter(Boolean) : [];
 }

@@ -18,7 +18,7 @@ const readMs = 300_000;
 const [ofTables, ofRows, ofValues] = ['\x1d', '\x1e', '\x1f'];
 
 /** Why xCAT's tables cannot be read out of SQLite on this node; undefined where they can. */
-export function missingReader(): string | undefined {
+export function sqliteReaderProblem(): string | undefined {
   if (existsSync('/usr/bin/sqlite3')) return undefined;
   return "sqlite3 is not installed, and xCAT's tables are read with it: install the package sqlite3 (sqlite on Enterprise Linux)";
 }
@@ -62,7 +62,7 @@ function tablesIn(text: string): TableContent[] {
 }
 
 /** A server that xCAT's tables move into. */
-interface Receiver {
+interface TargetServer {
   /** How it writes names and texts in SQL. */
   readonly name: (name: string) => string;
   readonly text: (text: string) => string;
@@ -75,11 +75,11 @@ interface Receiver {
 }
 
 /** Puts rows into a server's tables, which are there and empty, and counts what arrived. @throws Failure `xcat-dump`; what `sql` throws. */
-export async function fillTables(tables: readonly TableContent[], server: Receiver): Promise<void> {
+export async function fillTables(tables: readonly TableContent[], server: TargetServer): Promise<void> {
   if (tables.length === 0) return;
-  const columns = await server.sql(columnsOf(server.schema));
-  await server.sql(`${server.settings};\n${fillingOf(tables, columns, server)}`);
-  const lost = lostRows(tables, await server.sql(countingOf(tables.map(({ name }) => name))));
+  const columns = await server.sql(columnsQuery(server.schema));
+  await server.sql(`${server.settings};\n${insertStatements(tables, columns, server)}`);
+  const lost = lostRows(tables, await server.sql(rowCountQuery(tables.map(({ name }) => name))));
   if (lost.length > 0) throw new Failure('xcat-dump', `rows are missing after the copy: ${lost.join(', ')}`);
 }
 
@@ -91,10 +91,10 @@ const rowsAtOnce = 200;
  * as columnsOf asks for them; SQLite keeps some that former releases of xCAT had. What has no value is NULL, as xCAT has it, but
  * an empty text where a column must have one.
  */
-export function fillingOf(
+export function insertStatements(
   tables: readonly TableContent[],
   columns: string,
-  { name, text }: Pick<Receiver, 'name' | 'text'>,
+  { name, text }: Pick<TargetServer, 'name' | 'text'>,
 ): string {
   const there = new Map(columns.split('\n').map((line) => line.split('|') as [string, string]));
   const statements = tables.flatMap((table) => {
@@ -115,12 +115,12 @@ export function fillingOf(
 }
 
 /** A question for all columns of a schema, and whether they may be NULL: `table.column|YES` in each line. */
-function columnsOf(schema: string): string {
+function columnsQuery(schema: string): string {
   return `SELECT CONCAT(table_name, '.', column_name, '|', is_nullable) FROM information_schema.columns WHERE table_schema = ${schema}`;
 }
 
 /** A question for the number of rows in each table: `name|number` in each line. */
-export function countingOf(tables: readonly string[]): string {
+export function rowCountQuery(tables: readonly string[]): string {
   return tables.map((table) => `SELECT CONCAT('${table}', '|', COUNT(*)) FROM ${table}`).join(' UNION ALL ');
 }
 

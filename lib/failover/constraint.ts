@@ -62,7 +62,7 @@ export interface Moves {
 }
 
 /** Separates what earlier moves have left from moves that are under way. */
-export function sortedConstraints(cib: Cib, now = Date.now() / 1000): Moves {
+export function classifyMoves(cib: Cib, now = Date.now() / 1000): Moves {
   const isOver = (constraint: MoveConstraint) =>
     isLeftHere(constraint) || (constraint.ends !== undefined && constraint.ends < now);
   const all = moveConstraints(cib);
@@ -84,23 +84,23 @@ export function moveCommand({ resource, way, node }: OwnConstraint): string[] {
  * Asks the cluster to move the group. It answers at once and moves it afterwards; the constraint that this sets stays until it is cleared.
  * @throws Failure `move-under-way`, `already-there`: then no constraint was set; `missing-program` (5), `cluster-refused`.
  */
-export async function ask(own: OwnConstraint): Promise<void> {
+export async function requestMove(own: OwnConstraint): Promise<void> {
   // Somebody else may have begun a move meanwhile.
-  requireNoOtherMove(sortedConstraints(await queryCib()).others);
+  requireNoOtherMove(classifyMoves(await queryCib()).others);
   noteConstraint(own, Date.now() / 1000);
   const [program = '', ...args] = moveCommand(own);
   const result = await runTool(program, args, {}, { timeoutMs: askMs });
   if (result.code === 0) return;
   if (result.code === alreadyThere) {
     forget(note);
-    throw isAlreadyThere(own.node);
+    throw alreadyThereFailure(own.node);
   }
-  await clear(own); // it may be there although the answer was lost
+  await clearMove(own); // it may be there although the answer was lost
   throw toolFailure(program, result);
 }
 
 /** The group is on the node, so that no move brings up what is not up of it. */
-export function isAlreadyThere(node: string, resources: readonly ResourceStatus[] = []): Failure {
+export function alreadyThereFailure(node: string, resources: readonly ResourceStatus[] = []): Failure {
   const missing = resources.filter((resource) => !isStarted(resource));
   const how = missing.map(({ id, role, failed }) => (failed ? `${id} has failed` : `${id} is ${role}`));
   const what = how.length > 0 ? `${how.join(', ')} there` : 'a resource is not started there yet';
@@ -112,7 +112,7 @@ export function isAlreadyThere(node: string, resources: readonly ResourceStatus[
 
 /** Two moves can begin in the same instant. Then both are given up, since the cluster cannot do both. @throws Failure `failover-failed`. */
 export async function requireOnlyMove(own: OwnConstraint): Promise<void> {
-  const other = sortedConstraints(await queryCib()).others.find((constraint) => !isSameMove(constraint, own));
+  const other = classifyMoves(await queryCib()).others.find((constraint) => !isSameMove(constraint, own));
   if (other) throw new Failure('failover-failed', otherMoveText(other));
 }
 
@@ -128,7 +128,7 @@ export async function clearConstraint(constraint: OwnConstraint, access: Cluster
 }
 
 /** Clears our own, and checks that it is gone: the failure of one that stays has the command that clears it. */
-export async function clear(own: OwnConstraint): Promise<void> {
+export async function clearMove(own: OwnConstraint): Promise<void> {
   const access = { deadline: Deadline.in(clearMs) };
   try {
     await clearConstraint(own, access);

@@ -6,21 +6,21 @@ import { queryCib } from '../pacemaker/access';
 import { answersTo } from '../site/fact';
 import { type Cluster, requiredCluster } from '../site/facts/cluster';
 import { findingText } from '../site/finding';
-import { groupObstacles, successors, unfitness } from '../site/rules/takeover-obstacles';
-import { type DataLook, startObstacles } from '../site/rules/unfinished-data';
+import { groupObstacles, successors, takeoverObstacle } from '../site/rules/takeover-obstacles';
+import { type DataFacts, startObstacles } from '../site/rules/unfinished-data';
 import { siteQuestions } from '../site/site';
-import { isAlreadyThere, type Moves, requireNoOtherMove, sortedConstraints } from './constraint';
+import { alreadyThereFailure, classifyMoves, type Moves, requireNoOtherMove } from './constraint';
 import type { Direction } from './plan';
 
 /** The cluster as a failover finds it. */
-export interface Found extends Cluster, Moves {
+export interface FailoverState extends Cluster, Moves {
   readonly parameters: Record<string, Record<string, string>>;
   /** The state of the data set. Looked at only if the group is down or was stopped. */
-  readonly data?: DataLook | undefined;
+  readonly data?: DataFacts | undefined;
 }
 
 /** Looks at the cluster. @throws Failure `cluster-down`, `cluster-refused`, `not-set-up` when the group is not registered. */
-export async function lookAround(deadline: Deadline): Promise<Found> {
+export async function readFailoverState(deadline: Deadline): Promise<FailoverState> {
   const site = siteQuestions(deadline);
   const cluster = requiredCluster(await site.cluster());
   const parameters = registeredParameters(cluster.cib);
@@ -34,17 +34,17 @@ export async function lookAround(deadline: Deadline): Promise<Found> {
       ? await answersTo({ cluster: site.cluster, role, settings, storage, unfinished })
       : undefined;
   // Read last: so the constraint of a move that shows in the resources is seen too, and explains it better.
-  return { ...cluster, parameters, data, ...sortedConstraints(await queryCib({ deadline })) };
+  return { ...cluster, parameters, data, ...classifyMoves(await queryCib({ deadline })) };
 }
 
 /** Moves of others that would take the group away from where it is wanted. */
-export function opposingMoves({ node, others }: Found, direction: Direction): MoveConstraint[] {
+export function opposingMoves({ node, others }: FailoverState, direction: Direction): MoveConstraint[] {
   const wantsItHere = (constraint: MoveConstraint) => (constraint.way === 'to') === (constraint.node === node);
   return others.filter((constraint) => wantsItHere(constraint) !== (direction === 'activate'));
 }
 
 /** Whether it is already as it is wanted: everything runs here, or nothing does. */
-export function isAsWanted({ node, situation }: Found, direction: Direction): boolean {
+export function isAsWanted({ node, situation }: FailoverState, direction: Direction): boolean {
   if (direction === 'activate') return situation.activeNode === node;
   return situation.resources.every((resource) => !resource.nodes.includes(node));
 }
@@ -53,7 +53,7 @@ export function isAsWanted({ node, situation }: Found, direction: Direction): bo
  * The nodes that the group can go to, after everything that keeps the cluster from moving it has been ruled out.
  * @throws Failure `move-under-way`, `already-there`, `no-quorum`, `group-unmanaged`, `group-stopped`, `node-unfit`, `no-other-node`.
  */
-export function destinations(found: Found, direction: Direction): readonly string[] {
+export function destinations(found: FailoverState, direction: Direction): readonly string[] {
   requireNoOtherMove(found.others);
   const { node, situation } = found;
   const [obstacle] = found.data ? startObstacles(found, found.data) : groupObstacles(found);
@@ -66,11 +66,11 @@ export function destinations(found: Found, direction: Direction): readonly strin
     if (fit.length > 0) return fit;
     throw new Failure('no-other-node', `no other node can become the management node: ${findingText(why)}`);
   }
-  const why = unfitness(found, node);
+  const why = takeoverObstacle(found, node);
   if (why !== undefined)
     throw new Failure('node-unfit', `${node} cannot become the management node: ${findingText(why)}`);
   // Where the group is, it cannot be moved to, whole or not: the cluster answers that it exists already.
   const places = new Set(situation.resources.flatMap(({ nodes }) => nodes));
-  if (places.size === 1 && places.has(node)) throw isAlreadyThere(node, situation.resources);
+  if (places.size === 1 && places.has(node)) throw alreadyThereFailure(node, situation.resources);
   return [node];
 }

@@ -8,14 +8,14 @@ import {
 import { trimSlash } from '../host/files/paths';
 import { takeLock } from '../host/lock';
 import { prefixLength } from '../host/network/ip-address';
-import { shieldCommands } from '../host/programs/run';
+import { useSeparateProcessGroups } from '../host/programs/run';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { ReturnCode } from '../ocf/return-codes';
 import { pacemakerRuns } from '../pacemaker/installation';
 import type { Direction, FailoverOptions, FailoverPlan } from './plan';
-import { byCluster } from './with-pacemaker';
-import { byHand } from './without-pacemaker';
+import { planWithPacemaker } from './with-pacemaker';
+import { planWithoutPacemaker } from './without-pacemaker';
 
 /** Failures that end a failover before it has changed anything: somebody else was faster. */
 export const changedNothing: readonly string[] = ['move-under-way', 'already-there'];
@@ -29,16 +29,18 @@ const lookMs = 60_000;
  */
 export async function planFailover(direction: Direction, options: FailoverOptions = {}): Promise<FailoverPlan> {
   const deadline = Deadline.in(lookMs);
-  return pacemakerRuns() ? byCluster(direction, deadline, options) : byHand(direction, deadline, options);
+  return pacemakerRuns()
+    ? planWithPacemaker(direction, deadline, options)
+    : planWithoutPacemaker(direction, deadline, options);
 }
 
 /** Keeps a second failover off this node while `work` runs. @throws Failure `locked`, `not-root` (4). */
-export async function alone<T>(work: () => Promise<T>): Promise<T> {
+export async function withFailoverLock<T>(work: () => Promise<T>): Promise<T> {
   if (process.getuid?.() !== 0) {
     throw new Failure('not-root', 'this command moves the management node: run it as root', ReturnCode.permission);
   }
   const release = takeLock(lockFile);
-  shieldCommands();
+  useSeparateProcessGroups();
   try {
     return await work();
   } finally {
@@ -47,7 +49,7 @@ export async function alone<T>(work: () => Promise<T>): Promise<T> {
 }
 
 /** What is wrong with the texts of options that are the set-up's own, and may all be left out here. */
-export function textProblems(texts: GroupOptionTexts): { option: keyof GroupOptions; problem: string }[] {
+export function givenOptionProblems(texts: GroupOptionTexts): { option: keyof GroupOptions; problem: string }[] {
   return optionProblems(texts).filter(({ text }) => text !== undefined);
 }
 
@@ -55,7 +57,7 @@ export function textProblems(texts: GroupOptionTexts): { option: keyof GroupOpti
  * What was given here otherwise than in the set-up: a failover moves the management node that there is, it makes no other
  * one. A parameter that the set-up has left to the agents agrees with anything.
  */
-export function disagreements(texts: GroupOptionTexts, parameters: FailoverPlan['parameters']): string[] {
+export function conflictingOptions(texts: GroupOptionTexts, parameters: FailoverPlan['parameters']): string[] {
   const options: GroupOptions = { ...texts, ip: texts.ip ?? '', directory: texts.directory ?? '' };
   const found = resourceDefinitions.flatMap((definition) =>
     givenParameters(definition, options).flatMap(({ name, value }) => {

@@ -1,7 +1,7 @@
-import { isOver, operations } from '../cluster/state/history';
+import { isFailureOutdated, operations } from '../cluster/state/history';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
-import { isExhausted, measureRoom } from '../shared-data/reserve';
+import { isExhausted, measureSpace } from '../shared-data/reserve';
 import type { Cluster } from '../site/facts/cluster';
 import { databaseEngines } from '../xcat/layout';
 import type { FailoverPlan } from './plan';
@@ -18,7 +18,7 @@ export async function requireRoomForTakeover(
   if (directory === undefined || cluster.situation.activeNode === undefined) return;
   const database = databaseEngines.find((engine) => engine === name) ?? 'sqlite';
   // Storage that hangs here is a good reason to move.
-  const room = await measureRoom(directory, deadline).catch(() => undefined);
+  const room = await measureSpace(directory, deadline).catch(() => undefined);
   if (!(room ? isExhausted(room, database) : isReportedExhausted(cluster))) return;
   const advice = `free some space there first (df -h ${directory}; df -i ${directory})`;
   throw new Failure('no-room', `${directory} has no room for a takeover, so ${database} would not start: ${advice}`);
@@ -31,6 +31,6 @@ function isReportedExhausted({ cib, situation }: Cluster): boolean {
       one.resource === resource &&
       one.node === situation.activeNode &&
       one.reason.startsWith('[storage-exhausted]') &&
-      !isOver(one, operations(cib)),
+      !isFailureOutdated(one, operations(cib)),
   );
 }

@@ -1,6 +1,6 @@
 import { type FailedAction, failedText, type Situation } from '../cluster/state/situation';
 import { Failure } from '../ocf/failure';
-import { secondsOf } from '../pacemaker/time';
+import { epochSecondsOf } from '../pacemaker/time';
 
 // What has gone wrong during a move, from the state of the cluster before and after it.
 
@@ -17,7 +17,7 @@ export function incidents(before: Situation, now: Situation): string[] {
   const stops = newFailures(before, now).filter(({ task }) => task === 'stop');
   const fencing = now.fencing.filter(
     ({ target, at, status }) =>
-      !(secondsOf(at) < began) &&
+      !(epochSecondsOf(at) < began) &&
       !before.fencing.some((old) => old.target === target && old.at === at && old.status === status),
   );
   const fencingTexts = fencing.map(({ target, status }) =>

@@ -6,8 +6,8 @@ import type { Cib } from '../pacemaker/cib';
 import { installedOn } from '../services/reports';
 import { installedServices, missingServices, packagesText } from '../services/required-services';
 import { roleServices, serviceResources } from '../services/role-services';
-import type { Expected } from '../services/selection';
-import type { Found } from './failover-state';
+import type { RequiredService } from '../services/selection';
+import type { FailoverState } from './failover-state';
 import type { FailoverPlan } from './plan';
 
 const probeMs = 20_000;
@@ -18,7 +18,7 @@ const probeMs = 20_000;
  */
 export async function requireServicesOn(
   targets: readonly string[],
-  found: Found,
+  found: FailoverState,
   isDryRun: boolean,
   deadline: Deadline,
 ): Promise<string[]> {
@@ -38,13 +38,16 @@ export async function requireServicesOn(
 }
 
 /** The recorded services that this node lacks, for a failover without Pacemaker. */
-export async function missingHere(parameters: FailoverPlan['parameters'], deadline: Deadline): Promise<Expected[]> {
+export async function missingHere(
+  parameters: FailoverPlan['parameters'],
+  deadline: Deadline,
+): Promise<RequiredService[]> {
   const services = await roleServices(parameters, undefined, directoryOf(parameters), deadline);
   return services ? missingServices(services.running, services.asked, installedServices()) : [];
 }
 
 /** @throws Failure `target-incomplete` unless `missing` is empty. */
-export function refuseMissing(node: string, missing: readonly Expected[]): void {
+export function refuseMissing(node: string, missing: readonly RequiredService[]): void {
   if (missing.length === 0) return;
   const advice = 'install the missing packages there, or add --force to move anyway';
   throw new Failure('target-incomplete', `${node} lacks ${packagesText(missing)}: ${advice}`);
@@ -58,7 +61,7 @@ function directoryOf(parameters: FailoverPlan['parameters']): string | undefined
  * Has Pacemaker probe a resource on a passive node, where no monitor runs: the probe reports what is installed now. A refresh also clears
  * the resource's fail count there, so one that has failed is left alone.
  */
-async function probe(node: string, { cib, parameters }: Found, deadline: Deadline): Promise<void> {
+async function probe(node: string, { cib, parameters }: FailoverState, deadline: Deadline): Promise<void> {
   const failed = failCounts(cib).filter((one) => one.node === node);
   const resource = serviceResources.find((id) => id in parameters && !failed.some((one) => one.resource === id));
   if (resource === undefined) return;

@@ -13,7 +13,7 @@ export interface FailoverOptions {
 }
 
 /** What a failover works with. */
-export interface FailoverWork {
+export interface FailoverIo {
   readonly show: Reporter;
   /** The administrator wants to stop. */
   readonly stop: AbortSignal;
@@ -26,11 +26,11 @@ export interface FailoverPlan {
   /** What would be done, one line each; none: everything is as it was asked for. */
   readonly plan: readonly string[];
   /** How things stand, when there is nothing to do. */
-  readonly standing: string;
+  readonly currentState: string;
   /** The node whose xcatd it would stop, if any. */
   readonly stops?: { readonly node: string; readonly isHere: boolean } | undefined;
   /** What may make it fail. */
   readonly warnings?: readonly string[];
   /** Does it, and returns how things stand then. @throws Failure. */
-  go(work: FailoverWork): Promise<string>;
+  execute(work: FailoverIo): Promise<string>;
 }

@@ -1,6 +1,6 @@
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
-import { publishedRequests, type Requests, requestsText, runningRequests } from '../services/requests';
+import { publishedRequests, requestsText, runningRequests, type XcatdRequests } from '../services/requests';
 import type { FailoverPlan } from './plan';
 
 /** The active node publishes its requests every second. */
@@ -9,7 +9,7 @@ const everyMs = 1000;
 type Stopping = NonNullable<FailoverPlan['stops']>;
 
 /** The xCAT requests that the move would cut off; undefined where the active node does not report them. */
-async function requestsOn({ node, isHere }: Stopping): Promise<Requests | undefined> {
+async function requestsOn({ node, isHere }: Stopping): Promise<XcatdRequests | undefined> {
   return isHere ? runningRequests() : publishedRequests(node, Deadline.in(5000));
 }
 

@@ -3,7 +3,7 @@ import { startUnit, stopUnit } from '../host/programs/units';
 import { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
 import { localUnits } from '../site/facts/site-units';
-import type { FailoverWork } from './plan';
+import type { FailoverIo } from './plan';
 
 // The site's own units in a failover without Pacemaker: they start after the management node, and stop before it.
 
@@ -22,7 +22,7 @@ export async function unitsToChange(
 }
 
 /** Starts all of them. @throws Failure `unit-start` for the first critical one that failed; the management node stays up. */
-export async function startSiteUnits(units: readonly SiteUnit[], { show }: FailoverWork): Promise<void> {
+export async function startSiteUnits(units: readonly SiteUnit[], { show }: FailoverIo): Promise<void> {
   const failures: unknown[] = [];
   for (const { name, critical } of units) {
     try {
@@ -37,7 +37,7 @@ export async function startSiteUnits(units: readonly SiteUnit[], { show }: Failo
 }
 
 /** @throws Failure `unit-stop`. */
-export async function stopSiteUnits(units: readonly SiteUnit[], { show }: FailoverWork): Promise<void> {
+export async function stopSiteUnits(units: readonly SiteUnit[], { show }: FailoverIo): Promise<void> {
   for (const { name } of units) {
     await stopUnit(name, Deadline.in(1000 * unitTimeouts.stop), 500 * unitTimeouts.stop);
     show.say(`stopped ${name}`);

@@ -12,20 +12,20 @@ import { readinessText } from '../readiness/verdict';
 import { findingText } from '../site/finding';
 import { unitFindings } from '../site/rules/site-units';
 import {
-  ask,
-  clear,
   clearCommand,
   clearConstraint,
+  clearMove,
   moveCommand,
   type OwnConstraint,
+  requestMove,
   requireNoOtherMove,
   requireOnlyMove,
 } from './constraint';
-import { destinations, type Found, isAsWanted, lookAround, opposingMoves } from './failover-state';
+import { destinations, type FailoverState, isAsWanted, opposingMoves, readFailoverState } from './failover-state';
 import { requireRoomForTakeover } from './free-space';
 import { incidents, newFailures, requireCleanMove } from './incidents';
 import { requireServicesOn } from './missing-services';
-import type { Direction, FailoverOptions, FailoverPlan, FailoverWork } from './plan';
+import type { Direction, FailoverIo, FailoverOptions, FailoverPlan } from './plan';
 
 const silenceMs = 30_000;
 const progressMs = 5000;
@@ -40,16 +40,16 @@ const limitMs = resourceDefinitions
  * that stays would keep the group from failing over. Anybody else's constraint is left alone.
  * @throws Failure as lookAround, destinations, requireRoomForTakeover and requireServicesOn.
  */
-export async function byCluster(
+export async function planWithPacemaker(
   direction: Direction,
   deadline: Deadline,
   { force, dryRun = false }: FailoverOptions,
 ): Promise<FailoverPlan> {
-  const found = await lookAround(deadline);
+  const found = await readFailoverState(deadline);
   const { node, parameters, leftovers, situation } = found;
-  const standing = standingText(node, situation);
+  const standing = activeNodeText(node, situation);
   const cleared = leftovers.map(({ id }) => `clear ${id}, left by an earlier move`);
-  const clearLeftovers = async ({ show }: FailoverWork) => {
+  const clearLeftovers = async ({ show }: FailoverIo) => {
     for (const constraint of leftovers) {
       await clearConstraint(constraint);
       show.say(`cleared: ${constraint.id}, left by an earlier move`);
@@ -58,36 +58,47 @@ export async function byCluster(
   };
   if (isAsWanted(found, direction)) {
     requireNoOtherMove(opposingMoves(found, direction));
-    return { parameters, plan: cleared, standing, go: clearLeftovers };
+    return { parameters, plan: cleared, currentState: standing, execute: clearLeftovers };
   }
   const targets = destinations(found, direction);
   if (!force) await requireRoomForTakeover(found, parameters, deadline);
   const unchecked = force ? [] : await requireServicesOn(targets, found, dryRun, deadline);
   const own: OwnConstraint = { resource: groupId, way: direction === 'activate' ? 'to' : 'from', node };
   const plan = [...cleared, moveCommand(own).join(' '), clearCommand(own).join(' ')];
-  const go = async (work: FailoverWork) => {
+  const go = async (work: FailoverIo) => {
     for (const target of unchecked) work.show.say(`${target} does not report its packages: it may lack a service`);
     await clearLeftovers(work);
     const now = await move(found, own, targets, work);
     const findings = now.units.length > 0 ? unitFindings({ cib: found.cib, situation: now }) : [];
     for (const finding of findings) work.show.warn(findingText(finding));
     requireCleanMove(situation, now);
-    return standingText(node, now);
+    return activeNodeText(node, now);
   };
   const from =
     direction === 'deactivate' ? node : situation.resources.flatMap(({ nodes }) => nodes).find((one) => one !== node);
   const stops = from === undefined ? undefined : { node: from, isHere: from === node };
-  return { parameters, plan, standing, stops, warnings: await readinessWarnings(found, targets, deadline), go };
+  return {
+    parameters,
+    plan,
+    currentState: standing,
+    stops,
+    warnings: await readinessWarnings(found, targets, deadline),
+    execute: go,
+  };
 }
 
 /** A bad verdict refuses no move: it may be minutes old, and the repair already done. */
-async function readinessWarnings(found: Found, targets: readonly string[], deadline: Deadline): Promise<string[]> {
+async function readinessWarnings(
+  found: FailoverState,
+  targets: readonly string[],
+  deadline: Deadline,
+): Promise<string[]> {
   const ofTargets = (await readReadiness(found, deadline)).filter(({ node }) => targets.includes(node));
   return ofTargets.flatMap((one) => one.reasons.map((reason) => `${readinessText(one)}: ${findingText(reason)}`));
 }
 
 /** Moves the group, and returns how the cluster is then. @throws Failure `failover-failed`, `failover-interrupted`, as ask and clear. */
-async function move(found: Found, own: OwnConstraint, targets: readonly string[], work: FailoverWork) {
+async function move(found: FailoverState, own: OwnConstraint, targets: readonly string[], work: FailoverIo) {
   const { show, stop } = work;
   const stage = async <T>(number: number, title: string, act: () => Promise<T>): Promise<T> => {
     show.begin(number, 3, title);
@@ -100,28 +111,28 @@ async function move(found: Found, own: OwnConstraint, targets: readonly string[]
       throw error;
     }
   };
-  await stage(1, `the cluster is asked to move ${groupId} ${own.way} ${own.node}`, () => ask(own));
+  await stage(1, `the cluster is asked to move ${groupId} ${own.way} ${own.node}`, () => requestMove(own));
   try {
     try {
       await requireOnlyMove(own);
       return await stage(2, `${targets.join(' or ')} takes over`, async () => {
-        const now = await settledShowing(work);
+        const now = await waitWithProgress(work);
         if (now.activeNode !== undefined && targets.includes(now.activeNode)) return now;
         throw await moveFailure(found, now, own, targets);
       });
     } finally {
       // Not to be interrupted: it is what an interruption waits for.
-      await stage(3, 'constraint cleared', () => clear(own));
+      await stage(3, 'constraint cleared', () => clearMove(own));
     }
   } catch (error) {
     if (!(error instanceof Failure) || error.id !== 'failover-failed') throw error;
     show.say('waiting for the cluster to start the group where it can run');
-    throw new Failure('failover-failed', `${error.message}; ${standingText(own.node, await settled(stop))}`);
+    throw new Failure('failover-failed', `${error.message}; ${activeNodeText(own.node, await waitUntilSettled(stop))}`);
   }
 }
 
 /** Waits until the cluster has done all that it can. @throws Failure `failover-interrupted`, `cluster-down`. */
-export async function settled(stop: AbortSignal): Promise<Situation> {
+export async function waitUntilSettled(stop: AbortSignal): Promise<Situation> {
   const deadline = Deadline.in(limitMs);
   let silence: Deadline | undefined;
   for (;;) {
@@ -143,7 +154,7 @@ export async function settled(stop: AbortSignal): Promise<Situation> {
 }
 
 /** The same, and shows meanwhile what the cluster is doing. */
-async function settledShowing({ show, stop }: FailoverWork): Promise<Situation> {
+async function waitWithProgress({ show, stop }: FailoverIo): Promise<Situation> {
   let isOver = false;
   const look = async (): Promise<void> => {
     const now = await clusterSituation().catch(() => undefined);
@@ -153,7 +164,7 @@ async function settledShowing({ show, stop }: FailoverWork): Promise<Situation> 
   };
   const timer = setTimeout(look, progressMs);
   try {
-    return await settled(stop);
+    return await waitUntilSettled(stop);
   } finally {
     isOver = true;
     clearTimeout(timer);
@@ -169,7 +180,7 @@ export function waitingText({ allResources }: Situation): string {
 
 /** Why the group is not where it was wanted: what has failed since it was looked at first, in the agents' words. */
 export async function moveFailure(
-  before: Found,
+  before: FailoverState,
   now: Situation,
   own: OwnConstraint,
   targets: readonly string[],
@@ -189,7 +200,7 @@ export async function moveFailure(
   return new Failure('failover-failed', `${targets.join(' or ')} did not become the management node: ${reasons}`);
 }
 
-function standingText(node: string, { activeNode }: Situation): string {
+function activeNodeText(node: string, { activeNode }: Situation): string {
   if (activeNode === undefined) return `${node} is not the management node, and no other node is`;
   return activeNode === node
     ? `${node} is the management node`

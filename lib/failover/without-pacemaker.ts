@@ -1,4 +1,4 @@
-import { type AgentSetting, agentCommand, runAgent } from '../cluster/change/agent-run';
+import { type AgentEnvironment, agentCommand, runAgent } from '../cluster/change/agent-run';
 import { extraVipDefinition, extraVipParameters } from '../cluster/configuration/extra-vips';
 import { parametersFor, type ResourceDefinition, resourceDefinitions } from '../cluster/configuration/resources';
 import type { SiteUnit } from '../cluster/configuration/site-units';
@@ -15,7 +15,7 @@ import { Journal } from '../site/journal';
 import { standardPaths } from '../xcat/layout';
 import { type NodeRecord, readManifest, readNodeRecord } from '../xcat/manifest';
 import { missingHere, refuseMissing } from './missing-services';
-import type { Direction, FailoverOptions, FailoverPlan, FailoverWork } from './plan';
+import type { Direction, FailoverIo, FailoverOptions, FailoverPlan } from './plan';
 import { startSiteUnits, stopSiteUnits, unitsToChange } from './site-units';
 
 /**
@@ -24,12 +24,12 @@ import { startSiteUnits, stopSiteUnits, unitsToChange } from './site-units';
  * cluster no monitor renews that record, so the administrator has to confirm that its owner is off: `ownerOff` is that node.
  * @throws Failure as recorded; `owner-held`, `not-mounted-here`, `target-incomplete`.
  */
-export async function byHand(
+export async function planWithoutPacemaker(
   direction: Direction,
   deadline: Deadline,
   { ownerIsOff: ownerOff, force }: FailoverOptions,
 ): Promise<FailoverPlan> {
-  const record = await recorded(deadline);
+  const record = await recordedSetup(deadline);
   const { parameters } = record;
   // Those that the cluster had, where it ever ran.
   const resources = resourceDefinitions.filter(({ name }) => name in parameters);
@@ -46,7 +46,7 @@ export async function byHand(
   const action = activates ? 'start' : 'stop';
   const standing = (active: boolean) => `this node is ${active ? '' : 'not '}the management node`;
   const units = await unitsToChange(action, record.units, deadline);
-  const go = async (work: FailoverWork) => {
+  const go = async (work: FailoverIo) => {
     if (!activates) await stopSiteUnits(units, work);
     await actOnAll(action, order, record, work);
     if (activates) await startSiteUnits(units, work);
@@ -58,13 +58,17 @@ export async function byHand(
   return {
     parameters,
     plan: activates ? [...ofAgents, ...ofUnits] : [...ofUnits, ...ofAgents],
-    standing: standing(isThere),
+    currentState: standing(isThere),
     stops,
-    go,
+    execute: go,
   };
 }
 
-async function requireNoOwner({ node, parameters }: AgentSetting, ownerOff: string | undefined, deadline: Deadline) {
+async function requireNoOwner(
+  { node, parameters }: AgentEnvironment,
+  ownerOff: string | undefined,
+  deadline: Deadline,
+) {
   const directory = parameters['xcat-shareddata']?.directory;
   if (directory === undefined) return;
   if (!(await readManifest(directory, deadline))) {
@@ -82,7 +86,7 @@ async function requireNoOwner({ node, parameters }: AgentSetting, ownerOff: stri
 }
 
 /** Whether all are active. One whose probe fails does not count: start and stop report what is wrong. */
-async function areActive(resources: readonly ResourceDefinition[], record: AgentSetting): Promise<boolean> {
+async function areActive(resources: readonly ResourceDefinition[], record: AgentEnvironment): Promise<boolean> {
   for (const definition of resources) {
     const code = await runAgent(definition, 'monitor', record).catch(() => ReturnCode.generic);
     if (code !== ReturnCode.success && code !== ReturnCode.degraded) return false;
@@ -97,8 +101,8 @@ async function areActive(resources: readonly ResourceDefinition[], record: Agent
 async function actOnAll(
   action: 'start' | 'stop',
   resources: readonly ResourceDefinition[],
-  record: Recorded,
-  { show, stop }: FailoverWork,
+  record: RecordedSetup,
+  { show, stop }: FailoverIo,
 ): Promise<void> {
   for (const [index, definition] of resources.entries()) {
     if (index > 0 && stop.aborted) {
@@ -114,10 +118,10 @@ async function actOnAll(
       // As in the cluster, the management node serves the other networks without it.
       if (action === 'start' && record.extraVips.includes(definition.name)) {
         show.warn(`continuing without ${definition.name}: ${messageOf(error)}; fix that and run this command again`);
-        await takeBack([definition], record, show);
+        await rollBackStarts([definition], record, show);
         continue;
       }
-      const left = action === 'start' && (await takeBack(resources.slice(0, index + 1), record, show));
+      const left = action === 'start' && (await rollBackStarts(resources.slice(0, index + 1), record, show));
       if (!left) throw error;
       throw new Failure('agent-failed', `${messageOf(error)}; the rollback failed too: ${left}`);
     }
@@ -125,7 +129,11 @@ async function actOnAll(
 }
 
 /** Stops what was started. Returns why one could not be stopped, which ends it. */
-async function takeBack(begun: readonly ResourceDefinition[], record: AgentSetting, show: FailoverWork['show']) {
+async function rollBackStarts(
+  begun: readonly ResourceDefinition[],
+  record: AgentEnvironment,
+  show: FailoverIo['show'],
+) {
   for (const definition of [...begun].reverse()) {
     show.undoing(`start of ${definition.name}`);
     const problem = await runAgent(definition, 'stop', record).then(() => undefined, messageOf);
@@ -138,7 +146,7 @@ async function takeBack(begun: readonly ResourceDefinition[], record: AgentSetti
  * What was registered on this node last, with all that an administrator has changed since; where the group was never registered,
  * what this node said of itself when it was set up. @throws Failure `not-set-up`, `storage-*`.
  */
-async function recorded(deadline: Deadline): Promise<Recorded & { readonly units: readonly SiteUnit[] }> {
+async function recordedSetup(deadline: Deadline): Promise<RecordedSetup & { readonly units: readonly SiteUnit[] }> {
   const journal = Journal.read();
   const cib = await savedCib();
   const registered = cib && registeredParameters(cib);
@@ -155,12 +163,16 @@ async function recorded(deadline: Deadline): Promise<Recorded & { readonly units
   return { ...setting, units: record.units ?? [] };
 }
 
-interface Recorded extends AgentSetting {
+interface RecordedSetup extends AgentEnvironment {
   /** The ids of the resources of further addresses. */
   readonly extraVips: readonly string[];
 }
 
-function withExtraVips(node: string | undefined, own: AgentSetting['parameters'], extra: typeof own): Recorded {
+function withExtraVips(
+  node: string | undefined,
+  own: AgentEnvironment['parameters'],
+  extra: typeof own,
+): RecordedSetup {
   return { node, parameters: { ...own, ...extra }, extraVips: Object.keys(extra) };
 }
 
@@ -168,6 +180,6 @@ function withExtraVips(node: string | undefined, own: AgentSetting['parameters']
 export function parametersOf(
   { prefix, ...record }: NodeRecord,
   shares: readonly string[] = [],
-): AgentSetting['parameters'] {
+): AgentEnvironment['parameters'] {
   return parametersFor({ ...record, netmask: String(prefix), shareList: shares.join(',') });
 }

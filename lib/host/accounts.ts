@@ -8,11 +8,14 @@ export interface Accounts {
 
 /** Those of /etc/passwd and /etc/group: what a directory server gives is the same on all hosts. Throws system errors. */
 export function localAccounts(): Accounts {
-  return { users: numbersIn(readLocalFile('/etc/passwd') ?? ''), groups: numbersIn(readLocalFile('/etc/group') ?? '') };
+  return {
+    users: parseAccountIds(readLocalFile('/etc/passwd') ?? ''),
+    groups: parseAccountIds(readLocalFile('/etc/group') ?? ''),
+  };
 }
 
 /** The third field of each line is the number, in both files. */
-export function numbersIn(text: string): Record<string, number> {
+export function parseAccountIds(text: string): Record<string, number> {
   const lines = [...text.matchAll(/^([^:#\s][^:]*):[^:]*:(\d+):/gm)];
   return Object.fromEntries(lines.map(([, name = '', number]) => [name, Number(number)]));
 }

@@ -1,7 +1,7 @@
 import { linkSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Deadline } from '../ocf/deadline';
-import { attempt, errnoOf, Failure, onFile } from '../ocf/failure';
+import { attempt, errnoOf, Failure, withPathInErrors } from '../ocf/failure';
 import { asIdentity, identify, type ProcessIdentity, stillRuns } from './programs/processes';
 
 /**
@@ -13,7 +13,7 @@ export function takeLock(path: string): () => void {
   mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
   const own = `${path}.${process.pid}`;
   try {
-    onFile(own, () => writeFileSync(own, JSON.stringify(identify(process.pid)), { mode: 0o600 }));
+    withPathInErrors(own, () => writeFileSync(own, JSON.stringify(identify(process.pid)), { mode: 0o600 }));
     // A link appears whole or not at all, so a lock always names its process.
     while (!tryLink(own, path)) {
       const holder = holderOf(path);
@@ -29,7 +29,7 @@ export function takeLock(path: string): () => void {
 }
 
 /** Does `work` under this lock, or without it after `patience`: the process that has it may hang, and this is to be done all the same. */
-export async function inTurn<T>(path: string, patience: Deadline, work: () => Promise<T>): Promise<T> {
+export async function withLockOrTimeout<T>(path: string, patience: Deadline, work: () => Promise<T>): Promise<T> {
   let giveBack: (() => void) | undefined;
   while (!giveBack && !patience.passed()) {
     try {

@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { attempt, onFile } from '../ocf/failure';
+import { attempt, withPathInErrors } from '../ocf/failure';
 import { type Fields, withFields } from './files/json';
 import { namesIn } from './files/local-file';
 
@@ -19,7 +19,7 @@ function fileOf(name: string): string {
 }
 
 /** Whether a value is remembered under any name that begins so, and not with `except`. */
-export function remembersLike(beginning: string, except?: string): boolean {
+export function remembersWithPrefix(beginning: string, except?: string): boolean {
   return filesHere().some((file) => file.startsWith(beginning) && !(except && file.startsWith(except)));
 }
 
@@ -27,7 +27,7 @@ export function remembersLike(beginning: string, except?: string): boolean {
 export function remember(name: string, value: unknown): void {
   mkdirSync(runStateDirectory(), { recursive: true, mode: 0o700 });
   const temporary = join(runStateDirectory(), `.${name}.${process.pid}`);
-  onFile(temporary, () => writeFileSync(temporary, JSON.stringify(value), { mode: 0o600 }));
+  withPathInErrors(temporary, () => writeFileSync(temporary, JSON.stringify(value), { mode: 0o600 }));
   renameSync(temporary, fileOf(name));
 }
 

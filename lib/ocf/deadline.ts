@@ -22,7 +22,7 @@ export class Deadline {
   }
 
   /** An earlier deadline: this one less `ms`, for a step that others must still follow. */
-  keeping(ms: number): Deadline {
+  reserving(ms: number): Deadline {
     return new Deadline(Math.max(performance.now(), this.end - ms));
   }
 
@@ -52,7 +52,7 @@ export async function waitUntil(
 }
 
 /** What `work` gives, or `late` when it takes longer than `ms`; it goes on then. */
-export async function inTime<T, const L>(work: Promise<T>, ms: number, late: L): Promise<T | L> {
+export async function raceTimeout<T, const L>(work: Promise<T>, ms: number, late: L): Promise<T | L> {
   let timer: NodeJS.Timeout | undefined;
   const limit = new Promise<L>((resolve) => {
     timer = setTimeout(() => resolve(late), ms);

@@ -1,21 +1,21 @@
 import type { ActionContext, AdvertisedAction, Agent, Outcome } from './agent';
-import { Deadline, inTime } from './deadline';
+import { Deadline, raceTimeout } from './deadline';
 import { Failure, messageOf } from './failure';
 import { type Log, openLog } from './log';
 import { metadataDocument } from './metadata';
 import {
-  knownParameters,
   type ParameterTable,
   type ParameterTexts,
   parameterProblems,
   parameterTexts,
-  readTexts,
+  parseParameters,
+  parseValidParameters,
   withoutBadReloadable,
 } from './parameters';
 import { ReturnCode } from './return-codes';
 
 /** What the dispatcher needs of the process around it; tests give their own. */
-export interface Surroundings {
+export interface AgentProcess {
   readonly env: NodeJS.ProcessEnv;
   readonly release: string;
   readonly uid: number;
@@ -31,7 +31,7 @@ const stopPauseMs = 500;
 export async function runAction<T extends ParameterTable>(
   agent: Agent<T>,
   action: string,
-  around: Surroundings,
+  around: AgentProcess,
 ): Promise<ReturnCode> {
   const { name, actions } = agent.definition;
   if (!actions.some((offered) => offered.name === action) && action !== 'status') {
@@ -57,10 +57,10 @@ export async function runAction<T extends ParameterTable>(
 }
 
 /** Silent when all is well: pcs shows every line as a warning, crmsh reads `ERROR:` lines. Judges the texts alone. */
-function validateAll<T extends ParameterTable>(agent: Agent<T>, around: Surroundings): ReturnCode {
+function validateAll<T extends ParameterTable>(agent: Agent<T>, around: AgentProcess): ReturnCode {
   const table = agent.definition.parameters;
   const texts = parameterTexts(table, around.env);
-  const problem = parameterProblems(table, texts).join('; ') || agent.actions.validate?.(readTexts(table, texts));
+  const problem = parameterProblems(table, texts).join('; ') || agent.actions.validate?.(parseParameters(table, texts));
   if (!problem) return ReturnCode.success;
   around.stdout(`ERROR: ${problem}\n`);
   const { exitReasonPrefix } = readEnvironment('validate-all', around.env);
@@ -71,7 +71,7 @@ function validateAll<T extends ParameterTable>(agent: Agent<T>, around: Surround
 async function runClusterAction<T extends ParameterTable>(
   agent: Agent<T>,
   action: 'start' | 'stop' | 'monitor',
-  around: Surroundings,
+  around: AgentProcess,
 ): Promise<ReturnCode> {
   const environment = readEnvironment(action, around.env);
   const instance = environment.instance ?? agent.definition.name;
@@ -89,7 +89,7 @@ async function runClusterAction<T extends ParameterTable>(
     report(withIgnored(outcome, problems, action, log), environment.exitReasonPrefix, log, around);
   try {
     if (around.uid !== 0) throw new Failure('not-root', `${action} needs root`, ReturnCode.permission);
-    const outcome = await inTime(
+    const outcome = await raceTimeout(
       perform(agent, action, context, usable, around),
       context.deadline.remaining(),
       undefined,
@@ -110,14 +110,14 @@ async function perform<T extends ParameterTable>(
   action: 'start' | 'stop' | 'monitor',
   context: ActionContext,
   texts: ParameterTexts,
-  { awaitStart = (start) => start }: Surroundings,
+  { awaitStart = (start) => start }: AgentProcess,
 ): Promise<Outcome> {
   const table = agent.definition.parameters;
   if (action === 'stop') {
-    await stopPatiently(() => agent.actions.stop(knownParameters(table, texts), context), context);
+    await stopWithRetry(() => agent.actions.stop(parseValidParameters(table, texts), context), context);
     return { code: ReturnCode.success };
   }
-  const values = readTexts(table, texts);
+  const values = parseParameters(table, texts);
   const across = agent.actions.validate?.(values);
   if (across) throw new Failure('bad-parameter', across, ReturnCode.configured);
   if (action === 'monitor') return agent.actions.monitor(values, context);
@@ -141,7 +141,7 @@ function withIgnored(outcome: Outcome, problems: readonly string[], action: stri
 }
 
 /** A stop that fails costs this node its power: it is tried twice, since what failed may have failed for that moment only. */
-async function stopPatiently(stop: () => Promise<void>, { deadline, log }: ActionContext): Promise<void> {
+async function stopWithRetry(stop: () => Promise<void>, { deadline, log }: ActionContext): Promise<void> {
   try {
     await stop();
   } catch (error) {
@@ -160,7 +160,7 @@ function outcomeOf(error: unknown, action: string): Outcome {
 }
 
 /** Says why on the one line that the cluster keeps and shows (`ocf-exit-reason:`), and in the log. */
-function report({ code, id, reason }: Outcome, prefix: string, log: Log, around: Surroundings): ReturnCode {
+function report({ code, id, reason }: Outcome, prefix: string, log: Log, around: AgentProcess): ReturnCode {
   if (reason) {
     const line = reasonLine(id, reason);
     around.stderr(`${prefix}${line}\n`);

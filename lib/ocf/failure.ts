@@ -40,7 +40,7 @@ export function attempt<T>(work: () => T, ...names: readonly string[]): T | unde
 }
 
 /** Does what is done to a file. A system error of it names the file, also where the system knows its descriptor alone. */
-export function onFile<T>(path: string, work: () => T): T {
+export function withPathInErrors<T>(path: string, work: () => T): T {
   try {
     return work();
   } catch (error) {

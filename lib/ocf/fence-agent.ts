@@ -1,6 +1,6 @@
 import { messageOf } from './failure';
 import { type Log, openLog } from './log';
-import { type Parameter, type ParameterTable, type ParameterValues, readTexts } from './parameters';
+import { type Parameter, type ParameterTable, type ParameterValues, parseParameters } from './parameters';
 
 /** What a fence agent is, as data: its meta-data and manual page are made from it. */
 export interface FenceAgentDefinition<T extends ParameterTable = ParameterTable> {
@@ -20,7 +20,7 @@ export interface FenceAgent<T extends ParameterTable = ParameterTable> {
 }
 
 /** What the agent needs of the process around it; tests give their own. */
-export interface FenceSurroundings {
+export interface FenceAgentProcess {
   readonly env: NodeJS.ProcessEnv;
   readonly stdin: () => string;
   readonly stdout: (text: string) => void;
@@ -37,7 +37,7 @@ const actions = ['on', 'off', 'reboot', 'monitor', 'metadata'] as const;
 export async function runFenceAgent<T extends ParameterTable>(
   agent: FenceAgent<T>,
   args: readonly string[],
-  around: FenceSurroundings,
+  around: FenceAgentProcess,
 ): Promise<number> {
   const { name, parameters } = agent.definition;
   const options = args.length > 0 ? fromArguments(args) : fromLines(around.stdin());
@@ -57,7 +57,7 @@ export async function runFenceAgent<T extends ParameterTable>(
         return 0;
       case 'monitor':
       case 'status':
-        readTexts(parameters, options);
+        parseParameters(parameters, options);
         return 0;
       case 'off':
       case 'reboot': {
@@ -88,7 +88,7 @@ async function objectionTo<T extends ParameterTable>(
   );
   if (danger !== undefined) return `${target} is not fenced from here: ${danger}`;
   try {
-    return await objection(target, readTexts(definition.parameters, options), log);
+    return await objection(target, parseParameters(definition.parameters, options), log);
   } catch (error) {
     log.warning(`${target} may be fenced, without the check: ${messageOf(error)}`);
     return undefined;

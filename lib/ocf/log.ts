@@ -1,5 +1,5 @@
 import { appendFileSync, readlinkSync } from 'node:fs';
-import { inTime } from './deadline';
+import { raceTimeout } from './deadline';
 import { attempt } from './failure';
 
 /** The log of an action. */
@@ -53,7 +53,7 @@ export function openLog(tag: string, env: NodeJS.ProcessEnv): ActionLog {
     async flush() {
       const running = await logger;
       running?.stdin.end();
-      if (running) await inTime(running.ended, flushLimitMs, undefined);
+      if (running) await raceTimeout(running.ended, flushLimitMs, undefined);
     },
   };
 }

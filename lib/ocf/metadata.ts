@@ -31,8 +31,8 @@ export function metadataDocument(definition: AgentDefinition, release: string): 
 ${doctype}
 <resource-agent${attributes({ name, version: release })}>
   <version>1.1</version>
-  ${described('longdesc', definition.longdesc)}
-  ${described('shortdesc', definition.shortdesc)}
+  ${descriptionElement('longdesc', definition.longdesc)}
+  ${descriptionElement('shortdesc', definition.shortdesc)}
   <parameters>
 ${Object.entries(parameters).map(parameterElement).join('\n')}
   </parameters>
@@ -43,7 +43,7 @@ ${actions.map(actionElement).join('\n')}
 `;
 }
 
-function described(element: string, text: string): string {
+function descriptionElement(element: string, text: string): string {
   return `<${element} lang="en">${escaped(text)}</${element}>`;
 }
 
@@ -56,8 +56,8 @@ function parameterElement([name, parameter]: [string, Parameter]): string {
     ...(reloadable ? { reloadable: '1' } : {}),
   };
   return `    <parameter${attributes(flags)}>
-      ${described('longdesc', longdesc)}
-      ${described('shortdesc', shortdesc)}
+      ${descriptionElement('longdesc', longdesc)}
+      ${descriptionElement('shortdesc', shortdesc)}
       <content${attributes({ type: contentType[type], default: value })}/>
     </parameter>`;
 }

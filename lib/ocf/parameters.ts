@@ -67,7 +67,7 @@ export function parameterProblems(table: ParameterTable, texts: ParameterTexts):
 }
 
 /** Typed values of all parameters, defaults filled in. @throws Failure `bad-parameter` (6) naming the first bad one. */
-export function readTexts<T extends ParameterTable>(table: T, texts: ParameterTexts): ParameterValues<T> {
+export function parseParameters<T extends ParameterTable>(table: T, texts: ParameterTexts): ParameterValues<T> {
   const problem = parameterProblems(table, texts)[0];
   if (problem) throw new Failure('bad-parameter', problem, ReturnCode.configured);
   return valuesOf(table, texts) as ParameterValues<T>;
@@ -87,7 +87,7 @@ export function withoutBadReloadable(
 }
 
 /** The values that can be understood, else the defaults: stop must clean up also when a parameter has become invalid. */
-export function knownParameters<T extends ParameterTable>(table: T, texts: ParameterTexts): KnownValues<T> {
+export function parseValidParameters<T extends ParameterTable>(table: T, texts: ParameterTexts): KnownValues<T> {
   const usable = Object.entries(texts).filter(
     ([name, text]) => table[name] && parameterProblem(table[name], text) === undefined,
   );

@@ -116,7 +116,7 @@ export function clusterProperty(cib: Cib, name: string): string | undefined {
 
 /** The nvpair that sets a cluster property, or undefined. */
 export function propertyEntry(cib: Cib, name: string): XmlElement | undefined {
-  const pairs = settingsOf(childOf(cib.configuration, 'crm_config'), 'cluster_property_set');
+  const pairs = nvpairsOf(childOf(cib.configuration, 'crm_config'), 'cluster_property_set');
   return pairs.find((pair) => pair.attributes.name === name);
 }
 
@@ -128,7 +128,7 @@ export function fencingState(cib: Cib): { readonly enabled: boolean; readonly of
 }
 
 /** Whether a time is set, and not to nothing. */
-export function isTime(text = '0'): boolean {
+export function isNonZeroDuration(text = '0'): boolean {
   return !/^0\D*$/.test(text);
 }
 
@@ -138,10 +138,10 @@ export function primitives(cib: Cib): XmlElement[] {
 }
 
 /** Whether a constraint keeps a resource, or the group or clone that it is in, off a node. */
-export function isBarred(cib: Cib, resource: XmlElement, node: string): boolean {
+export function isBannedFrom(cib: Cib, resource: XmlElement, node: string): boolean {
   const isBan = ({ name, attributes: { rsc, node: where, score } }: XmlElement) =>
     name === 'rsc_location' && rsc === resource.attributes.id && where === node && score === '-INFINITY';
-  return constraints(cib).some(isBan) || (resource.parent !== undefined && isBarred(cib, resource.parent, node));
+  return constraints(cib).some(isBan) || (resource.parent !== undefined && isBannedFrom(cib, resource.parent, node));
 }
 
 /** Whether a resource, or the group or clone that it is in, is stopped on purpose. */
@@ -155,18 +155,18 @@ export function isStoppedByRole(resource: XmlElement): boolean {
 }
 
 /** The nvpairs in an element's own sets of one kind (`instance_attributes`, `meta_attributes`, ...), those under a rule left out. */
-export function settingsOf(element: XmlElement, setName: string): XmlElement[] {
-  return plainSets(element, setName).flatMap((set) => childrenOf(set, 'nvpair'));
+export function nvpairsOf(element: XmlElement, setName: string): XmlElement[] {
+  return unconditionalSets(element, setName).flatMap((set) => childrenOf(set, 'nvpair'));
 }
 
 /** The same as plain names and values. Of several values of one name the first counts, as for Pacemaker. */
 export function valuesOf(element: XmlElement, setName: string): Record<string, string> {
-  const pairs = settingsOf(element, setName).map(({ attributes: { name = '', value = '' } }) => [name, value]);
+  const pairs = nvpairsOf(element, setName).map(({ attributes: { name = '', value = '' } }) => [name, value]);
   return Object.fromEntries(pairs.reverse());
 }
 
 /** An element's own sets of one kind that hold always, not only under a rule or by reference. */
-export function plainSets(element: XmlElement, setName: string): XmlElement[] {
+export function unconditionalSets(element: XmlElement, setName: string): XmlElement[] {
   return childrenOf(element, setName).filter(
     (set) => set.attributes.id !== undefined && childrenOf(set, 'rule').length === 0,
   );

@@ -1,5 +1,5 @@
 /** A time as crm_mon writes it (2026-11-25 03:00:00Z, with parts of a second or without), in seconds since 1970; NaN for none. */
-export function secondsOf(text: string): number {
+export function epochSecondsOf(text: string): number {
   const [, day, time, zone] =
     /^(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d:\d\d)(?:\.\d+)?\s*(Z|[+-]\d\d:?\d\d)?$/.exec(text.trim()) ?? [];
   const iso = day && `${day}T${time}${(zone ?? '').replace(/^([+-]\d\d)(\d\d)$/, '$1:$2')}`;
@@ -16,7 +16,7 @@ export function localTime(seconds: number): string {
 
 /** A time as crm_mon writes it, in this node's own; what is none stays as it is. */
 export function localTimeOf(text: string): string {
-  const seconds = secondsOf(text);
+  const seconds = epochSecondsOf(text);
   return Number.isNaN(seconds) ? text : localTime(seconds);
 }
 

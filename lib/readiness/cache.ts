@@ -18,7 +18,7 @@ export function saveState(name: string, value: unknown): Promise<void> {
   return replaceFile(join(stateDirectory, `${name}.json`), JSON.stringify(value), 0o600).catch(() => undefined);
 }
 
-interface Keeping<T> {
+interface CacheOptions<T> {
   /** A result that was saved under another key is not used. */
   readonly key: string;
   readonly maxSeconds?: number;
@@ -29,7 +29,7 @@ interface Keeping<T> {
 export async function cached<T>(
   name: string,
   work: (former: T | undefined) => Promise<T>,
-  { key, maxSeconds = 3600, isCurrent = () => true }: Keeping<T>,
+  { key, maxSeconds = 3600, isCurrent = () => true }: CacheOptions<T>,
 ): Promise<T> {
   const saved = recallState<{ readonly key: string; readonly value: T; readonly due: number }>(name);
   const began = uptimeSeconds();

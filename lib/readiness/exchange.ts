@@ -5,7 +5,7 @@ import { supportAttribute } from '../pacemaker/readiness-support';
 import type { Cluster } from '../site/facts/cluster';
 import { readinessAttributes } from './attributes';
 import { readVerdicts } from './messages';
-import { type Published, type Readiness, readinessOf, silence } from './verdict';
+import { notReportingFinding, type Published, type Readiness, readinessOf } from './verdict';
 
 /** Enough for a test that is under way to end, and for the timers of both nodes to run once more. */
 const freshMs = 150_000;
@@ -29,13 +29,13 @@ export async function freshReadiness(cluster: Cluster, deadline: Deadline): Prom
     awaited = awaited.filter((node) => !verdicts.get(node)?.demands.includes(demand));
     return awaited.length === 0;
   };
-  await waitUntil(haveAllAnswered, deadline.keeping(5000).within(freshMs), 2000);
+  await waitUntil(haveAllAnswered, deadline.reserving(5000).within(freshMs), 2000);
   return (await readReadiness(cluster, deadline)).map((one) => {
     if (!awaited.includes(one.node)) return one;
     return {
       ...one,
       state: one.ageSeconds === undefined ? 'untested' : 'stale',
-      reasons: [silence(one.node)],
+      reasons: [notReportingFinding(one.node)],
       remarks: [],
     };
   });

@@ -19,14 +19,14 @@ import { type Answers, fact, NotApplicable, once } from '../site/fact';
 import type { Cluster } from '../site/facts/cluster';
 import type { Settings } from '../site/facts/settings';
 import { localUnits } from '../site/facts/site-units';
-import type { Look } from '../site/site';
+import type { Facts } from '../site/site';
 import { loadForXcatd } from '../xcat/perl-modules';
 import { cached } from './cache';
 import type { ServicePort } from './messages';
 import { comparedVersions, type Needs, portsOf } from './needs';
 
 /** What the exchange with the active node has given. */
-export interface Exchanged {
+export interface ExchangeResult {
   readonly activeNode: string;
   /** Undefined if it has published none. */
   readonly needs: Needs | undefined;
@@ -38,13 +38,18 @@ export interface Exchanged {
 }
 
 /** All that the readiness test judges by. */
-export type StandbyLook = Look & Answers<ReturnType<typeof standbyQuestions>>;
+export type ReadinessFacts = Facts & Answers<ReturnType<typeof readinessQuestions>>;
 
 const limitMs = 15_000;
 
 /** What a passive node finds on itself, besides the site's questions. No answer changes anything. */
-export function standbyQuestions(exchanged: Exchanged, cluster: Cluster, settings: Settings, deadline: Deadline) {
-  const ofNeeds = <T>(look: (needs: Needs) => T | Promise<T>) => fact(() => look(theNeeds(exchanged)));
+export function readinessQuestions(
+  exchanged: ExchangeResult,
+  cluster: Cluster,
+  settings: Settings,
+  deadline: Deadline,
+) {
+  const ofNeeds = <T>(look: (needs: Needs) => T | Promise<T>) => fact(() => look(needsOrSkip(exchanged)));
   return {
     exchanged: once(() => exchanged),
     needs: ofNeeds((needs) => needs),
@@ -74,7 +79,7 @@ export function standbyQuestions(exchanged: Exchanged, cluster: Cluster, setting
   };
 }
 
-function theNeeds({ activeNode, needs }: Exchanged): Needs {
+function needsOrSkip({ activeNode, needs }: ExchangeResult): Needs {
   if (needs) return needs;
   throw new NotApplicable(`${activeNode} has not said what it needs`);
 }
@@ -85,7 +90,9 @@ async function programFaults({ services }: Needs, deadline: Deadline) {
     const starters = units.flatMap(startCommands).flatMap((command) => /^[@+!:]*(\/\S+)/.exec(command)?.[1] ?? []);
     return [...new Set([...programs, ...starters])].map((program) => ({ service: name, program }));
   });
-  const daemons = [...new Set(services.flatMap(({ programs }) => programs))].filter(isExecutable).filter(isOfRoot);
+  const daemons = [...new Set(services.flatMap(({ programs }) => programs))]
+    .filter(isExecutable)
+    .filter(isRootControlled);
   // ldd names each file only if it gets more than one.
   const { stdout } = await run('ldd', ['/bin/true', ...daemons], { deadline, timeoutMs: limitMs });
   return wanted.flatMap(({ service, program }) => {
@@ -98,9 +105,11 @@ async function programFaults({ services }: Needs, deadline: Deadline) {
 }
 
 /** Whether only root can have put a file there. ldd is not safe on other programs, and any member of haclient can name one. */
-function isOfRoot(path: string): boolean {
+function isRootControlled(path: string): boolean {
   const stats = attempt(() => statSync(path));
-  return stats?.uid === 0 && (stats.mode & constants.S_IWOTH) === 0 && (path === '/' || isOfRoot(dirname(path)));
+  return (
+    stats?.uid === 0 && (stats.mode & constants.S_IWOTH) === 0 && (path === '/' || isRootControlled(dirname(path)))
+  );
 }
 
 function isExecutable(path: string): boolean {
@@ -121,16 +130,16 @@ async function webServerError({ services }: Needs, { attachments }: Settings, de
 
 /** Loading xCAT's modules takes seconds. So a success stands until a file changes, and a module that failed is tried first. */
 async function moduleFailure(names: readonly string[], deadline: Deadline) {
-  const load = async (former?: Loading): Promise<Loading> => {
+  const load = async (former?: ModuleLoadResult): Promise<ModuleLoadResult> => {
     const first = names.filter((name) => name === former?.failure?.name);
     const { failure, files } = await loadForXcatd([...first, ...names], deadline);
     return { failure, files, stamps: stampsOf(files) };
   };
-  const isCurrent = (last: Loading) => !last.failure && last.stamps === stampsOf(last.files);
+  const isCurrent = (last: ModuleLoadResult) => !last.failure && last.stamps === stampsOf(last.files);
   return (await cached('modules-loaded', load, { key: names.join(), isCurrent })).failure;
 }
 
-interface Loading extends Pick<LoadedModules, 'failure' | 'files'> {
+interface ModuleLoadResult extends Pick<LoadedModules, 'failure' | 'files'> {
   readonly stamps: string;
 }
 

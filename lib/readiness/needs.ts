@@ -26,7 +26,7 @@ import { fileOwners, storageFacts } from '../site/facts/shared-directory';
 import { type Versions, versionsHere } from '../site/facts/versions';
 import { databaseContext } from '../site/local-services';
 import { parseConnection, readCfgloc } from '../xcat/cfgloc';
-import { readTable, type Site, serviceNodes } from '../xcat/client';
+import { readTable, type SiteTable, serviceNodes } from '../xcat/client';
 import type { DatabaseEngine } from '../xcat/layout';
 import type { FileOwners, NamedInterfaces, OwnAddress } from '../xcat/manifest';
 import { modulesInUse } from '../xcat/perl-modules';
@@ -118,8 +118,8 @@ export async function publishNeeds(settings: Settings, deadline: Deadline): Prom
       users: owners.users,
       groups: owners.groups,
       accounts: {
-        users: withNumbers(accounts.users, owners.users),
-        groups: withNumbers(accounts.groups, owners.groups),
+        users: accountsWithIds(accounts.users, owners.users),
+        groups: accountsWithIds(accounts.groups, owners.groups),
       },
     },
   };
@@ -219,12 +219,12 @@ function neededService(
     programs: distinct(
       holders.flatMap((pid) => attempt(() => readlinkSync(`/proc/${pid}/exe`))?.replace(/ \(deleted\)$/, '') ?? []),
     ),
-    users: Object.keys(withNumbers(accounts.users, idsOf('Uid'))),
-    groups: Object.keys(withNumbers(accounts.groups, idsOf('Gid'))),
+    users: Object.keys(accountsWithIds(accounts.users, idsOf('Uid'))),
+    groups: Object.keys(accountsWithIds(accounts.groups, idsOf('Gid'))),
   };
 }
 
-function servicePorts(name: ServiceName, site: Site): Port[] {
+function servicePorts(name: ServiceName, site: SiteTable): Port[] {
   const {
     tcp = [],
     udp = [],
@@ -258,7 +258,7 @@ async function interfacesInTables(deadline: Deadline): Promise<NamedInterfaces> 
 }
 
 /** The first name of each of these numbers. */
-function withNumbers(accounts: Accounts['users'], numbers: readonly number[]): Accounts['users'] {
+function accountsWithIds(accounts: Accounts['users'], numbers: readonly number[]): Accounts['users'] {
   const entries = Object.entries(accounts);
   return Object.fromEntries(
     distinct(numbers).flatMap((number) => entries.filter(([, its]) => its === number).slice(0, 1)),

@@ -1,12 +1,12 @@
 import { isSamePort, portText } from '../host/network/sockets';
 import { isConsoleServer } from '../services/consoles';
-import { known, seen } from '../site/fact';
+import { valueIfKnown, valueOrSkip } from '../site/fact';
 import { accountDifferences, interfaceDifferences } from '../site/facts/node-differences';
 import { ageText, type Finding, listText, problem, warning } from '../site/finding';
 import { clockToleranceSeconds, versionProblems } from '../site/rules/agreement';
 import { interfaceFinding } from '../site/rules/extra-vips';
-import { theCluster, theSettings } from '../site/site';
-import type { StandbyLook } from './facts';
+import { clusterOrSkip, settingsOrSkip } from '../site/site';
+import type { ReadinessFacts } from './facts';
 import { staleSeconds } from './messages';
 import type { NeededService } from './needs';
 import { timerAdvice } from './verdict';
@@ -15,11 +15,11 @@ import { timerAdvice } from './verdict';
  * The rules that only the readiness test has: they compare a passive node with what the active one runs now. Each returns what is wrong.
  * Those named nodes-* judge the present state, where the check of that name judges what the nodes recorded at their set-up.
  */
-export const standbyRules: Readonly<Record<string, (look: StandbyLook) => Finding[]>> = {
+export const readinessRules: Readonly<Record<string, (look: ReadinessFacts) => Finding[]>> = {
   'standby-units': unitFindings,
   'standby-programs': programFindings,
   'standby-web-server': (look) => {
-    const found = known(look.webServerError);
+    const found = valueOrSkip(look.webServerError);
     return found
       ? [
           problem(
@@ -30,13 +30,13 @@ export const standbyRules: Readonly<Record<string, (look: StandbyLook) => Findin
       : [];
   },
   'standby-modules': (look) => {
-    const failure = known(look.moduleFailure);
+    const failure = valueOrSkip(look.moduleFailure);
     return failure
       ? [problem(`xcatd cannot load the Perl module ${failure.name}: ${failure.error}`, 'install its package')]
       : [];
   },
   'standby-locales': (look) =>
-    known(look.missingLocales).map((locale) =>
+    valueOrSkip(look.missingLocales).map((locale) =>
       problem(
         `PostgreSQL needs the locale ${locale}, which is not installed`,
         'generate it (locale-gen), or install its glibc-langpack',
@@ -54,9 +54,9 @@ export const standbyRules: Readonly<Record<string, (look: StandbyLook) => Findin
       ),
     ];
   },
-  'standby-link': (look) => [interfaceFinding(theSettings(look), known(look.link)) ?? []].flat(),
+  'standby-link': (look) => [interfaceFinding(settingsOrSkip(look), valueOrSkip(look.link)) ?? []].flat(),
   'standby-mount': (look) => {
-    const { agents, devices, types } = known(look.mountNeeds);
+    const { agents, devices, types } = valueOrSkip(look.mountNeeds);
     return [
       ...agents.map((agent) => problem(`the resource agent ${agent} is missing`, 'install its package')),
       ...devices.map((device) =>
@@ -81,21 +81,26 @@ export const standbyRules: Readonly<Record<string, (look: StandbyLook) => Findin
     return [warning(evidence, timerAdvice(activeNode))];
   },
   'nodes-versions': (look) =>
-    versionProblems(known(look.versions), known(look.needs).versions, look.exchanged.activeNode),
+    versionProblems(valueOrSkip(look.versions), valueOrSkip(look.needs).versions, look.exchanged.activeNode),
   'nodes-accounts': ownerFindings,
   'nodes-interfaces': tableInterfaceFindings,
 };
 
 /** The services to judge: not those that services-installed reports, nor a console server that the other one replaces here. */
-function servicesHere(look: StandbyLook): NeededService[] {
-  const missing = seen(look.roleServices)?.missing ?? [];
+function servicesHere(look: ReadinessFacts): NeededService[] {
+  const missing = valueIfKnown(look.roleServices)?.missing ?? [];
   const isReplaced = ({ name }: NeededService) => isConsoleServer(name) && !look.consoleServers.includes(name);
-  return known(look.needs).services.filter((one) => !missing.some(({ name }) => name === one.name) && !isReplaced(one));
+  return valueOrSkip(look.needs).services.filter(
+    (one) => !missing.some(({ name }) => name === one.name) && !isReplaced(one),
+  );
 }
 
-function unitFindings(look: StandbyLook): Finding[] {
+function unitFindings(look: ReadinessFacts): Finding[] {
   const needed = servicesHere(look).flatMap(({ units }) => units);
-  const units = [...known(look.neededUnits).filter(({ name }) => needed.includes(name)), ...known(look.siteUnits)];
+  const units = [
+    ...valueOrSkip(look.neededUnits).filter(({ name }) => needed.includes(name)),
+    ...valueOrSkip(look.siteUnits),
+  ];
   return units
     .filter(({ installed }) => !installed)
     .map(({ name }) =>
@@ -106,9 +111,9 @@ function unitFindings(look: StandbyLook): Finding[] {
     );
 }
 
-function programFindings(look: StandbyLook): Finding[] {
+function programFindings(look: ReadinessFacts): Finding[] {
   const names = servicesHere(look).map(({ name }) => name);
-  return known(look.programFaults)
+  return valueOrSkip(look.programFaults)
     .filter(({ service }) => names.includes(service))
     .map(({ service, fault }) =>
       problem(`${service} cannot start: ${fault}`, `install the packages that ${look.exchanged.activeNode} has`),
@@ -116,8 +121,8 @@ function programFindings(look: StandbyLook): Finding[] {
 }
 
 /** Their numbers may differ: a start gives the data of DNS, DHCP and the database to this node's accounts. */
-function accountFindings(look: StandbyLook): Finding[] {
-  const accounts = known(look.accounts);
+function accountFindings(look: ReadinessFacts): Finding[] {
+  const accounts = valueOrSkip(look.accounts);
   return servicesHere(look).flatMap((service) => {
     const missing = [
       ...service.users.filter((name) => !(name in accounts.users)).map((name) => `the user ${name}`),
@@ -128,16 +133,16 @@ function accountFindings(look: StandbyLook): Finding[] {
 }
 
 /** A start stops the management node's own units, and replaces an in.tftpd. */
-function portFindings(look: StandbyLook): Finding[] {
-  const { nic } = theSettings(look);
-  const own = known(look.units).map(({ unit }) => unit);
-  const holders = known(look.portHolders).filter(
+function portFindings(look: ReadinessFacts): Finding[] {
+  const { nic } = settingsOrSkip(look);
+  const own = valueOrSkip(look.units).map(({ unit }) => unit);
+  const holders = valueOrSkip(look.portHolders).filter(
     (holder) => !own.includes(holder.unit ?? '') && holder.program !== 'in.tftpd' && (holder.nic ?? nic) === nic,
   );
   return holders.flatMap((holder) => {
     const collides = ({ address }: { readonly address: string }) =>
       [address, holder.address].includes('*') || address === holder.address;
-    const service = known(look.needs).services.find(({ sockets }) =>
+    const service = valueOrSkip(look.needs).services.find(({ sockets }) =>
       sockets.some((one) => isSamePort(one, holder) && collides(one)),
     );
     if (!service) return [];
@@ -146,26 +151,26 @@ function portFindings(look: StandbyLook): Finding[] {
   });
 }
 
-function ownerFindings(look: StandbyLook): Finding[] {
-  const { owners } = known(look.needs);
+function ownerFindings(look: ReadinessFacts): Finding[] {
+  const { owners } = valueOrSkip(look.needs);
   if (!owners) return [];
   const nodes = [
     { node: look.exchanged.activeNode, accounts: owners.accounts },
-    { node: theCluster(look).node, accounts: known(look.accounts) },
+    { node: clusterOrSkip(look).node, accounts: valueOrSkip(look.accounts) },
   ];
-  return accountDifferences(owners, nodes, theSettings(look).directory).map(({ text, advice }) =>
+  return accountDifferences(owners, nodes, settingsOrSkip(look).directory).map(({ text, advice }) =>
     warning(text, advice),
   );
 }
 
 /** An interface that the active node lacks too makes no difference in a failover. */
-function tableInterfaceFindings(look: StandbyLook): Finding[] {
-  const { interfaces, addresses } = known(look.needs);
+function tableInterfaceFindings(look: ReadinessFacts): Finding[] {
+  const { interfaces, addresses } = valueOrSkip(look.needs);
   if (!interfaces) return [];
-  const { hostname, ip } = theSettings(look);
-  const { node } = theCluster(look);
+  const { hostname, ip } = settingsOrSkip(look);
+  const { node } = clusterOrSkip(look);
   const active = { node: look.exchanged.activeNode, addresses };
-  const own = { node, addresses: known(look.addresses).filter(({ nic }) => !look.linksDown.includes(nic)) };
+  const own = { node, addresses: valueOrSkip(look.addresses).filter(({ nic }) => !look.linksDown.includes(nic)) };
   const anyway = interfaceDifferences(interfaces, [active, { node, addresses }], hostname, ip).map(({ text }) => text);
   return interfaceDifferences(interfaces, [active, own], hostname, ip)
     .filter(({ text }) => text.includes(`on ${node}`) && !anyway.includes(text))

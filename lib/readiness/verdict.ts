@@ -3,7 +3,7 @@ import { operations } from '../cluster/state/history';
 import { findConstraint } from '../pacemaker/cib';
 import type { Cluster } from '../site/facts/cluster';
 import { ageText, type Finding, warning } from '../site/finding';
-import { unfitness } from '../site/rules/takeover-obstacles';
+import { takeoverObstacle } from '../site/rules/takeover-obstacles';
 import { compareTimer } from './comparison/refresh';
 import { staleSeconds, type Verdict } from './messages';
 
@@ -36,15 +36,15 @@ export function readinessOf(cluster: Cluster, published: Published, now: number)
   return clusterNodes
     .filter((node) => node !== situation.activeNode && !findConstraint(cib, `${locationPrefix}${node}`))
     .map((node) => {
-      const tested = byTest(cluster, node, published, now);
-      const unfit = unfitness(cluster, node);
+      const tested = readinessByVerdict(cluster, node, published, now);
+      const unfit = takeoverObstacle(cluster, node);
       if (!unfit) return tested;
       const found = tested.state === 'not-ready' ? tested.reasons : [];
       return { ...tested, state: 'not-ready', reasons: [{ ...unfit, id: 'cluster-nodes' }, ...found], remarks: [] };
     });
 }
 
-function byTest(cluster: Cluster, node: string, { verdicts, testing }: Published, now: number): Readiness {
+function readinessByVerdict(cluster: Cluster, node: string, { verdicts, testing }: Published, now: number): Readiness {
   const verdict = verdicts.get(node);
   const ageSeconds = verdict && ageOf(verdict, node === cluster.node, now);
   if (verdict && ageSeconds !== undefined && ageSeconds < staleSeconds) {
@@ -58,8 +58,8 @@ function byTest(cluster: Cluster, node: string, { verdicts, testing }: Published
     return { ...untested, remarks: ['its release of xcatha has no readiness test: run xcatha-setup check there'] };
   if (Math.abs(now - (since ?? now)) < firstVerdictSeconds)
     return { ...untested, remarks: ['its first test is due within a few minutes'] };
-  if (!verdict) return { ...untested, reasons: [silence(node)] };
-  return { node, state: 'stale', ageSeconds, reasons: [silence(node), ...verdict.reasons], remarks: [] };
+  if (!verdict) return { ...untested, reasons: [notReportingFinding(node)] };
+  return { node, state: 'stale', ageSeconds, reasons: [notReportingFinding(node), ...verdict.reasons], remarks: [] };
 }
 
 /** By the reader's own clock, since the nodes' clocks may differ. A clock that was set back must not keep a verdict fresh. */
@@ -76,12 +76,12 @@ function passiveSince({ cib, situation }: Cluster, node: string): number | undef
 }
 
 /** Whether a node has no current verdict, and none can be expected of it yet. */
-export function isExcused({ state, reasons }: Readiness): boolean {
+export function isVerdictNotDue({ state, reasons }: Readiness): boolean {
   return state === 'untested' && reasons.length === 0;
 }
 
 /** For a node whose test does not run or does not finish. */
-export function silence(node: string): Finding {
+export function notReportingFinding(node: string): Finding {
   return { ...warning(`${node} does not report its readiness`, timerAdvice(node)), id: 'nodes-reporting' };
 }
 

@@ -1,5 +1,5 @@
 import { rmSync, statSync } from 'node:fs';
-import { discardUnfinished, endOfLinks, readRecord, writeRecord } from '../host/files/atomic-file';
+import { discardUnfinished, readRecord, resolveLinks, writeRecord } from '../host/files/atomic-file';
 import { withFields } from '../host/files/json';
 import { requireSize } from '../host/files/local-file';
 import { hostsFile, namesInLine, parseHostsLine } from '../host/names/hosts-file';
@@ -7,7 +7,7 @@ import { among, withLinesAppended, withLinesPutBack, withoutLines } from '../hos
 import { editNameFile, isMarker, readNameFile, withBlockFirst, withoutBlock } from '../host/names/text-block';
 import { writersOf } from '../host/programs/writers';
 import { type Deadline, waitUntil } from '../ocf/deadline';
-import { looksGenerated, mayBeGenerated, namingOneOf } from './makehosts-lines';
+import { looksGenerated, mayBeGenerated, nodeLineMatcher } from './makehosts-lines';
 
 // Changes this host's /etc/hosts for the time that it is the management node, and changes it back. Every function throws system errors,
 // and an Error for a file beyond the size limit.
@@ -48,7 +48,7 @@ export async function finishedHostsText(deadline: Deadline): Promise<string> {
   let text = '';
   const isFinished = () => {
     text = wholeHostsText();
-    return writersOf([endOfLinks(hostsFile)]).length === 0 && text === wholeHostsText();
+    return writersOf([resolveLinks(hostsFile)]).length === 0 && text === wholeHostsText();
   };
   await waitUntil(isFinished, deadline.within(writingMs));
   return text;
@@ -121,13 +121,13 @@ function afterMakehosts({ making, ...record }: HostsRecord): HostsRecord {
 }
 
 /** Notes the nodes that xCAT knows now: their lines belong to the management node, whoever made them. */
-export async function noteNodes(nodes: readonly string[]): Promise<void> {
+export async function recordNodes(nodes: readonly string[]): Promise<void> {
   const record = recordedHosts();
   const all = union(record?.nodes ?? [], nodes);
   if (record && all.length > record.nodes.length) await writeRecord(hostsRecord, { ...record, nodes: all });
 }
 
-export function notedNodes(): readonly string[] {
+export function recordedNodes(): readonly string[] {
   return recordedHosts()?.nodes ?? [];
 }
 
@@ -139,12 +139,12 @@ export function hasNewLines(): boolean {
   const lines = hostsText(record)
     .split('\n')
     .filter((line) => !isExplained(line) && !looksGenerated(line));
-  const namesNode = namingOneOf(record.nodes);
+  const namesNode = nodeLineMatcher(record.nodes);
   return lines.some((line) => addressOf(line) !== '' && !namesNode(line));
 }
 
 /** Removes and appends lines, without a record. */
-export function editForGood(removed: readonly string[], added: readonly string[]): Promise<void> {
+export function editHostsPermanently(removed: readonly string[], added: readonly string[]): Promise<void> {
   return editNameFile(hostsFile, (text = '') => withLinesAppended(withoutLines(text, removed), added));
 }
 
@@ -159,7 +159,7 @@ export async function dropRoleLines(saved?: readonly string[]): Promise<void> {
   const { lines, nodes, made, hidden } = afterMakehosts(recorded);
   const text = repairedText(recorded) ?? hostsText(recorded);
   await editNameFile(hostsFile, () =>
-    withoutNodeLines(text, nodes, lines, made, { hidden, isSafe: safetyOf(saved, nodes) }),
+    withoutNodeLines(text, nodes, lines, made, { hidden, isSafe: safeToRemove(saved, nodes) }),
   );
   rmSync(hostsRecord, { force: true });
 }
@@ -183,8 +183,8 @@ function repairedText({ lines, restored = [], made = [] }: HostsRecord): string 
   );
 }
 
-function safetyOf(saved: readonly string[] | undefined, nodes: readonly string[]): (line: string) => boolean {
-  const [isSaved, namesNode] = [among(saved ?? []), namingOneOf(nodes)];
+function safeToRemove(saved: readonly string[] | undefined, nodes: readonly string[]): (line: string) => boolean {
+  const [isSaved, namesNode] = [among(saved ?? []), nodeLineMatcher(nodes)];
   return (line) => isSaved(line) || (mayBeGenerated(line) && (saved === undefined || namesNode(line)));
 }
 
@@ -211,7 +211,7 @@ export function withoutNodeLines(
   made: readonly string[] = [],
   { hidden, isSafe = () => true }: Reversal = {},
 ): string {
-  const [namesNode, isOriginal, isMade] = [namingOneOf(nodes), among(before), among(made)];
+  const [namesNode, isOriginal, isMade] = [nodeLineMatcher(nodes), among(before), among(made)];
   const isNodeLine = (line: string) => isMade(line) || ((looksGenerated(line) || namesNode(line)) && isSafe(line));
   const going = text.split('\n').filter((line) => !isOriginal(line) && isNodeLine(line));
   const isHidden = hidden ? among(hidden) : (line: string) => looksGenerated(line) || namesNode(line);

@@ -2,8 +2,8 @@ import { hostname, networkInterfaces } from 'node:os';
 import { withFields } from '../host/files/json';
 import { familyOfEntry, type HostsLine, parseHostsLine } from '../host/names/hosts-file';
 import { staticHostname } from '../host/names/static-hostname';
-import { definedNodes, type Site } from '../xcat/client';
-import { looksGenerated, mayBeGenerated, namingOneOf } from './makehosts-lines';
+import { definedNodes, type SiteTable } from '../xcat/client';
+import { looksGenerated, mayBeGenerated, nodeLineMatcher } from './makehosts-lines';
 import type { RoleState } from './role-state';
 
 /*
@@ -18,10 +18,10 @@ const mostLines = 1_000_000;
 interface History {
   readonly lines: readonly string[];
   /** The hosts that have been the management node. The saved list lacks a host's own lines, although nobody has removed them. */
-  readonly hosts: Readonly<Record<string, Host>>;
+  readonly hosts: Readonly<Record<string, KnownHost>>;
 }
 
-interface Host {
+interface KnownHost {
   readonly addresses: readonly string[];
   readonly names: readonly string[];
   /** A start has added the lines of its own file that are older than the history. */
@@ -45,7 +45,7 @@ export async function extendHistory(
 ): Promise<void> {
   const history = await readHistory(roleState);
   const lines = new Set(history.lines);
-  const namesNode = namingOneOf(nodes);
+  const namesNode = nodeLineMatcher(nodes);
   // An older release saves the list without a history.
   for (const line of before.concat(after, outdated ?? []))
     if (!lines.has(line) && (mayBeGenerated(line) || namesNode(line))) lines.add(line);
@@ -87,11 +87,11 @@ export async function outdatedLines(
   const others = candidates.filter((line) => !outdated.has(line));
   if (others.length === 0) return [...outdated];
   const removed = filterByPairs(others, lostPairs(history.lines, saved));
-  return [...new Set([...outdated, ...removed, ...(await ofMovedNodes(others, saved, roleState))])];
+  return [...new Set([...outdated, ...removed, ...(await linesOfMovedNodes(others, saved, roleState))])];
 }
 
 /** The lines that give a node another address than the saved one. For other names the host's line counts, so xCAT is asked. */
-async function ofMovedNodes(
+async function linesOfMovedNodes(
   lines: readonly string[],
   saved: readonly string[],
   { deadline }: RoleState,
@@ -142,7 +142,7 @@ export interface OwnNames {
 }
 
 /** The addresses on this node's interfaces, its own name, and the management node's, with the domain and without. */
-export function ownNames({ master, domain }: Site): OwnNames {
+export function ownNames({ master, domain }: SiteTable): OwnNames {
   const addresses = Object.values(networkInterfaces()).flatMap((nic) => nic?.map(({ address }) => address) ?? []);
   const hostNames = [hostname(), staticHostname() ?? ''].filter(Boolean);
   const names = hostNames.flatMap((name) => {

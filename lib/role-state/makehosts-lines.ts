@@ -22,7 +22,7 @@ export function looksGenerated(line: string): boolean {
 }
 
 /** Tells whether a line names one of these nodes, in any letter case. */
-export function namingOneOf(nodes: readonly string[]): (line: string) => boolean {
+export function nodeLineMatcher(nodes: readonly string[]): (line: string) => boolean {
   const names = new Set(nodes.map((node) => node.toLowerCase()));
   return (line) => names.size > 0 && namesInLine(line).some((name) => names.has(name));
 }

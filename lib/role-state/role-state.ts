@@ -72,7 +72,7 @@ export function roleStateIn(directory: string, deadline: Deadline): RoleState {
  * Waits until a part of the role state is restored on this node. What cannot be written here becomes one of the `warnings`: the
  * management node works without it, and reports it. Returns whether it was restored. @throws Failure of the work.
  */
-export async function restore(what: string, work: Promise<void>, warnings: string[]): Promise<boolean> {
+export async function restoreOrWarn(what: string, work: Promise<void>, warnings: string[]): Promise<boolean> {
   try {
     await work;
     return true;

@@ -1,8 +1,13 @@
 import { join } from 'node:path';
-import { keepStandIns, putStandIns, restoreOwnFiles, standInsRecord } from '../host/files/file-override';
+import {
+  makeOverridesPermanent,
+  overrideFiles,
+  overridesRecordPath,
+  restoreOwnFiles,
+} from '../host/files/file-override';
 import { readLocalFile } from '../host/files/local-file';
 import type { Log } from '../ocf/log';
-import { attachedSet, standingAttachments } from '../xcat/attached';
+import { attachedSet, currentAttachments } from '../xcat/attached';
 import { readShared } from '../xcat/manifest';
 import type { RoleState } from './role-state';
 import { readSavedSite } from './saved-site';
@@ -13,10 +18,10 @@ const keyNames = ['id_rsa', 'id_ecdsa', 'id_ed25519'] as const;
 const authorizedKeys = 'postscripts/_ssh/authorized_keys';
 const savedName = 'root-keys';
 /** Keys that compute nodes do not let in yet. */
-const comingName = 'root-keys-coming';
-const standInName = 'ssh-before';
+const pendingName = 'root-keys-coming';
+const overrideName = 'ssh-before';
 /** Where it is kept which keys of this node's own wait, while the management node's stand in their place. */
-export const keysRecord = standInsRecord(standInName);
+export const keysRecord = overridesRecordPath(overrideName);
 
 /** A key of root's in its two halves, as the files hold them. */
 interface KeyPair {
@@ -35,20 +40,20 @@ type KeyPairs = Readonly<Partial<Record<KeyName, KeyPair>>>;
  */
 export async function restoreRootKeys(roleState: RoleState, log: Log): Promise<void> {
   if (keysAreShared()) return;
-  const admits = await admission(roleState);
-  const saved = await Promise.all([savedName, comingName].map((name) => readSaved(roleState, name)));
+  const admits = await authorizedKeyMatcher(roleState);
+  const saved = await Promise.all([savedName, pendingName].map((name) => readSaved(roleState, name)));
   const admitted = (name: KeyName) => saved.map((pairs) => pairs[name]).find((pair) => pair && admits(pair));
   const standIns = keyNames.filter((name) => {
-    const own = pairHere(name);
+    const own = localKeyPair(name);
     return admitted(name) !== undefined && !(own && admits(own));
   });
   const files = standIns.flatMap((name) => filesOf(name, admitted(name)));
-  const obstacles = files.length > 0 ? await putStandIns(standInName, files) : [];
+  const obstacles = files.length > 0 ? await overrideFiles(overrideName, files) : [];
   for (const path of obstacles) log.warning(`root's ssh key was not replaced: ${path} is in the way`);
   if (obstacles.length === 0)
     for (const name of standIns) log.info(`${join(directory, name)} is the management node's now`);
   await saveRootKeys(roleState);
-  if (!keyNames.map(pairHere).some((pair) => pair && admits(pair))) {
+  if (!keyNames.map(localKeyPair).some((pair) => pair && admits(pair))) {
     log.warning(
       `none of root's ssh keys is in ${authorizedKeys} of site.installdir: this node cannot log in to compute nodes`,
     );
@@ -58,10 +63,10 @@ export async function restoreRootKeys(roleState: RoleState, log: Log): Promise<v
 /** Saves the keys of this node that compute nodes accept, for the other nodes. @throws Failure `storage-*`. */
 export async function saveRootKeys(roleState: RoleState): Promise<void> {
   if (keysAreShared()) return;
-  const admits = await admission(roleState);
+  const admits = await authorizedKeyMatcher(roleState);
   const saved = await readSaved(roleState, savedName);
   const fresh = keyNames.flatMap((name) => {
-    const [own, other] = [pairHere(name), saved[name]];
+    const [own, other] = [localKeyPair(name), saved[name]];
     return own && admits(own) && !(other && admits(other)) ? [[name, own] as const] : [];
   });
   if (fresh.length > 0) await roleState.write(savedName, { ...saved, ...Object.fromEntries(fresh) });
@@ -71,24 +76,24 @@ export async function saveRootKeys(roleState: RoleState): Promise<void> {
  * Saves new keys of the management node that compute nodes do not accept yet: `updatenode -k` makes them do so later, and changes no
  * file here that would tell. @throws Failure `storage-*`.
  */
-export async function saveComingRootKeys(roleState: RoleState): Promise<void> {
+export async function savePendingRootKeys(roleState: RoleState): Promise<void> {
   if (keysAreShared()) return;
-  const admits = await admission(roleState);
+  const admits = await authorizedKeyMatcher(roleState);
   const coming = keyNames.flatMap((name) => {
-    const own = pairHere(name);
+    const own = localKeyPair(name);
     return own && !admits(own) ? [[name, own] as const] : [];
   });
-  if (coming.length > 0) await roleState.write(comingName, Object.fromEntries(coming));
+  if (coming.length > 0) await roleState.write(pendingName, Object.fromEntries(coming));
 }
 
 /** Removes the saved keys. @throws Failure `storage-*`. */
 export async function dropRootKeys(roleState: RoleState): Promise<void> {
-  for (const name of [savedName, comingName]) await roleState.remove(name);
+  for (const name of [savedName, pendingName]) await roleState.remove(name);
 }
 
 /** Restores this node's own keys, byte for byte. Throws system errors. */
 export async function restoreOwnRootKeys(log: Log): Promise<void> {
-  for (const path of await restoreOwnFiles(standInName)) {
+  for (const path of await restoreOwnFiles(overrideName)) {
     log.warning(
       `root's ssh key was changed while this node was the management node and is kept; the node's original key is ${path}`,
     );
@@ -98,13 +103,13 @@ export async function restoreOwnRootKeys(log: Log): Promise<void> {
 /**
  * Makes the accepted key permanent on a node that goes on with xCAT on its own disk. Returns the paths where its former key is kept. @throws Failure `storage-*`; system errors.
  */
-export async function keepRootKeys(roleState: RoleState, log: Log): Promise<string[]> {
+export async function makeRootKeysPermanent(roleState: RoleState, log: Log): Promise<string[]> {
   await restoreRootKeys(roleState, log);
-  return keepStandIns(standInName);
+  return makeOverridesPermanent(overrideName);
 }
 
 /** Whether a key is among those that compute nodes let in. */
-async function admission(roleState: RoleState): Promise<(pair: KeyPair) => boolean> {
+async function authorizedKeyMatcher(roleState: RoleState): Promise<(pair: KeyPair) => boolean> {
   const { installDirectory = '/install' } = await readSavedSite(roleState);
   const words = new Set<string>();
   // xcatconfig writes below /install unless told otherwise, whatever the site table says.
@@ -119,14 +124,14 @@ async function admission(roleState: RoleState): Promise<(pair: KeyPair) => boole
 
 /** A site may have root's directory itself on the shared data. */
 function keysAreShared(): boolean {
-  return standingAttachments().some(({ path }) => `${directory}/`.startsWith(`${path}/`));
+  return currentAttachments().some(({ path }) => `${directory}/`.startsWith(`${path}/`));
 }
 
 async function readSaved(roleState: RoleState, name: string): Promise<KeyPairs> {
   return ((await roleState.read(name)) ?? {}) as KeyPairs;
 }
 
-function pairHere(name: string): KeyPair | undefined {
+function localKeyPair(name: string): KeyPair | undefined {
   const [own, other] = [name, `${name}.pub`].map((file) => readLocalFile(join(directory, file)));
   return own === undefined || other === undefined ? undefined : { private: own, public: other };
 }

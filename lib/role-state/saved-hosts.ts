@@ -1,28 +1,28 @@
-import { endOfLinks, replaceFile } from '../host/files/atomic-file';
+import { replaceFile, resolveLinks } from '../host/files/atomic-file';
 import { freeName } from '../host/files/paths';
 import { textLines } from '../host/files/text-file';
 import { familyOfEntry, type HostsLine, hostsFile, parseHostsLine } from '../host/names/hosts-file';
 import { among, withoutLines } from '../host/names/line-edits';
 import type { Deadline } from '../ocf/deadline';
-import { definedNodes, make, type Site } from '../xcat/client';
+import { definedNodes, make, type SiteTable } from '../xcat/client';
 import {
-  editForGood,
+  editHostsPermanently,
   hostsText,
   makeNodeLines,
-  notedNodes,
-  noteNodes,
+  recordedNodes,
+  recordNodes,
   setRoleLines,
   wholeHostsText,
 } from './hosts-entries';
 import { extendHistory, historyName, type OwnNames, outdatedLines, ownNames, staysOnHost } from './hosts-history';
-import { namingOneOf } from './makehosts-lines';
+import { nodeLineMatcher } from './makehosts-lines';
 import type { RoleState } from './role-state';
 
 const savedName = 'hosts';
 /** What the set-up has saved, for the first start. */
 const firstName = 'names';
 
-interface FirstNames {
+interface InitialHostsEntries {
   readonly lines: readonly string[];
   /** The lines are of the host on which the tables were in use, and include those of makehosts. */
   readonly fitTables?: boolean;
@@ -34,15 +34,15 @@ interface FirstNames {
  * never. `settled`: they were restored here before, and this node has been the management node since.
  * @throws Failure `make-failed`, `storage-*`; Error for too large a file; system errors.
  */
-export async function restoreNames(
-  site: Site,
+export async function restoreHostsEntries(
+  site: SiteTable,
   makehosts: 'always' | 'auto' | 'never',
   settled: boolean,
   roleState: RoleState | undefined,
   deadline: Deadline,
 ): Promise<void> {
   const own = ownNames(site);
-  const { lines, isComplete, nodes } = await readSavedNames(roleState);
+  const { lines, isComplete, nodes } = await readSavedEntries(roleState);
   const saved = settled ? linesToSave(wholeHostsText(), own) : lines;
   const text = hostsText();
   const outdated =
@@ -53,7 +53,7 @@ export async function restoreNames(
     await setRoleLines({ restored: linesToAdd(hostsText(), saved, own) });
   } else {
     await setRoleLines({ hidden: outdated, restored: linesToAdd(withoutLines(text, outdated), saved, own) });
-    if (nodes) await noteNodes(nodes);
+    if (nodes) await recordNodes(nodes);
   }
   if (roleState) await save(wholeHostsText(), own, roleState, settled ? undefined : outdated);
 }
@@ -62,20 +62,20 @@ export async function restoreNames(
  * The saved lines, and whether those of the nodes are among them; with the nodes, if xCAT had to be asked. On a site that has its nodes
  * in /etc/hosts, makehosts would change the form of their lines, and bring back those that `makehosts -d` has removed.
  */
-async function readSavedNames(
+async function readSavedEntries(
   roleState: RoleState | undefined,
 ): Promise<{ readonly lines: readonly string[]; readonly isComplete: boolean; readonly nodes?: readonly string[] }> {
   const saved = asLines(await roleState?.read(savedName));
   if (saved) return { lines: saved, isComplete: true };
-  const first = (await roleState?.read(firstName)) as Partial<FirstNames> | undefined;
+  const first = (await roleState?.read(firstName)) as Partial<InitialHostsEntries> | undefined;
   const lines = asLines(first?.lines) ?? [];
   if (!roleState || !first?.fitTables) return { lines, isComplete: false };
   const nodes = await definedNodes(roleState.deadline);
-  return { lines, isComplete: lines.some(namingOneOf(nodes)), nodes };
+  return { lines, isComplete: lines.some(nodeLineMatcher(nodes)), nodes };
 }
 
 /** Saves the present names for the next node, and returns the saved lines. @throws as restoreNames. */
-export async function saveNames(site: Site, roleState: RoleState, text?: string): Promise<string[]> {
+export async function saveHostsEntries(site: SiteTable, roleState: RoleState, text?: string): Promise<string[]> {
   return save(text ?? wholeHostsText(), ownNames(site), roleState);
 }
 
@@ -91,22 +91,25 @@ async function save(
   // Restored lines come first in the file: sorted, they are the same text on each node.
   const after = linesToSave(text, own).sort();
   // The history first: it must have a line before the list loses it.
-  await extendHistory({ before: before ?? [], after, outdated }, notedNodes(), own, roleState);
+  await extendHistory({ before: before ?? [], after, outdated }, recordedNodes(), own, roleState);
   if (before?.length !== after.length || after.some((line, at) => line !== before[at]))
     await roleState.write(savedName, after);
   return after;
 }
 
 /** Saves the names of a host with xCAT that has not been the cluster's management node yet. @throws as saveNames. */
-export async function saveFirstNames(site: Site, roleState: RoleState, fitTables = false): Promise<void> {
+export async function saveInitialHostsEntries(site: SiteTable, roleState: RoleState, fitTables = false): Promise<void> {
   const own = ownNames(site);
   // The other host may start first, and must know which lines are this one's.
   await extendHistory({ before: [], after: [] }, [], own, roleState);
-  await roleState.write(firstName, { lines: linesToSave(wholeHostsText(), own), fitTables } satisfies FirstNames);
+  await roleState.write(firstName, {
+    lines: linesToSave(wholeHostsText(), own),
+    fitTables,
+  } satisfies InitialHostsEntries);
 }
 
 /** Removes the saved names. @throws Failure `storage-*`. */
-export async function dropNames(roleState: RoleState): Promise<void> {
+export async function dropHostsEntries(roleState: RoleState): Promise<void> {
   for (const name of [savedName, firstName, historyName]) await roleState.remove(name);
 }
 
@@ -114,15 +117,15 @@ export async function dropNames(roleState: RoleState): Promise<void> {
  * Writes the management node's names permanently on a node that goes on with xCAT on its own disk. If outdated lines have to go, returns
  * where the former file is kept. @throws as restoreNames.
  */
-export async function keepNames(site: Site, roleState: RoleState): Promise<string | undefined> {
+export async function makeHostsEntriesPermanent(site: SiteTable, roleState: RoleState): Promise<string | undefined> {
   const own = ownNames(site);
-  const { lines, isComplete } = await readSavedNames(roleState);
+  const { lines, isComplete } = await readSavedEntries(roleState);
   const text = wholeHostsText();
   const outdated = isComplete ? await outdatedLines(linesToSave(text, own), lines, roleState) : [];
-  const copy = outdated.length > 0 ? freeName(`${endOfLinks(hostsFile)}.xcatha-before`) : undefined;
+  const copy = outdated.length > 0 ? freeName(`${resolveLinks(hostsFile)}.xcatha-before`) : undefined;
   if (copy) await replaceFile(copy, Buffer.from(text, 'latin1'));
   if (!isComplete) await make(['makehosts'], roleState.deadline);
-  await editForGood(outdated, linesToAdd(withoutLines(wholeHostsText(), outdated), lines, own));
+  await editHostsPermanently(outdated, linesToAdd(withoutLines(wholeHostsText(), outdated), lines, own));
   return copy;
 }
 

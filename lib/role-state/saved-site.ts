@@ -1,5 +1,5 @@
 import { forget, recall, remember } from '../host/run-state';
-import { type Site, unknownSite } from '../xcat/client';
+import { type SiteTable, unknownSite } from '../xcat/client';
 import type { RoleState } from './role-state';
 
 // A copy of the site table's settings on the shared directory. DNS, DHCP and the web server start before the database does, and a passive
@@ -10,23 +10,23 @@ const name = 'site';
 const memory = 'xcat-site-saved';
 
 /** xCAT's defaults where nothing is saved. @throws Failure `storage-*`. */
-export async function readSavedSite(roleState: RoleState | undefined): Promise<Site> {
-  return { ...unknownSite, ...((await roleState?.read(name)) as Partial<Site> | undefined) };
+export async function readSavedSite(roleState: RoleState | undefined): Promise<SiteTable> {
+  return { ...unknownSite, ...((await roleState?.read(name)) as Partial<SiteTable> | undefined) };
 }
 
 /** @throws Failure `storage-*`; system errors. */
-export async function saveSite(site: Site, roleState: RoleState): Promise<void> {
+export async function saveSite(site: SiteTable, roleState: RoleState): Promise<void> {
   await roleState.write(name, site);
   remember(memory, site);
 }
 
 /** The same for the set-up, which leaves no state on the node. @throws Failure `storage-*`. */
-export function saveFirstSite(site: Site, roleState: RoleState): Promise<void> {
+export function saveInitialSite(site: SiteTable, roleState: RoleState): Promise<void> {
   return roleState.write(name, site);
 }
 
 /** Whether the settings differ from those that this node has saved last. Does not access the storage. */
-export function differsFromSaved(site: Site): boolean {
+export function differsFromSaved(site: SiteTable): boolean {
   const saved = recall(memory);
   return saved !== undefined && JSON.stringify(saved) !== JSON.stringify(site);
 }

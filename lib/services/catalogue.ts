@@ -1,4 +1,4 @@
-import type { Site } from '../xcat/client';
+import type { SiteTable } from '../xcat/client';
 import { conserver, goconserver } from './consoles';
 import { dhcpd } from './dhcp/dhcpd';
 import { named } from './dns/named';
@@ -17,7 +17,7 @@ export const serviceNames = Object.keys(catalogue) as readonly ServiceName[];
 
 /** Whether a service needs software of its own on a node: xcatd cannot provide it. */
 export function isIndependent(name: ServiceName): boolean {
-  return !catalogue[name].replacesXcatds;
+  return !catalogue[name].replacesXcatdBuiltin;
 }
 
 export function unitsOf(name: ServiceName): string[] {
@@ -35,8 +35,8 @@ export function roleUnits(): string[] {
 }
 
 /** All files of a host that xCAT's commands write for its services while it is the management node, and what they put aside. */
-export function madeFiles({ bindConfig }: Pick<Site, 'bindConfig'> = {}): string[] {
-  const usual = Object.values(catalogue).flatMap(({ making, data }) => [
+export function generatedFiles({ bindConfig }: Pick<SiteTable, 'bindConfig'> = {}): string[] {
+  const usual = Object.values(catalogue).flatMap(({ generator: making, data }) => [
     ...(making?.writes ?? []),
     ...(data?.files ?? []),
   ]);
@@ -45,7 +45,13 @@ export function madeFiles({ bindConfig }: Pick<Site, 'bindConfig'> = {}): string
 }
 
 /** The units that must not run while a service does: they would hold its ports, or xCAT would refuse to configure it. */
-export function rivalsOf({ name, units }: { readonly name: ServiceName; readonly units: readonly string[] }): string[] {
+export function conflictingUnits({
+  name,
+  units,
+}: {
+  readonly name: ServiceName;
+  readonly units: readonly string[];
+}): string[] {
   if (name === 'dhcpd') return unitsOf('dhcpd').filter((unit) => !units.includes(unit));
   if (name === 'conserver') return unitsOf('goconserver');
   return name === 'goconserver' ? unitsOf('conserver') : [];

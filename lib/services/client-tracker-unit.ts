@@ -2,18 +2,18 @@ import { hasUnitFile, startUnit, stopUnit } from '../host/programs/units';
 import type { ActionContext } from '../ocf/agent';
 import { messageOf } from '../ocf/failure';
 import { running } from './running';
-import { type AskedServices, needsNoXcatd } from './selection';
+import { needsNoXcatd, type RequestedServices } from './selection';
 
 // xcatha-clients.service (clients.ts) runs with the network services. The management node works without it, so it fails no action.
 
 const unit = 'xcatha-clients';
 const stopLimitMs = 3000;
 
-function runsWith({ names }: AskedServices): boolean {
+function runsWith({ names }: RequestedServices): boolean {
   return names.some((name) => needsNoXcatd({ name })) && hasUnitFile(`${unit}.service`);
 }
 
-export async function startClientTracking(asked: AskedServices, { deadline, log }: ActionContext): Promise<void> {
+export async function startClientTracking(asked: RequestedServices, { deadline, log }: ActionContext): Promise<void> {
   if (!runsWith(asked)) return;
   await startUnit(unit, deadline.within(10_000)).catch((error: unknown) =>
     log.warning(`connections will not be reset after a failover: ${messageOf(error)}`),
@@ -21,7 +21,7 @@ export async function startClientTracking(asked: AskedServices, { deadline, log 
 }
 
 /** Call it after the resource has left `running`: the unit stays while another resource needs it. */
-export async function stopClientTracking(asked: AskedServices, { deadline, log }: ActionContext): Promise<void> {
+export async function stopClientTracking(asked: RequestedServices, { deadline, log }: ActionContext): Promise<void> {
   if (!runsWith(asked) || running.all().some((other) => other.asked && runsWith(other.asked))) return;
   await stopUnit(unit, deadline, stopLimitMs).catch((error: unknown) => log.warning(messageOf(error)));
 }

@@ -1,6 +1,12 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { acceptedCount, atOwnAddresses, type Connection, openConnections, tickle } from '../host/network/connections';
+import {
+  acceptedCount,
+  atOwnAddresses,
+  openConnections,
+  type TcpConnection,
+  tickle,
+} from '../host/network/connections';
 import { onStorage } from '../host/storage/storage';
 import { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
@@ -20,10 +26,10 @@ const nfsEveryMs = 500;
 /** The pause after each round of tickles. A peer may miss one, or still send its answer to the previous node. */
 const ticklePausesMs = [600, 1000, 2000, 4000, 0];
 
-type Say = (line: string) => void;
+type LogLine = (line: string) => void;
 
 /** Resets the previous active node's connections, and tracks this node's connections, requests and NFS clients until `stop`. */
-export async function trackClients(stop: AbortSignal, say: Say): Promise<void> {
+export async function trackClients(stop: AbortSignal, say: LogLine): Promise<void> {
   const directory = attachedSet()?.directory;
   if (directory === undefined) return;
   const list = new ConnectionList(directory, say);
@@ -35,7 +41,7 @@ export async function trackClients(stop: AbortSignal, say: Say): Promise<void> {
   await Promise.all([reset, trackConnections(list, () => inherited, stop), trackRequests(stop), trackNfs(stop, say)]);
 }
 
-async function resetConnections(connections: readonly Connection[], stop: AbortSignal, say: Say): Promise<void> {
+async function resetConnections(connections: readonly TcpConnection[], stop: AbortSignal, say: LogLine): Promise<void> {
   const count = atOwnAddresses(connections).length;
   if (count > 0) say(`resetting up to ${count} connections of the previous active node`);
   try {
@@ -50,7 +56,11 @@ async function resetConnections(connections: readonly Connection[], stop: AbortS
   }
 }
 
-async function trackConnections(list: ConnectionList, inherited: () => Connection[], stop: AbortSignal): Promise<void> {
+async function trackConnections(
+  list: ConnectionList,
+  inherited: () => TcpConnection[],
+  stop: AbortSignal,
+): Promise<void> {
   let seen = '';
   for (let isLast = false; ; ) {
     const now = `${acceptedCount()} ${inherited().length}`;
@@ -84,7 +94,7 @@ async function trackRequests(stop: AbortSignal): Promise<void> {
   if (requests.count > 0) await publishRequests(noRequests);
 }
 
-async function trackNfs(stop: AbortSignal, say: Say): Promise<void> {
+async function trackNfs(stop: AbortSignal, say: LogLine): Promise<void> {
   const saveChanges = nfsChangeSaver();
   let isFailing = false;
   do {
@@ -111,12 +121,12 @@ class ConnectionList {
 
   constructor(
     private readonly directory: string,
-    private readonly say: Say,
+    private readonly say: LogLine,
   ) {
     this.path = join(roleStateDirectory(directory), 'connections');
   }
 
-  async read(): Promise<Connection[]> {
+  async read(): Promise<TcpConnection[]> {
     const text = await readShared(this.directory, this.path, Deadline.in(storageLimitMs)).catch((error: unknown) =>
       this.say(`the connections of the previous active node are unknown: ${messageOf(error)}`),
     );
@@ -125,7 +135,7 @@ class ConnectionList {
   }
 
   /** Returns whether the list is on the disk. */
-  async save(connections: readonly Connection[]): Promise<boolean> {
+  async save(connections: readonly TcpConnection[]): Promise<boolean> {
     const { directory, path } = this;
     const text = [...connections, '', ''].join('\n');
     if (text === this.saved) return true;

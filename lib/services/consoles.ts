@@ -3,14 +3,14 @@ import { networkInterfaces } from 'node:os';
 import { uptimeSeconds } from '../host/clock';
 import { replaceFile } from '../host/files/atomic-file';
 import { readLocalFile } from '../host/files/local-file';
-import { beganAt, killProcess, parentOf } from '../host/programs/processes';
+import { killProcess, parentOf, processStartTime } from '../host/programs/processes';
 import { unitProcesses } from '../host/programs/unit-processes';
 import type { Deadline } from '../ocf/deadline';
 import type { RoleState } from '../role-state/role-state';
 import { make } from '../xcat/client';
 import { configurationDirectory } from '../xcat/layout';
 import { readShared } from '../xcat/manifest';
-import { isOfXcat, runBy, type Service } from './service';
+import { isGeneratedByXcat, runBy, type Service } from './service';
 
 /** What makeconservercf writes. */
 const conserverFile = '/etc/conserver.cf';
@@ -34,9 +34,9 @@ export const conserver: Service = {
     'conserver-server': ['User=root', 'ExecStart=', `ExecStart=/usr/sbin/conserver -d -C ${conserverFile} -p 782`],
   },
   data: { directories: [], files: [conserverFile], accounts: [] },
-  making: { writes: [conserverFile], before: [['makeconservercf']] },
+  generator: { writes: [conserverFile], before: [['makeconservercf']] },
   // It ends at once when its configuration names no console; xCAT names those of the nodes that have one.
-  idle: () => (/^\s*console\s/m.test(readLocalFile(conserverFile) ?? '') ? undefined : 'no node has a console'),
+  idleReason: () => (/^\s*console\s/m.test(readLocalFile(conserverFile) ?? '') ? undefined : 'no node has a console'),
   prepare: trustThisNode,
 };
 
@@ -64,9 +64,9 @@ export const goconserver: Service = {
   ...common,
   tcp: [12429, 12430],
   data: { directories: ['/etc/goconserver', '/var/lib/goconserver'], accounts: [] },
-  making: { writes: [goconserverFile], before: [['makegocons']], nothing: /not get any console request entry/ },
+  generator: { writes: [goconserverFile], before: [['makegocons']], idleMessage: /not get any console request entry/ },
   // With the configuration that its package ships, any local user could run commands as root.
-  idle: () => (isOfXcat(readLocalFile(goconserverFile)) ? undefined : 'no node has a console'),
+  idleReason: () => (isGeneratedByXcat(readLocalFile(goconserverFile)) ? undefined : 'no node has a console'),
 };
 
 /** The two console servers; xCAT refuses to configure one while the other runs (docs/xcat.md, section 5). */
@@ -99,7 +99,7 @@ export async function consoleServerInUse(
   if (saved) return saved;
   const lock = await readShared(configurationDirectory, consoleLock, deadline);
   if (lock) return /^.*goconserver/.test(lock) ? 'goconserver' : 'conserver';
-  if (isOfXcat(readLocalFile(goconserverFile))) return 'goconserver';
+  if (isGeneratedByXcat(readLocalFile(goconserverFile))) return 'goconserver';
   return existsSync(conserverFile) ? 'conserver' : 'goconserver';
 }
 
@@ -133,17 +133,17 @@ export async function remakeConserverEntries(deadline: Deadline): Promise<void> 
       conserverFile,
       made.replace(accessBlock, () => access),
     );
-  renewConserver();
+  reloadConserverIfChanged();
 }
 
 /**
  * Has conserver read its configuration where that has changed since it started: on Debian makeconservercf does not tell the server. Open
  * consoles stay.
  */
-export function renewConserver(): void {
+export function reloadConserverIfChanged(): void {
   const changedAt = (statSync(conserverFile, { throwIfNoEntry: false })?.mtimeMs ?? 0) / 1000;
   const bootedAt = Date.now() / 1000 - uptimeSeconds();
   const pids = conserver.units().flatMap(unitProcesses);
   const main = pids.find((pid) => !pids.includes(parentOf(pid) ?? 0));
-  if (main !== undefined && changedAt - bootedAt > (beganAt(main) ?? 0)) killProcess(main, 'SIGHUP');
+  if (main !== undefined && changedAt - bootedAt > (processStartTime(main) ?? 0)) killProcess(main, 'SIGHUP');
 }

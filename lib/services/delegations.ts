@@ -2,7 +2,7 @@ import { recallDelegations } from '../host/storage/delegations';
 import type { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
 import type { Log } from '../ocf/log';
-import type { Site } from '../xcat/client';
+import type { SiteTable } from '../xcat/client';
 import type { Service } from './service';
 
 /**
@@ -12,7 +12,7 @@ import type { Service } from './service';
 export async function startDuringRecall<T>(
   start: () => Promise<T>,
   { data, dataAt }: Pick<Service, 'data' | 'dataAt'>,
-  site: Site,
+  site: SiteTable,
   deadline: Deadline,
   log: Log,
 ): Promise<T> {

@@ -1,6 +1,6 @@
 import { uptimeSeconds } from '../host/clock';
 import { type ListeningPorts, listeningPorts } from '../host/network/ports';
-import { takesConnections } from '../host/network/service-requests';
+import { acceptsConnections } from '../host/network/service-requests';
 import { commandLine, isSuspended, openFiles } from '../host/programs/processes';
 import { run } from '../host/programs/run';
 import { unitError } from '../host/programs/unit-log';
@@ -15,29 +15,32 @@ import { corosyncNodes } from '../pacemaker/corosync';
 import { differsFromSaved } from '../role-state/saved-site';
 import { predatesSharedData } from '../xcat/attached';
 import { engineOf } from '../xcat/cfgloc';
-import { type DatabaseInUse, databaseInUse, readSite, type Site } from '../xcat/client';
+import { type DatabaseInUse, databaseInUse, readSite, type SiteTable } from '../xcat/client';
 import { configurationDirectory, xcatdUnit } from '../xcat/layout';
 import { storageLimitMs } from '../xcat/manifest';
 import { catalogue, type ServiceName } from './catalogue';
 import { isStarting, type Running } from './running';
-import type { AskedServices, Chosen } from './selection';
+import type { RequestedServices, ServiceInstance } from './selection';
 import { holderText, xcatdIsStarting, xcatdIsUp, xcatdProblem, xcatdProcesses } from './xcatd';
 
 /** Time of a monitor reserved for evaluating a request, ms. */
 const verdictMs = 2000;
 
 /** What a resource runs here, as it has to be; `database`: the engine of the parameter of that name. */
-type Watched = Running & { readonly database: string };
+type MonitoredState = Running & { readonly database: string };
 
 /** Leaves out services that now belong to another resource, and those that wait for xcatd or a start to generate their configuration. */
-export function monitoredServices({ services, site, unmade = [] }: Running, asked: AskedServices): Chosen[] {
+export function monitoredServices(
+  { services, site, unmade = [] }: Running,
+  asked: RequestedServices,
+): ServiceInstance[] {
   const arePending = unmade.length > 0 && (isStarting() || !xcatdIsUp(site));
   return services.filter(({ name }) => asked.names.includes(name) && !(arePending && unmade.includes(name)));
 }
 
 /** What is wrong with a service by what /proc shows: its processes and ports. Starts no program. */
 export function serviceProblem(
-  { name, units }: Chosen,
+  { name, units }: ServiceInstance,
   { site, tftp }: Pick<Running, 'site' | 'tftp'>,
   listening: ListeningPorts,
 ): Failure | undefined {
@@ -53,8 +56,8 @@ export function serviceProblem(
 
 /** Which port of a service is not held by it, if so. */
 export function portProblem(
-  { name, units }: Chosen,
-  site: Site,
+  { name, units }: ServiceInstance,
+  site: SiteTable,
   listening: ListeningPorts = listeningPorts(),
 ): Failure | undefined {
   const { inKernel, tcp, udp, portOf } = catalogue[name];
@@ -78,7 +81,7 @@ export function portProblem(
 /** Sends the service's own request, if it has one and the address of the management node is known. */
 export async function askService(
   name: ServiceName,
-  site: Site,
+  site: SiteTable,
   deadline: Deadline,
   limitMs?: number,
 ): Promise<Failure | undefined> {
@@ -86,8 +89,8 @@ export async function askService(
 }
 
 /** Asks xcatd over TLS. */
-async function answerProblem({ site, ...expected }: Watched, limit: Deadline): Promise<Failure | undefined> {
-  const deadline = limit.keeping(verdictMs);
+async function answerProblem({ site, ...expected }: MonitoredState, limit: Deadline): Promise<Failure | undefined> {
+  const deadline = limit.reserving(verdictMs);
   const wrongData = await wrongDataProblem(deadline);
   if (wrongData) return wrongData;
   // In parallel: on a busy xcatd each request waits.
@@ -106,7 +109,7 @@ async function answerProblem({ site, ...expected }: Watched, limit: Deadline): P
 /** What is wrong with the database that xcatd says it works on, if so. */
 export function databaseProblem(
   inUse: DatabaseInUse,
-  { database, databaseHost }: Pick<Watched, 'database' | 'databaseHost'>,
+  { database, databaseHost }: Pick<MonitoredState, 'database' | 'databaseHost'>,
 ): Failure | undefined {
   if (engineOf(inUse.engine) !== database) {
     return new Failure('wrong-data', `xcatd works on ${inUse.engine}, expected ${database}; check /etc/xcat/cfgloc`);
@@ -154,7 +157,7 @@ function openTables(pid: number): [open: string, table: string][] {
 }
 
 /** Time of a monitor reserved for a last look at services that were being restarted, ms. */
-const lastLookMs = 3000;
+const finalCheckMs = 3000;
 
 type Problems = ReadonlyMap<ServiceName, Failure>;
 
@@ -164,7 +167,7 @@ type Problems = ReadonlyMap<ServiceName, Failure>;
  * node. `critical`: the services whose loss is a failure. @throws Failure of one of them; `service-down` for several problems.
  */
 export async function watchServices(
-  known: Watched,
+  known: MonitoredState,
   critical: readonly string[],
   isDatabaseSilent: () => Promise<boolean>,
   context: ActionContext,
@@ -176,7 +179,7 @@ export async function watchServices(
     const change = async (after: number) =>
       (units.includes(xcatdUnit) && xcatdIsStarting()) ||
       (await changingUnits(units, after, context.deadline)).length > 0;
-    const patience = context.deadline.keeping(lastLookMs);
+    const patience = context.deadline.reserving(finalCheckMs);
     if (units.length === 0 || patience.passed() || !(await change(since)))
       return verdict(await withCauses(problems, known, critical, context.deadline), critical);
     await waitUntil(async () => !(await change(Number.POSITIVE_INFINITY)), patience, 300);
@@ -189,7 +192,7 @@ const recentLogMs = 120_000;
 /** Adds the error from its journal to the problem of each critical service whose unit has ended. */
 async function withCauses(
   problems: Problems,
-  { services }: Watched,
+  { services }: MonitoredState,
   critical: readonly string[],
   deadline: Deadline,
 ): Promise<Problems> {
@@ -198,7 +201,7 @@ async function withCauses(
     const problem = problems.get(name);
     if (problem?.id !== 'service-down' || catalogue[name].inKernel) continue;
     const unit = units.find((one) => unitProcesses(one).length === 0);
-    const cause = unit && (await unitError(unit, Date.now() - recentLogMs, deadline.keeping(verdictMs)));
+    const cause = unit && (await unitError(unit, Date.now() - recentLogMs, deadline.reserving(verdictMs)));
     if (cause) explained.set(name, new Failure('service-down', `${problem.message}: ${cause}`));
   }
   return explained;
@@ -210,7 +213,7 @@ function isLoss(problem: Failure | undefined): boolean {
 }
 
 async function problemsNow(
-  known: Watched,
+  known: MonitoredState,
   isDatabaseSilent: () => Promise<boolean>,
   { depth, deadline }: ActionContext,
 ): Promise<Problems> {
@@ -281,7 +284,7 @@ export function outdatedOutcome({ services, lacking = [], replaced = [] }: Runni
   return { code: ReturnCode.degraded, id: 'luggage-lost', reason };
 }
 
-const lookMs = 1000;
+const connectTimeoutMs = 1000;
 
 /**
  * Whether xcatd runs on another node of the cluster too, where it works on that node's own tables: an upgrade of xCAT starts it on
@@ -295,7 +298,7 @@ export async function xcatdElsewhere(
   const all = corosyncNodes();
   const others = all.filter(({ name, address }) => name !== undefined && name !== thisNode && address !== undefined);
   const answers = await Promise.all(
-    others.map(({ address = '' }) => takesConnections(address, site.xcatdPort, lookMs)),
+    others.map(({ address = '' }) => acceptsConnections(address, site.xcatdPort, connectTimeoutMs)),
   );
   const found = others.filter((_node, index) => answers[index]);
   if (found.length === 0) return undefined;

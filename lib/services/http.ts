@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { askWebServer } from '../host/network/service-requests';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
-import type { Site } from '../xcat/client';
+import type { SiteTable } from '../xcat/client';
 import { runBy, type Service } from './service';
 
 const usualPort = 80;
@@ -28,7 +28,7 @@ const configurations = [
 
 /** Nodes install from the web server: it must serve /install, not only run. */
 async function installProblem(
-  { master, httpPort = usualPort }: Site,
+  { master, httpPort = usualPort }: SiteTable,
   deadline: Deadline,
 ): Promise<Failure | undefined> {
   if (!configurations.some((file) => existsSync(file))) return undefined;

@@ -7,7 +7,7 @@ import type { RoleState } from '../role-state/role-state';
 import { readSavedSite } from '../role-state/saved-site';
 import { virtualAddressesHere } from '../vip/state';
 import { readNodeRecord, readShared, storageLimitMs } from '../xcat/manifest';
-import { type Exchange, exchangeText } from '../xcat/references/replace-servers';
+import { replaceServersInText, type ServerReplacements } from '../xcat/references/replace-servers';
 import type { ServiceData } from './service';
 
 // xCAT names the first address of its own node as boot, log and time server and as gateway, unless its tables say otherwise, and that is
@@ -16,9 +16,9 @@ import type { ServiceData } from './service';
 /** The own addresses of other nodes, each with the address that takes its place here. */
 export interface FormerHosts {
   /** The one that serves its network now: the management node's, where that is in it. */
-  readonly servers: Exchange;
+  readonly servers: ServerReplacements;
   /** This host's own one in that network, if it has one. */
-  readonly listeners: Exchange;
+  readonly listeners: ServerReplacements;
 }
 
 export const noFormerHosts: FormerHosts = { servers: new Map(), listeners: new Map() };
@@ -29,7 +29,7 @@ export async function formerHostsFor(master: string, { directory, deadline }: Ro
   const records = await Promise.all(nodes.map((node) => readNodeRecord(directory, node, deadline)));
   const all = (await heldAddresses(deadline)).map(({ ip }) => ip);
   const others = records.flatMap((record) => record?.addresses ?? []).filter(({ ip }) => !all.includes(ip));
-  const replacedBy = (candidates: readonly string[]): Exchange =>
+  const replacedBy = (candidates: readonly string[]): ServerReplacements =>
     new Map(
       others.flatMap(({ ip, prefix }) => {
         const here = candidates.find((candidate) => sameNetwork(candidate, ip, prefix));
@@ -84,7 +84,7 @@ export function afterMove(
     statements.replace(listenersIn, (list) => {
       // A list that has both hosts is right on each of them.
       const listed: readonly string[] = list.match(/[\d.]+/g) ?? [];
-      return exchangeText(list, new Map([...listeners].filter(([, here]) => !listed.includes(here))));
+      return replaceServersInText(list, new Map([...listeners].filter(([, here]) => !listed.includes(here))));
     }),
   );
 }
@@ -94,7 +94,7 @@ const ofHosts = /\b(?:fixed-address|range)\s[^;]*|^[ \t]*(?:lease|host)\s+\S+|"(
 const keaComment = /"comment"\s*:\s*"(?:[^"\\]|\\.)*"/;
 
 /** A configuration with other servers in place of those that are gone; comments stay. `within`: the parts of the text where servers stand. */
-export function withServers(text: string, servers: Exchange, within = /^.+$/gs): string {
+export function withServers(text: string, servers: ServerReplacements, within = /^.+$/gs): string {
   const lowerCase = text.toLowerCase();
   if (![...servers.keys()].some((server) => lowerCase.includes(server))) return text;
   // Kea's DDNS server knows no hosts: its "ip-address" is that of a name server.
@@ -103,7 +103,7 @@ export function withServers(text: string, servers: Exchange, within = /^.+$/gs):
   const exchanged = (part: string) =>
     part
       .split(separator)
-      .map((piece, index) => (index % 2 ? piece : exchangeText(piece, servers)))
+      .map((piece, index) => (index % 2 ? piece : replaceServersInText(piece, servers)))
       .join('');
   return editStatements(text, (statements) => statements.replace(within, exchanged));
 }

@@ -11,7 +11,7 @@ import { catalogue, isIndependent, serviceNames, unitsOf } from './catalogue';
 import { programOf } from './packages';
 import { installedServices, writeServiceRecord } from './required-services';
 import type { Running } from './running';
-import type { AskedServices, Expected } from './selection';
+import type { RequestedServices, RequiredService } from './selection';
 
 // What one node tells the others about services, in private node attributes: Pacemaker keeps those out of the CIB, so that a change causes
 // no transition. The other node may not have the shared directory mounted.
@@ -28,7 +28,7 @@ export const lastRecorded = new ResourceMemory<{ readonly text: string }>('recor
 });
 
 /** Records the services of a resource for the next node, and reports those that run. Never throws: the next monitor tries again. */
-export async function recordServices(known: Running, asked: AskedServices, context: ActionContext): Promise<void> {
+export async function recordServices(known: Running, asked: RequestedServices, context: ActionContext): Promise<void> {
   const { instance, node, deadline, log } = context;
   const { expected, running } = servicesOf(known, asked);
   const text = JSON.stringify([asked, expected, running]);
@@ -46,7 +46,7 @@ export async function recordServices(known: Running, asked: AskedServices, conte
 /** For a probe: reports what is installed on this node, and what the resource runs here, if anything. Never throws. */
 export async function reportServices(
   known: Running | undefined,
-  asked: AskedServices,
+  asked: RequestedServices,
   { instance, deadline }: ActionContext,
 ): Promise<void> {
   await Promise.all([
@@ -56,16 +56,16 @@ export async function reportServices(
 }
 
 /** The services that `node` had installed when it was last probed; undefined where it has not reported them. */
-export function installedOn(node: string, deadline: Deadline): Promise<Expected[] | undefined> {
+export function installedOn(node: string, deadline: Deadline): Promise<RequiredService[] | undefined> {
   return query(installedAttribute, node, deadline);
 }
 
 /** The services that a resource runs on `node`; undefined where it has not reported them. */
-export function runningOn(node: string, resource: string, deadline: Deadline): Promise<Expected[] | undefined> {
+export function runningOn(node: string, resource: string, deadline: Deadline): Promise<RequiredService[] | undefined> {
   return query(runningAttribute(resource), node, deadline);
 }
 
-function servicesOf(known: Running, asked: AskedServices): Record<'expected' | 'running', Expected[]> {
+function servicesOf(known: Running, asked: RequestedServices): Record<'expected' | 'running', RequiredService[]> {
   const { services, idle = [], unmade = [], missing = [] } = known;
   const hasProcess = (unit: string) => unitProcesses(unit).length > 0;
   const started = services.map(({ name, units: [unit = ''] }) => ({ name, unit }));
@@ -76,8 +76,9 @@ function servicesOf(known: Running, asked: AskedServices): Record<'expected' | '
       .slice(0, 1)
       .map((unit) => ({ name, unit })),
   );
-  const isAsked = ({ name }: Expected) => asked.names.includes(name) && isIndependent(name);
-  const runs = ({ name, unit }: Expected) => unmade.includes(name) || catalogue[name].inKernel || hasProcess(unit);
+  const isAsked = ({ name }: RequiredService) => asked.names.includes(name) && isIndependent(name);
+  const runs = ({ name, unit }: RequiredService) =>
+    unmade.includes(name) || catalogue[name].inKernel || hasProcess(unit);
   const own = [...started, ...later].filter(isAsked);
   // Kea's DDNS server is a package of its own, which the next node needs too.
   const beside = services.flatMap(({ name, units }) =>
@@ -87,14 +88,14 @@ function servicesOf(known: Running, asked: AskedServices): Record<'expected' | '
 }
 
 /** Returns whether that is done. Without Pacemaker there is nobody to tell. */
-async function publish(attribute: string, services: readonly Expected[], deadline: Deadline): Promise<boolean> {
+async function publish(attribute: string, services: readonly RequiredService[], deadline: Deadline): Promise<boolean> {
   if (!pacemakerRuns()) return true;
   const words = services.map(({ name, unit }) => `${name}:${unit}`);
   const args = ['--name', attribute, '--private', `--update=${words.join(',') || none}`];
   return (await run('attrd_updater', args, { deadline, timeoutMs: limitMs })).code === 0;
 }
 
-async function query(attribute: string, node: string, deadline: Deadline): Promise<Expected[] | undefined> {
+async function query(attribute: string, node: string, deadline: Deadline): Promise<RequiredService[] | undefined> {
   const args = ['--name', attribute, '--query', '--all'];
   const { stdout } = await run('attrd_updater', args, { deadline, timeoutMs: limitMs });
   const value = [...stdout.matchAll(/ host="([^"]*)" value="([^"]+)"/g)].find(([, host]) => host === node)?.[2];

@@ -1,18 +1,18 @@
 import { uptimeSeconds } from '../host/clock';
 import { jsonValue, withFields } from '../host/files/json';
-import { beganAt, commandLine, findProcesses, parentOf } from '../host/programs/processes';
+import { commandLine, findProcesses, parentOf, processStartTime } from '../host/programs/processes';
 import type { Deadline } from '../ocf/deadline';
 import { printable } from '../ocf/parameters';
 import { attributeOf, setAttribute } from '../pacemaker/node-attributes';
 
 /** The requests that xcatd is processing, which a move would cut off. */
-export interface Requests {
+export interface XcatdRequests {
   readonly count: number;
   /** The oldest ones. A title reads `updatenode to cn1 for root@localhost`; `began` is in seconds since 1970. */
   readonly oldest: readonly { readonly pid: number; readonly title: string; readonly began: number }[];
 }
 
-export const noRequests: Requests = { count: 0, oldest: [] };
+export const noRequests: XcatdRequests = { count: 0, oldest: [] };
 
 const namedAtMost = 5;
 const titleLength = 100;
@@ -22,7 +22,7 @@ const harmless = /^xcatd SSL: (Instance|lsxcatd|tabdump|get[a-z]*cons)( |:|$)/;
 const attribute = 'xcatha-requests';
 
 /** The requests on this node. */
-export function runningRequests(): Requests {
+export function runningRequests(): XcatdRequests {
   const pids = findProcesses((words) => words.startsWith(prefix) && !harmless.test(words));
   const bootedAt = Date.now() / 1000 - uptimeSeconds();
   // The plugins of a request run in child processes with the same title.
@@ -31,7 +31,7 @@ export function runningRequests(): Requests {
     .map((pid) => ({
       pid,
       title: commandLine(pid).slice(prefix.length, prefix.length + titleLength),
-      began: Math.round(bootedAt + (beganAt(pid) ?? 0)),
+      began: Math.round(bootedAt + (processStartTime(pid) ?? 0)),
     }))
     .filter(({ title }) => title !== '')
     .sort((one, other) => one.began - other.began);
@@ -39,21 +39,21 @@ export function runningRequests(): Requests {
 }
 
 /** Tells the other node in a private node attribute. Never throws. */
-export function publishRequests(requests: Requests): Promise<void> {
+export function publishRequests(requests: XcatdRequests): Promise<void> {
   return setAttribute(attribute, Buffer.from(JSON.stringify(requests)).toString('base64url'), 'private');
 }
 
 /** The requests that `node` has published; undefined where it does not report them. */
-export async function publishedRequests(node: string, deadline: Deadline): Promise<Requests | undefined> {
+export async function publishedRequests(node: string, deadline: Deadline): Promise<XcatdRequests | undefined> {
   const value = (await attributeOf(node, attribute, deadline)) ?? '';
-  return withFields<Requests>(jsonValue(Buffer.from(value, 'base64url').toString()), {
+  return withFields<XcatdRequests>(jsonValue(Buffer.from(value, 'base64url').toString()), {
     count: 'number',
     oldest: 'list',
   });
 }
 
 /** Such as `1 xCAT request: updatenode to cn1 for root@localhost (running for 95 s)`. */
-export function requestsText({ count, oldest }: Requests): string {
+export function requestsText({ count, oldest }: XcatdRequests): string {
   const age = (began: number) => Math.max(0, Math.round(Date.now() / 1000 - began));
   const named = oldest.map(({ title, began }) => `${printable(title)} (running for ${age(began)} s)`);
   const more = count > oldest.length ? `, and ${count - oldest.length} more` : '';

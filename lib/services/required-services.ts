@@ -2,12 +2,12 @@ import { withFields } from '../host/files/json';
 import type { Outcome } from '../ocf/agent';
 import { ReturnCode } from '../ocf/return-codes';
 import type { RoleState } from '../role-state/role-state';
-import type { Site } from '../xcat/client';
+import type { SiteTable } from '../xcat/client';
 import { catalogue, isIndependent, type ServiceName, serviceNames, unitsOf } from './catalogue';
 import { isConsoleServer, savedConsoleServer } from './consoles';
 import { dhcpUnits, wantedDhcp } from './dhcp/dhcpd';
 import { packageOf, programOf } from './packages';
-import type { AskedServices, Expected } from './selection';
+import type { RequestedServices, RequiredService } from './selection';
 import { configuredUnit } from './service-data';
 
 // A resource runs the services that its node has installed. So that none is dropped unnoticed on a node that lacks a package, the role
@@ -16,8 +16,8 @@ import { configuredUnit } from './service-data';
 /** What is saved in the role state for each resource. */
 export interface ServiceRecord {
   /** What its last valid parameters asked for; undefined where an earlier release ran it. */
-  readonly asked?: AskedServices | undefined;
-  readonly expected: readonly Expected[];
+  readonly asked?: RequestedServices | undefined;
+  readonly expected: readonly RequiredService[];
 }
 
 function recordName(resource: string): string {
@@ -43,37 +43,41 @@ export function writeServiceRecord(resource: string, record: ServiceRecord, role
 }
 
 /** The services that this node has the software for, once for each unit. */
-export function installedServices(): Expected[] {
+export function installedServices(): RequiredService[] {
   return serviceNames.filter(isIndependent).flatMap((name) => unitsOf(name).map((unit) => ({ name, unit })));
 }
 
 /** The expected services that are still asked for and are not installed. */
 export function missingServices(
-  expected: readonly Expected[],
+  expected: readonly RequiredService[],
   asked: readonly ServiceName[],
-  installed: readonly Expected[],
-): Expected[] {
-  const isAsked = ({ name }: Expected) => asked.includes(name);
+  installed: readonly RequiredService[],
+): RequiredService[] {
+  const isAsked = ({ name }: RequiredService) => asked.includes(name);
   return expected.filter(isAsked).filter((one) => !installed.some((other) => isAsked(other) && canRun(other, one)));
 }
 
 /** One console server can replace the other. One DHCP server cannot: xCAT configures only the one that its site table means. */
-function canRun(installed: Expected, { name, unit }: Expected): boolean {
+function canRun(installed: RequiredService, { name, unit }: RequiredService): boolean {
   if (isConsoleServer(name)) return isConsoleServer(installed.name);
   return installed.name === name && (name !== 'dhcpd' || programOf(installed.unit) === programOf(unit));
 }
 
 /** Those that a start goes on without: not xcatd, and none that the site table has replaced, or leaves to other hosts, by now. */
-export function missingAtStart({ expected }: ServiceRecord, asked: AskedServices, site: Site): Expected[] {
+export function missingAtStart(
+  { expected }: ServiceRecord,
+  asked: RequestedServices,
+  site: SiteTable,
+): RequiredService[] {
   const hasWantedDhcp = dhcpUnits(wantedDhcp(site.dhcpBackend)).length > 0;
   const isReplaced = (name: ServiceName) =>
-    (name === 'dhcpd' && hasWantedDhcp) || catalogue[name].elsewhere?.(site) !== undefined;
+    (name === 'dhcpd' && hasWantedDhcp) || catalogue[name].externalReason?.(site) !== undefined;
   const missing = missingServices(expected, asked.names, installedServices());
   return missing.filter(({ name }) => name !== 'xcatd' && !isReplaced(name));
 }
 
 /** Such as `package bind9 (service named)`. */
-export function packagesText(missing: readonly Expected[]): string {
+export function packagesText(missing: readonly RequiredService[]): string {
   const list = (noun: string, words: readonly string[]) => {
     const distinct = [...new Set(words)];
     return `${noun}${distinct.length > 1 ? 's' : ''} ${distinct.join(', ')}`;
@@ -84,7 +88,7 @@ export function packagesText(missing: readonly Expected[]): string {
 }
 
 /** Why services that were missing at the start of `resource` do not run, and what to do. */
-export function missingReason(missing: readonly Expected[], resource: string): string {
+export function missingReason(missing: readonly RequiredService[], resource: string): string {
   const restart = `restart ${resource}`;
   if (missingServices(missing, serviceNames, installedServices()).length === 0) {
     return `${packagesText(missing)}: installed after the start; ${restart}`;
@@ -93,7 +97,7 @@ export function missingReason(missing: readonly Expected[], resource: string): s
 }
 
 /** Makes the result of a monitor "degraded" where services are missing. They come first: Pacemaker keeps 128 characters of a reason. */
-export function withMissing(outcome: Outcome, missing: readonly Expected[], resource: string): Outcome {
+export function withMissing(outcome: Outcome, missing: readonly RequiredService[], resource: string): Outcome {
   if (missing.length === 0) return outcome;
   const reason = [missingReason(missing, resource), outcome.reason ?? []].flat().join('; ');
   return { code: ReturnCode.degraded, id: 'service-missing', reason };

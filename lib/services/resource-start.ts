@@ -3,13 +3,13 @@ import { identify } from '../host/programs/processes';
 import { unitProcesses } from '../host/programs/unit-processes';
 import { disableAtBoot } from '../host/programs/units';
 import type { ActionContext } from '../ocf/agent';
-import { inTime } from '../ocf/deadline';
+import { raceTimeout } from '../ocf/deadline';
 import { Failure, messageOf } from '../ocf/failure';
-import { openRoleState, type RoleState, restore } from '../role-state/role-state';
+import { openRoleState, type RoleState, restoreOrWarn } from '../role-state/role-state';
 import { restoreRootKeys } from '../role-state/root-keys';
-import { restoreNames } from '../role-state/saved-hosts';
+import { restoreHostsEntries } from '../role-state/saved-hosts';
 import { readSavedSite, saveSite } from '../role-state/saved-site';
-import { readSite, type Site, unknownSite } from '../xcat/client';
+import { readSite, type SiteTable, unknownSite } from '../xcat/client';
 import { catalogue, roleUnits, type ServiceName, unitsOf } from './catalogue';
 import { startClientTracking } from './client-tracker-unit';
 import { saveConsoleServer } from './consoles';
@@ -20,31 +20,39 @@ import { prepareNfs, startWithoutNfs, takeOverNfs } from './nfs/start';
 import { restoreTimeConfig } from './ntp/time-config';
 import { recordServices } from './reports';
 import { missingAtStart, missingReason, readServiceRecord } from './required-services';
-import { isSiteTold, learnSite, note, noteStarted, type Running, recallRunning, running } from './running';
+import {
+  cacheSiteTable,
+  isSiteCached,
+  type Running,
+  recallRunning,
+  recordStarted,
+  running,
+  updateState,
+} from './running';
 import { watchForChanges } from './save-state';
 import {
-  type AskedServices,
-  askedOf,
-  type Chosen,
   chooseServices,
   needsNoXcatd,
   ownedUnitNames,
   ownedUnits,
+  type RequestedServices,
+  requestedForAction,
+  type ServiceInstance,
   type ServiceOptions,
   serviceNamesOf,
   withChosenDhcp,
 } from './selection';
-import { keepFormer, restoreServiceData } from './service-data';
+import { backUpConfiguration, restoreServiceData } from './service-data';
 import {
   correctDhcp,
+  generateConfigurations,
   isConfigurationAtFault,
-  isPlain,
-  makeConfigurations,
-  type PlainService,
+  isNonXcatd,
+  type NonXcatdService,
+  servicesPendingConfig,
   startService,
   startXcatd,
-  stopRivals,
-  unmadeOf,
+  stopConflictingUnits,
 } from './start';
 import { updateTftp } from './tftp';
 import { type ServiceContext, serviceContext } from './with-retries';
@@ -60,9 +68,9 @@ interface Startup {
   readonly context: ActionContext;
   readonly retry: ServiceContext;
   readonly roleState: RoleState | undefined;
-  readonly asked: AskedServices;
-  readonly services: readonly Chosen[];
-  readonly site: Site;
+  readonly asked: RequestedServices;
+  readonly services: readonly ServiceInstance[];
+  readonly site: SiteTable;
   /** Why critical services did not come up. */
   readonly failures: string[];
 }
@@ -76,7 +84,7 @@ export async function prepareStart(options: ServiceOptions, context: ActionConte
     known?.site ?? readSavedSite(roleState),
     roleState && readServiceRecord(instance, roleState),
   ]);
-  const asked = askedOf(options, context, record?.asked);
+  const asked = requestedForAction(options, context, record?.asked);
   const runsXcatd = asked.names.includes('xcatd');
   const site = runsXcatd ? saved : ((await currentSite(saved, context)) ?? saved);
   const missing = record ? missingAtStart(record, asked, site) : [];
@@ -107,7 +115,7 @@ export async function prepareStart(options: ServiceOptions, context: ActionConte
 
 /** Services that do not need xcatd start at once, on their data from the previous node. Meanwhile xcatd starts, then what depends on it. */
 export async function startServices(startup: Startup): Promise<void> {
-  const plain = startup.services.filter(isPlain);
+  const plain = startup.services.filter(isNonXcatd);
   const bootServers = plain.filter(({ name }) => catalogue[name].servesBootFiles);
   const others = plain.filter((service) => !bootServers.includes(service));
   const { bootServersUp, bootFiles } = startBootServers(bootServers, startup);
@@ -133,13 +141,16 @@ async function followTimeConfig({ services, roleState, context: { log } }: Start
 }
 
 /** `bootFiles` is what DHCP waits for: a server that fails or hangs does not hold it back. */
-function startBootServers(services: readonly PlainService[], startup: Startup) {
+function startBootServers(services: readonly NonXcatdService[], startup: Startup) {
   let onRetry = () => {};
   const failedOnce = new Promise<void>((resolve) => {
     onRetry = resolve;
   });
   const bootServersUp = startAll(services, { ...startup, retry: { ...startup.retry, onRetry } });
-  return { bootServersUp, bootFiles: inTime(Promise.race([bootServersUp, failedOnce]), otherServiceMs, undefined) };
+  return {
+    bootServersUp,
+    bootFiles: raceTimeout(Promise.race([bootServersUp, failedOnce]), otherServiceMs, undefined),
+  };
 }
 
 /** Has xCAT generate the configurations that were not in the shared data; where it must not, the services start on what there is. */
@@ -149,12 +160,12 @@ export async function generateMissingConfig(startup: Startup): Promise<void> {
   const { unmade = [] } = running.recall(instance) ?? {};
   if (!hasXcatd(startup) && (unmade.length === 0 || !xcatdIsUp(startup.site))) return;
   // xcatd may have just started, with its site table not read yet.
-  if (!isSiteTold()) await learnSite(await readSite(deadline), context);
+  if (!isSiteCached()) await cacheSiteTable(await readSite(deadline), context);
   const { site = unknownSite, hasWrongMaster } = recallRunning(instance) ?? {};
   correctDhcp(site, log);
   if (options.regenerate === 'never' || hasWrongMaster) {
-    const own = unmadeOf(instance);
-    note(instance, () => ({ unmade: [] }));
+    const own = servicesPendingConfig(instance);
+    updateState(instance, () => ({ unmade: [] }));
     return startAll(own, { ...startup, options: { ...options, regenerate: 'never' } });
   }
   const { services = [] } = running.recall(instance) ?? {};
@@ -164,7 +175,7 @@ export async function generateMissingConfig(startup: Startup): Promise<void> {
       log.warning(`xCAT's tables may not name this node's interfaces: ${messageOf(error)}`),
     );
   }
-  const made = await makeConfigurations(site, roleState, retry);
+  const made = await generateConfigurations(site, roleState, retry);
   for (const [name, problem] of made) {
     if (problem === undefined) continue;
     // A service of the other resource is reported by that one's monitor.
@@ -181,7 +192,7 @@ export async function generateMissingConfig(startup: Startup): Promise<void> {
 export async function finishStart({ context, asked, services, failures }: Startup): Promise<void> {
   // An upgrade may have enabled them since, as some of xCAT's commands do.
   await disableAtBoot(ownedUnitNames(services), context.deadline);
-  note(context.instance, () => ({ tftp: runsTftp() }));
+  updateState(context.instance, () => ({ tftp: runsTftp() }));
   if (failures.length > 0) throw new Failure('services-failed', failures.join('; '));
   const started = running.recall(context.instance);
   if (started) await recordServices(started, asked, context);
@@ -192,37 +203,44 @@ function hasXcatd({ services }: Startup): boolean {
 }
 
 /** What an xcatd that runs already says of the site, which may have changed; undefined where none does, as in a takeover. */
-async function currentSite(saved: Site, context: ActionContext): Promise<Site | undefined> {
+async function currentSite(saved: SiteTable, context: ActionContext): Promise<SiteTable | undefined> {
   if (!xcatdIsUp(saved)) return undefined;
   const told = await readSite(context.deadline).catch(() => undefined);
-  return told && (await learnSite(told, context)).site;
+  return told && (await cacheSiteTable(told, context)).site;
 }
 
 /**
  * Restores the data of services, and notes those whose configuration xCAT has to make. A service that has run since the shared data
  * was attached is left alone.
  */
-async function restoreAll(services: readonly PlainService[], { options, context, roleState }: Startup): Promise<void> {
+async function restoreAll(
+  services: readonly NonXcatdService[],
+  { options, context, roleState }: Startup,
+): Promise<void> {
   const { deadline, log, instance } = context;
-  await Promise.all(services.map((service) => stopRivals(service, deadline)));
+  await Promise.all(services.map((service) => stopConflictingUnits(service, deadline)));
   const idle = services.filter(({ units }) => units.every((unit) => unitProcesses(unit).length === 0));
-  const generated = (those: readonly PlainService[]) =>
-    serviceNamesOf(those).filter((name) => catalogue[name].making !== undefined);
+  const generated = (those: readonly NonXcatdService[]) =>
+    serviceNamesOf(those).filter((name) => catalogue[name].generator !== undefined);
   const unfit = roleState ? await restoreServiceData(instance, idle, roleState, log) : generated(idle);
   const pendingConfig = { never: [], auto: unfit, always: generated(services) };
-  note(instance, () => ({ unmade: pendingConfig[options.regenerate] }));
+  updateState(instance, () => ({ unmade: pendingConfig[options.regenerate] }));
 }
 
 /**
  * Starts in parallel the services that xCAT need not configure; DHCP once `bootFiles` are served, NFS after DNS. Where one rejects
  * its old configuration, xCAT makes a new one.
  */
-async function startAll(services: readonly PlainService[], startup: Startup, bootFiles?: Promise<void>): Promise<void> {
+async function startAll(
+  services: readonly NonXcatdService[],
+  startup: Startup,
+  bootFiles?: Promise<void>,
+): Promise<void> {
   const { options, context, retry, failures } = startup;
   const { instance, log } = context;
-  const startOne = async (service: PlainService) => {
+  const startOne = async (service: NonXcatdService) => {
     if (service.name === 'dhcpd') await bootFiles;
-    const canRegenerate = catalogue[service.name].making !== undefined && options.regenerate !== 'never';
+    const canRegenerate = catalogue[service.name].generator !== undefined && options.regenerate !== 'never';
     const { site = unknownSite, missing = [] } = recallRunning(instance) ?? {};
     let isToRegenerate = false;
     const startOrGiveUp = () =>
@@ -236,10 +254,10 @@ async function startAll(services: readonly PlainService[], startup: Startup, boo
       const started = await (service.name === 'nfs'
         ? takeOverNfs(service, startup.roleState, context, start)
         : start());
-      noteStarted(instance, service.name, started);
+      recordStarted(instance, service.name, started);
     } catch (error) {
       if (isToRegenerate && (await scheduleRegeneration(service, messageOf(error), startup))) return;
-      if (missing.some(({ name }) => name === service.name)) noteStarted(instance, service.name, undefined);
+      if (missing.some(({ name }) => name === service.name)) recordStarted(instance, service.name, undefined);
       else if (options.critical.includes(service.name)) failures.push(messageOf(error));
       else log.warning(`${service.name} is not critical: continuing without it`);
     }
@@ -248,8 +266,8 @@ async function startAll(services: readonly PlainService[], startup: Startup, boo
   const ready = services.filter(({ name }) => !unmade.includes(name));
   const named = Promise.all(ready.filter(({ name }) => name === 'named').map(startOne));
   // NFS would refuse clients whose names it cannot resolve.
-  const startOther = async (service: PlainService) => {
-    if (service.name === 'nfs') await inTime(named, otherServiceMs, undefined);
+  const startOther = async (service: NonXcatdService) => {
+    if (service.name === 'nfs') await raceTimeout(named, otherServiceMs, undefined);
     await startOne(service);
   };
   await Promise.all([named, ...ready.filter(({ name }) => name !== 'named').map(startOther)]);
@@ -260,7 +278,7 @@ async function startAll(services: readonly PlainService[], startup: Startup, boo
  * kept, xCAT must not overwrite it. Returns whether xCAT is to make a new one.
  */
 async function scheduleRegeneration(
-  service: PlainService,
+  service: NonXcatdService,
   problem: string,
   { context, roleState }: Startup,
 ): Promise<boolean> {
@@ -268,14 +286,14 @@ async function scheduleRegeneration(
   const { knowledge: attached = [] } = running.recall(instance) ?? {};
   const notices: string[] = [];
   try {
-    const kept = roleState && (await keepFormer(service, attached, roleState));
+    const kept = roleState && (await backUpConfiguration(service, attached, roleState));
     if (kept !== undefined) notices.push(`${service.name}'s bad configuration is kept in ${kept}: ${problem}`);
   } catch (error) {
     log.warning(`${service.name} keeps its configuration, which could not be backed up: ${messageOf(error)}`);
     return false;
   }
   for (const text of notices) log.warning(text);
-  note(instance, ({ unmade = [], replaced = [], backedUp = [] }) => ({
+  updateState(instance, ({ unmade = [], replaced = [], backedUp = [] }) => ({
     unmade: [...unmade, service.name],
     replaced: [...replaced, ...notices],
     backedUp: [...backedUp, service.name],
@@ -293,7 +311,7 @@ async function startXcatdAndConsoles(restored: Promise<void>, startup: Startup):
     );
   }
   const warnings: string[] = [];
-  const keys = roleState && restore("root's ssh key", restoreRootKeys(roleState, log), warnings);
+  const keys = roleState && restoreOrWarn("root's ssh key", restoreRootKeys(roleState, log), warnings);
   // The console server needs a running xcatd, not the answers to our questions, which take xCAT's clients a second.
   let consoles: Promise<void> | undefined;
   const startConsoles = () => {
@@ -304,19 +322,19 @@ async function startXcatdAndConsoles(restored: Promise<void>, startup: Startup):
     startXcatd(options.database, startup.site, retry, startConsoles),
     keys,
   ]);
-  const { site, hasWrongMaster } = await learnSite(told, context);
-  note(instance, () => ({ databaseHost }));
+  const { site, hasWrongMaster } = await cacheSiteTable(told, context);
+  updateState(instance, () => ({ databaseHost }));
   if (roleState) await saveSite(site, roleState);
   await updateTftp(site, deadline).catch((error: unknown) => log.warning(messageOf(error)));
   const makehosts = hasWrongMaster ? 'never' : options.regenerate;
   const { settled = false } = running.recall(instance) ?? {};
-  const names = restoreNames(site, makehosts, settled, roleState, deadline);
-  const [namesRestored] = await Promise.all([restore('names in /etc/hosts', names, warnings), consoles]);
-  note(instance, () => ({ settled: namesRestored, lacking: warnings }));
+  const names = restoreHostsEntries(site, makehosts, settled, roleState, deadline);
+  const [namesRestored] = await Promise.all([restoreOrWarn('names in /etc/hosts', names, warnings), consoles]);
+  updateState(instance, () => ({ settled: namesRestored, lacking: warnings }));
   if (roleState) await watchForChanges(site, deadline);
 }
 
-function consolesOf(instance: string): PlainService[] {
+function consolesOf(instance: string): NonXcatdService[] {
   const { services = [] } = running.recall(instance) ?? {};
-  return services.filter(isPlain).filter((service) => !needsNoXcatd(service));
+  return services.filter(isNonXcatd).filter((service) => !needsNoXcatd(service));
 }

@@ -6,7 +6,7 @@ import { attempt, Failure, messageOf } from '../ocf/failure';
 import { dropRoleLines } from '../role-state/hosts-entries';
 import { openRoleState, type RoleState } from '../role-state/role-state';
 import { restoreOwnRootKeys } from '../role-state/root-keys';
-import { saveNames } from '../role-state/saved-hosts';
+import { saveHostsEntries } from '../role-state/saved-hosts';
 import { holdClients } from '../vip/drop-refusals';
 import { vipState } from '../vip/state';
 import { attachedSet, sharedStorageAnswers } from '../xcat/attached';
@@ -20,17 +20,17 @@ import { requestsText, runningRequests } from './requests';
 import { forgetSite, type Running, recallRunning, running } from './running';
 import { saveBeforeStop, saveTrigger } from './save-state';
 import {
-  type AskedServices,
-  askedOf,
-  type Chosen,
   ownedUnitNames,
+  type RequestedServices,
+  requestedForAction,
+  type ServiceInstance,
   type ServiceOptions,
   serviceNamesOf,
   servicesToStop,
 } from './selection';
 import { detachServiceData, saveServiceDirectories, saveServiceFiles } from './service-data';
 import { restartedMeanwhile, stopService } from './stop';
-import { runService, type ServiceContext, serviceContext } from './with-retries';
+import { runWithRetries, type ServiceContext, serviceContext } from './with-retries';
 
 // The steps of a stop of xcat-services. stop.ts has the stop of a single service.
 
@@ -40,12 +40,12 @@ interface Shutdown {
   readonly state: Running | undefined;
   readonly roleState: RoleState | undefined;
   readonly storageAnswers: boolean;
-  readonly asked: AskedServices;
+  readonly asked: RequestedServices;
   /** What is to be stopped: xcatd (one or none), and the other services. */
-  readonly xcatd: readonly Chosen[];
-  readonly others: readonly Chosen[];
+  readonly xcatd: readonly ServiceInstance[];
+  readonly others: readonly ServiceInstance[];
   /** Those of them that this resource started and that still have processes. */
-  readonly active: readonly Chosen[];
+  readonly active: readonly ServiceInstance[];
 }
 
 /** Saves the role state for the next node while xcatd still runs, and finds out what has to be stopped. */
@@ -62,7 +62,7 @@ export async function prepareStop(options: ServiceOptions, context: ActionContex
   running.leave(instance);
   const started = state?.services ?? [];
   const ofOtherResources = running.all().flatMap((other) => other.services);
-  const asked = askedOf(options, context, state?.asked);
+  const asked = requestedForAction(options, context, state?.asked);
   const services = servicesToStop(asked, started, ofOtherResources);
   const active = started.filter(
     ({ name, units }) =>
@@ -76,10 +76,10 @@ export async function prepareStop(options: ServiceOptions, context: ActionContex
 /** Stops the services; all of them, even if one does not stop. @throws Failure `services-stay`. */
 export async function stopServices(shutdown: Shutdown, isDatabaseSilent: () => Promise<boolean>): Promise<void> {
   const { context, retry, state, roleState, storageAnswers, asked, xcatd, others } = shutdown;
-  const stopAll = async (services: readonly Chosen[], how = retry) => {
-    const stopOne = (one: Chosen) =>
+  const stopAll = async (services: readonly ServiceInstance[], how = retry) => {
+    const stopOne = (one: ServiceInstance) =>
       one.name === 'nfs'
-        ? runService(
+        ? runWithRetries(
             'stop nfs',
             () => handOverNfs(one, state, roleState, context),
             how.hurried ? { ...how, retries: 1 } : how,
@@ -116,7 +116,8 @@ export async function finishStop(shutdown: Shutdown): Promise<void> {
   const warn = (error: unknown) => log.warning(`not everything was cleaned up: ${messageOf(error)}`);
   const { knowledge: attached = [], idle = [] } = state ?? {};
   // xcatd lets a running makehosts finish.
-  const savedLines = roleState && state?.settled ? await saveNames(state.site, roleState).catch(warn) : undefined;
+  const savedLines =
+    roleState && state?.settled ? await saveHostsEntries(state.site, roleState).catch(warn) : undefined;
   if (roleState) {
     await saveServiceFiles([...serviceNamesOf(active), ...idle], roleState).catch(warn);
     await saveServiceDirectories(active, attached, roleState).catch(warn);

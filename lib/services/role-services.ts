@@ -4,20 +4,20 @@ import { roleStateIn } from '../role-state/role-state';
 import type { ServiceName } from './catalogue';
 import { runningOn } from './reports';
 import { readServiceRecord } from './required-services';
-import { askedServices, type Expected, servicesProblem } from './selection';
+import { type RequiredService, requestedServices, servicesProblem } from './selection';
 
 /** The resources of the agent xcat-services. */
 export const serviceResources = ['xcat-network', 'xcat-services'] as const;
 
 /** The parameters of the management node's resources, by resource and name. */
-type Parameters = Readonly<Record<string, Readonly<Record<string, string>>>>;
+type ResourceParameters = Readonly<Record<string, Readonly<Record<string, string>>>>;
 
 /** What a node needs to take the management node over whole. */
 export interface RoleServices {
   /** What the parameters ask for. */
   readonly asked: readonly ServiceName[];
   /** Those of them that the management node runs. */
-  readonly running: readonly Expected[];
+  readonly running: readonly RequiredService[];
 }
 
 /**
@@ -25,15 +25,15 @@ export interface RoleServices {
  * in the shared `directory`, if this node can read that. Undefined where neither tells. Never throws.
  */
 export async function roleServices(
-  parameters: Parameters,
+  parameters: ResourceParameters,
   activeNode: string | undefined,
   directory: string | undefined,
   deadline: Deadline,
 ): Promise<RoleServices | undefined> {
   const asked: ServiceName[] = [];
-  const running: Expected[] = [];
+  const running: RequiredService[] = [];
   for (const resource of serviceResources.filter((id) => id in parameters)) {
-    const names = askedByParameters(parameters[resource]);
+    const names = requestedByParameters(parameters[resource]);
     const reported = activeNode === undefined ? undefined : await runningOn(activeNode, resource, deadline);
     const own = reported ?? (await recorded(resource, directory, deadline)) ?? [];
     asked.push(...names);
@@ -43,8 +43,12 @@ export async function roleServices(
 }
 
 /** The services that the registered parameters of a resource ask for. */
-export function askedByParameters({ services = '', except }: Parameters[string] = {}): readonly ServiceName[] {
-  return askedServices({ services: servicesProblem(services) ? [] : wordsOf(services), except: wordsOf(except) }).names;
+export function requestedByParameters({
+  services = '',
+  except,
+}: ResourceParameters[string] = {}): readonly ServiceName[] {
+  return requestedServices({ services: servicesProblem(services) ? [] : wordsOf(services), except: wordsOf(except) })
+    .names;
 }
 
 async function recorded(resource: string, directory: string | undefined, deadline: Deadline) {

@@ -8,22 +8,22 @@ import type { Attachment } from '../host/storage/attachment';
 import type { ActionContext } from '../ocf/agent';
 import { forgetSavedSite } from '../role-state/saved-site';
 import { attachedSet } from '../xcat/attached';
-import type { Site } from '../xcat/client';
+import type { SiteTable } from '../xcat/client';
 import { readNodeRecord } from '../xcat/manifest';
 import type { ServiceName } from './catalogue';
-import type { AskedServices, Chosen, Expected } from './selection';
+import type { RequestedServices, RequiredService, ServiceInstance } from './selection';
 
 /** What a resource of xcat-services runs on this node, or sets out to run: written before the first service is touched. */
 export interface Running {
   /** This node, by the cluster's name for it. */
   readonly node?: string | undefined;
-  readonly services: readonly Chosen[];
+  readonly services: readonly ServiceInstance[];
   /** What the parameters asked for at the start; undefined where an earlier release started the resource. */
-  readonly asked?: AskedServices;
+  readonly asked?: RequestedServices;
   /** Services that the management node has been running, and that were not installed here at the start. */
-  readonly missing?: readonly Expected[];
+  readonly missing?: readonly RequiredService[];
   /** Before xcatd is up, as the management node had it on the node before. */
-  readonly site: Site;
+  readonly site: SiteTable;
   readonly databaseHost: string | undefined;
   /** The site table names another master than the virtual address: xCAT must make nothing with it. */
   readonly hasWrongMaster?: boolean;
@@ -74,14 +74,14 @@ export function servesNfs({ nfs, services }: Running): boolean {
 const siteMemory = 'xcat-site';
 
 /** What xcatd has said of the site, and how far it can be relied on. */
-type ToldSite = Required<Pick<Running, 'site' | 'hasWrongMaster'>>;
+type CachedSite = Required<Pick<Running, 'site' | 'hasWrongMaster'>>;
 
 /**
  * Notes what xcatd has said of the site, with the address that site.master should have. For all resources of the agent: each writes its
  * own memory alone, since another one may be at work on it. @throws Failure `storage-*`; system errors.
  */
-export async function learnSite(told: Site, context: ActionContext): Promise<ToldSite> {
-  const master = await rightMaster(told, context);
+export async function cacheSiteTable(told: SiteTable, context: ActionContext): Promise<CachedSite> {
+  const master = await correctedMaster(told, context);
   // With the wrong address xCAT's commands would query a name server that is not there, and send nodes to it. The monitor reports it.
   if (master !== undefined)
     context.log.warning(`site.master is ${told.master}, not ${master}: no configuration is regenerated`);
@@ -94,7 +94,7 @@ export async function learnSite(told: Site, context: ActionContext): Promise<Tol
  * The address that site.master must have, where it has one that is none of this node's: the virtual address with which the node was
  * set up. Undefined where site.master is right, or nobody has noted what would be.
  */
-async function rightMaster({ master }: Site, { node, deadline }: ActionContext): Promise<string | undefined> {
+async function correctedMaster({ master }: SiteTable, { node, deadline }: ActionContext): Promise<string | undefined> {
   const own = Object.values(networkInterfaces()).flatMap((nic) => nic?.map(({ address }) => address) ?? []);
   const directory = attachedSet()?.directory;
   if (master === '' || own.includes(master) || !node || !directory) return undefined;
@@ -103,7 +103,7 @@ async function rightMaster({ master }: Site, { node, deadline }: ActionContext):
 }
 
 /** Whether xcatd has told of the site since the management node came here. */
-export function isSiteTold(): boolean {
+export function isSiteCached(): boolean {
   return recall(siteMemory) !== undefined;
 }
 
@@ -116,7 +116,7 @@ export function forgetSite(): void {
 export function recallRunning(resource: string): Running | undefined {
   const known = running.recall(resource);
   return (
-    known && { ...known, ...withFields<ToldSite>(recall(siteMemory), { site: 'object', hasWrongMaster: 'boolean' }) }
+    known && { ...known, ...withFields<CachedSite>(recall(siteMemory), { site: 'object', hasWrongMaster: 'boolean' }) }
   );
 }
 
@@ -126,7 +126,7 @@ export function isStarting(): boolean {
 }
 
 /** Notes something more of what a resource runs. Throws system errors. */
-export function note(resource: string, change: (known: Running) => Partial<Running>): void {
+export function updateState(resource: string, change: (known: Running) => Partial<Running>): void {
   const known = running.recall(resource);
   const more = known && change(known);
   // What has not changed is not written: another resource may be at work on its own memory.
@@ -134,8 +134,8 @@ export function note(resource: string, change: (known: Running) => Partial<Runni
 }
 
 /** From now on a service is missed when it is gone; undefined: there is nothing for it to do. Throws system errors. */
-export function noteStarted(resource: string, name: ServiceName, started: Chosen | undefined): void {
-  note(resource, ({ services, unmade = [], idle = [] }) => {
+export function recordStarted(resource: string, name: ServiceName, started: ServiceInstance | undefined): void {
+  updateState(resource, ({ services, unmade = [], idle = [] }) => {
     const now = services.flatMap((one) => (one.name === name ? (started ?? []) : one));
     const pids = now.flatMap(({ units }) => units.flatMap(unitProcesses));
     const others = idle.filter((one) => one !== name);

@@ -1,19 +1,19 @@
-import { inTurn } from '../host/lock';
+import { withLockOrTimeout } from '../host/lock';
 import { hostsFile } from '../host/names/hosts-file';
 import { run, runOk } from '../host/programs/run';
 import { startTrigger } from '../host/programs/units';
 import { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
 import type { Log } from '../ocf/log';
-import { finishedHostsText, hasNewLines, noteNodes } from '../role-state/hosts-entries';
+import { finishedHostsText, hasNewLines, recordNodes } from '../role-state/hosts-entries';
 import { openRoleState, type RoleState } from '../role-state/role-state';
-import { saveComingRootKeys, saveRootKeys } from '../role-state/root-keys';
-import { saveNames } from '../role-state/saved-hosts';
+import { savePendingRootKeys, saveRootKeys } from '../role-state/root-keys';
+import { saveHostsEntries } from '../role-state/saved-hosts';
 import { saveSite } from '../role-state/saved-site';
 import { flushSharedData } from '../shared-data/flush';
-import { definedNodes, readSite, type Site } from '../xcat/client';
+import { definedNodes, readSite, type SiteTable } from '../xcat/client';
 import type { ServiceName } from './catalogue';
-import { renewConserver, saveConsoleServer } from './consoles';
+import { reloadConserverIfChanged, saveConsoleServer } from './consoles';
 import { unsharedBindConfig } from './dns/named';
 import { saveTimeConfig } from './ntp/time-config';
 import { type Running, recallRunning, running } from './running';
@@ -29,7 +29,7 @@ const savingLock = '/run/xcatha-saving.lock';
 const nodesLimitMs = 5000;
 
 /** Starts the trigger. A file that site.bindconf names gets a transient one: a drop-in would need a reload of systemd. Never throws. */
-export async function watchForChanges(site: Site, deadline: Deadline): Promise<void> {
+export async function watchForChanges(site: SiteTable, deadline: Deadline): Promise<void> {
   await startTrigger(saveTrigger, deadline);
   for (const file of unsharedBindConfig(site)) {
     const properties = [`PathChanged=${file}`, `PartOf=${saveTrigger}`].map((one) => `--path-property=${one}`);
@@ -44,25 +44,25 @@ export async function watchForChanges(site: Site, deadline: Deadline): Promise<v
 /** Saves files of the role state that have changed, for the next node. Run by xcatha-carry.service. Returns the exit code. */
 export async function saveChanges(): Promise<number> {
   const deadline = Deadline.in(saveLimitMs);
-  const known = settledResource();
+  const known = restoredResource();
   const roleState = known && (await openRoleState(known.node, deadline));
   if (!known || !roleState) return 0;
   await saveHostsFile(known.site, roleState).finally(() => saveOtherChanges(known.site, roleState));
   return 0;
 }
 
-async function saveOtherChanges({ master }: Site, roleState: RoleState): Promise<void> {
+async function saveOtherChanges({ master }: SiteTable, roleState: RoleState): Promise<void> {
   const { deadline } = roleState;
   const site = await readSite(deadline).catch(() => undefined);
   if (site) await saveSite({ ...site, master }, roleState);
   await saveConfigurationFiles(roleState);
   if (serviceNamesHere().includes('ntp')) await saveTimeConfig(roleState);
   await saveConsoleServer(roleState);
-  renewConserver();
-  await noteNodes(await definedNodes(deadline));
+  reloadConserverIfChanged();
+  await recordNodes(await definedNodes(deadline));
   // Last: xcatconfig writes a new key before it has compute nodes let it in.
   await saveRootKeys(roleState);
-  await saveComingRootKeys(roleState);
+  await savePendingRootKeys(roleState);
 }
 
 /**
@@ -73,7 +73,7 @@ export async function saveCommandResult(say: (line: string) => void): Promise<nu
   try {
     await flushSharedData();
     // During a start or stop, the agent saves the local files.
-    const known = settledResource();
+    const known = restoredResource();
     if (!known) return 0;
     const roleState = await openRoleState(known.node, Deadline.in(saveLimitMs));
     if (!roleState) throw new Error('this node no longer owns the shared data');
@@ -88,7 +88,7 @@ export async function saveCommandResult(say: (line: string) => void): Promise<nu
 }
 
 /** The resource that has restored the role state on this node. */
-function settledResource(): Running | undefined {
+function restoredResource(): Running | undefined {
   const own = running.resources().find((resource) => running.recall(resource)?.settled);
   return own === undefined ? undefined : recallRunning(own);
 }
@@ -97,24 +97,26 @@ function serviceNamesHere(): ServiceName[] {
   return running.all().flatMap(({ services, idle = [] }) => [...serviceNamesOf(services), ...idle]);
 }
 
-function saveHostsFile(site: Site, roleState: RoleState): Promise<unknown> {
+function saveHostsFile(site: SiteTable, roleState: RoleState): Promise<unknown> {
   const { deadline } = roleState;
-  return inTurn(savingLock, deadline, async () => saveNames(site, roleState, await finishedHostsText(deadline)));
+  return withLockOrTimeout(savingLock, deadline, async () =>
+    saveHostsEntries(site, roleState, await finishedHostsText(deadline)),
+  );
 }
 
 function saveConfigurationFiles(roleState: RoleState): Promise<void> {
-  return inTurn(savingLock, roleState.deadline, () => saveServiceFiles(serviceNamesHere(), roleState));
+  return withLockOrTimeout(savingLock, roleState.deadline, () => saveServiceFiles(serviceNamesHere(), roleState));
 }
 
 /** Saves the role state for the next node while xcatd still runs. The stop goes on where that fails. */
-export async function saveBeforeStop(site: Site, roleState: RoleState | undefined, log: Log): Promise<void> {
+export async function saveBeforeStop(site: SiteTable, roleState: RoleState | undefined, log: Log): Promise<void> {
   try {
     if (!roleState) throw new Error('the shared directory does not respond, or this node no longer owns it');
-    await saveNames(site, roleState).finally(async () => {
+    await saveHostsEntries(site, roleState).finally(async () => {
       await saveRootKeys(roleState);
       await saveConsoleServer(roleState);
     });
-    if (hasNewLines()) await noteNodes(await definedNodes(roleState.deadline.within(nodesLimitMs)));
+    if (hasNewLines()) await recordNodes(await definedNodes(roleState.deadline.within(nodesLimitMs)));
   } catch (error) {
     log.warning(`the state of the management node was not saved for the next node: ${messageOf(error)}`);
   }

@@ -6,12 +6,12 @@ import type { Log } from '../ocf/log';
 import { wordsOf } from '../ocf/parameters';
 import { ReturnCode } from '../ocf/return-codes';
 import type { RoleState } from '../role-state/role-state';
-import type { Site } from '../xcat/client';
+import type { SiteTable } from '../xcat/client';
 import {
   belongsToRole,
   catalogue,
+  conflictingUnits,
   isIndependent,
-  rivalsOf,
   type ServiceName,
   serviceNames,
   unitsOf,
@@ -23,16 +23,16 @@ import { packageOf } from './packages';
 import type { Service } from './service';
 
 /** The services that a resource is to run. */
-export interface AskedServices {
+export interface RequestedServices {
   readonly names: readonly ServiceName[];
   /** Each of them has to be installed; else those that a node has are meant. */
   readonly areRequired: boolean;
 }
 
-type Asking = Readonly<Partial<Record<'services' | 'except', readonly string[] | undefined>>>;
+type SelectionParameters = Readonly<Partial<Record<'services' | 'except', readonly string[] | undefined>>>;
 
 /** The parameters of xcat-services. Times in ms. */
-export interface ServiceOptions extends Asking {
+export interface ServiceOptions extends SelectionParameters {
   readonly critical: readonly string[];
   readonly retries: number;
   readonly retry_delay: number;
@@ -41,7 +41,7 @@ export interface ServiceOptions extends Asking {
 }
 
 /** Reads the parameters `services` and `except`. Where services are named xcatd is one of them all the same, and tftp goes with dhcpd. */
-export function askedServices({ services = [], except = [] }: Asking): AskedServices {
+export function requestedServices({ services = [], except = [] }: SelectionParameters): RequestedServices {
   const areRequired = services.length > 0;
   const named = [...services, 'xcatd', ...(services.includes('dhcpd') ? ['tftp'] : [])];
   const isMeant = (name: ServiceName) => !areRequired || named.includes(name);
@@ -53,17 +53,17 @@ export function askedServices({ services = [], except = [] }: Asking): AskedServ
  * The same for an action. Where one of the two parameters is invalid, the `last` valid ones hold: by the defaults a resource would start
  * and stop services that the site has left out, or that are the other resource's.
  */
-export function askedOf(
-  values: Asking,
+export function requestedForAction(
+  values: SelectionParameters,
   { instance, ignoredParameters }: Pick<ActionContext, 'instance' | 'ignoredParameters'>,
-  last: AskedServices | undefined,
-): AskedServices {
+  last: RequestedServices | undefined,
+): RequestedServices {
   const isExceptIgnored = ignoredParameters.includes('except');
   if (last && (isExceptIgnored || ignoredParameters.includes('services'))) return last;
   // It starts before the database, so it must not run xcatd.
   if (isExceptIgnored && instance === 'xcat-network')
-    return askedServices({ ...values, except: ['xcatd', 'consoles'] });
-  return askedServices(values);
+    return requestedServices({ ...values, except: ['xcatd', 'consoles'] });
+  return requestedServices(values);
 }
 
 export function needsNoXcatd({ name }: { readonly name: ServiceName }): boolean {
@@ -88,20 +88,20 @@ export function serviceListProblem(text: string, known: readonly string[] = serv
 }
 
 /** A service that the management node has been running, and the unit that ran it. */
-export interface Expected {
+export interface RequiredService {
   readonly name: ServiceName;
   readonly unit: string;
 }
 
 /** A service that this node runs, and its units: the one that does its work, then those beside it. */
-export interface Chosen {
+export interface ServiceInstance {
   readonly name: ServiceName;
   readonly units: readonly string[];
   /** Why no new configuration could be made at the start: it runs on the old one. */
   readonly outdated?: string;
 }
 
-export function serviceNamesOf(services: readonly Chosen[]): ServiceName[] {
+export function serviceNamesOf(services: readonly ServiceInstance[]): ServiceName[] {
   return services.map(({ name }) => name);
 }
 
@@ -110,10 +110,10 @@ export function serviceNamesOf(services: readonly Chosen[]): ServiceName[] {
  * @throws Failure `service-absent` (5) for xcatd, or one that is required, where it is not installed; `storage-*`.
  */
 export async function chooseServices(
-  { names, areRequired }: AskedServices,
+  { names, areRequired }: RequestedServices,
   roleState: RoleState | undefined,
   deadline: Deadline,
-): Promise<Chosen[]> {
+): Promise<ServiceInstance[]> {
   const isToChoose = !areRequired && names.some(isConsoleServer);
   const consoleServer = isToChoose ? await consoleServerInUse(roleState, deadline) : undefined;
   const isHere = (name: ServiceName) =>
@@ -135,7 +135,7 @@ function isPresent(name: ServiceName): boolean {
 }
 
 /** The same services with the DHCP server that xCAT's site table names. */
-export function withChosenDhcp(services: readonly Chosen[], site: Site, log: Log): Chosen[] {
+export function withChosenDhcp(services: readonly ServiceInstance[], site: SiteTable, log: Log): ServiceInstance[] {
   return services.map((service) => {
     if (service.name !== 'dhcpd') return service;
     const { backend, note } = chooseDhcp(site.dhcpBackend);
@@ -148,7 +148,11 @@ export function withChosenDhcp(services: readonly Chosen[], site: Site, log: Log
  * All services that a stop has to end: both kinds of DHCP and console servers, whichever was started; not those that another
  * resource runs by now.
  */
-export function servicesToStop(asked: AskedServices, started: readonly Chosen[], others: readonly Chosen[]): Chosen[] {
+export function servicesToStop(
+  asked: RequestedServices,
+  started: readonly ServiceInstance[],
+  others: readonly ServiceInstance[],
+): ServiceInstance[] {
   // Exports that cannot be read must not fail a stop.
   const meant = asked.areRequired ? asked.names : asked.names.filter((name) => attempt(() => isPresent(name)));
   const names = new Set([...started.map(({ name }) => name), ...meant]);
@@ -166,15 +170,15 @@ export function roleOwnedUnits(): OwnedUnit[] {
 }
 
 /** The units that the cluster controls for these services, including units that must not run beside them. */
-export function ownedUnits(services: readonly Chosen[]): OwnedUnit[] {
+export function ownedUnits(services: readonly ServiceInstance[]): OwnedUnit[] {
   // An NFS server that also has exports of this host still starts at boot, but needs the settings.
   const own = services.filter(({ name }) => belongsToRole(name) || (name === 'nfs' && roleUsesNfs()));
-  const units = new Set(own.flatMap((service) => [...service.units, ...rivalsOf(service)]));
+  const units = new Set(own.flatMap((service) => [...service.units, ...conflictingUnits(service)]));
   return [...units].map((unit) => ({ unit, settings: settingsFor(unit) }));
 }
 
 /** Those of them that must not start at boot. */
-export function ownedUnitNames(services: readonly Chosen[]): string[] {
+export function ownedUnitNames(services: readonly ServiceInstance[]): string[] {
   return ownedUnits(services.filter(({ name }) => belongsToRole(name))).map(({ unit }) => unit);
 }
 

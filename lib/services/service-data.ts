@@ -1,11 +1,11 @@
 import { chownSync, existsSync, mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type Accounts, localAccounts } from '../host/accounts';
-import { endOfLinks, replaceFile } from '../host/files/atomic-file';
+import { replaceFile, resolveLinks } from '../host/files/atomic-file';
 import { readLocalFile } from '../host/files/local-file';
 import { isBelow } from '../host/files/paths';
 import { errorLine } from '../host/programs/error-line';
-import { type Attachment, attach, attachmentState, detach, located } from '../host/storage/attachment';
+import { type Attachment, attach, attachmentState, detach, withMountDetails } from '../host/storage/attachment';
 import { copyIn } from '../host/storage/replacement';
 import { onStorage, programOnStorage } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
@@ -15,12 +15,12 @@ import type { RoleState } from '../role-state/role-state';
 import { readSavedSite } from '../role-state/saved-site';
 import { attachmentsOf, recordsDirectory } from '../xcat/layout';
 import { readShared, storageLimitMs } from '../xcat/manifest';
-import { exchangeText } from '../xcat/references/replace-servers';
+import { replaceServersInText } from '../xcat/references/replace-servers';
 import { catalogue, type ServiceName, serviceNames } from './catalogue';
 import {
+  type ConfiguredInterfaces,
+  configuredInterfaces,
   interfacesHere,
-  type NamedInterfaces,
-  namedInterfaces,
   renamingFor,
   withRenamedInterfaces,
 } from './dhcp/interface-names';
@@ -32,15 +32,15 @@ import {
   formerHostsFor,
   noFormerHosts,
 } from './peer-addresses';
-import { note, running } from './running';
-import type { Chosen } from './selection';
+import { running, updateState } from './running';
+import type { ServiceInstance } from './selection';
 import type { ServiceData } from './service';
 
 // The data of a service (zones, leases, hosts, its configuration) is on the shared directory while it runs, so that the next management
 // node answers as this one did, also after a power cut. Bind mounts keep the paths that the service, AppArmor and SELinux expect.
 
 /** What is saved in the role state about the data of a service. */
-interface Note extends NamedInterfaces {
+interface ServiceDataRecord extends ConfiguredInterfaces {
   /** The kind of node that xCAT has made the configuration for; undefined: it has yet to be made. */
   readonly madeFor?: string;
   /** The numbers that the files in the directories belong to. */
@@ -59,23 +59,27 @@ async function dataOf(name: ServiceName, roleState: RoleState): Promise<ServiceD
  * The directories of services that this node has, with their places on the shared one. Those that are `attached` are left out, and not
  * even looked at: the storage behind them may have died.
  */
-export function placesOf(
-  services: readonly Chosen[],
+export function serviceAttachments(
+  services: readonly ServiceInstance[],
   directory: string,
   attached: readonly Attachment[] = [],
 ): Attachment[] {
-  return located(
-    allPlacesOf(services, directory, attached).filter(({ path }) => existsSync(path)),
+  return withMountDetails(
+    allServiceAttachments(services, directory, attached).filter(({ path }) => existsSync(path)),
     'bind',
   );
 }
 
 /** The same, whether this node has them or not. Where one is a link, such as to a larger disk, what it leads to is covered. */
-function allPlacesOf(services: readonly Chosen[], directory: string, attached: readonly Attachment[]): Attachment[] {
+function allServiceAttachments(
+  services: readonly ServiceInstance[],
+  directory: string,
+  attached: readonly Attachment[],
+): Attachment[] {
   const paths = services.flatMap(({ name }) => catalogue[name].data?.directories ?? []);
   const others = attachmentsOf(directory, paths).filter(({ source }) => !attached.some((one) => one.source === source));
   const places = others.map((one) =>
-    attachmentState(one) === 'attached' ? one : { ...one, path: endOfLinks(one.path) },
+    attachmentState(one) === 'attached' ? one : { ...one, path: resolveLinks(one.path) },
   );
   // A link may also lead into another of them, or to the shared directory itself.
   const covered = [directory, ...attached.map(({ path }) => path)];
@@ -93,18 +97,18 @@ function allPlacesOf(services: readonly Chosen[], directory: string, attached: r
  */
 export async function restoreServiceData(
   resource: string,
-  services: readonly Chosen[],
+  services: readonly ServiceInstance[],
   roleState: RoleState,
   log: Log,
 ): Promise<ServiceName[]> {
   for (const { name, units } of services) {
     // On a node where it has never run, there would be nothing to attach, and it would write to the node's own disk.
-    const missing = catalogue[name].data?.madeByUnit?.[units[0] ?? ''];
+    const missing = catalogue[name].data?.stateDirectories?.[units[0] ?? ''];
     if (missing !== undefined) mkdirSync(missing, { recursive: true, mode: 0o755 });
   }
-  const places = placesOf(services, roleState.directory);
+  const places = serviceAttachments(services, roleState.directory);
   const isOther = ({ path }: Attachment) => !places.some((place) => place.path === path);
-  note(resource, ({ knowledge = [] }) => ({ knowledge: [...knowledge.filter(isOther), ...places] }));
+  updateState(resource, ({ knowledge = [] }) => ({ knowledge: [...knowledge.filter(isOther), ...places] }));
   const { master = '' } = running.recall(resource)?.site ?? {};
   let asked: Promise<FormerHosts> | undefined;
   const formerHosts = () => {
@@ -116,24 +120,29 @@ export async function restoreServiceData(
 }
 
 async function restoreOne(
-  service: Chosen,
+  service: ServiceInstance,
   master: string,
   formerHosts: () => Promise<FormerHosts>,
   roleState: RoleState,
   log: Log,
 ): Promise<boolean> {
   const { directory, deadline } = roleState;
-  const { making } = catalogue[service.name];
+  const { generator: making } = catalogue[service.name];
   const data = await dataOf(service.name, roleState);
   if (!data) return true;
-  const saved = await readNote(roleState, service.name);
-  const places = placesOf([service], directory).filter((place) => attachmentState(place) !== 'attached');
-  const absent = await sharedAs('absent', places, directory, deadline);
+  const saved = await readDataRecord(roleState, service.name);
+  const places = serviceAttachments([service], directory).filter((place) => attachmentState(place) !== 'attached');
+  const absent = await filterBySharedKind('absent', places, directory, deadline);
   for (const place of absent) await copyIn(place, directory, deadline);
   const accounts = accountsOf(data);
-  const ofSite = await sharedAs('directory', attachmentsOf(directory, data.siteDirectories ?? []), directory, deadline);
+  const ofSite = await filterBySharedKind(
+    'directory',
+    attachmentsOf(directory, data.siteDirectories ?? []),
+    directory,
+    deadline,
+  );
   const sources = [...places.filter((place) => !absent.includes(place)), ...ofSite].map(({ source }) => source);
-  if (sources.length > 0) await giveTo(accounts, saved.accounts, sources, roleState, log);
+  if (sources.length > 0) await remapOwners(accounts, saved.accounts, sources, roleState, log);
   const unflushed = places.filter(({ source }) => data.unflushed?.some((path) => source === `${directory}${path}`));
   if (unflushed.length > 0) {
     // Where the file system or this node knows no such thing, what is written in the last seconds before a power cut may be lost.
@@ -144,7 +153,7 @@ async function restoreOne(
   }
   await Promise.all(places.map((place) => attach(place, 'bind', deadline)));
   await createSiteDirectories(data, absent, accounts, roleState);
-  const isForHere = making === undefined || saved.madeFor === sortOf(service);
+  const isForHere = making === undefined || saved.madeFor === configFlavour(service);
   const fitting = isForHere ? await withOwnInterfaces(service.name, saved, data, roleState) : undefined;
   const fits = fitting !== undefined;
   const { namesNode = [] } = data;
@@ -165,11 +174,11 @@ async function restoreOne(
   for (const path of data.files ?? [])
     if (namesNode.includes(path)) mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
   for (const path of await discoveryFiles(data, master, servers, roleState)) {
-    await editShared(path, (text) => exchangeText(text, servers), roleState);
+    await editShared(path, (text) => replaceServersInText(text, servers), roleState);
   }
   const single = fitting?.files && { files: Object.fromEntries(texts.filter(([path]) => !shared.includes(path))) };
   const note = fitting ?? saved;
-  await writeNote(roleState, service.name, note, { ...note, ...single, accounts });
+  await writeDataRecord(roleState, service.name, note, { ...note, ...single, accounts });
   return fits;
 }
 
@@ -184,10 +193,10 @@ function sharedFiles({ namesNode = [], directories, siteDirectories = [] }: Serv
  */
 async function withOwnInterfaces(
   name: ServiceName,
-  saved: Note,
+  saved: ServiceDataRecord,
   data: ServiceData,
   roleState: RoleState,
-): Promise<Note | undefined> {
+): Promise<ServiceDataRecord | undefined> {
   const renaming = renamingFor(saved, interfacesHere());
   if (!renaming) return undefined;
   if (renaming.names.size + renaming.added.length === 0) return saved;
@@ -198,7 +207,7 @@ async function withOwnInterfaces(
     if (text !== null) files[path] = withRenamedInterfaces(text, renaming);
   }
   const renamed = { ...saved, ...renaming.result, files };
-  await writeNote(roleState, name, saved, renamed);
+  await writeDataRecord(roleState, name, saved, renamed);
   return renamed;
 }
 
@@ -216,8 +225,8 @@ async function createSiteDirectories(
     ),
   );
   const [group = 0] = Object.values(groups);
-  for (const { source } of await sharedAs('absent', inside, directory, deadline)) {
-    await workOn(
+  for (const { source } of await filterBySharedKind('absent', inside, directory, deadline)) {
+    await runOnStorage(
       directory,
       ['/usr/bin/install', '--directory', `--group=${group}`, '--mode=0775', '--', source],
       deadline,
@@ -235,22 +244,22 @@ async function restoreFile(path: string, text: string, { groups }: Accounts): Pr
 }
 
 /** Notes whose files are in the directories that the site table names, for a first start on another node. @throws Failure `storage-*`. */
-export async function noteFirstOwners(roleState: RoleState): Promise<void> {
+export async function recordInitialOwners(roleState: RoleState): Promise<void> {
   for (const name of serviceNames) {
     const data = await dataOf(name, roleState);
-    if (data?.siteDirectories?.length) await writeNote(roleState, name, {}, { accounts: accountsOf(data) });
+    if (data?.siteDirectories?.length) await writeDataRecord(roleState, name, {}, { accounts: accountsOf(data) });
   }
 }
 
 /** The directories of services that are on a shared directory and that this node has too: a removal copies them back with the data. @throws Failure `storage-*`. */
-export async function knownDirectories(directory: string, deadline: Deadline): Promise<string[]> {
-  const paths = Object.values(catalogue).flatMap(({ data }) => here(data?.directories));
-  const places = await sharedAs('directory', attachmentsOf(directory, paths), directory, deadline);
+export async function sharedServiceDirectories(directory: string, deadline: Deadline): Promise<string[]> {
+  const paths = Object.values(catalogue).flatMap(({ data }) => existingPaths(data?.directories));
+  const places = await filterBySharedKind('directory', attachmentsOf(directory, paths), directory, deadline);
   return places.map(({ path }) => path);
 }
 
 /** Those of the places that are this on the shared directory. */
-async function sharedAs(
+async function filterBySharedKind(
   kind: 'absent' | 'directory',
   places: readonly Attachment[],
   directory: string,
@@ -266,8 +275,8 @@ async function sharedAs(
  * Keeps a configuration that a service does not start on, before xCAT makes a new one: it may hold years of work. `attached`:
  * the directories of services that are in place. Returns where it is, on the shared directory; undefined where there was nothing. @throws Failure `storage-*`.
  */
-export async function keepFormer(
-  { name }: Chosen,
+export async function backUpConfiguration(
+  { name }: ServiceInstance,
   attached: readonly Attachment[],
   roleState: RoleState,
 ): Promise<string | undefined> {
@@ -277,36 +286,36 @@ export async function keepFormer(
   const own = attached.filter(isOwn).map(({ path }) => path);
   const former = [
     ...own,
-    ...here([...files, ...siteDirectories.filter((path) => !isBelow(path, own)).map((path) => `${path}/`)]),
+    ...existingPaths([...files, ...siteDirectories.filter((path) => !isBelow(path, own)).map((path) => `${path}/`)]),
   ];
   if (former.length === 0) return undefined;
   const time = new Date().toISOString().replace(/[:.]/g, '-');
   const kept = join(recordsDirectory(directory), 'kept', `${name}-${time}`);
-  const work = (...words: string[]) => workOn(directory, words, deadline, kept);
+  const work = (...words: string[]) => runOnStorage(directory, words, deadline, kept);
   await work('/bin/mkdir', '--parents', '--mode=0700', '--', kept);
   // A chroot of dhcpd, as on SUSE, has /proc mounted in it.
   await work('/bin/cp', '--archive', '--one-file-system', '--parents', '--', ...former, kept);
   return kept;
 }
 
-async function workOn(directory: string, words: string[], deadline: Deadline, place = directory): Promise<void> {
+async function runOnStorage(directory: string, words: string[], deadline: Deadline, place = directory): Promise<void> {
   const { code, stderr } = await programOnStorage(directory, words, deadline, storageLimitMs);
   if (code !== 0) throw new Failure('storage-error', `${place}: ${errorLine(stderr)}`);
 }
 
 /** Notes that a service has a configuration for this node. `edit` changes the saved texts of single files. @throws Failure `storage-*`. */
-export async function noteMade(
-  service: Chosen,
+export async function recordGenerated(
+  service: ServiceInstance,
   roleState: RoleState,
   edit = (text: string): string => text,
 ): Promise<void> {
   const data = await dataOf(service.name, roleState);
   if (!data) return;
-  const note = await readNote(roleState, service.name);
+  const note = await readDataRecord(roleState, service.name);
   const files = Object.fromEntries(Object.entries(filesOf(data)).map(([path, text]) => [path, edit(text)]));
   const interfaces = await interfacesIn(files, data, roleState);
-  await writeNote(roleState, service.name, note, {
-    madeFor: sortOf(service),
+  await writeDataRecord(roleState, service.name, note, {
+    madeFor: configFlavour(service),
     ...interfaces,
     accounts: accountsOf(data),
     files,
@@ -317,32 +326,34 @@ async function interfacesIn(
   files: Readonly<Record<string, string>>,
   data: ServiceData,
   { directory, deadline }: RoleState,
-): Promise<NamedInterfaces> {
-  const shared = await Promise.all(here(sharedFiles(data)).map((path) => readShared(directory, path, deadline)));
-  return namedInterfaces([...Object.values(files), ...shared.map((text) => text ?? '')], interfacesHere());
+): Promise<ConfiguredInterfaces> {
+  const shared = await Promise.all(
+    existingPaths(sharedFiles(data)).map((path) => readShared(directory, path, deadline)),
+  );
+  return configuredInterfaces([...Object.values(files), ...shared.map((text) => text ?? '')], interfacesHere());
 }
 
 /** For a set-up that is rolled back. @throws Failure `storage-*`. */
-export async function dropNotes(roleState: RoleState): Promise<void> {
+export async function dropDataRecords(roleState: RoleState): Promise<void> {
   for (const name of serviceNames.filter((each) => catalogue[each].data)) await roleState.remove(`service-${name}`);
 }
 
 /** The unit that xCAT has made the configuration of a service for, if it has. @throws Failure `storage-*`. */
 export async function configuredUnit(name: ServiceName, roleState: RoleState): Promise<string | undefined> {
-  return (await readNote(roleState, name)).madeFor?.split(' ')[0];
+  return (await readDataRecord(roleState, name)).madeFor?.split(' ')[0];
 }
 
 /** Saves single configuration files of services, where xCAT has made them. @throws Failure `storage-*`; system errors. */
 export async function saveServiceFiles(names: readonly ServiceName[], roleState: RoleState): Promise<void> {
   for (const name of names) {
     const data = await dataOf(name, roleState);
-    if (!data || here(data.files).length === 0) continue;
-    const note = await readNote(roleState, name);
+    if (!data || existingPaths(data.files).length === 0) continue;
+    const note = await readDataRecord(roleState, name);
     // A file is empty for a moment while xCAT rewrites it.
     const texts = Object.entries(filesOf(data)).map(([path, text]) => [path, text || (note.files?.[path] ?? '')]);
     const files = Object.fromEntries(texts);
     if (note.madeFor === undefined || JSON.stringify(files) === JSON.stringify(note.files)) continue;
-    await writeNote(roleState, name, note, { ...note, ...(await interfacesIn(files, data, roleState)), files });
+    await writeDataRecord(roleState, name, note, { ...note, ...(await interfacesIn(files, data, roleState)), files });
   }
 }
 
@@ -351,42 +362,42 @@ export async function saveServiceFiles(names: readonly ServiceName[], roleState:
  * `attached`: what a start has attached, which is there already. @throws Failure `storage-*`; system errors.
  */
 export async function saveServiceDirectories(
-  services: readonly Chosen[],
+  services: readonly ServiceInstance[],
   attached: readonly Attachment[],
   roleState: RoleState,
 ): Promise<void> {
   const { directory, deadline } = roleState;
   for (const service of services) {
-    const left = placesOf([service], directory, attached);
+    const left = serviceAttachments([service], directory, attached);
     for (const place of left) await copyIn(place, directory, deadline);
-    if (left.length > 0 && service.outdated === undefined) await noteMade(service, roleState);
+    if (left.length > 0 && service.outdated === undefined) await recordGenerated(service, roleState);
   }
 }
 
 /** Detaches the directories of services from the shared data. @throws Failure `path-busy`. */
 export async function detachServiceData(
-  services: readonly Chosen[],
+  services: readonly ServiceInstance[],
   attached: readonly Attachment[],
   directory: string | undefined,
   deadline: Deadline,
   log: Log,
 ): Promise<void> {
-  const unknown = directory === undefined ? [] : allPlacesOf(services, directory, attached);
+  const unknown = directory === undefined ? [] : allServiceAttachments(services, directory, attached);
   const bound = [...attached, ...unknown].filter((one) => attachmentState(one) === 'attached');
   await Promise.all(bound.map((one) => detach(one, deadline, log.warning)));
 }
 
 /** What sort of node a configuration is for: another program or distribution has its own. */
-function sortOf({ name, units }: Chosen): string {
-  return [units[0], here(catalogue[name].data?.directories)[0]].join(' ');
+function configFlavour({ name, units }: ServiceInstance): string {
+  return [units[0], existingPaths(catalogue[name].data?.directories)[0]].join(' ');
 }
 
-function here(paths: readonly string[] = []): string[] {
+function existingPaths(paths: readonly string[] = []): string[] {
   return paths.filter((path) => existsSync(path));
 }
 
 function filesOf({ files }: ServiceData): Record<string, string> {
-  return Object.fromEntries(here(files).map((path) => [path, readLocalFile(path) ?? '']));
+  return Object.fromEntries(existingPaths(files).map((path) => [path, readLocalFile(path) ?? '']));
 }
 
 function accountsOf({ accounts }: ServiceData): Accounts {
@@ -397,7 +408,7 @@ function accountsOf({ accounts }: ServiceData): Accounts {
 }
 
 /** Files know numbers alone, and the same account may have another one on the next node: nobody works with them meanwhile. */
-async function giveTo(
+async function remapOwners(
   own: Accounts,
   before: Accounts | undefined,
   sources: readonly string[],
@@ -412,15 +423,20 @@ async function giveTo(
       log.info(`${sources.join(', ')}: changing the owner from id ${former} to ${name} (${number} on this node)`);
       const change = [`--from=${sign}${former}`, `${sign}${number}`];
       const words = ['/bin/chown', '--recursive', '--no-dereference', ...change, '--', ...sources];
-      await workOn(directory, words, deadline);
+      await runOnStorage(directory, words, deadline);
     }
   }
 }
 
-async function readNote(roleState: RoleState, name: ServiceName): Promise<Note> {
-  return ((await roleState.read(`service-${name}`)) ?? {}) as Note;
+async function readDataRecord(roleState: RoleState, name: ServiceName): Promise<ServiceDataRecord> {
+  return ((await roleState.read(`service-${name}`)) ?? {}) as ServiceDataRecord;
 }
 
-async function writeNote(roleState: RoleState, name: ServiceName, before: Note, note: Note): Promise<void> {
+async function writeDataRecord(
+  roleState: RoleState,
+  name: ServiceName,
+  before: ServiceDataRecord,
+  note: ServiceDataRecord,
+): Promise<void> {
   if (JSON.stringify(before) !== JSON.stringify(note)) await roleState.write(`service-${name}`, note);
 }

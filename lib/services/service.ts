@@ -3,7 +3,7 @@ import { selfCommand } from '../host/programs/self';
 import { hasUnitFile, installedUnit } from '../host/programs/units';
 import type { Deadline } from '../ocf/deadline';
 import type { Failure } from '../ocf/failure';
-import type { Site } from '../xcat/client';
+import type { SiteTable } from '../xcat/client';
 import { type Distribution, type UnitNames, unitNames } from '../xcat/distribution';
 import { programOf } from './packages';
 
@@ -33,7 +33,7 @@ export interface Service {
   readonly tcp?: readonly number[];
   readonly udp?: readonly number[];
   /** The TCP port that the site table names instead, if it does. */
-  readonly portOf?: (site: Site) => number | undefined;
+  readonly portOf?: (site: SiteTable) => number | undefined;
   /** The kernel does its work: its unit has no process, and no process holds its port. */
   readonly inKernel?: boolean;
   /** Lines for the unit's [Service] section while the cluster owns it, by unit name. */
@@ -45,29 +45,29 @@ export interface Service {
   /** A DHCP offer sends nodes to it: it starts before the DHCP server and stops after it. It has no `data`. */
   readonly servesBootFiles?: boolean;
   /** Without the cluster, xcatd provides it. It is therefore never required of a node, and not left running by a removal. */
-  readonly replacesXcatds?: boolean;
+  readonly replacesXcatdBuiltin?: boolean;
   /** How long each of its units may take to end by itself, ms; 20 s unless given. */
   readonly politeMs?: number;
   /** Its data, which moves with the management node. */
   readonly data?: ServiceData;
   /** What the site table changes in that. */
-  readonly dataAt?: (site: Site) => Partial<Omit<ServiceData, 'directories'>>;
+  readonly dataAt?: (site: SiteTable) => Partial<Omit<ServiceData, 'directories'>>;
   /** How xCAT makes its configuration from its tables. */
-  readonly making?: Making;
+  readonly generator?: ConfigGenerator;
   /** What says that other hosts provide it, if so: it is not started, whatever configuration there is. */
-  readonly elsewhere?: (site: Site) => string | undefined;
+  readonly externalReason?: (site: SiteTable) => string | undefined;
   /** Why there is nothing for it to do on this node, if so. */
-  readonly idle?: () => string | undefined;
+  readonly idleReason?: () => string | undefined;
   /** What has to be done before its unit starts. Returns why there is nothing for it to do, if so. */
-  readonly prepare?: (site: Site, deadline: Deadline) => Promise<string | undefined>;
+  readonly prepare?: (site: SiteTable, deadline: Deadline) => Promise<string | undefined>;
   /** Units beside the first that are to run when xCAT's commands do not start them. */
-  readonly beside?: () => string[];
+  readonly companionUnits?: () => string[];
   /** What else has to be done once it runs. */
-  readonly finish?: (deadline: Deadline, site: Site) => Promise<void>;
+  readonly afterStart?: (deadline: Deadline, site: SiteTable) => Promise<void>;
   /** What is wrong with it beside its processes and ports, by local files alone. */
   readonly problem?: () => Failure | undefined;
   /** Asks one that looks well by its processes and ports: what is wrong with it, if so. Patient for `limitMs`. */
-  readonly ask?: (site: Site, deadline: Deadline, limitMs?: number) => Promise<Failure | undefined>;
+  readonly ask?: (site: SiteTable, deadline: Deadline, limitMs?: number) => Promise<Failure | undefined>;
 }
 
 /** Where a service keeps its data; a node has those of these paths that its distribution uses. */
@@ -79,7 +79,7 @@ export interface ServiceData {
   /** Those of `directories` whose files nobody flushes to the disk. So the kernel does, at each write. */
   readonly unflushed?: readonly string[];
   /** Those of them that systemd makes when it first starts a unit (StateDirectory), by the unit. */
-  readonly madeByUnit?: Readonly<Record<string, string>>;
+  readonly stateDirectories?: Readonly<Record<string, string>>;
   /** Files that xCAT's commands write into directories which are not the service's: their text is saved in the role state. */
   readonly files?: readonly string[];
   /** Its configuration, where that names interfaces and addresses of the node. */
@@ -95,21 +95,21 @@ export interface ServiceData {
 }
 
 /** xCAT's commands for the configuration of a service. They need xcatd, and take longer the more nodes there are (docs/xcat.md, section 7). */
-export interface Making {
+export interface ConfigGenerator {
   /** The files that they write, wherever a distribution has them (docs/xcat.md, section 5). */
   readonly writes: readonly string[];
   /** Those that write the configuration, before the unit runs. They start or restart the unit themselves. */
   readonly before: readonly (readonly string[])[];
   /** The command with which the program of a unit tests its configuration. */
-  readonly test?: (unit: string, site: Site) => readonly string[];
+  readonly test?: (unit: string, site: SiteTable) => readonly string[];
   /** Those that need the running unit. */
   readonly after?: readonly (readonly string[])[];
   /** Why it cannot be made, so that there is nothing for the service to do. */
-  readonly impossible?: (site: Site) => string | undefined;
+  readonly impossibleReason?: (site: SiteTable) => string | undefined;
   /** What xCAT's commands say when there is nothing for it to do. */
-  readonly nothing?: RegExp;
+  readonly idleMessage?: RegExp;
   /** It is of use, and runs, also where its configuration could not be made anew. */
-  readonly runsUnmade?: boolean;
+  readonly runsOnOldConfig?: boolean;
 }
 
 /** The units of a service: the one that does its work, then those beside it. */
@@ -137,6 +137,6 @@ export function hookCommand(...args: readonly string[]): string {
 }
 
 /** Whether xCAT has made a configuration: its first line says so. */
-export function isOfXcat(text = ''): boolean {
+export function isGeneratedByXcat(text = ''): boolean {
   return /^#generated by xcat/i.test(text);
 }

@@ -1,6 +1,6 @@
 import { networkInterfaces } from 'node:os';
 import { dirname } from 'node:path';
-import { endOfLinks } from '../host/files/atomic-file';
+import { resolveLinks } from '../host/files/atomic-file';
 import {
   type ConfigFiles,
   editedFiles,
@@ -16,31 +16,31 @@ import { isIPv4, prefixLength, sameNetwork } from '../host/network/ip-address';
 import { unitProcesses } from '../host/programs/unit-processes';
 import { startUnit, stopUnit } from '../host/programs/units';
 import type { Deadline } from '../ocf/deadline';
-import type { Site } from '../xcat/client';
+import type { SiteTable } from '../xcat/client';
 import type { NamedPlace } from '../xcat/data-paths';
-import type { Exchange } from '../xcat/references/replace-servers';
+import type { ServerReplacements } from '../xcat/references/replace-servers';
 import { catalogue, unitsOf } from './catalogue';
 import { dhcpUnits } from './dhcp/dhcpd';
 import { kea } from './dhcp/kea';
 import { listenLists, sourceOptions } from './dns/named';
 import { absoluteName, readNamedConf, zoneIncludes, zonesIn } from './dns/named-conf';
 import { withServers } from './peer-addresses';
-import type { Chosen } from './selection';
-import { isOfXcat } from './service';
+import type { ServiceInstance } from './selection';
+import { isGeneratedByXcat } from './service';
 
 // The DNS, DHCP and console configuration of this node, with all that the site has added by hand. The set-up and the removal change only
 // the addresses in it.
 
 /** The configuration of one server program. */
 export interface SiteConfiguration {
-  readonly service: Chosen;
+  readonly service: ServiceInstance;
   readonly files: ConfigFiles;
   /** `serving`: the management node can run on it. `edited`: it cannot, but it is not what the package installed either. */
   readonly state: 'serving' | 'edited' | 'unused';
   /** Further files and directories that it names. */
   readonly places: readonly string[];
   /** One of its texts with other servers. */
-  readonly readdress: (text: string, exchange: Exchange) => string;
+  readonly readdress: (text: string, exchange: ServerReplacements) => string;
 }
 
 const iscConfigurations = ['/etc/dhcp/dhcpd.conf', '/etc/dhcpd.conf'];
@@ -54,16 +54,22 @@ const stockZones =
 const stopMs = 20_000;
 
 /** Those of the installed servers. Throws system errors. */
-export function siteConfigurations(site: Site): SiteConfiguration[] {
-  const all = [ofNamed(site), ofIsc(), ofKea(), ofConsoles('conserver'), ofConsoles('goconserver')];
+export function siteConfigurations(site: SiteTable): SiteConfiguration[] {
+  const all = [
+    readNamedSetup(site),
+    readIscSetup(),
+    readKeaSetup(),
+    readConsoleSetup('conserver'),
+    readConsoleSetup('goconserver'),
+  ];
   return all.filter(({ service }) => service.units.length > 0);
 }
 
-function ofNamed(site: Site): SiteConfiguration {
+function readNamedSetup(site: SiteTable): SiteConfiguration {
   const files = readNamedConf(site);
   const zones = zonesIn(files).filter(({ name }) => !stockZones.test(name));
   const isServing =
-    [...files.values()].some(isOfXcat) || zones.some(({ name }) => name === absoluteName(site.domain ?? ''));
+    [...files.values()].some(isGeneratedByXcat) || zones.some(({ name }) => name === absoluteName(site.domain ?? ''));
   const isEdited = zones.length > 0 || /\bforwarders\b/.test(statementsOf(files));
   return {
     service: { name: 'named', units: unitsOf('named') },
@@ -81,7 +87,7 @@ function ofNamed(site: Site): SiteConfiguration {
   };
 }
 
-function ofIsc(): SiteConfiguration {
+function readIscSetup(): SiteConfiguration {
   const files = readConfigFiles(...iscConfigurations);
   const statements = statementsOf(files);
   const subnets = [...statements.matchAll(/\bsubnet\s+([\d.]+)\s+netmask\s+([\d.]+)/g)];
@@ -96,7 +102,7 @@ function ofIsc(): SiteConfiguration {
   };
 }
 
-function ofKea(): SiteConfiguration {
+function readKeaSetup(): SiteConfiguration {
   const files = readConfigFiles(...kea.files);
   const statements = statementsOf(files);
   const leases = [...statements.matchAll(/"lease-database"\s*:\s*\{[^}]*"name"\s*:\s*"(\/[^"]+)"/g)];
@@ -111,8 +117,8 @@ function ofKea(): SiteConfiguration {
 }
 
 /** conserver's file keeps its addresses: they are those of trusted hosts and terminal servers. */
-function ofConsoles(name: 'conserver' | 'goconserver'): SiteConfiguration {
-  const { making, idle } = catalogue[name];
+function readConsoleSetup(name: 'conserver' | 'goconserver'): SiteConfiguration {
+  const { generator: making, idleReason: idle } = catalogue[name];
   return {
     service: { name, units: unitsOf(name) },
     files: plainFiles(making?.writes ?? []),
@@ -137,7 +143,7 @@ function addressesHere(): string[] {
 }
 
 /** In its leases, ISC dhcpd writes the address in a host's statement as four bytes: as text if they are printable, else in hexadecimal. */
-export function withEncodedServers(text: string, exchange: Exchange): string {
+export function withEncodedServers(text: string, exchange: ServerReplacements): string {
   const bytesOf = (ip: string) => ip.split('.').map(Number);
   const hex = (ip: string) =>
     bytesOf(ip)
@@ -153,24 +159,32 @@ export function withEncodedServers(text: string, exchange: Exchange): string {
 }
 
 /** The files that these configurations include or name, for `outsidePlaces`. Throws system errors. */
-export function configurationPlaces(configurations: readonly SiteConfiguration[], { bindConfig }: Site): NamedPlace[] {
+export function configurationPlaces(
+  configurations: readonly SiteConfiguration[],
+  { bindConfig }: SiteTable,
+): NamedPlace[] {
   return configurations
     .filter(({ state }) => state === 'serving')
     .flatMap(({ service, files, places }) => {
       const saved = [...(catalogue[service.name].data?.files ?? []), bindConfig];
       const paths = [...files.keys(), ...places].filter((path) => !saved.includes(path) && !isBelow(path, hostFiles));
       const namedBy = `the configuration of ${service.units[0]}`;
-      return [...new Set(paths.map(endOfLinks))].map((path) => ({ namedBy, path, kind: 'configuration' as const }));
+      return [...new Set(paths.map(resolveLinks))].map((path) => ({ namedBy, path, kind: 'configuration' as const }));
     });
 }
 
 /** The files of a configuration that name one of the servers, with their new texts. */
-export function readdressedFiles({ files, readdress }: SiteConfiguration, exchange: Exchange): ConfigFiles {
+export function readdressedFiles({ files, readdress }: SiteConfiguration, exchange: ServerReplacements): ConfigFiles {
   return editedFiles(files, (text) => readdress(text, exchange));
 }
 
 /** Replaces servers in the configuration of a unit. One that runs is stopped meanwhile. @throws Failure `unit-stop`, `unit-start`; system errors. */
-export async function readdressUnit(unit: string, site: Site, exchange: Exchange, deadline: Deadline): Promise<void> {
+export async function readdressUnit(
+  unit: string,
+  site: SiteTable,
+  exchange: ServerReplacements,
+  deadline: Deadline,
+): Promise<void> {
   const current = () => siteConfigurations(site).find(({ service }) => service.units[0] === unit);
   const before = current();
   if (!before || readdressedFiles(before, exchange).size === 0) return;

@@ -1,4 +1,4 @@
-import { inTurn } from '../host/lock';
+import { withLockOrTimeout } from '../host/lock';
 import { listeningPorts } from '../host/network/ports';
 import { killProcess } from '../host/programs/processes';
 import { isInstalled, run } from '../host/programs/run';
@@ -11,18 +11,18 @@ import type { Log } from '../ocf/log';
 import type { RoleState } from '../role-state/role-state';
 import { predatesSharedData } from '../xcat/attached';
 import { parseCfgloc, readCfgloc } from '../xcat/cfgloc';
-import { type DatabaseInUse, databaseInUse, make, readSite, type Site } from '../xcat/client';
+import { type DatabaseInUse, databaseInUse, make, readSite, type SiteTable } from '../xcat/client';
 import { xcatdUnit } from '../xcat/layout';
-import { belongsToRole, catalogue, rivalsOf, type ServiceName } from './catalogue';
+import { belongsToRole, catalogue, conflictingUnits, type ServiceName } from './catalogue';
 import { startDuringRecall } from './delegations';
 import { askService, databaseProblem, portProblem } from './health';
-import { note, noteStarted, running } from './running';
-import { type Chosen, withChosenDhcp } from './selection';
-import type { Making } from './service';
-import { keepFormer, noteMade, restoreServiceData } from './service-data';
+import { recordStarted, running, updateState } from './running';
+import { type ServiceInstance, withChosenDhcp } from './selection';
+import type { ConfigGenerator } from './service';
+import { backUpConfiguration, recordGenerated, restoreServiceData } from './service-data';
 import { wakeSuspended } from './stop';
-import { runService, type ServiceContext } from './with-retries';
-import { holderText, orphanedTftp, xcatdPoliteMs, xcatdProblem, xcatdProcesses } from './xcatd';
+import { runWithRetries, type ServiceContext } from './with-retries';
+import { holderText, orphanedTftp, xcatdProblem, xcatdProcesses, xcatdStopTimeoutMs } from './xcatd';
 
 /** How long a started service may take until its ports are held, and one that ran before until it answers, ms. */
 const visibleLimitMs = 10_000;
@@ -31,28 +31,28 @@ const answerLimitMs = 2000;
 const endLimitMs = 20_000;
 const testLimitMs = 20_000;
 /** Time of a start reserved for a service whose configuration cannot be made, at most, ms. */
-const unmadeMs = 25_000;
+const fallbackReserveMs = 25_000;
 
 /** A service other than xcatd. */
-export type PlainService = Chosen & { readonly name: Exclude<ServiceName, 'xcatd'> };
+export type NonXcatdService = ServiceInstance & { readonly name: Exclude<ServiceName, 'xcatd'> };
 
-export function isPlain(service: Chosen): service is PlainService {
+export function isNonXcatd(service: ServiceInstance): service is NonXcatdService {
   return service.name !== 'xcatd';
 }
 
 /** The configuration that a service starts on. */
-type Basis = 'asItIs' | 'madeAnew';
+type ConfigSource = 'asItIs' | 'madeAnew';
 
 /**
  * Starts a service, or finds that there is nothing for it to do (undefined). Returns it with the units that run.
  * @throws Failure `make-failed`, `unit-start` or what is wrong with it.
  */
 export async function startService(
-  service: PlainService,
-  site: Site,
-  basis: Basis,
+  service: NonXcatdService,
+  site: SiteTable,
+  basis: ConfigSource,
   context: ServiceContext,
-): Promise<Chosen | undefined> {
+): Promise<ServiceInstance | undefined> {
   const work = (deadline: Deadline) => {
     const began = Date.now();
     const start = () => bringUp(service, site, basis, deadline);
@@ -62,7 +62,7 @@ export async function startService(
       },
     );
   };
-  const nothingToDo = await runService(`start ${service.name}`, work, context);
+  const nothingToDo = await runWithRetries(`start ${service.name}`, work, context);
   if (nothingToDo === undefined) return withRunningUnits(service);
   context.log.info(`${service.name} is not started: ${nothingToDo}`);
   return undefined;
@@ -71,7 +71,7 @@ export async function startService(
 /** Adds the daemon's own error to a failure that lacks it: xCAT only says that a start failed, and some units start and then exit. */
 async function withDaemonError(
   error: unknown,
-  { units: [unit = ''] }: PlainService,
+  { units: [unit = ''] }: NonXcatdService,
   since: number,
   deadline: Deadline,
 ): Promise<unknown> {
@@ -86,12 +86,16 @@ async function withDaemonError(
  * commands may return 0 on failure (docs/xcat.md, section 5). A service that is useful without a new configuration runs on the
  * present one, and is reported. @throws Failure `make-failed`, or as startService.
  */
-async function makeService(service: PlainService, site: Site, context: ServiceContext): Promise<Chosen | undefined> {
-  if (!catalogue[service.name].making?.runsUnmade) return startService(service, site, 'madeAnew', context);
+async function generateAndStart(
+  service: NonXcatdService,
+  site: SiteTable,
+  context: ServiceContext,
+): Promise<ServiceInstance | undefined> {
+  if (!catalogue[service.name].generator?.runsOnOldConfig) return startService(service, site, 'madeAnew', context);
   const { deadline, log } = context;
-  const kept = Math.min(unmadeMs, deadline.remaining() / 4);
+  const kept = Math.min(fallbackReserveMs, deadline.remaining() / 4);
   try {
-    return await startService(service, site, 'madeAnew', { ...context, deadline: deadline.keeping(kept) });
+    return await startService(service, site, 'madeAnew', { ...context, deadline: deadline.reserving(kept) });
   } catch (error) {
     if (!(error instanceof Failure && error.id === 'make-failed')) throw error;
     log.warning(`${service.name} is started on the configuration that it has`);
@@ -107,17 +111,24 @@ async function makeService(service: PlainService, site: Site, context: ServiceCo
 
 /** Returns why there is nothing for the service to do, if so. */
 async function bringUp(
-  service: PlainService,
-  site: Site,
-  basis: Basis,
+  service: NonXcatdService,
+  site: SiteTable,
+  basis: ConfigSource,
   deadline: Deadline,
 ): Promise<string | undefined> {
-  const { idle, beside, elsewhere, finish, inKernel, prepare } = catalogue[service.name];
+  const {
+    idleReason: idle,
+    companionUnits: beside,
+    externalReason: elsewhere,
+    afterStart: finish,
+    inKernel,
+    prepare,
+  } = catalogue[service.name];
   const provided = elsewhere?.(site);
   if (provided !== undefined) return provided;
-  const making = basis === 'asItIs' ? undefined : catalogue[service.name].making;
+  const making = basis === 'asItIs' ? undefined : catalogue[service.name].generator;
   const [unit = ''] = service.units;
-  await stopRivals(service, deadline);
+  await stopConflictingUnits(service, deadline);
   const unmade = making && (await configure(making, site, deadline));
   const reason = unmade ?? idle?.() ?? (await prepare?.(site, deadline));
   if (reason) return reason;
@@ -131,19 +142,19 @@ async function bringUp(
   }
   for (const command of making?.after ?? []) await make(command, deadline);
   await finish?.(deadline, site);
-  await requireVisible(service, site, deadline);
+  await requireServing(service, site, deadline);
   return undefined;
 }
 
 /** Returns why there is nothing to make, if so. @throws Failure `make-failed`. */
-async function configure(making: Making, site: Site, deadline: Deadline): Promise<string | undefined> {
-  const reason = making.impossible?.(site);
+async function configure(making: ConfigGenerator, site: SiteTable, deadline: Deadline): Promise<string | undefined> {
+  const reason = making.impossibleReason?.(site);
   if (reason) return reason;
   try {
     for (const command of making.before) await make(command, deadline);
     return undefined;
   } catch (error) {
-    if (making.nothing?.test(messageOf(error))) return 'no node has a console';
+    if (making.idleMessage?.test(messageOf(error))) return 'no node has a console';
     throw error;
   }
 }
@@ -153,12 +164,12 @@ async function configure(making: Making, site: Site, deadline: Deadline): Promis
  * one would only lose the site's edits.
  */
 export async function isConfigurationAtFault(
-  { name, units: [unit = ''] }: PlainService,
-  site: Site,
+  { name, units: [unit = ''] }: NonXcatdService,
+  site: SiteTable,
   error: unknown,
   deadline: Deadline,
 ): Promise<boolean> {
-  const [program, ...args] = catalogue[name].making?.test?.(unit, site) ?? [];
+  const [program, ...args] = catalogue[name].generator?.test?.(unit, site) ?? [];
   // dhcpd's test does not look at the interfaces.
   if (
     program === undefined ||
@@ -171,18 +182,18 @@ export async function isConfigurationAtFault(
 }
 
 /** Stops what must not run beside a service, and the service itself where it was started on this node's own data. */
-export async function stopRivals(service: PlainService, deadline: Deadline): Promise<void> {
-  const rivals = rivalsOf(service).filter((rival) => unitProcesses(rival).length > 0);
-  for (const other of [...rivals, ...unitsOfBefore(service)]) await stopUnit(other, deadline, endLimitMs);
+export async function stopConflictingUnits(service: NonXcatdService, deadline: Deadline): Promise<void> {
+  const rivals = conflictingUnits(service).filter((rival) => unitProcesses(rival).length > 0);
+  for (const other of [...rivals, ...unitsOnLocalData(service)]) await stopUnit(other, deadline, endLimitMs);
 }
 
 /** Units that were started before the shared data was attached: they work on this node's own data. */
-function unitsOfBefore({ name, units }: PlainService): readonly string[] {
+function unitsOnLocalData({ name, units }: NonXcatdService): readonly string[] {
   if (!belongsToRole(name) || catalogue[name].inKernel) return [];
   return units.filter((unit) => unitProcesses(unit).some(predatesSharedData));
 }
 
-async function requireVisible(service: PlainService, site: Site, deadline: Deadline): Promise<void> {
+async function requireServing(service: NonXcatdService, site: SiteTable, deadline: Deadline): Promise<void> {
   await waitUntil(() => portProblem(service, site) === undefined, deadline.within(visibleLimitMs), 50);
   const found =
     portProblem(service, site) ??
@@ -192,7 +203,7 @@ async function requireVisible(service: PlainService, site: Site, deadline: Deadl
 }
 
 /** The service with the units that run, which are watched from now on. */
-function withRunningUnits({ name, units: [first = '', ...others] }: PlainService): Chosen {
+function withRunningUnits({ name, units: [first = '', ...others] }: NonXcatdService): ServiceInstance {
   return { name, units: [first, ...others.filter((unit) => unitProcesses(unit).length > 0)] };
 }
 
@@ -203,15 +214,15 @@ function withRunningUnits({ name, units: [first = '', ...others] }: PlainService
  */
 export async function startXcatd(
   database: string,
-  saved: Site,
+  saved: SiteTable,
   context: ServiceContext,
   onUp: () => void,
-): Promise<{ readonly site: Site; readonly databaseHost: string | undefined }> {
-  const [inUse, site] = await runService('start xcatd', (deadline) => tryStart(saved, deadline, onUp), context);
+): Promise<{ readonly site: SiteTable; readonly databaseHost: string | undefined }> {
+  const [inUse, site] = await runWithRetries('start xcatd', (deadline) => tryStart(saved, deadline, onUp), context);
   const databaseHost = await hostInCfgloc(context.deadline);
   const problem = databaseProblem(inUse, { database, databaseHost });
   if (!problem) return { site, databaseHost };
-  await stopUnit(xcatdUnit, context.deadline, xcatdPoliteMs);
+  await stopUnit(xcatdUnit, context.deadline, xcatdStopTimeoutMs);
   throw problem;
 }
 
@@ -220,17 +231,21 @@ async function hostInCfgloc(deadline: Deadline): Promise<string | undefined> {
   return parseCfgloc(await readCfgloc(deadline)).host;
 }
 
-async function tryStart(saved: Site, deadline: Deadline, onUp: () => void): Promise<readonly [DatabaseInUse, Site]> {
+async function tryStart(
+  saved: SiteTable,
+  deadline: Deadline,
+  onUp: () => void,
+): Promise<readonly [DatabaseInUse, SiteTable]> {
   const there = xcatdProcesses();
   if (there.length === 0) requireFreePorts(saved);
   // An incomplete xcatd, or one that works on this node's own data, is stopped first.
   else if (xcatdProblem(saved, false) || there.some(predatesSharedData)) {
-    await stopUnit(xcatdUnit, deadline, xcatdPoliteMs);
+    await stopUnit(xcatdUnit, deadline, xcatdStopTimeoutMs);
   }
-  const stopping = Math.min(xcatdPoliteMs, deadline.remaining() / 3);
+  const stopping = Math.min(xcatdStopTimeoutMs, deadline.remaining() / 3);
   try {
     const patience = Math.min(300_000, Math.max(60_000, deadline.remaining() / 2));
-    const isUp = helpStart(startUnit(xcatdUnit, deadline.keeping(stopping).within(patience)));
+    const isUp = unblockXcatdStart(startUnit(xcatdUnit, deadline.reserving(stopping).within(patience)));
     await untilListening(saved.xcatdPort, isUp, deadline);
     onUp();
     // One after the other: xCAT's clients are heavy, and others have waited for xcatd, too.
@@ -238,8 +253,8 @@ async function tryStart(saved: Site, deadline: Deadline, onUp: () => void): Prom
     const [answers] = await Promise.all([questions, isUp]);
     return answers;
   } catch (error) {
-    const reason = (await waitingFor(deadline)) ?? error;
-    await stopUnit(xcatdUnit, deadline, xcatdPoliteMs);
+    const reason = (await databaseWaitFailure(deadline)) ?? error;
+    await stopUnit(xcatdUnit, deadline, xcatdStopTimeoutMs);
     throw reason;
   }
 }
@@ -261,7 +276,7 @@ async function untilListening(port: number, isUp: Promise<void>, deadline: Deadl
  * Where xcatd is killed while it starts, its in.tftpd stays, and systemd waits for minutes: killed, it lets systemd see the failure.
  * It waits as long for a part of xcatd that is stopped (SIGSTOP): that is continued. Throws what `isStarted` throws.
  */
-async function helpStart(isStarted: Promise<void>): Promise<void> {
+async function unblockXcatdStart(isStarted: Promise<void>): Promise<void> {
   const help = () => {
     for (const pid of orphanedTftp()) killProcess(pid);
     wakeSuspended(xcatdUnit);
@@ -271,7 +286,7 @@ async function helpStart(isStarted: Promise<void>): Promise<void> {
 }
 
 /** Without its database, xcatd retries for minutes, and `systemctl start` with it (docs/xcat.md, section 3). */
-async function waitingFor(deadline: Deadline): Promise<Failure | undefined> {
+async function databaseWaitFailure(deadline: Deadline): Promise<Failure | undefined> {
   // Lines of earlier tries count too: the last one may have been too short to log anything.
   const lines = await recentLines(xcatdUnit, deadline);
   const isWaiting = /waiting the database|Failed to connect to site table/i;
@@ -283,7 +298,7 @@ async function waitingFor(deadline: Deadline): Promise<Failure | undefined> {
 }
 
 /** xcatd asks an older xcatd on its port to step aside and fails obscurely on any other program. @throws Failure `port-taken`. */
-function requireFreePorts({ xcatdPort, installPort }: Site): void {
+function requireFreePorts({ xcatdPort, installPort }: SiteTable): void {
   const listening = listeningPorts();
   for (const port of [xcatdPort, installPort]) {
     if (!listening.has('tcp', port)) continue;
@@ -296,27 +311,27 @@ function requireFreePorts({ xcatdPort, installPort }: Site): void {
  * Has xCAT make the configuration of the services that wait for it, whichever resource of this node they belong to. One after the
  * other: in parallel they block each other in xcatd (docs/xcat.md, section 5). Returns these services, each with what failed, if so.
  */
-export function makeConfigurations(
-  site: Site,
+export function generateConfigurations(
+  site: SiteTable,
   roleState: RoleState | undefined,
   context: ServiceContext,
 ): Promise<ReadonlyMap<ServiceName, string | undefined>> {
-  return inTurn('/run/xcatha-making.lock', context.deadline, async () => {
+  return withLockOrTimeout('/run/xcatha-making.lock', context.deadline, async () => {
     const problems = new Map<ServiceName, string | undefined>();
     for (const resource of running.resources()) {
-      for (const service of unmadeOf(resource)) {
+      for (const service of servicesPendingConfig(resource)) {
         problems.set(service.name, undefined);
         try {
           // Where the site table names another DHCP server than expected, its directories are attached now.
           if (roleState) await restoreServiceData(resource, [service], roleState, context.log);
           const outdated = roleState && (await backUp(resource, service, roleState, context.log));
           const made = await (outdated
-            ? startUnmade(service, site, outdated, context)
-            : makeService(service, site, context));
+            ? startOnOldConfig(service, site, outdated, context)
+            : generateAndStart(service, site, context));
           // A configuration that leaves the service nothing to do counts as made too, so the next start does not ask xCAT again.
-          const isMade = made ? made.outdated === undefined : catalogue[service.name].idle?.() !== undefined;
-          if (isMade && roleState) await noteMade(made ?? service, roleState);
-          noteStarted(resource, service.name, made);
+          const isMade = made ? made.outdated === undefined : catalogue[service.name].idleReason?.() !== undefined;
+          if (isMade && roleState) await recordGenerated(made ?? service, roleState);
+          recordStarted(resource, service.name, made);
         } catch (error) {
           problems.set(service.name, messageOf(error));
         }
@@ -329,13 +344,13 @@ export function makeConfigurations(
 /** Keeps a copy of the configuration that xCAT is about to replace. Returns why that has failed, if so. */
 async function backUp(
   resource: string,
-  service: PlainService,
+  service: NonXcatdService,
   roleState: RoleState,
   log: Log,
 ): Promise<string | undefined> {
   const { knowledge = [], backedUp = [] } = running.recall(resource) ?? {};
   try {
-    const copy = backedUp.includes(service.name) ? undefined : await keepFormer(service, knowledge, roleState);
+    const copy = backedUp.includes(service.name) ? undefined : await backUpConfiguration(service, knowledge, roleState);
     if (copy !== undefined)
       log.warning(`xCAT regenerates the configuration of ${service.name}; the former one is kept in ${copy}`);
     return undefined;
@@ -344,20 +359,20 @@ async function backUp(
   }
 }
 
-async function startUnmade(
-  service: PlainService,
-  site: Site,
+async function startOnOldConfig(
+  service: NonXcatdService,
+  site: SiteTable,
   outdated: string,
   context: ServiceContext,
-): Promise<Chosen | undefined> {
+): Promise<ServiceInstance | undefined> {
   const started = await startService(service, site, 'asItIs', context);
   return started && { ...started, outdated };
 }
 
 /** Where the site table names another DHCP server than the saved one that was started, its configuration has to be made. */
-export function correctDhcp(site: Site, log: Log): void {
+export function correctDhcp(site: SiteTable, log: Log): void {
   for (const resource of running.resources()) {
-    note(resource, ({ services, unmade = [] }) => {
+    updateState(resource, ({ services, unmade = [] }) => {
       const chosen = withChosenDhcp(services, site, log);
       const isOther = chosen.some(({ units }, index) => units[0] !== services[index]?.units[0]);
       return isOther ? { services: chosen, unmade: [...new Set<ServiceName>([...unmade, 'dhcpd'])] } : {};
@@ -366,7 +381,7 @@ export function correctDhcp(site: Site, log: Log): void {
 }
 
 /** The services of a resource whose configuration xCAT has yet to make. */
-export function unmadeOf(resource: string): PlainService[] {
+export function servicesPendingConfig(resource: string): NonXcatdService[] {
   const { services = [], unmade = [] } = running.recall(resource) ?? {};
-  return services.filter(isPlain).filter(({ name }) => unmade.includes(name));
+  return services.filter(isNonXcatd).filter(({ name }) => unmade.includes(name));
 }

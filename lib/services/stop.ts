@@ -1,6 +1,6 @@
 import { isSuspended, killProcess } from '../host/programs/processes';
 import { unitProcesses } from '../host/programs/unit-processes';
-import { killUnit, restlessUnits, stopUnit } from '../host/programs/units';
+import { killUnit, notStoppedUnits, stopUnit } from '../host/programs/units';
 import type { ActionContext } from '../ocf/agent';
 import { type Deadline, waitUntil } from '../ocf/deadline';
 import { attempt, Failure, messageOf } from '../ocf/failure';
@@ -9,8 +9,8 @@ import { attachedSet } from '../xcat/attached';
 import { xcatdUnit } from '../xcat/layout';
 import { localSet } from '../xcat/manifest';
 import { catalogue } from './catalogue';
-import type { Chosen } from './selection';
-import { runService, type ServiceContext } from './with-retries';
+import type { ServiceInstance } from './selection';
+import { runWithRetries, type ServiceContext } from './with-retries';
 import { xcatdConsoleRequests, xcatdProcesses, xcatdWaitingToEnd } from './xcatd';
 
 /** How long a unit may take to end by itself, ms. */
@@ -20,7 +20,7 @@ const hurriedMs = 5000;
 const killedMs = 1000;
 
 /** Stops a service and checks that no process of it is left. @throws Failure `unit-stop` or `xcatd-stays`. */
-export function stopService({ name, units }: Chosen, context: ServiceContext): Promise<void> {
+export function stopService({ name, units }: ServiceInstance, context: ServiceContext): Promise<void> {
   const { data, politeMs = usualMs } = catalogue[name];
   const worksOnSharedData = name === 'xcatd' || (data !== undefined && data.directories.length > 0);
   const work = async (deadline: Deadline) => {
@@ -37,7 +37,7 @@ export function stopService({ name, units }: Chosen, context: ServiceContext): P
     if (name === 'xcatd') await endStrayXcatd(deadline);
   };
   // A process that survives SIGKILL waits in the kernel; another try would not help.
-  return runService(`stop ${name}`, work, context.hurried ? { ...context, retries: 1 } : context);
+  return runWithRetries(`stop ${name}`, work, context.hurried ? { ...context, retries: 1 } : context);
 }
 
 /**
@@ -69,9 +69,12 @@ async function speedUpXcatd(isStopped: Promise<void>): Promise<void> {
  * The services that run again: an xCAT command of a killed start or of an administrator continues in xcatd until that ends, and
  * finally restarts its service. The NFS server is left to run where it ran before.
  */
-export async function restartedMeanwhile(services: readonly Chosen[], deadline: Deadline): Promise<Chosen[]> {
+export async function restartedMeanwhile(
+  services: readonly ServiceInstance[],
+  deadline: Deadline,
+): Promise<ServiceInstance[]> {
   const own = services.filter(({ name }) => name !== 'nfs');
-  const restless = await restlessUnits([...new Set(own.flatMap(({ units }) => units))], deadline);
+  const restless = await notStoppedUnits([...new Set(own.flatMap(({ units }) => units))], deadline);
   return own.filter(({ units }) => units.some((unit) => restless.includes(unit)));
 }
 
@@ -99,5 +102,5 @@ async function endStrayXcatd(deadline: Deadline): Promise<void> {
 export async function stopStrayXcatd({ deadline, log }: ActionContext): Promise<void> {
   if (localSet() === undefined || attachedSet() !== undefined) return;
   // xcat-shareddata fails where it still runs.
-  await endXcatdOnOwnData(deadline.keeping(10_000), log).catch((error: unknown) => log.warning(messageOf(error)));
+  await endXcatdOnOwnData(deadline.reserving(10_000), log).catch((error: unknown) => log.warning(messageOf(error)));
 }

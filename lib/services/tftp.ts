@@ -8,7 +8,7 @@ import { unitProcesses } from '../host/programs/unit-processes';
 import { hasUnitFile, restartUnit } from '../host/programs/units';
 import { type Deadline, waitUntil } from '../ocf/deadline';
 import { attempt, Failure } from '../ocf/failure';
-import type { Site } from '../xcat/client';
+import type { SiteTable } from '../xcat/client';
 import type { Service } from './service';
 import { holderText, runsTftp, tftpPort } from './xcatd';
 
@@ -33,7 +33,7 @@ export const tftp: Service = {
   supervisor: 'systemd',
   udp: [tftpPort],
   servesBootFiles: true,
-  replacesXcatds: true,
+  replacesXcatdBuiltin: true,
   prepare,
   problem: lostServer,
 };
@@ -44,7 +44,7 @@ function hasTftpHpa(): boolean {
 }
 
 /** Frees the port as xcatd would, and writes the options. Returns which other server keeps the port, if one does. */
-async function prepare(site: Site, deadline: Deadline): Promise<string | undefined> {
+async function prepare(site: SiteTable, deadline: Deadline): Promise<string | undefined> {
   if (unitProcesses(unit).length > 0) {
     await updateTftp(site, deadline);
     return undefined;
@@ -63,7 +63,7 @@ async function prepare(site: Site, deadline: Deadline): Promise<string | undefin
 }
 
 /** Restarts running servers if their options have changed or the node has a new address. @throws Failure `unit-start`; system errors. */
-export async function updateTftp(site: Site, deadline: Deadline): Promise<void> {
+export async function updateTftp(site: SiteTable, deadline: Deadline): Promise<void> {
   if (unitProcesses(unit).length === 0) return;
   const served = configuredServers();
   const isCurrent =
@@ -73,7 +73,7 @@ export async function updateTftp(site: Site, deadline: Deadline): Promise<void> 
   await restartUnit(unit, deadline);
 }
 
-async function configure(site: Site): Promise<void> {
+async function configure(site: SiteTable): Promise<void> {
   await replaceFile(optionsFile, optionsText(site));
   await replaceFile(addressesFile, `${servers(site).join('\n')}\n`);
 }
@@ -82,7 +82,7 @@ async function configure(site: Site): Promise<void> {
  * The arguments of a server for each address. One that listens on all would answer a request to a virtual address from the node's own,
  * and firmware may ignore that. None where the site's options name the address: a single server runs then.
  */
-function servers({ tftpFlags = '' }: Site): string[] {
+function servers({ tftpFlags = '' }: SiteTable): string[] {
   if (/(^|\s)(-[A-Za-z]*a|--address)/.test(tftpFlags)) return [];
   const onlyFamily = /(?:^|\s)(?:-|--ipv)([46])(\s|$)/.exec(tftpFlags)?.[1];
   const addresses = Object.values(networkInterfaces())
@@ -103,7 +103,7 @@ function lostServer(): Failure | undefined {
 }
 
 /** The unit's environment file. systemd splits the value into words, honouring quotes as xcatd's shell does. */
-function optionsText({ tftpDirectory = '/tftpboot', tftpFlags }: Site): string {
+function optionsText({ tftpDirectory = '/tftpboot', tftpFlags }: SiteTable): string {
   const quoted = (text: string) => `"${text.replace(/["\\]/g, '\\$&')}"`;
   // xcatd creates the map file when it first starts on a node.
   const usual = `-v -l -s ${quoted(tftpDirectory)}${existsSync(mapFile) ? ` -m ${mapFile}` : ''}`;

@@ -27,7 +27,7 @@ export function serviceContext(options: ServiceOptions, { deadline, log }: Actio
  * Starts or stops a service, with up to `retries` tries and a pause between them while the action's time lasts. Logs the outcome as
  * [Passed] or [Failed]. Returns what the work returns. @throws what the last try threw.
  */
-export async function runService<T>(
+export async function runWithRetries<T>(
   what: string,
   work: (deadline: Deadline) => Promise<T>,
   { deadline, log, retries, retryDelayMs, onRetry }: ServiceContext,
@@ -36,17 +36,17 @@ export async function runService<T>(
     try {
       const result = await work(deadline);
       log.info(`${what} [Passed]`);
-      if (attempt > 1) noteRetry(undefined);
+      if (attempt > 1) recordRetry(undefined);
       return result;
     } catch (error) {
       if (attempt >= Math.max(1, retries) || deadline.remaining() <= retryDelayMs) {
         log.error(`${what} [Failed]: ${messageOf(error)}`);
-        if (attempt > 1) noteRetry(undefined);
+        if (attempt > 1) recordRetry(undefined);
         throw error;
       }
       const failed = `${what}: try ${attempt} of ${retries} failed: ${messageOf(error)}`;
       log.warning(failed);
-      noteRetry(failed);
+      recordRetry(failed);
       onRetry?.();
       await deadline.sleep(retryDelayMs);
     }
@@ -61,7 +61,7 @@ interface Retry {
 const name = 'retrying';
 
 /** Notes what this process is retrying, if anything, for the status. Never throws: no start may fail because of it. */
-function noteRetry(text: string | undefined): void {
+function recordRetry(text: string | undefined): void {
   try {
     if (text === undefined) forget(name);
     else remember(name, { process: identify(process.pid), text } satisfies Retry);

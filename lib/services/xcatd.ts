@@ -1,21 +1,28 @@
 import { uptimeSeconds } from '../host/clock';
 import { type ListeningPorts, listenersAmong, listeningPorts, whoListens } from '../host/network/ports';
-import { beganAt, commandLine, findProcesses, isSuspended, parentOf, programName } from '../host/programs/processes';
+import {
+  commandLine,
+  findProcesses,
+  isSuspended,
+  parentOf,
+  processStartTime,
+  programName,
+} from '../host/programs/processes';
 import { unitProcesses } from '../host/programs/unit-processes';
 import { Failure } from '../ocf/failure';
-import type { Site } from '../xcat/client';
+import type { SiteTable } from '../xcat/client';
 import { xcatdUnit } from '../xcat/layout';
 import { runBy, type Service } from './service';
 
 /** How long xcatd may take to end by itself, ms: it lets a running command finish, and its unit allows 30 s. */
-export const xcatdPoliteMs = 40_000;
+export const xcatdStopTimeoutMs = 40_000;
 
 export const xcatd: Service = {
   ...runBy([xcatdUnit]),
   family: 'xcatd',
   supervisor: 'cluster',
   critical: true,
-  politeMs: xcatdPoliteMs,
+  politeMs: xcatdStopTimeoutMs,
 };
 
 /** The processes of a healthy xcatd, by the titles they give themselves (docs/xcat.md, section 1): the main one first. */
@@ -32,7 +39,7 @@ const lastTitles = [xcatdTitles[0], xcatdTitles[1]];
 
 export const tftpPort = 69;
 /** How long a new xcatd may take until all of it is there, its in.tftpd last, s. */
-const arrivalSeconds = 5;
+const startupSeconds = 5;
 
 /**
  * What is wrong with xcatd by what /proc shows: its processes, by title, and its ports. systemd reports the unit as
@@ -40,12 +47,17 @@ const arrivalSeconds = 5;
  * restartxcatd starts a new one where that command runs, which takes the ports over from the old one. `tftp`: it was seen to run its
  * in.tftpd, as it does unless the service tftp has the port or the table servicenode says otherwise.
  */
-export function xcatdProblem(site: Site, tftp: boolean, listening = listeningPorts()): Failure | undefined {
+export function xcatdProblem(site: SiteTable, tftp: boolean, listening = listeningPorts()): Failure | undefined {
   const problem = problemAmong(unitProcesses(xcatdUnit), site, tftp, listening);
   return problem && problemAmong(xcatdProcesses(), site, tftp, listening) ? problem : undefined;
 }
 
-function problemAmong(pids: readonly number[], site: Site, tftp: boolean, ports: ListeningPorts): Failure | undefined {
+function problemAmong(
+  pids: readonly number[],
+  site: SiteTable,
+  tftp: boolean,
+  ports: ListeningPorts,
+): Failure | undefined {
   if (pids.length === 0) return new Failure('service-down', `xcatd: unit ${xcatdUnit} has no process`);
   const processes = pids.map((pid) => ({ pid, title: commandLine(pid) }));
   const found = xcatdTitles.map((title) => processes.find((process) => process.title.startsWith(title)));
@@ -80,7 +92,7 @@ export function holderText(protocol: 'tcp' | 'udp', port: number): string | unde
 }
 
 /** Whether xcatd accepts requests, by what /proc shows. */
-export function xcatdIsUp(site: Site): boolean {
+export function xcatdIsUp(site: SiteTable): boolean {
   return xcatdProblem(site, false) === undefined;
 }
 
@@ -102,16 +114,16 @@ export function xcatdWaitingToEnd(): number[] {
 }
 
 /** What starts a new xcatd (until that listens), by systemd or by restartxcatd, or makes its certificates anew. */
-const makers = /^(\S*perl )?(\S*\/)?(xcatconfig( |$)|xcatd -p )|^xcatd: plugin init/;
+const startupCommands = /^(\S*perl )?(\S*\/)?(xcatconfig( |$)|xcatd -p )|^xcatd: plugin init/;
 
 /**
  * Whether xcatd is just starting, or has just started, so that missing parts may still come. systemd does not know of one that
  * restartxcatd starts.
  */
 export function xcatdIsStarting(): boolean {
-  const since = uptimeSeconds() - arrivalSeconds;
-  const isNew = (pid: number) => (beganAt(pid) ?? 0) > since;
-  return findProcesses((words) => makers.test(words)).length > 0 || findProcesses(isMain).some(isNew);
+  const since = uptimeSeconds() - startupSeconds;
+  const isNew = (pid: number) => (processStartTime(pid) ?? 0) > since;
+  return findProcesses((words) => startupCommands.test(words)).length > 0 || findProcesses(isMain).some(isNew);
 }
 
 function isMain(words: string): boolean {

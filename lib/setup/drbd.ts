@@ -23,7 +23,7 @@ import { heldAddresses } from '../host/network/addresses';
 import { listeningPorts } from '../host/network/ports';
 import { isEnabledAtBoot } from '../host/programs/units';
 import { type BlockDevice, blockDevice, deviceUse, leadsTo, signaturesOn } from '../host/storage/block-device';
-import type { FreeRoom } from '../host/storage/directory';
+import type { FreeSpace } from '../host/storage/directory';
 import { mountAt, readMounts } from '../host/storage/mounts';
 import type { Deadline } from '../ocf/deadline';
 import { findResource, valuesOf } from '../pacemaker/cib';
@@ -39,13 +39,13 @@ import {
   type DrbdPart,
   drbdPart,
   hostsProblem,
-  hostsWith,
   kernelNameProblem,
   type NewHost,
   noPlaceProblem,
   partProblem,
   signatureProblem,
   sizeProblem,
+  withReplacementHost,
 } from '../site/rules/drbd-admission';
 import { localSet } from '../xcat/manifest';
 
@@ -96,7 +96,7 @@ function refuse(...findings: readonly (Finding | undefined)[]): void {
  * Undefined without --drbd. `interrupted`: the journal of a run that this one continues. `activeFile`: the resource file of the active node,
  * if that has answered. @throws Refusal; Error.
  */
-export async function settleDrbd(
+export async function resolveDrbd(
   options: SetupOptions,
   cluster: Cluster,
   interrupted: Journal | undefined,
@@ -155,7 +155,7 @@ export async function settleDrbd(
       ? problem(`--drbd ${given} has lost what the interrupted run wrote`, 'run xcatha-setup rollback first')
       : undefined,
     conflictProblem(given, disk, record, others),
-    state ? undefined : takenProblem(record),
+    state ? undefined : inUseProblem(record),
     kernelNameProblem(currentHostname(), node),
     hostsProblem(
       record.hosts,
@@ -192,7 +192,7 @@ export function nodesOf({ hosts }: DrbdLayout): string[] {
 }
 
 /** The room in the file system that is not made yet. Its own structures and root's reserve take up to an eighth. */
-export function roomAfterFormat({ disk }: DrbdSetup): FreeRoom {
+export function spaceAfterFormat({ disk }: DrbdSetup): FreeSpace {
   return { bytes: Math.floor(disk.bytes * 0.875), inodes: undefined };
 }
 
@@ -254,12 +254,13 @@ async function newRecord(
   while (others.some(({ minors }) => minors.includes(minor)) || isMinorUp(minor)) minor++;
   while (others.some(({ ports }) => ports.includes(port)) || listeningPorts().has('tcp', port)) port++;
   const hosts =
-    options.drbdAddresses?.map(readDrbdAddress) ?? (await Promise.all((options.nodes ?? clusterNodes).map(ofCorosync)));
+    options.drbdAddresses?.map(readDrbdAddress) ??
+    (await Promise.all((options.nodes ?? clusterNodes).map(corosyncHost)));
   const { type: fstype, options: mountOptions } = drbdFileSystem(minor, options);
   return { set, first: node, device: options.drbd, hosts, port, minor, bytes, fstype, mountOptions, isReady: false };
 }
 
-async function ofCorosync(node: string): Promise<DrbdHost> {
+async function corosyncHost(node: string): Promise<DrbdHost> {
   const address = corosyncNodes().find(({ name }) => name === node)?.address ?? node;
   return { node, ip: (await lookup(address).catch(() => undefined))?.address ?? '' };
 }
@@ -271,15 +272,15 @@ async function recordWithThisHost(
   held: NewHost['held'],
 ): Promise<DrbdRecord> {
   const given = drbdAddresses.map(readDrbdAddress).find((host) => host.node === node)?.ip;
-  const host = { node, given, held, ofCorosync: (await ofCorosync(node)).ip };
-  return { ...record, hosts: hostsWith(record.hosts, host, clusterNodes) };
+  const host = { node, given, held, ofCorosync: (await corosyncHost(node)).ip };
+  return { ...record, hosts: withReplacementHost(record.hosts, host, clusterNodes) };
 }
 
 function isMinorUp(minor: number): boolean {
   return existsSync(`/sys/block/drbd${minor}`);
 }
 
-function takenProblem({ minor, port }: DrbdLayout): Finding | undefined {
+function inUseProblem({ minor, port }: DrbdLayout): Finding | undefined {
   if (isMinorUp(minor)) return problem(`/dev/drbd${minor} is in use on this node`, 'free it: see drbdsetup show');
   if (!listeningPorts().has('tcp', port)) return undefined;
   return problem(`TCP port ${port}, which DRBD is to use, is in use on this node`, 'free it: see ss -ltnp');

@@ -15,7 +15,7 @@ import { vipState } from '../vip/state';
 import type { NodeRecord } from '../xcat/manifest';
 
 /** What the addresses are judged by. */
-export interface Surroundings {
+export interface ExtraVipFacts {
   readonly main: VirtualAddress;
   readonly cib: Cib;
   readonly clusterNodes: readonly string[];
@@ -41,7 +41,7 @@ function withoutRepeats(addresses: readonly VirtualAddress[]): VirtualAddress[] 
  * Places the values of --extra-vip on this node, together with the addresses that the pair has already: those in the cluster or, before the
  * group is registered, those of the other nodes. A registered address that is not given again never stops the set-up.
  */
-export async function placeExtraVips(texts: readonly string[], surroundings: Surroundings) {
+export async function placeExtraVips(texts: readonly string[], surroundings: ExtraVipFacts) {
   const { main, cib, records, own, link } = surroundings;
   const given = texts.map(readExtraVip);
   const registered = registeredExtraVips(cib);

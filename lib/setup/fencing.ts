@@ -1,7 +1,7 @@
 import { examineFencing, type FencingRequest } from '../cluster/change/fencing-requirements';
-import { differingParameters, rehearseDevices } from '../cluster/change/read-back';
+import { differingParameters, requireStorableDevices } from '../cluster/change/read-back';
 import { plannedFencing } from '../cluster/configuration/arbiter';
-import { exposedSecrets, type FenceRequest, strippedValues } from '../cluster/configuration/fencing';
+import { exposedSecretWarnings, type FenceRequest, strippedValueWarnings } from '../cluster/configuration/fencing';
 import { unusedDevices } from '../cluster/fencing/gaps';
 import { isArbitrated } from '../cluster/fencing/plan';
 import { registeredParameters } from '../cluster/state/group';
@@ -24,8 +24,8 @@ export async function reviewFencing(
   const { ip, directory, fencing, nodes, unlisted } = options;
   const { fences } = await examineFencing(cib, { fences: requested, noFencing: !fencing, nodes, unlisted });
   const added = fences.filter(({ node }) => !findResource(cib, fenceId(node)));
-  await rehearseDevices(added, { ip, directory }, { deadline });
-  return [...(options.fences ?? []).flatMap(exposedSecrets), ...fencingWarnings(cib, fences)];
+  await requireStorableDevices(added, { ip, directory }, { deadline });
+  return [...(options.fences ?? []).flatMap(exposedSecretWarnings), ...fencingWarnings(cib, fences)];
 }
 
 /** Where a device will not have the effect that the administrator expects. */
@@ -52,5 +52,5 @@ export function fencingWarnings(cib: Cib, fences: readonly FenceRequest[]): stri
         ({ id }) => `the fencing levels of ${name} do not name ${id}, so Pacemaker will not use it: add a level for it`,
       ),
   );
-  return [...kept, ...fences.flatMap(strippedValues), ...unused];
+  return [...kept, ...fences.flatMap(strippedValueWarnings), ...unused];
 }

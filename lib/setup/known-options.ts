@@ -17,7 +17,7 @@ import { type Cib, clusterNodes, fencingState, findResource, valuesOf } from '..
 import { arbiterId, everyNode, fenceId } from '../pacemaker/fencing/devices';
 import { storageFacts } from '../site/facts/shared-directory';
 import { Journal } from '../site/journal';
-import { keyOf, type Options, type OptionTexts, textsOf } from '../site/options';
+import { type Options, type OptionTexts, optionKey, optionTextsOf } from '../site/options';
 import { ownAddressBeside } from '../site/rules/extra-vips';
 import { isSetUp, type NodeRecord } from '../xcat/manifest';
 import { pairOptions, pendingTexts } from './pending-options';
@@ -39,7 +39,7 @@ export interface CompletedOptions {
 }
 
 /** What this node can find out about an earlier set-up. */
-export interface Evidence {
+export interface OptionSources {
   /** The options of a run that was interrupted on this node, or else of its last complete one. */
   readonly interrupted?: Options | undefined;
   readonly last?: Options | undefined;
@@ -61,7 +61,7 @@ export async function completeOptions(given: OptionTexts, fallback?: KnownOption
   const { directory } = given;
   const needsRecords = cib && !registeredParameters(cib) && directory && !absolutePathProblem(directory);
   const storage = needsRecords ? await storageFacts(trimSlash(directory), deadline).catch(() => undefined) : undefined;
-  const evidence: Evidence = {
+  const evidence: OptionSources = {
     interrupted: journal?.unfinished ? journal.options : undefined,
     last: isSetUp() ? journal?.options : undefined,
     cib,
@@ -69,11 +69,15 @@ export async function completeOptions(given: OptionTexts, fallback?: KnownOption
     records: storage?.records.filter(({ set }) => set === storage.manifest?.set),
     held: await heldAddresses(deadline).catch(() => []),
   };
-  return completedBy(given, evidence, fallback);
+  return completeOptionsFrom(given, evidence, fallback);
 }
 
 /** The same from evidence that has been gathered. */
-export function completedBy(given: OptionTexts, evidence: Evidence, fallback?: KnownOptions): CompletedOptions {
+export function completeOptionsFrom(
+  given: OptionTexts,
+  evidence: OptionSources,
+  fallback?: KnownOptions,
+): CompletedOptions {
   if (evidence.interrupted) return fillIn(given, [ofInterruptedRun(evidence.interrupted)]);
   const sources = [...sourcesOf(given, evidence), ...(fallback ? [fallback] : [])];
   const ip = given.ip ?? sources.find(({ texts }) => texts.ip !== undefined)?.texts.ip;
@@ -93,11 +97,11 @@ export function completedBy(given: OptionTexts, evidence: Evidence, fallback?: K
 function ofInterruptedRun(options: Options): KnownOptions {
   const { databasePasswordFile: file } = options;
   const spent = file !== undefined && !existsSync(file) ? ['databasePasswordFile'] : [];
-  return { source: 'the interrupted run', texts: without(textsOf(options), 'dryRun', 'yes', 'json', ...spent) };
+  return { source: 'the interrupted run', texts: without(optionTextsOf(options), 'dryRun', 'yes', 'json', ...spent) };
 }
 
 /** The best source first. The cluster's configuration comes before all records, since an administrator may have changed it. */
-function sourcesOf({ directory }: OptionTexts, { last, cib, drbdDisk, records = [] }: Evidence): KnownOptions[] {
+function sourcesOf({ directory }: OptionTexts, { last, cib, drbdDisk, records = [] }: OptionSources): KnownOptions[] {
   const lastRun = "this node's last set-up";
   const disk = cib && readDrbdRecord(cib) && drbdDisk ? [{ source: resourceFile, texts: { drbd: drbdDisk } }] : [];
   const registered = cib && registeredTexts(cib);
@@ -110,7 +114,7 @@ function sourcesOf({ directory }: OptionTexts, { last, cib, drbdDisk, records = 
   }
   const pending = cib && readPropertySet(cib, pendingSetupId);
   const sources = [
-    ...(last ? [{ source: lastRun, texts: only(textsOf(last), ...pairOptions) }] : []),
+    ...(last ? [{ source: lastRun, texts: only(optionTextsOf(last), ...pairOptions) }] : []),
     ...(pending ? [{ source: "the first node's set-up", texts: pendingTexts(pending) }] : []),
     ...records.slice(0, 1).map(ofRecord),
   ];
@@ -152,7 +156,7 @@ function ofRecord({ node, directory, nic, ip, hostname, prefix, database, nodes 
 }
 
 /** Options that exclude each other. With one of either side, none of the other is taken. */
-const rivals: readonly (readonly [readonly Name[], readonly Name[]])[] = [
+const exclusiveOptions: readonly (readonly [readonly Name[], readonly Name[]])[] = [
   [['fences', 'sbd'], ['fencing']],
   [['after'], ['device', 'drbd', 'drbdAddresses', 'fstype', 'mountOptions']],
   [['device'], ['drbd', 'drbdAddresses']],
@@ -165,7 +169,7 @@ function fillIn(given: OptionTexts, sources: readonly KnownOptions[]): Completed
   const taken: KnownOptions[] = [];
   const has = (names: readonly Name[]): boolean => names.some((name) => texts[name] !== undefined);
   const hasRival = (name: Name): boolean =>
-    rivals.some(([one, other]) => (one.includes(name) && has(other)) || (other.includes(name) && has(one)));
+    exclusiveOptions.some(([one, other]) => (one.includes(name) && has(other)) || (other.includes(name) && has(one)));
   for (const { source, texts: known } of sources) {
     const names = (Object.keys(known) as Name[]).filter(
       (name) => known[name] !== undefined && known[name] !== defaults[name] && !has([name]) && !hasRival(name),
@@ -179,7 +183,7 @@ function fillIn(given: OptionTexts, sources: readonly KnownOptions[]): Completed
 /** One line for the administrator. The parameters of fencing devices are left out. */
 export function takenText({ source, texts }: KnownOptions): string {
   const words = Object.entries(texts).flatMap(([name, text]) => {
-    const flag = `--${keyOf(name)}`;
+    const flag = `--${optionKey(name)}`;
     if (typeof text === 'boolean') return [flag];
     return [text].flat().flatMap((one) => [flag, shellWord(name === 'fences' ? deviceName(one) : one)]);
   });

@@ -1,6 +1,6 @@
 import { Deadline } from '../ocf/deadline';
 import { reportPath } from '../shared-data/flush-report';
-import { signPath } from '../shared-data/owner-record';
+import { heartbeatPath } from '../shared-data/owner-record';
 import { removeRecord } from '../steps/copy';
 import { type NodeRecord, nodeRecordPath, readNodeRecord, writeNodeRecord } from '../xcat/manifest';
 
@@ -20,6 +20,6 @@ export async function putNodeRecord(directory: string, node: string, record: Nod
 /** Removes all that is kept about nodes that have left the cluster. @throws Failure as runOk. */
 export async function forgetNodes(directory: string, nodes: readonly string[]): Promise<void> {
   for (const node of nodes) {
-    for (const pathOf of [signPath, reportPath, nodeRecordPath]) await removeRecord(pathOf(directory, node));
+    for (const pathOf of [heartbeatPath, reportPath, nodeRecordPath]) await removeRecord(pathOf(directory, node));
   }
 }

@@ -1,5 +1,5 @@
-import { exposedSecrets } from '../cluster/configuration/fencing';
-import { keyOf, type Options, type OptionTexts, textsOf } from '../site/options';
+import { exposedSecretWarnings } from '../cluster/configuration/fencing';
+import { type Options, type OptionTexts, optionKey, optionTextsOf } from '../site/options';
 
 // The first node's options in the CIB, where the next node finds them before it knows the shared directory.
 
@@ -21,15 +21,15 @@ export const pairOptions = [...plainOptions, 'fences', 'sbd', 'fencing'] as cons
 
 /** Whether a --fence has a secret in its text instead of in a file. Such options are not passed on. */
 export function hasExposedSecret({ fences = [] }: Options): boolean {
-  return fences.some((text) => exposedSecrets(text).length > 0);
+  return fences.some((text) => exposedSecretWarnings(text).length > 0);
 }
 
 /** The options as the values of a property set. */
 export function pendingValues(options: Options): Record<string, string> {
-  const texts = textsOf(options);
+  const texts = optionTextsOf(options);
   const fences = hasExposedSecret(options) ? [] : (options.fences ?? []);
   const pairs = [
-    ...plainOptions.map((name) => [keyOf(name), texts[name]]),
+    ...plainOptions.map((name) => [optionKey(name), texts[name]]),
     ...fences.map((text, index) => [`fence-${index + 1}`, text]),
     ['sbd', options.sbd ? 'true' : undefined],
     ['no-fencing', options.fencing === false ? 'true' : undefined],
@@ -41,7 +41,7 @@ export function pendingValues(options: Options): Record<string, string> {
 export function pendingTexts(values: Readonly<Record<string, string>>): OptionTexts {
   const fences = Object.entries(values).flatMap(([name, text]) => (/^fence-\d+$/.test(name) ? [text] : []));
   return {
-    ...Object.fromEntries(plainOptions.map((name) => [name, values[keyOf(name)]])),
+    ...Object.fromEntries(plainOptions.map((name) => [name, values[optionKey(name)]])),
     ...(fences.length > 0 && { fences }),
     ...(values.sbd === 'true' && { sbd: true }),
     ...(values['no-fencing'] === 'true' && { fencing: false }),

@@ -1,6 +1,6 @@
 import type { RemovalStep, Step } from '../steps/step';
 import { deactivate, links, removeLeftovers, vip, vipFree } from './steps/activation';
-import { attributes, ownXcat } from './steps/attributes';
+import { attributes, readdressXcat } from './steps/attributes';
 import { copyBack, data } from './steps/data';
 import { database } from './steps/database';
 import { drbd, releaseDrbd, removeDrbd } from './steps/drbd';
@@ -12,10 +12,10 @@ import { probes } from './steps/probes';
 import { register, removeGroup } from './steps/register';
 import { admission, formerNodes } from './steps/replacement';
 import { serviceData } from './steps/service-data';
-import { ownFiles, ownServices, ownUnits, services } from './steps/services';
+import { keepServicesRunning, restoreLocalConfig, restoreUnits, services } from './steps/services';
 import { shares } from './steps/shares';
 import { removeSsh, ssh } from './steps/ssh';
-import { ownUnitLinks } from './steps/unit-links';
+import { restoreUnitLinks } from './steps/unit-links';
 import { units } from './steps/units';
 
 /**
@@ -55,11 +55,11 @@ export const removalPlan: readonly RemovalStep[] = [
   removeGroup,
   removeLeftovers,
   copyBack,
-  ownXcat,
-  ownFiles,
-  ownServices,
-  ownUnitLinks,
-  ownUnits,
+  readdressXcat,
+  restoreLocalConfig,
+  keepServicesRunning,
+  restoreUnitLinks,
+  restoreUnits,
   removeSsh,
   removeDrbd,
   leave,

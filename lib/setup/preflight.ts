@@ -6,9 +6,9 @@ import { network } from '../cluster/configuration/resources';
 import { registeredParameters } from '../cluster/state/group';
 import { resolveStorage } from '../cluster/state/storage';
 import { provisionFor } from '../database/provisions';
-import { missingReader } from '../database/sqlite-migration';
+import { sqliteReaderProblem } from '../database/sqlite-migration';
 import type { HeldAddress } from '../host/network/addresses';
-import { placeFor } from '../host/network/claim';
+import { addressPlacement } from '../host/network/claim';
 import { isIPv4, sameNetwork } from '../host/network/ip-address';
 import type { AttachMode } from '../host/storage/attachment';
 import { Deadline } from '../ocf/deadline';
@@ -16,7 +16,7 @@ import { messageOf } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 import { findResource } from '../pacemaker/cib';
 import { arbiterId, hasWatchdog } from '../pacemaker/fencing/devices';
-import { known, required, seen } from '../site/fact';
+import { requiredValue, valueIfKnown, valueOrSkip } from '../site/fact';
 import { type Cluster, requiredCluster } from '../site/facts/cluster';
 import { filesWithAddress } from '../site/facts/host';
 import { clusterAddresses } from '../site/facts/host-addresses';
@@ -24,28 +24,28 @@ import { versionsHere } from '../site/facts/versions';
 import { type Finding, findingText, isProblem } from '../site/finding';
 import { Journal } from '../site/journal';
 import type { SetupOptions } from '../site/options';
-import { misplaced } from '../site/options';
+import { directoryLocationProblem } from '../site/options';
 import { Refusal, XcatMissing } from '../site/refusal';
 import {
   crashProblem,
+  dataSetProblem,
   groupNode,
   linkProblem,
   maskWarning,
   nicProblem,
   nodeNamesProblem,
   notMountedProblem,
-  placeProblem,
-  setProblem,
+  vipPlacementProblem,
 } from '../site/rules/admission';
 import {
+  accountWarnings,
   databaseProblem,
-  differenceWarnings,
   disagreements,
   hostnameProblem,
+  inheritOptions,
   joinProblems,
   nodesProblem,
-  settle,
-  withoutLost,
+  withoutRemovedNodes,
 } from '../site/rules/agreement';
 import { conflicts, nodeNamesFinding, quorumDeviceFinding, releaseFinding, unlistedNodes } from '../site/rules/cluster';
 import { unsharedFindings } from '../site/rules/data';
@@ -60,19 +60,19 @@ import { accessFindings, directoryFinding, symlinkFinding } from '../site/rules/
 import { quorumFinding, startupFinding } from '../site/rules/takeover-obstacles';
 import { bootAddressFinding } from '../site/rules/vip';
 import { setupQuestions } from '../site/site';
-import { Hold } from '../steps/owner-lease';
+import { OwnerLease } from '../steps/owner-lease';
 import { isNewHost, type SetupContext } from '../steps/step';
 import { virtualAddressesHere } from '../vip/state';
-import { notInstalled } from '../xcat/installation';
+import { notInstalledReason } from '../xcat/installation';
 import { configuredAttachments, standardPaths } from '../xcat/layout';
 import type { OwnAddress } from '../xcat/manifest';
 import { databasePassword } from './database-preflight';
-import { type DrbdSetup, isMounted, nodesOf, settleDrbd, storageAfterFormat } from './drbd';
+import { type DrbdSetup, isMounted, nodesOf, resolveDrbd, storageAfterFormat } from './drbd';
 import { placeExtraVips } from './extra-vips';
 import { reviewFencing } from './fencing';
 import { drbdFirst, fencingFirst, type Preliminary } from './preliminary';
 import { relayedView } from './relay/active-node';
-import { settleExtras } from './shares-and-units';
+import { resolveExtras } from './shares-and-units';
 
 const lookMs = 60_000;
 
@@ -90,7 +90,7 @@ function refuseProblems(...findings: readonly (Finding | undefined)[]): Finding[
  * make the shared directory visible first, returns that.
  * @throws XcatMissing where that is the only problem; Refusal with every problem found. What depends on a refused part is not examined.
  */
-export async function lookAround(
+export async function preflight(
   options: SetupOptions,
   earlier: Journal | undefined,
   log: Log,
@@ -115,7 +115,7 @@ export async function lookAround(
   await tried(() => checkTemplates(options.templates, options.drbd !== undefined));
   const unfinished = earlier?.unfinished ? earlier : undefined;
   const drbd =
-    examined && (await tried(() => settleDrbd(options, examined.cluster, unfinished, deadline, relayed?.drbdFile)));
+    examined && (await tried(() => resolveDrbd(options, examined.cluster, unfinished, deadline, relayed?.drbdFile)));
   const needsFencing = examined !== undefined && (await isStorageHeldBack(site, options, examined.cluster));
   const needsDrbd =
     options.drbd !== undefined && !(drbd && (drbd.needsFormat || isMounted(drbd.filesystem, directory)));
@@ -123,7 +123,7 @@ export async function lookAround(
     relayed?.storage ??
     (needsFencing || needsDrbd ? undefined : await tried(() => usableStorage(site, directory, drbd)));
   const missing = await site.missingOfXcat();
-  const installable = notInstalled() !== undefined;
+  const installable = notInstalledReason() !== undefined;
   if (problems.length === 0 && installable) throw new XcatMissing(missing);
   // What this run installs itself is not a problem.
   if (!installable || options.xcatInstall === undefined) add(...missing);
@@ -139,24 +139,28 @@ export async function lookAround(
   const activeOn = restore ? undefined : groupNode(cluster);
   const recorded = manifest ? storage.records.filter(({ set }) => set === manifest.set) : (restore?.records ?? []);
   const records = clusterNodes.flatMap((name) => recorded.filter((one) => one.node === name));
-  const { hosts } = known(await site.names());
+  const { hosts } = valueOrSkip(await site.names());
   const usesOwnTables = !manifest && !restore?.backup;
   const engine = usesOwnTables ? await site.ownEngine() : database;
   const moves = !manifest && engine === 'sqlite' && database !== 'sqlite';
   if (usesOwnTables && !moves) add(engineProblem(database, ip, await site.ownCfgloc(), { held: placed.held, hosts }));
-  add(...(provisionFor(database)?.missing() ?? []), moves ? missingReader() : undefined);
+  add(...(provisionFor(database)?.missing() ?? []), moves ? sqliteReaderProblem() : undefined);
   const password = moves
     ? await tried(() => databasePassword(database, options.databasePasswordFile, process.env))
     : undefined;
-  const localSet = required(await site.ownSet());
+  const localSet = requiredValue(await site.ownSet());
   // The journal of a removal that was killed at its very end no longer describes this node.
   const former = localSet === undefined ? undefined : earlier;
   const isReplacing = registered && (former === undefined || isNewHost({ journal: former }));
   const departed = isReplacing
     ? storage.records.flatMap(({ node: name }) => (clusterNodes.includes(name) ? [] : name))
     : [];
-  const living = records.map((record) => withoutLost(record, clusterNodes, departed.length > 0 ? node : undefined));
-  const settled = await tried(() => settle(drbd ? withDrbd(options, drbd, clusterNodes) : options, living, hosts));
+  const living = records.map((record) =>
+    withoutRemovedNodes(record, clusterNodes, departed.length > 0 ? node : undefined),
+  );
+  const settled = await tried(() =>
+    inheritOptions(drbd ? withDrbd(options, drbd, clusterNodes) : options, living, hosts),
+  );
   // An xcatd that is starting does not answer yet: then the node's record does.
   const ownRecord = records.find((record) => record.node === node);
   const versions =
@@ -169,8 +173,8 @@ export async function lookAround(
   // Only the first node, and later the active one, has the tables and the data that they name.
   const takesData = manifest ? activeOn === node : !interrupted?.isDone('data');
   const outside = takesData && !restore ? await site.outside() : { known: [] };
-  const needed = (seen(outside) ?? []).flatMap(({ path, found }) => (found === 'data' ? [path] : []));
-  const extras = await settleExtras(
+  const needed = (valueIfKnown(outside) ?? []).flatMap(({ path, found }) => (found === 'data' ? [path] : []));
+  const extras = await resolveExtras(
     { options, cluster, manifest, realDirectory: storage.real, records, interrupted, needed },
     deadline,
   );
@@ -179,7 +183,7 @@ export async function lookAround(
   const registeredNic = parameters?.['xcat-vip']?.nic;
   const registeredAttach = parameters?.['xcat-shareddata']?.attach as AttachMode | undefined;
   add(
-    restore ? undefined : setProblem(directory, manifest, cluster, localSet, known(await site.removing())),
+    restore ? undefined : dataSetProblem(directory, manifest, cluster, localSet, valueOrSkip(await site.removing())),
     hostnameProblem(settled.hostname, ip, clusterNodes, hosts),
     ...disagreements(options, settled, placed.address.prefix, records),
     nodesProblem(node, settled.nodes, living),
@@ -188,7 +192,7 @@ export async function lookAround(
     add(nicProblem(registeredNic, placed.address.nic));
   if (settled.after && !manifest && storage.ownFileSystem && !activeOn)
     add(notMountedProblem(directory, settled.after));
-  add(namedVariantFinding(seen(await site.namedVariants()) ?? []));
+  add(namedVariantFinding(valueIfKnown(await site.namedVariants()) ?? []));
   add(symlinkFinding(directory, storage, registeredAttach ?? settled.attach));
   if (drbd?.part === 'second' && !manifest)
     add(`${directory} holds no data set: run xcatha-setup remove on ${drbd.record.first}, then begin again`);
@@ -197,7 +201,7 @@ export async function lookAround(
   if (settled.filesystem && relayed && !drbd) add(...absentDeviceProblems(settled.filesystem));
   if (manifest) add(databaseProblem(options, manifest));
   if (manifest && localSet === undefined && !isBegun) {
-    const attached = known(await site.paths()).flatMap(({ path, state }) => (state === 'attached' ? [path] : []));
+    const attached = valueOrSkip(await site.paths()).flatMap(({ path, state }) => (state === 'attached' ? [path] : []));
     add(crashProblem(attached, directory, cluster));
   }
   const others = records.filter((record) => record.node !== node);
@@ -235,22 +239,22 @@ export async function lookAround(
     origin,
     records,
     ownAddresses,
-    accounts: known(await site.accounts()),
+    accounts: valueOrSkip(await site.accounts()),
     ...settled,
   };
   const findings = [
     ...examined.findings,
     maskWarning(address, placed.held),
     // These may be corrected after the set-up, so they do not stop it.
-    bootAddressFinding(ip, seen(await site.persistent()) ?? []),
+    bootAddressFinding(ip, valueIfKnown(await site.persistent()) ?? []),
     ...ofExtraVips,
     ...extraVips.map((one) => bootAddressFinding(one.ip, filesWithAddress(one.ip))),
-    resolverFinding(ip, seen(await site.resolverObstacle())),
-    selinuxFinding(seen(await site.selinux())),
-    manifest ? undefined : keaDdnsFinding(seen(await site.missingKeaDdns())),
-    quorumDeviceFinding(seen(await site.clusterUnits()) ?? []),
-    exportsFinding(seen(await site.exportsWithoutFsid()) ?? [], storage.type),
-    ...differenceWarnings(compared),
+    resolverFinding(ip, valueIfKnown(await site.resolverObstacle())),
+    selinuxFinding(valueIfKnown(await site.selinux())),
+    manifest ? undefined : keaDdnsFinding(valueIfKnown(await site.missingKeaDdns())),
+    quorumDeviceFinding(valueIfKnown(await site.clusterUnits()) ?? []),
+    exportsFinding(valueIfKnown(await site.exportsWithoutFsid()) ?? [], storage.type),
+    ...accountWarnings(compared),
   ];
   const inventory = manifest || restore ? undefined : await site.inventory();
   // Last, because without xcatd each table takes seconds to read.
@@ -296,7 +300,7 @@ export async function lookAround(
     databasePassword: password,
     unusedNodes,
     inventory,
-    hold: new Hold(directory, node, log),
+    hold: new OwnerLease(directory, node, log),
   };
 }
 
@@ -304,7 +308,9 @@ export async function lookAround(
 async function examineCluster(site: Site, options: SetupOptions, deadline: Deadline) {
   const answer = await site.cluster();
   // First, since crm_mon of an old release gives no answer that can be read.
-  const findings = refuseProblems(releaseFinding(seen(await site.pacemakerRelease()), seen(answer)?.situation.release));
+  const findings = refuseProblems(
+    releaseFinding(valueIfKnown(await site.pacemakerRelease()), valueIfKnown(answer)?.situation.release),
+  );
   const found = requiredCluster(answer);
   const corosync = (await site.corosync()) ?? '';
   const unlisted = registeredParameters(found.cib) ? unlistedNodes(found, corosync) : [];
@@ -339,9 +345,9 @@ async function examineCluster(site: Site, options: SetupOptions, deadline: Deadl
 /** Finds the place of the virtual address on this node. @throws Refusal. */
 async function placeVip(site: Site, { ip, nic, netmask }: SetupOptions) {
   const link = await site.link(nic);
-  const held = known(await site.addresses());
-  refuseProblems(linkProblem(link.nic, link.state) ?? placeProblem(ip, link.nic, netmask, held));
-  return { address: placeFor(ip, link.text, netmask, held), held };
+  const held = valueOrSkip(await site.addresses());
+  refuseProblems(linkProblem(link.nic, link.state) ?? vipPlacementProblem(ip, link.nic, netmask, held));
+  return { address: addressPlacement(ip, link.text, netmask, held), held };
 }
 
 /** This node's first address in each network. The kernel's primary one may be a former address of the host that becomes virtual. */
@@ -366,15 +372,18 @@ function withDrbd(
 /** Whether the resource of --after cannot mount the directory, because the cluster has no fencing yet. */
 async function isStorageHeldBack(site: Site, { after }: SetupOptions, { cib }: Cluster): Promise<boolean> {
   if (after === undefined || !waitsForFencing(cib)) return false;
-  return seen(await site.storage())?.ownFileSystem !== undefined || seen(await site.storage())?.kind === 'absent';
+  return (
+    valueIfKnown(await site.storage())?.ownFileSystem !== undefined ||
+    valueIfKnown(await site.storage())?.kind === 'absent'
+  );
 }
 
 /** @throws Refusal where the shared directory is missing or unusable; Failure `storage-*`. */
 async function usableStorage(site: Site, directory: string, drbd: DrbdSetup | undefined) {
-  const found = required(await site.storage());
+  const found = requiredValue(await site.storage());
   const storage = drbd?.needsFormat ? storageAfterFormat(drbd, found) : found;
   refuseProblems(directoryFinding(directory, storage));
-  const place = storage.real === directory ? undefined : misplaced(storage.real);
+  const place = storage.real === directory ? undefined : directoryLocationProblem(storage.real);
   if (place) throw new Refusal([`${directory} leads to ${storage.real}, which ${place}`]);
   refuseProblems(accessFindings(directory, storage).find(isProblem));
   return storage;

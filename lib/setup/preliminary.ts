@@ -9,9 +9,9 @@ import { Journal } from '../site/journal';
 import type { SetupOptions } from '../site/options';
 import { Refusal } from '../site/refusal';
 import type { Reporter } from '../site/reporter';
-import { Hold } from '../steps/owner-lease';
-import { checkPlan, performAlone, performSteps, undoSteps } from '../steps/runner';
-import { type DiskContext, Finding } from '../steps/step';
+import { OwnerLease } from '../steps/owner-lease';
+import { checkPlan, performSteps, performUnjournaled, undoSteps } from '../steps/runner';
+import { type DiskContext, StepPlan } from '../steps/step';
 import { localSet } from '../xcat/manifest';
 import { type DrbdSetup, nodesOf } from './drbd';
 import { drbd } from './steps/drbd';
@@ -20,7 +20,7 @@ import { drbd } from './steps/drbd';
 export interface Preliminary {
   readonly id: string;
   readonly title: string;
-  readonly finding: Finding;
+  readonly finding: StepPlan;
   readonly node: string;
   /** Set where the directory stays with another node, so that no step follows: what to tell the administrator. */
   readonly conclusion?: string | undefined;
@@ -45,10 +45,10 @@ export async function fencingFirst(options: SetupOptions, { cib, node }: Cluster
   return {
     id: 'fencing',
     title,
-    finding: Finding.todo(...changes, `wait for ${after}`),
+    finding: StepPlan.todo(...changes, `wait for ${after}`),
     node,
     perform: (reporter, stop) =>
-      performAlone(title, reporter, stop, async () => {
+      performUnjournaled(title, reporter, stop, async () => {
         reporter.say(`backup of the previous CIB: ${await registerFencing(fences, options)}`);
         reporter.progress(`waiting for ${after}`);
         await clusterAtRest(startMs, stop);
@@ -73,13 +73,20 @@ export async function drbdFirst(
   const journal = earlier?.unfinished
     ? earlier
     : Journal.begin({ options: kept, mode: 'join', node, set: setup.record.set }, former);
-  const context: DiskContext = { options, node, directory, journal, drbd: setup, hold: new Hold(directory, node, log) };
+  const context: DiskContext = {
+    options,
+    node,
+    directory,
+    journal,
+    drbd: setup,
+    hold: new OwnerLease(directory, node, log),
+  };
   const checked = await checkPlan([drbd], context);
   const isAlone = (): boolean => journal.entries.every(({ step }) => step === drbd.id);
   return {
     id: drbd.id,
     title: drbd.title(context),
-    finding: checked[0]?.finding ?? Finding.done(''),
+    finding: checked[0]?.finding ?? StepPlan.done(''),
     node,
     conclusion: setup.part === 'member' ? conclusionOf(context, setup) : undefined,
     async perform(reporter, stop) {

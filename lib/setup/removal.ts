@@ -7,18 +7,24 @@ import { Failure } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 import { wordsOf } from '../ocf/parameters';
 import { type Cib, primitives, valuesOf } from '../pacemaker/cib';
-import { knownDirectories } from '../services/service-data';
-import { required } from '../site/fact';
+import { sharedServiceDirectories } from '../services/service-data';
+import { requiredValue } from '../site/fact';
 import { requiredCluster } from '../site/facts/cluster';
 import { Journal } from '../site/journal';
 import { Refusal } from '../site/refusal';
-import { knownProgress } from '../site/removal-progress';
-import { abandonProblem, isReplaced, lostStorageAdvice, type Place, removalProblem } from '../site/rules/removal';
+import { savedProgress } from '../site/removal-progress';
+import {
+  abandonProblem,
+  isReplaced,
+  lostStorageAdvice,
+  type RemovalState,
+  removalProblem,
+} from '../site/rules/removal';
 import { siteQuestions } from '../site/site';
-import { treeThere } from '../steps/copy';
-import { Hold } from '../steps/owner-lease';
+import { existsOnStorage } from '../steps/copy';
+import { OwnerLease } from '../steps/owner-lease';
 import type { RemovalContext } from '../steps/step';
-import { standingAttachments } from '../xcat/attached';
+import { currentAttachments } from '../xcat/attached';
 import { attachmentsOf, standardPaths } from '../xcat/layout';
 import type { Manifest } from '../xcat/manifest';
 import { recordedExtraVips } from './extra-vips';
@@ -36,7 +42,7 @@ export function prepareRemoval(log: Log, withoutStorage = false): Promise<Remova
 
 /** What is given up without the storage, and what this node is left with; one line each. */
 export function lossesOf({ node, directory, set, journal }: RemovalContext): string[] {
-  const copied = knownProgress(set)?.paths ?? [];
+  const copied = savedProgress(set)?.paths ?? [];
   const wasFirst = journal.pastMemo('data') !== undefined;
   const ownData = wasFirst
     ? 'the data that it had when the pair was set up'
@@ -56,7 +62,7 @@ async function contextOf(log: Log, withoutStorage: boolean): Promise<RemovalCont
   const deadline = Deadline.in(lookMs);
   const journal = Journal.read();
   const site = siteQuestions(deadline, journal?.options);
-  const set = required(await site.ownSet());
+  const set = requiredValue(await site.ownSet());
   // Also before the node has joined: the run has changed its names, links and services.
   if (journal?.unfinished) {
     throw new Refusal(['a run of the set-up was interrupted: roll it back first with xcatha-setup rollback']);
@@ -67,12 +73,12 @@ async function contextOf(log: Log, withoutStorage: boolean): Promise<RemovalCont
   const { directory, ip, database } = journal.options;
   const { cib, node, clusterNodes, situation } = requiredCluster(await site.cluster());
   const registered = registeredParameters(cib) !== undefined;
-  const common = { node, directory, set, database, ip, journal, hold: new Hold(directory, node, log) };
+  const common = { node, directory, set, database, ip, journal, hold: new OwnerLease(directory, node, log) };
   if (withoutStorage) {
     const problem = abandonProblem(situation.activeNode);
     if (problem) throw new Refusal([problem]);
     const configured = (await site.settings())?.attachments ?? [];
-    const attachments = [...configured, ...standingAttachments()].map(({ path }) => path);
+    const attachments = [...configured, ...currentAttachments()].map(({ path }) => path);
     return {
       ...common,
       ...{ manifest: undefined, isElsewhere: false, replacedBy: undefined, claim: undefined, linked: [] },
@@ -82,18 +88,18 @@ async function contextOf(log: Log, withoutStorage: boolean): Promise<RemovalCont
       withoutStorage,
     };
   }
-  const { manifest, owner, records } = required(await site.storage());
+  const { manifest, owner, records } = requiredValue(await site.storage());
   // A node of a former cluster cannot take the data.
   const lastOwner = clusterNodes.find((name) => name === owner?.node);
   const active = registered ? situation.activeNode : undefined;
-  const copiedBack = manifest?.set === set ? undefined : required(await site.copiedBack());
-  const noted = knownProgress(set);
+  const copiedBack = manifest?.set === set ? undefined : requiredValue(await site.copiedBack());
+  const noted = savedProgress(set);
   // The data has been used since by the node that it was copied back to in the end: a removal that was begun here is void.
   const isElsewhere = copiedBack === set && noted?.claim !== owner?.claim;
   const progress = isElsewhere ? undefined : noted;
   const paths = manifest ? await pathsOf(manifest, directory, cib) : standardPaths(database);
   const copied = progress?.paths;
-  const place: Place = {
+  const place: RemovalState = {
     node,
     directory,
     set,
@@ -109,7 +115,7 @@ async function contextOf(log: Log, withoutStorage: boolean): Promise<RemovalCont
   const replacedBy = isReplaced(place) ? manifest?.set : undefined;
   const own = replacedBy === undefined ? manifest : undefined;
   const holder = active ?? lastOwner ?? node;
-  const services = own ? await knownDirectories(directory, deadline) : [];
+  const services = own ? await sharedServiceDirectories(directory, deadline) : [];
   return {
     ...common,
     extraVips: registered ? registeredExtraVips(cib) : recordedExtraVips(records),
@@ -136,7 +142,7 @@ async function pathsOf(manifest: Manifest, directory: string, cib: Cib): Promise
   const added = links.filter((path) => !standard.some((own) => isBelow(own, [path])));
   const paths: string[] = [];
   for (const path of new Set([...manifest.paths, ...added])) {
-    if (standard.includes(path) || (await treeThere(directory, `${directory}${path}`))) paths.push(path);
+    if (standard.includes(path) || (await existsOnStorage(directory, `${directory}${path}`))) paths.push(path);
   }
   return paths;
 }

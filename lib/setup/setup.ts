@@ -3,38 +3,38 @@ import { registeredParameters } from '../cluster/state/group';
 import { takeLock } from '../host/lock';
 import { readHosts } from '../host/names/hosts-file';
 import { addressesOfName, namesOfAddress } from '../host/names/name-service';
-import { isInstalled, shieldCommands } from '../host/programs/run';
+import { isInstalled, useSeparateProcessGroups } from '../host/programs/run';
 import { fileSystemAdvice, fileSystemProblem, lacksAttributes } from '../host/storage/mounts';
 import { Failure, messageOf } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 import { savedCib } from '../pacemaker/access';
 import { assumptions } from '../services/assumptions';
 import { Journal, lockFile } from '../site/journal';
-import { essenceOf, type SetupOptions } from '../site/options';
+import { optionsKey, type SetupOptions } from '../site/options';
 import { Interrupted, Refusal, SetupFailure } from '../site/refusal';
 import type { Reporter } from '../site/reporter';
 import type { Request } from '../site/request';
-import { type Checked, checkPlan, performAlone, undoSteps } from '../steps/runner';
+import { type CheckedStep, checkPlan, performUnjournaled, undoSteps } from '../steps/runner';
 import type { SetupContext, Step } from '../steps/step';
 import { rollbackProblem } from '../steps/used-data';
-import { installXcat, notInstalled } from '../xcat/installation';
+import { installXcat, notInstalledReason } from '../xcat/installation';
 import { plan } from './plan';
-import { lookAround } from './preflight';
+import { preflight } from './preflight';
 import type { Preliminary } from './preliminary';
-import { unenteredWarning } from './steps/extra-vips';
+import { notInTablesWarning } from './steps/extra-vips';
 
-export { installWords } from '../xcat/installation';
+export { installCommand as installWords } from '../xcat/installation';
 
 /** A set-up that can be done: nothing has been changed yet. */
-export interface Prepared {
+export interface PreparedSetup {
   readonly context: SetupContext;
-  readonly checked: readonly Checked<Step>[];
+  readonly checked: readonly CheckedStep<Step>[];
   /** What the administrator should know; it may be intended. */
   readonly warnings: readonly string[];
 }
 
 /** Keeps a second set-up or rollback off this node while `work` runs. @throws Refusal when one is at work. */
-export async function alone<T>(work: () => Promise<T>): Promise<T> {
+export async function withExclusiveLock<T>(work: () => Promise<T>): Promise<T> {
   let release: () => void;
   try {
     release = takeLock(lockFile);
@@ -43,7 +43,7 @@ export async function alone<T>(work: () => Promise<T>): Promise<T> {
     if (runs) throw new Refusal([`another xcatha-setup is running: ${error.message}; wait for it to finish`]);
     throw new Refusal([`cannot write ${lockFile}: ${messageOf(error)}; free some space there or make it writable`]);
   }
-  shieldCommands();
+  useSeparateProcessGroups();
   try {
     return await work();
   } finally {
@@ -66,10 +66,10 @@ export async function installMissingXcat(
 ): Promise<void> {
   const install = async (): Promise<void> => {
     await installXcat(words, process.env, (line) => reporter.progress(line), stop);
-    const missing = notInstalled();
+    const missing = notInstalledReason();
     if (missing !== undefined) throw new Error(`${words.join(' ')} succeeded, but ${missing}`);
   };
-  await performAlone(installTitle, reporter, stop, install).catch((error: unknown) => {
+  await performUnjournaled(installTitle, reporter, stop, install).catch((error: unknown) => {
     if (error instanceof Interrupted) throw error;
     throw new Error(
       `xCAT was not installed: ${messageOf(error)}; a partial installation may remain, nothing else was changed`,
@@ -78,15 +78,17 @@ export async function installMissingXcat(
 }
 
 /** Looks at everything, changing nothing; or at what has to be done before the shared directory can be seen. @throws Refusal with all problems. */
-export async function prepare(options: SetupOptions, log: Log): Promise<Prepared | Preliminary> {
+export async function prepare(options: SetupOptions, log: Log): Promise<PreparedSetup | Preliminary> {
   const earlier = journalHere();
-  if (earlier?.unfinished && essenceOf(earlier.options) !== essenceOf(options)) {
+  if (earlier?.unfinished && optionsKey(earlier.options) !== optionsKey(options)) {
     const { restore } = earlier.options;
     const again = restore ? `restore ${restore.path}` : 'without options';
     const advice = `run xcatha-setup ${again} to continue it, or undo it first with xcatha-setup rollback`;
-    throw new Refusal([`an earlier run with other options (${essenceOf(earlier.options)}) was interrupted: ${advice}`]);
+    throw new Refusal([
+      `an earlier run with other options (${optionsKey(earlier.options)}) was interrupted: ${advice}`,
+    ]);
   }
-  const context = await lookAround(options, earlier, log);
+  const context = await preflight(options, earlier, log);
   if ('perform' in context) return context;
   if (context.mode === 'create' && !context.manifest && !isInstalled('rsync')) {
     throw new Refusal(["rsync is not installed, but is needed to copy xCAT's data: install the package rsync"]);
@@ -162,7 +164,7 @@ function warningsOf(context: SetupContext): string[] {
     warnings.push(
       `the local xCAT defines ${unusedNodes} nodes, the data on ${directory} only ${origin.nodes}: the local data stays on this node's disk, unused`,
     );
-  warnings.push(...context.warnings, ...unenteredWarning(context));
+  warnings.push(...context.warnings, ...notInTablesWarning(context));
   const assumed = assumptions();
   if (assumed) warnings.push(assumed);
   return warnings;

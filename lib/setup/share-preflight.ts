@@ -6,7 +6,7 @@ import { onStorage } from '../host/storage/storage';
 import { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
 import { localPath } from '../site/facts/local-path';
-import { accountDifferences, ownersCommand, ownersIn } from '../site/facts/node-differences';
+import { accountDifferences, ownersCommand, parseOwners } from '../site/facts/node-differences';
 import { bootUnits, runningServices } from '../site/local-services';
 import type { SetupContext } from '../steps/step';
 import { shareAttachments } from '../xcat/layout';
@@ -65,7 +65,7 @@ async function ownerProblems(context: SetupContext): Promise<string[]> {
     const isAdded = newShares.includes(path);
     if (!(isAdded ? isGiven(path) : isNew && isOfUnit(path))) continue;
     const [program = '', ...words] = ownersCommand([isAdded ? path : source]);
-    const owners = ownersIn((await run(program, words, { timeoutMs: walkMs })).stdout);
+    const owners = parseOwners((await run(program, words, { timeoutMs: walkMs })).stdout);
     // The names of the node that the files come from count.
     const from = isAdded ? node : origin?.node;
     const nodes = [...others, { node, accounts }].sort(

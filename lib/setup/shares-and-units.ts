@@ -24,7 +24,7 @@ import type { DataMemo } from './steps/data';
 
 // The site's own paths and units (--share, --unit): what the pair has, and what this run adds.
 
-interface Found {
+interface ExtrasFacts {
   readonly options: SetupOptions;
   readonly cluster: Cluster;
   readonly manifest: Manifest | undefined;
@@ -38,7 +38,7 @@ interface Found {
 }
 
 /** Adds the options to what the pair has. @throws Refusal. */
-export async function settleExtras(found: Found, deadline: Deadline): Promise<Extras & { warnings: string[] }> {
+export async function resolveExtras(found: ExtrasFacts, deadline: Deadline): Promise<Extras & { warnings: string[] }> {
   const { options, cluster, records } = found;
   const { present, linked } = presentShares(found);
   const registered = wordsOf(registeredParameters(cluster.cib)?.[shareddata.name]?.shares);
@@ -46,7 +46,7 @@ export async function settleExtras(found: Found, deadline: Deadline): Promise<Ex
     (path) => ![...present, ...linked].includes(path),
   );
   const wanted = [...asked, ...neededShares(found, [...present, ...linked, ...asked])];
-  const obstacle = wanted.length > 0 ? whyNotNow(found) : undefined;
+  const obstacle = wanted.length > 0 ? shareObstacle(found) : undefined;
   const places = { ...options, directory: found.realDirectory, shares: [...present, ...linked] };
   const problems = asked.flatMap((path) => {
     const isLocal = obstacle === undefined && !isAttached(options.directory, path);
@@ -92,7 +92,10 @@ function isAttached(directory: string, path: string): boolean {
 }
 
 /** The paths that are shared already: by this option, and by an administrator who has added them to the parameter `links`. */
-function presentShares({ options, cluster, manifest, interrupted }: Found): { present: string[]; linked: string[] } {
+function presentShares({ options, cluster, manifest, interrupted }: ExtrasFacts): {
+  present: string[];
+  linked: string[];
+} {
   if (options.restore) return { present: [...options.restore.shares], linked: [] };
   const copied = manifest?.paths ?? (interrupted?.entry('data')?.memo as DataMemo | undefined)?.moved ?? [];
   const extra = (paths: readonly string[]) => paths.filter((path) => !standardPaths(options.database).includes(path));
@@ -105,7 +108,7 @@ function presentShares({ options, cluster, manifest, interrupted }: Found): { pr
   };
 }
 
-function neededShares({ options, needed }: Found, shares: readonly string[]): string[] {
+function neededShares({ options, needed }: ExtrasFacts, shares: readonly string[]): string[] {
   const canShare = (path: string) =>
     sharePathProblem(path, { ...options, shares }) === undefined &&
     (isAttached(options.directory, path) || localPathProblem(localPath(path)) === undefined);
@@ -114,7 +117,7 @@ function neededShares({ options, needed }: Found, shares: readonly string[]): st
 }
 
 /** Why this run cannot share another path. The data comes from the first node, and later from the active node. */
-function whyNotNow({ cluster, manifest, records }: Found): string | undefined {
+function shareObstacle({ cluster, manifest, records }: ExtrasFacts): string | undefined {
   if (!manifest) return undefined;
   const active = groupNode(cluster);
   if (active === undefined) return 'when the management node runs, run the same command on the active node';

@@ -75,14 +75,14 @@ function reportedUpTo(directory: string): number {
 export async function reportRelease(directory: string, log: Log): Promise<void> {
   try {
     remember(nameFor('reported', directory), uptimeSeconds());
-    await announceWrites(directory);
+    await publishFlushReport(directory);
   } catch (error) {
     log.warning(`the release of ${directory} could not be reported to the cluster: ${messageOf(error)}`);
   }
 }
 
 /** Before this node claims the directory again. @throws Failure as runOk: with the report in place, it must not write. */
-export async function withdrawReport(directory: string, deadline: Deadline): Promise<void> {
+export async function withdrawFlushReport(directory: string, deadline: Deadline): Promise<void> {
   if (reportedUpTo(directory) === 0) return;
   const words = ['--name', nameFor('flushed', directory), '--update', `${bootId()}/0`, '--private'];
   if (pacemakerRuns()) await runOk('attrd_updater', words, { deadline, timeoutMs: syncLimitMs });
@@ -123,7 +123,7 @@ export async function notePendingWrites(
 }
 
 /** The background process: flushes, and reports it. It leaves the work to the process of a later stop. */
-export async function awaitOwnWrites(directory: string, node: string): Promise<void> {
+export async function flushPendingWrites(directory: string, node: string): Promise<void> {
   const stop = pendingStop(directory);
   if (!stop) return;
   const isLatest = () => pendingStop(directory)?.at === stop.at;
@@ -131,7 +131,7 @@ export async function awaitOwnWrites(directory: string, node: string): Promise<v
   if (!isLatest()) return;
   remember(nameFor('reported', directory), stop.at);
   remember(nameFor('flushed', directory), stop.at);
-  await Promise.all([announceWrites(directory), deleteAttribute(hangingAttribute), withdrawFencingRequest()]);
+  await Promise.all([publishFlushReport(directory), deleteAttribute(hangingAttribute), withdrawFencingRequest()]);
   await waitUntil(() => storeReport(directory, node).catch(() => false), Deadline.in(storingMs), pauseMs);
 }
 
@@ -158,7 +158,7 @@ async function storeReport(directory: string, node: string): Promise<boolean> {
 }
 
 /** Tells the cluster how this node stands. The probe calls it too: Pacemaker has erased the attributes if it was restarted here. */
-export async function announceWrites(directory: string): Promise<void> {
+export async function publishFlushReport(directory: string): Promise<void> {
   await setAttribute(nameFor('flushed', directory), ownReport(directory), 'private');
   if (pendingStop(directory)?.hangs) await setAttribute(hangingAttribute, '1', 'public');
 }

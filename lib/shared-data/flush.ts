@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { askChild } from '../host/programs/child';
+import { runChild } from '../host/programs/child';
 import { errorLine } from '../host/programs/error-line';
 import { readMounts } from '../host/storage/mounts';
 import { mountBehindLinks } from '../host/storage/storage';
@@ -34,7 +34,7 @@ export function cachingFileSystems(): string[] {
 export async function flushSharedData(): Promise<void> {
   const mountPoints = cachingFileSystems();
   if (mountPoints.length === 0) return;
-  const result = await askChild(['/bin/sync', '--file-system', '--', ...mountPoints], undefined, dayMs);
+  const result = await runChild(['/bin/sync', '--file-system', '--', ...mountPoints], undefined, dayMs);
   if ('late' in result) throw new Error(`the storage under ${mountPoints.join(', ')} hangs`);
   if (result.code !== 0) throw new Error(errorLine(result.stderr) || 'sync failed without a message');
 }

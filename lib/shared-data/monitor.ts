@@ -21,7 +21,7 @@ export async function keepReserve(
   database: DatabaseEngine,
   deadline: Deadline,
 ): Promise<Outcome | undefined> {
-  const { isExhausted, maintainReserve, measureRoom } = await import('./reserve.js');
+  const { isExhausted, maintainReserve, measureSpace: measureRoom } = await import('./reserve.js');
   const room = await measureRoom(directory, deadline);
   if (!room) return undefined;
   if (uptimeSeconds() - since > startingSeconds) await maintainReserve(directory, room, database, deadline);
@@ -34,7 +34,7 @@ export async function keepReserve(
 const writtenLimitMs = 20_000;
 
 /** Tries to write to the storage. @throws Failure `storage-*`. */
-export async function fullDisk(directory: string, deadline: Deadline): Promise<Outcome | undefined> {
+export async function probeWrite(directory: string, deadline: Deadline): Promise<Outcome | undefined> {
   const request = { op: 'probe', directory: recordsDirectory(directory) } as const;
   try {
     await onStorage(directory, request, deadline, writtenLimitMs);

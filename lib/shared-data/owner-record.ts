@@ -21,10 +21,10 @@ export interface OwnerRecord {
   readonly bySetup?: true;
 }
 
-export function recordPath(directory: string): string {
+export function ownerRecordPath(directory: string): string {
   return join(recordsDirectory(directory), 'owner.json');
 }
 
-export function signPath(directory: string, node: string): string {
+export function heartbeatPath(directory: string, node: string): string {
   return join(recordsDirectory(directory), `owner.alive.${node}`);
 }

@@ -9,7 +9,7 @@ import { Failure } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 import { type DatabaseEngine, recordsDirectory } from '../xcat/layout';
 import { readShared, storageLimitMs } from '../xcat/manifest';
-import { type OwnerRecord, recordPath, signPath } from './owner-record';
+import { heartbeatPath, type OwnerRecord, ownerRecordPath } from './owner-record';
 
 export type { OwnerRecord };
 
@@ -35,7 +35,9 @@ export async function owns(directory: string, me: Claimant, deadline: Deadline):
 
 /** The current record, or undefined when there is none (or none that can be read as one). @throws Failure `storage-*`. */
 export async function readOwner(directory: string, deadline: Deadline): Promise<OwnerRecord | undefined> {
-  const record = jsonValue(await readShared(directory, recordPath(directory), deadline)) as OwnerRecord | undefined;
+  const record = jsonValue(await readShared(directory, ownerRecordPath(directory), deadline)) as
+    | OwnerRecord
+    | undefined;
   return typeof record?.node === 'string' ? record : undefined; // writes are whole: another text names nobody
 }
 
@@ -54,7 +56,7 @@ export async function takeOwnership(
   if (waitsForLeasesOn(directory)) await recallOwnerFiles(directory, me, deadline);
   const found = await readOwner(directory, deadline);
   const former =
-    found && !isFree(found, me) ? await awaitEnd(directory, found, me, ownerTimeoutMs, deadline, log) : found;
+    found && !isFree(found, me) ? await awaitFormerOwner(directory, found, me, ownerTimeoutMs, deadline, log) : found;
   // Loaded here, and not by every monitor.
   const { drawOnReserve } = await import('./reserve.js');
   await drawOnReserve(directory, database, deadline, log);
@@ -71,12 +73,12 @@ export async function takeOwnership(
     });
   };
   // The new sign of life comes first.
-  await write(signPath(directory, me.node), nextNumber(), () => inheritSign(directory, me, soon()));
+  await write(heartbeatPath(directory, me.node), nextHeartbeat(), () => reuseHeartbeatFile(directory, me, soon()));
   if (former && former.node !== me.node) {
-    await onStorage(directory, { op: 'remove', path: signPath(directory, former.node) }, soon(), storageLimitMs);
+    await onStorage(directory, { op: 'remove', path: heartbeatPath(directory, former.node) }, soon(), storageLimitMs);
   }
   const record: OwnerRecord = { ...me, claim: crypto.randomUUID(), since: uptimeSeconds(), state: 'held' };
-  await write(recordPath(directory), JSON.stringify(record));
+  await write(ownerRecordPath(directory), JSON.stringify(record));
   const written = await readOwner(directory, deadline);
   if (written?.claim !== record.claim) {
     const who = written?.node ?? 'another node';
@@ -90,15 +92,15 @@ export async function takeOwnership(
  */
 async function recallOwnerFiles(directory: string, me: Claimant, deadline: Deadline): Promise<void> {
   const { recallDelegations } = await import('../host/storage/delegations.js');
-  const { measureRoom } = await import('./reserve.js');
+  const { measureSpace: measureRoom } = await import('./reserve.js');
   const { node } = (await readOwner(directory, deadline)) ?? me;
-  await recallDelegations([recordPath(directory), signPath(directory, node)], deadline);
+  await recallDelegations([ownerRecordPath(directory), heartbeatPath(directory, node)], deadline);
   // A write delegation delays even a look at the size of a file.
   await measureRoom(directory, deadline);
 }
 
 /** Waits until an owner that has not released the data can no longer write to it. Returns the record that was seen last. */
-async function awaitEnd(
+async function awaitFormerOwner(
   directory: string,
   owner: OwnerRecord,
   me: Claimant,
@@ -106,8 +108,12 @@ async function awaitEnd(
   deadline: Deadline,
   log: Log,
 ): Promise<OwnerRecord | undefined> {
-  const { awaitRest, proofOfRest, requireRestAfterSilence } = await import('./takeover-proof.js');
-  const { clusterVouches } = await import('../pacemaker/fencing/node-state.js');
+  const {
+    awaitOwnerStopped: awaitRest,
+    proofOwnerStopped: proofOfRest,
+    requireSilentOwnerStopped: requireRestAfterSilence,
+  } = await import('./takeover-proof.js');
+  const { clusterGuarantees: clusterVouches } = await import('../pacemaker/fencing/node-state.js');
   const areBothResources = (other: OwnerRecord) => other.byCluster === true && me.byCluster === true;
   if (await clusterVouches(owner.node, areBothResources(owner) ? 'clear' : 'dead', deadline)) {
     // A set-up has nobody fenced.
@@ -129,8 +135,8 @@ async function awaitEnd(
 }
 
 /** Where no file can be made, a former owner's sign of life becomes this node's. */
-async function inheritSign(directory: string, me: Claimant, deadline: Deadline): Promise<void> {
-  const own = signPath(directory, me.node);
+async function reuseHeartbeatFile(directory: string, me: Claimant, deadline: Deadline): Promise<void> {
+  const own = heartbeatPath(directory, me.node);
   const others = ['-maxdepth', '1', '-name', 'owner.alive.*', '!', '-path', own];
   const words = ['/usr/bin/find', recordsDirectory(directory), ...others, '-exec', 'mv', '--', '{}', own, ';'];
   await programOnStorage(directory, words, deadline, storageLimitMs);
@@ -153,7 +159,7 @@ async function waitForSilence(
   deadline: Deadline,
   log: Log,
 ): Promise<OwnerRecord | undefined> {
-  const readSequence = ({ node }: OwnerRecord) => readShared(directory, signPath(directory, node), deadline);
+  const readSequence = ({ node }: OwnerRecord) => readShared(directory, heartbeatPath(directory, node), deadline);
   const refuse = ({ node }: OwnerRecord, why: string) => {
     const advice = 'stop the management node or the set-up there first';
     return new Failure('owned', `${directory} is owned by node ${node}, ${why}; ${advice}`);
@@ -191,9 +197,9 @@ async function waitForSilence(
 export async function renewOwnership(directory: string, me: Claimant, deadline: Deadline): Promise<void> {
   // Over the network, closing the file waits until the server has it on its disk, behind all that a copy or backup writes there.
   const isFar = isNetworkMount(mountOf(readMounts(), directory));
-  const request = { op: 'overwrite', path: signPath(directory, me.node), text: nextNumber() } as const;
+  const request = { op: 'overwrite', path: heartbeatPath(directory, me.node), text: nextHeartbeat() } as const;
   const { found } = await onStorage(directory, request, deadline, isFar ? 3 * storageLimitMs : storageLimitMs);
-  if (!found) throw lost(directory, me, await readOwner(directory, deadline));
+  if (!found) throw ownerLostFailure(directory, me, await readOwner(directory, deadline));
 }
 
 /**
@@ -202,21 +208,21 @@ export async function renewOwnership(directory: string, me: Claimant, deadline: 
  */
 export async function requireOwnership(directory: string, me: Claimant, deadline: Deadline): Promise<void> {
   const record = await readOwner(directory, deadline);
-  if (!isHeldBy(record, me)) throw lost(directory, me, record);
+  if (!isHeldBy(record, me)) throw ownerLostFailure(directory, me, record);
 }
 
 function isHeldBy(record: OwnerRecord | undefined, me: Claimant): boolean {
   return record?.node === me.node && record.boot === me.boot && record.state === 'held';
 }
 
-function lost(directory: string, me: Claimant, record: OwnerRecord | undefined): Failure {
+function ownerLostFailure(directory: string, me: Claimant, record: OwnerRecord | undefined): Failure {
   const found = record ? `${record.state} by node ${record.node}` : 'gone';
   const sign = isHeldBy(record, me) ? ', but its heartbeat file was removed' : `, expected held by ${me.node}`;
   return new Failure('owner-lost', `the owner record of ${directory} is ${found}${sign}`);
 }
 
 /** The number only has to differ from the one before. All numbers have one length, since each is written over the last. */
-function nextNumber(): string {
+function nextHeartbeat(): string {
   return `${uptimeSeconds().toFixed(2).padStart(14, '0')}\n`;
 }
 
@@ -224,7 +230,7 @@ function nextNumber(): string {
 export async function releaseOwnership(directory: string, me: Claimant, deadline: Deadline): Promise<boolean> {
   const record = await readOwner(directory, deadline);
   if (record?.node !== me.node || record.state === 'released') return false;
-  const path = recordPath(directory);
+  const path = ownerRecordPath(directory);
   const text = JSON.stringify({ ...record, state: 'released' });
   try {
     await onStorage(directory, { op: 'write', path, text }, deadline, storageLimitMs);

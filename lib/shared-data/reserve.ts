@@ -18,7 +18,7 @@ export interface Amount {
 }
 
 /** The room on the file system of a shared directory. */
-export interface Room {
+export interface DiskSpace {
   readonly type: string;
   readonly sizeBytes: number;
   /** For root. `inodes` is infinite where their number is not fixed. */
@@ -53,7 +53,7 @@ export function reserveDirectory(directory: string): string {
 }
 
 /** Undefined where the directory holds no data set, or its file system does not tell. @throws Failure `storage-hung`. */
-export async function measureRoom(directory: string, deadline: Deadline): Promise<Room | undefined> {
+export async function measureSpace(directory: string, deadline: Deadline): Promise<DiskSpace | undefined> {
   const ask = async (...words: string[]) => (await programOnStorage(directory, words, deadline, storageLimitMs)).stdout;
   const format = '--format=%S %b %f %a %c %d %T';
   const figures = /^(\d+) ([1-9]\d*) (\d+) (\d+) (\d+) (\d+) (.*)/.exec(
@@ -76,13 +76,13 @@ export async function measureRoom(directory: string, deadline: Deadline): Promis
 }
 
 /** What is freed for one takeover. Leases and DHCP's configuration grow with the site, and so does its disk. */
-export function takeoverNeeds({ sizeBytes }: Room, database: DatabaseEngine): Amount {
+export function takeoverNeeds({ sizeBytes }: DiskSpace, database: DatabaseEngine): Amount {
   const forServices = Math.min(16 * mib, Math.max(mib / 4, Math.floor(sizeBytes / 256)));
   return { bytes: forServices + (database === 'sqlite' ? 0 : 1.5 * serverMinimum.bytes), inodes: 32 };
 }
 
 /** How large the reserve should be. It leaves what one takeover needs, and at least half of the room. */
-export function wantedReserve(room: Room, database: DatabaseEngine): Amount {
+export function wantedReserve(room: DiskSpace, database: DatabaseEngine): Amount {
   const needs = takeoverNeeds(room, database);
   const share = (all: number, needed: number) => Math.max(0, Math.min(takeovers * needed, all / 2, all - needed));
   const bytes = room.freeUserBytes + room.reserveBytes;
@@ -95,7 +95,7 @@ export function wantedReserve(room: Room, database: DatabaseEngine): Amount {
 }
 
 /** Whether the database would not start, even with all of the reserve. With SQLite a takeover needs no room. */
-export function isExhausted({ free, reserveBytes, reserveFiles }: Room, database: DatabaseEngine): boolean {
+export function isExhausted({ free, reserveBytes, reserveFiles }: DiskSpace, database: DatabaseEngine): boolean {
   if (database === 'sqlite') return false;
   return free.bytes + reserveBytes < serverMinimum.bytes || free.inodes + reserveFiles.length < serverMinimum.inodes;
 }
@@ -108,7 +108,7 @@ export async function drawOnReserve(
   log: Log,
   isFull = false,
 ): Promise<void> {
-  const room = await measureRoom(directory, deadline);
+  const room = await measureSpace(directory, deadline);
   if (!room) return;
   const needs = takeoverNeeds(room, database);
   const free = isFull ? { bytes: 0, inodes: 0 } : room.free;
@@ -125,7 +125,7 @@ export async function drawOnReserve(
 /** Brings the reserve towards its size, as far as there is room and time. Only the owner may. @throws Failure `storage-hung`. */
 export async function maintainReserve(
   directory: string,
-  room: Room,
+  room: DiskSpace,
   database: DatabaseEngine,
   deadline: Deadline,
 ): Promise<void> {
@@ -168,7 +168,7 @@ export async function shareRootBlocks(directory: string, account: string, deadli
 }
 
 /** Whether the room for a database server is there only among the blocks that ext4 keeps for root. */
-export function needsRootBlocks(room: Room, database: DatabaseEngine): boolean {
+export function needsRootBlocks(room: DiskSpace, database: DatabaseEngine): boolean {
   return room.type === ext && room.freeUserBytes < Math.min(room.free.bytes, takeoverNeeds(room, database).bytes);
 }
 

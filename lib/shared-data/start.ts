@@ -1,8 +1,15 @@
 import { uptimeSeconds } from '../host/clock';
 import { isBelow } from '../host/files/paths';
 import { reopenLogs } from '../host/programs/loggers';
-import { type AttachMode, type Attachment, attach, detach, located, notAttached } from '../host/storage/attachment';
-import { endReplacing } from '../host/storage/replacement';
+import {
+  type AttachMode,
+  type Attachment,
+  attach,
+  detach,
+  notAttached,
+  withMountDetails,
+} from '../host/storage/attachment';
+import { finishReplacements } from '../host/storage/replacement';
 import { onStorage } from '../host/storage/storage';
 import type { ActionContext } from '../ocf/agent';
 import type { Deadline } from '../ocf/deadline';
@@ -10,7 +17,7 @@ import { Failure, messageOf } from '../ocf/failure';
 import { attachedBy, rememberAttached } from '../xcat/attached';
 import { configurationDirectory, type DatabaseEngine, standardPaths } from '../xcat/layout';
 import { addToManifest, localSet, type Manifest, readAnyManifest, storageLimitMs } from '../xcat/manifest';
-import { maintainReserve, measureRoom, needsRootBlocks, shareRootBlocks } from './reserve';
+import { maintainReserve, measureSpace, needsRootBlocks, shareRootBlocks } from './reserve';
 import { detachPaths } from './stop';
 
 // The steps of xcat-shareddata's start.
@@ -49,7 +56,7 @@ function refuseUnfinished({ unfinishedOn }: Manifest, { node, isTrial }: ActionC
 }
 
 /** The paths that a start attaches, and the configured ones that it leaves local. */
-export interface Selection {
+export interface PathSelection {
   readonly attachments: readonly Attachment[];
   readonly leftOut: readonly string[];
 }
@@ -64,8 +71,8 @@ export async function selectPaths(
   manifest: Manifest,
   configured: readonly Attachment[],
   deadline: Deadline,
-): Promise<Selection> {
-  await endReplacing(directory, configured, deadline);
+): Promise<PathSelection> {
+  await finishReplacements(directory, configured, deadline);
   const request = { op: 'kinds', paths: configured.map(({ source }) => source) } as const;
   const { kinds } = await onStorage(directory, request, deadline, storageLimitMs);
   const ofSet = [...standardPaths(manifest.database), ...manifest.paths];
@@ -104,13 +111,13 @@ export async function recordAddedPaths(
 }
 
 /** Where the disk has room, some is reserved for a later takeover; where it is full, the database may use what is left. */
-export async function prepareRoom(
+export async function prepareDiskSpace(
   directory: string,
   database: DatabaseEngine,
   serverAccount: string | undefined,
   { deadline, log }: ActionContext,
 ): Promise<void> {
-  const room = await measureRoom(directory, deadline);
+  const room = await measureSpace(directory, deadline);
   if (!room) return;
   // After a start that has drawn on it, or once it is there, the monitor looks after it.
   if (room.reserveBytes === 0) await maintainReserve(directory, room, database, deadline);
@@ -121,20 +128,20 @@ export async function prepareRoom(
 /** Attaches all paths, or none. xcatd and the database keep the files open that they started with, so they are stopped first. */
 export async function attachPaths(
   directory: string,
-  { attachments, leftOut }: Selection,
+  { attachments, leftOut }: PathSelection,
   mode: AttachMode,
   stopLocalDaemons: (deadline: Deadline) => Promise<void>,
   context: ActionContext,
 ): Promise<void> {
   const { deadline, log } = context;
-  const noted = located(attachments, mode, attachedBy(context.instance)?.attachments);
+  const noted = withMountDetails(attachments, mode, attachedBy(context.instance)?.attachments);
   // Where all is attached already, nothing is changed under the running services.
   const since = notAttached(attachments).length === 0 ? attachedBy(context.instance)?.since : undefined;
   rememberAttached(context.instance, { directory, attachments: noted, leftOut, since });
   if (since !== undefined) return;
   try {
     if (attachments.some(({ path }) => path === configurationDirectory))
-      await stopLocalDaemons(deadline.keeping(10_000));
+      await stopLocalDaemons(deadline.reserving(10_000));
     for (const attachment of attachments) {
       await attach(attachment, mode, deadline, log.warning);
       log.info(`attached ${attachment.path} to ${attachment.source} (${attachment.by ?? mode})`);
@@ -158,7 +165,7 @@ export async function attachAnother(resource: string, attachment: Attachment, de
     return set;
   };
   if (started().attachments.some(({ path }) => path === attachment.path)) return;
-  const [adding = attachment] = located([attachment], 'bind');
+  const [adding = attachment] = withMountDetails([attachment], 'bind');
   rememberAttached(resource, { ...started(), adding });
   await attach(adding, 'bind', deadline);
   try {

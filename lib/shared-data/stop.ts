@@ -1,6 +1,6 @@
 import { pauseLoggers, resumeLoggers } from '../host/programs/loggers';
 import { type Attachment, attachmentState, detach } from '../host/storage/attachment';
-import { replacementAt, takeIn } from '../host/storage/replacement';
+import { adoptReplacement, replacementAt } from '../host/storage/replacement';
 import type { ActionContext } from '../ocf/agent';
 import type { Deadline } from '../ocf/deadline';
 import { Failure, messageOf } from '../ocf/failure';
@@ -15,13 +15,16 @@ import { drawOnReserve } from './reserve';
 // The steps of xcat-shareddata's stop.
 
 /** Copies content that has replaced links into the shared data, for the next node. The stop goes on where that fails. */
-export async function takeInNewer({ directory, attachments }: AttachedSet, context: ActionContext): Promise<void> {
+export async function importNewerContent(
+  { directory, attachments }: AttachedSet,
+  context: ActionContext,
+): Promise<void> {
   const { deadline, log } = context;
   for (const attachment of attachments.filter((one) => replacementAt(one)?.size === 'little')) {
     try {
       await requireOwnership(directory, claimantFor(context.node), deadline);
       // Half of the time is left for the rest of the stop.
-      await takeIn(attachment, directory, deadline.within(deadline.remaining() / 2));
+      await adoptReplacement(attachment, directory, deadline.within(deadline.remaining() / 2));
       log.warning(`${attachment.path} had newer content than the shared data; it has been copied there`);
     } catch (error) {
       const problem = `could not be copied into the shared data: ${messageOf(error)}`;

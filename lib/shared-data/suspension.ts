@@ -1,6 +1,6 @@
 import { drbdStates } from '../host/drbd/state';
 import type { ActionContext, Outcome } from '../ocf/agent';
-import { type Deadline, inTime } from '../ocf/deadline';
+import { type Deadline, raceTimeout } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { ReturnCode } from '../ocf/return-codes';
 
@@ -10,7 +10,7 @@ import { ReturnCode } from '../ocf/return-codes';
 /** DRBD notices a silent peer after ping-int and ping-timeout, by default 10.5 s. */
 const noticeMs = 12_000;
 /** Kept from the monitor's time for asking DRBD. */
-const lookMs = 2000;
+const drbdQueryMs = 2000;
 
 /** The outcome of a monitor; "degraded" where it fails or hangs while DRBD holds writes back. */
 export async function unlessSuspended(
@@ -22,7 +22,7 @@ export async function unlessSuspended(
     () => true,
     (error: unknown) => error instanceof Failure && error.monitorCode !== ReturnCode.generic,
   );
-  if (await inTime(isWell, deadline.keeping(lookMs).remaining(), false)) return monitor;
+  if (await raceTimeout(isWell, deadline.reserving(drbdQueryMs).remaining(), false)) return monitor;
   const name = await waitingResource(deadline, states).catch(() => undefined);
   if (name === undefined) return monitor;
   const reason = `DRBD ${name} holds writes back until the other node is fenced; if this lasts, check the fencing`;
@@ -31,7 +31,7 @@ export async function unlessSuspended(
 
 /** The promoted resource that is suspended, or that loses its peer while writes wait for that. */
 async function waitingResource(deadline: Deadline, states: typeof drbdStates): Promise<string | undefined> {
-  const patience = deadline.keeping(lookMs).within(noticeMs);
+  const patience = deadline.reserving(drbdQueryMs).within(noticeMs);
   let waiting: string[] = [];
   for (;;) {
     const promoted = (await states(deadline)).filter(({ role }) => role === 'Primary');

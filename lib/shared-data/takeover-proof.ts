@@ -8,7 +8,7 @@ import { pacemakerRuns } from '../pacemaker/installation';
 import { recordsDirectory } from '../xcat/layout';
 import { storageLimitMs } from '../xcat/manifest';
 import { flushReportsOf, reportsHanging } from './flush-report';
-import { type OwnerRecord, recordPath, signPath } from './owner-record';
+import { heartbeatPath, type OwnerRecord, ownerRecordPath } from './owner-record';
 
 // Taking the data over from an owner that has not released it, and may still have writes in its kernel (pendingwrites.ts). Only proof
 // counts: that node was fenced, has rebooted, or has reported a flush. Without proof, Pacemaker is asked to fence it.
@@ -24,7 +24,7 @@ const reportingMs = 5000;
 const clockSlackSeconds = 60;
 
 /** Why the owner can no longer write; undefined where that is not known. @throws Failure `storage-*`. */
-export async function proofOfRest(
+export async function proofOwnerStopped(
   directory: string,
   owner: OwnerRecord,
   deadline: Deadline,
@@ -48,7 +48,7 @@ export async function proofOfRest(
  */
 async function lastKnownAlive(directory: string, { node }: OwnerRecord, deadline: Deadline): Promise<number> {
   const onFiles = (...words: string[]) => programOnStorage(directory, words, deadline, storageLimitMs);
-  const paths = [recordsDirectory(directory), recordPath(directory), signPath(directory, node)];
+  const paths = [recordsDirectory(directory), ownerRecordPath(directory), heartbeatPath(directory, node)];
   const touched = await onFiles('/usr/bin/touch', '--no-create', '--', recordsDirectory(directory));
   const now = Date.now() / 1000;
   const { stdout } = await onFiles('/usr/bin/stat', '--format=%.3Y', '--', ...paths);
@@ -62,14 +62,19 @@ async function lastKnownAlive(directory: string, { node }: OwnerRecord, deadline
  * pending. It cannot be asked to fence a node that has left cleanly, so for that one the start waits as long as it can.
  * @throws Failure `owned`, `storage-*`.
  */
-export async function awaitRest(directory: string, owner: OwnerRecord, deadline: Deadline, log: Log): Promise<string> {
+export async function awaitOwnerStopped(
+  directory: string,
+  owner: OwnerRecord,
+  deadline: Deadline,
+  log: Log,
+): Promise<string> {
   const { node } = owner;
   const refusal = (text: string) => new Failure('owned', `${node} may still write to the shared data${text}`);
   const whileHanging = deadline.within(hangingPatienceMs);
   const whileSilent = deadline.within(Math.min(silentPatienceMs, deadline.remaining() / 3));
   let wasAway = false;
   do {
-    const proof = await proofOfRest(directory, owner, deadline);
+    const proof = await proofOwnerStopped(directory, owner, deadline);
     if (proof !== undefined) {
       await withdrawFencingRequest();
       return proof;
@@ -94,7 +99,7 @@ export async function awaitRest(directory: string, owner: OwnerRecord, deadline:
  * For an owner that has been silent for owner_timeout. A node whose storage hangs is silent too, so that is enough only where nobody can
  * fence it. `mayFence`: the cluster runs both that owner and this start. @throws Failure `owned`, `storage-*`.
  */
-export async function requireRestAfterSilence(
+export async function requireSilentOwnerStopped(
   directory: string,
   owner: OwnerRecord,
   mayFence: boolean,
@@ -105,7 +110,7 @@ export async function requireRestAfterSilence(
   const { node } = owner;
   const state = await stateIfKnown(deadline);
   if (mayFence && (!state || (state.fencingEnabled && state.nodes.some(({ name }) => name === node)))) {
-    await awaitRest(directory, owner, deadline, log);
+    await awaitOwnerStopped(directory, owner, deadline, log);
   } else if (await reportsHanging(node, deadline)) {
     throw new Failure('owned', `${node} may still write to the shared data: repair its storage, or reboot it`);
   }

@@ -12,19 +12,19 @@ export type Fact<T> =
   | { readonly why: string; readonly applies?: false; readonly failure?: Failure };
 
 /** The fact, where it is one. @throws NotApplicable or Error saying why it is not known: the check is skipped, or unknown. */
-export function known<T>(fact: Fact<T>): T {
+export function valueOrSkip<T>(fact: Fact<T>): T {
   if ('known' in fact) return fact.known;
   throw fact.applies === false ? new NotApplicable(fact.why) : new Error(fact.why);
 }
 
 /** The same for a command that cannot go on without it. @throws the Failure that kept it from being known; else as `known`. */
-export function required<T>(fact: Fact<T>): T {
+export function requiredValue<T>(fact: Fact<T>): T {
   if ('why' in fact && fact.failure) throw fact.failure;
-  return known(fact);
+  return valueOrSkip(fact);
 }
 
 /** The fact, where it is known and there is one. */
-export function seen<T>(fact: Fact<T>): T | undefined {
+export function valueIfKnown<T>(fact: Fact<T>): T | undefined {
   return 'known' in fact ? fact.known : undefined;
 }
 

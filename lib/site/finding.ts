@@ -1,4 +1,4 @@
-import { type ClusterShell, joined, type Remedy, remedyText } from '../cluster/remedy';
+import { type ClusterShell, joinRemedies, type Remedy, remedyText } from '../cluster/remedy';
 
 /**
  * From best to worst. `skipped`: the rule does not apply to this node now. `unknown`: its facts are not available. `warning`: the
@@ -35,7 +35,7 @@ export function isProblem(finding: Finding | undefined): finding is Finding {
 }
 
 /** Merges findings: the worst severity, with the evidence and remedies of those that are not ok. If all are, with all evidence. */
-export function together(...findings: readonly (Finding | undefined)[]): Finding {
+export function mergeFindings(...findings: readonly (Finding | undefined)[]): Finding {
   const all = findings.filter((one) => one !== undefined);
   const wrong = all.filter(({ severity }) => severity !== 'ok');
   const shown = wrong.length > 0 ? wrong : all;
@@ -43,7 +43,7 @@ export function together(...findings: readonly (Finding | undefined)[]): Finding
   return {
     severity: severities.findLast((severity) => shown.some((one) => one.severity === severity)) ?? 'ok',
     evidence: [...new Set(shown.map(({ evidence }) => evidence).filter(Boolean))].join('; '),
-    remedy: joined([...remedies.values()], '; '),
+    remedy: joinRemedies([...remedies.values()], '; '),
   };
 }
 

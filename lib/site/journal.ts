@@ -48,7 +48,7 @@ interface JournalEntry {
   readonly memo?: unknown;
 }
 
-interface JournalText {
+interface JournalData {
   readonly layout: 1;
   readonly options: Request;
   readonly mode: Mode;
@@ -71,7 +71,7 @@ interface JournalText {
 export class Journal {
   private constructor(
     private readonly path: string,
-    private text: JournalText,
+    private text: JournalData,
   ) {}
 
   /** The journal that is there, or undefined. @throws Error when it cannot be understood. */
@@ -79,7 +79,7 @@ export class Journal {
     const text = readLocalFile(path);
     if (text === undefined) return undefined;
     try {
-      const parsed = JSON.parse(text) as JournalText;
+      const parsed = JSON.parse(text) as JournalData;
       if (parsed.layout === 1 && Array.isArray(parsed.entries)) return new Journal(path, parsed);
     } catch {
       // Reported below: writes are whole, so this is none of ours.
@@ -89,7 +89,7 @@ export class Journal {
 
   /** Begins a new run in memory, after an `earlier` complete one if there was; it reaches the disk with the first step. */
   static begin(
-    run: Pick<JournalText, 'options' | 'mode' | 'node' | 'set'>,
+    run: Pick<JournalData, 'options' | 'mode' | 'node' | 'set'>,
     earlier?: Journal,
     path = journalFile,
   ): Journal {
@@ -185,7 +185,7 @@ export class Journal {
     await this.write({ ...this.text, entries: [...rest, entry] });
   }
 
-  private async write(given: JournalText): Promise<void> {
+  private async write(given: JournalData): Promise<void> {
     // Later runs take their options from a complete one, and are not restores.
     const { restore: _source, ...options } = given.options;
     const text = given.state === 'complete' ? { ...given, options } : given;

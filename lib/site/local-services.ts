@@ -11,7 +11,7 @@ import type { DatabaseEngine } from '../xcat/layout';
 import { xcatdUnit } from '../xcat/layout';
 
 const stopLimitMs = 60_000;
-const politeMs = 40_000;
+const gracefulStopMs = 40_000;
 /** xcatd is up within 3 s (docs/xcat.md, section 1); with a database that is slow to recover it takes longer. */
 const xcatdLimitMs = 120_000;
 /** A database may have a long log to recover, or many pages to write before it ends. */
@@ -43,7 +43,7 @@ export function bootUnits(database: DatabaseEngine): string[] {
 export async function stopServices(database: DatabaseEngine, progress: (text: string) => void): Promise<void> {
   for (const unit of unitsWithData().reverse()) {
     if (unitProcesses(unit).length > 0) progress(`stopping ${unit}`);
-    await stopUnit(unit, Deadline.in(stopLimitMs), politeMs);
+    await stopUnit(unit, Deadline.in(stopLimitMs), gracefulStopMs);
   }
   const engine = databaseFor(database);
   for (const unit of engine.runningUnits()) {
@@ -64,7 +64,7 @@ export async function startXcatd(database: DatabaseEngine): Promise<void> {
 
 /** @throws Failure `unit-stop`. */
 export async function stopXcatd(): Promise<void> {
-  await stopUnit(xcatdUnit, Deadline.in(xcatdLimitMs), politeMs);
+  await stopUnit(xcatdUnit, Deadline.in(xcatdLimitMs), gracefulStopMs);
 }
 
 /** The context in which the set-up starts or stops a database. */

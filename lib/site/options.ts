@@ -77,7 +77,7 @@ export const optionTable = {
     generate: 'the shared directory',
     failover: `the shared directory, ${asInSetup}`,
     required: "give the directory on shared storage for xCAT's data, for example -p /shared",
-    problem: (text) => absolutePathProblem(text) ?? misplaced(text),
+    problem: (text) => absolutePathProblem(text) ?? directoryLocationProblem(text),
     read: trimSlash,
   },
   nic: {
@@ -348,12 +348,12 @@ export function flagsOf(option: string): string {
 }
 
 /** What an option is called in the file of options: "vip". */
-export function keyOf(option: string): string {
+export function optionKey(option: string): string {
   return flagsOf(option).replace(/^(-\w, )?--/, '');
 }
 
 /** The values of the options that were given, valid or not. */
-export function valuesOf(texts: OptionTexts): Options {
+export function optionValues(texts: OptionTexts): Options {
   return Object.fromEntries(
     rows.flatMap(([name, { read }]) => {
       const text = texts[name];
@@ -364,7 +364,7 @@ export function valuesOf(texts: OptionTexts): Options {
 }
 
 /** The reverse, for values that a journal has stored. */
-export function textsOf(values: Options): OptionTexts {
+export function optionTextsOf(values: Options): OptionTexts {
   return Object.fromEntries(
     rows.flatMap(([name, { repeats }]) => {
       const value = values[name];
@@ -382,7 +382,7 @@ export function lacksRequired(texts: OptionTexts): boolean {
 /** Reads the options of the set-up. Judges the texts alone. @throws Refusal naming every bad one. */
 export function readOptions(texts: OptionTexts): SetupOptions {
   const problems = rows.flatMap(([name, { required, problem }]) => {
-    const flag = `--${keyOf(name)}`;
+    const flag = `--${optionKey(name)}`;
     const text = texts[name];
     if (text === undefined) return required ? [`${flag} is required: ${required}`] : [];
     if (!problem || typeof text !== 'string') return [];
@@ -390,7 +390,7 @@ export function readOptions(texts: OptionTexts): SetupOptions {
     return found ? [`${flag} "${printable(text)}" ${found}`] : [];
   });
   const defaults: OptionTexts = Object.fromEntries(rows.map(([name, row]) => [name, row.default]));
-  const values = valuesOf({ ...defaults, ...texts });
+  const values = optionValues({ ...defaults, ...texts });
   problems.push(
     ...drbdProblems(values),
     ...fileSystemProblems(values),
@@ -406,7 +406,7 @@ export function readOptions(texts: OptionTexts): SetupOptions {
 }
 
 /** What decides what is done to a node, as it is given: two runs with the same were asked for the same. */
-export function essenceOf(options: Options & Request): string {
+export function optionsKey(options: Options & Request): string {
   const names = ['directory', 'nic', 'ip', 'hostname', 'netmask', 'database', 'attach', 'drbd'] as const;
   const given = names.filter((name) => options[name] !== undefined);
   const extraVips = (options.extraVips ?? []).map((text) => `--extra-vip ${text}`).sort();
@@ -426,7 +426,7 @@ const systemDirectories = /^\/(bin|boot|dev|etc|lib\d*|proc|run|sbin|sys|tmp|usr
  * Why a directory cannot be the shared one for where it lies. In one of the paths that are to lead to it, it would be copied into
  * itself, and then lead to itself.
  */
-export function misplaced(directory: string): string | undefined {
+export function directoryLocationProblem(directory: string): string | undefined {
   const isAround = (own: string) => `${trimSlash(directory)}/`.startsWith(`${own}/`);
   const path = databaseEngines.flatMap((engine) => standardPaths(engine)).find(isAround);
   if (path) return `is inside ${path}, which will be moved to the shared directory: choose another directory`;

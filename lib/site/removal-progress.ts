@@ -25,7 +25,7 @@ export interface CopyProgress {
 
 /** What of a data set has been copied back, as long as `claim` is still the one on the shared directory. */
 export function readCopyProgress(set: string, claim: string | undefined): CopyProgress {
-  const known = knownProgress(set);
+  const known = savedProgress(set);
   if (known?.claim !== undefined && known.claim === claim) return known;
   return {
     set,
@@ -42,7 +42,7 @@ export async function writeCopyProgress(progress: CopyProgress): Promise<CopyPro
 }
 
 /** What a removal on this node has noted, whatever has become of the shared data since. */
-export function knownProgress(set: string): CopyProgress | undefined {
+export function savedProgress(set: string): CopyProgress | undefined {
   const text = readLocalFile(progressFile);
   const known = text === undefined ? undefined : (JSON.parse(text) as CopyProgress);
   return known?.set === set ? known : undefined;

@@ -28,14 +28,14 @@ import { readLastBackup } from '../shared-data/last-backup';
 import { attachedSet } from '../xcat/attached';
 import { cfglocFile, parseCfgloc } from '../xcat/cfgloc';
 import { databaseInUse, type Row, readTable } from '../xcat/client';
-import { placesOf } from '../xcat/database-servers';
+import { serverPathsOf } from '../xcat/database-servers';
 import { missingFiles } from '../xcat/files/missing';
 import { readFileTables } from '../xcat/files/table-files';
-import { missingOfXcat } from '../xcat/installation';
+import { xcatInstallationProblems } from '../xcat/installation';
 import { type DatabaseEngine, standardPaths } from '../xcat/layout';
 import { readCopiedBack, localSet as readLocalSet } from '../xcat/manifest';
-import { bootPlaces, findBootFiles } from '../xcat/references/boot-files';
-import { type Answers, fact, known, NotApplicable, once, required, seen } from './fact';
+import { bootFilePaths, findBootFiles } from '../xcat/references/boot-files';
+import { type Answers, fact, NotApplicable, once, requiredValue, valueIfKnown, valueOrSkip } from './fact';
 import { type Cluster, installedRelease, queryCluster } from './facts/cluster';
 import { comparisonFacts } from './facts/comparison';
 import { clientsWithoutAccess, databaseAnswer, databaseFilesOutside, databaseMisfit } from './facts/database';
@@ -47,7 +47,7 @@ import { engineHere, inventoryHere } from './facts/own-xcat';
 import { packagedFileFacts } from './facts/packaged-files';
 import { drbdSettings } from './facts/replication';
 import { flushingFacts, missingKeaDdns, namedVariantsInUse, nfsFacts, roleServiceFacts } from './facts/services';
-import { requestedSettings, type Settings, settingsKnown } from './facts/settings';
+import { configuredSettings, requestedSettings, type Settings } from './facts/settings';
 import { delegationFacts, fileOwners, type StorageFacts, storageFacts } from './facts/shared-directory';
 import { readOwnTable, siteSettings } from './facts/site-table';
 import { siteUnitFacts } from './facts/site-units';
@@ -59,7 +59,7 @@ import { certificateFacts, cfglocText, requireXcatd, tableFacts } from './facts/
 import type { Finding } from './finding';
 import { Journal, lockFile } from './journal';
 import { databaseContext } from './local-services';
-import { knownProgress } from './removal-progress';
+import { savedProgress } from './removal-progress';
 import type { Request } from './request';
 import { orderOf } from './rules/registration';
 
@@ -84,10 +84,10 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
   const cluster = fact(() => (isInstalled('cibadmin') ? queryCluster({ deadline }) : undefined));
   const ownSet = fact(readLocalSet);
   /** The data set that this node belongs to. */
-  const localSet = once(async () => seen(await ownSet()));
+  const localSet = once(async () => valueIfKnown(await ownSet()));
   /** From the cluster, or where none answers, from what was attached here since the boot. */
   const role = once(async (): Promise<Role> => {
-    const here = seen(await cluster());
+    const here = valueIfKnown(await cluster());
     const resources = here?.situation.resources ?? [];
     const isHere = resources.some(({ nodes }) => nodes.includes(here?.node ?? ''));
     if (resources.length > 0 ? isHere : attachedSet() !== undefined) return 'active';
@@ -95,32 +95,32 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
   });
   /** What the management node is set up with. Undefined where neither the cluster nor this node has any. */
   const registered = once(async () =>
-    request ? requestedSettings(request) : settingsKnown(seen(await cluster())?.cib),
+    request ? requestedSettings(request) : configuredSettings(valueIfKnown(await cluster())?.cib),
   );
   /** The same, but undefined on a node that was never set up and that the group is kept off: it needs nothing of this. */
   const settings = once(async () => {
-    const here = seen(await cluster());
+    const here = valueIfKnown(await cluster());
     const isBarred = here && findConstraint(here.cib, `${locationPrefix}${here.node}`) !== undefined;
     return !request && isBarred && (await role()) === 'plain' ? undefined : registered();
   });
   const addresses = fact(() => heldAddresses(deadline));
-  const storage = fact(async () => storageFacts(theSettings({ settings: await registered() }).directory, deadline));
+  const storage = fact(async () => storageFacts(settingsOrSkip({ settings: await registered() }).directory, deadline));
 
   const ofSetup = <T>(look: (settings: Settings) => T | Promise<T>) =>
-    fact(async () => look(theSettings({ settings: await settings() })));
+    fact(async () => look(settingsOrSkip({ settings: await settings() })));
   /** While the storage hangs, one child waits for it and no second one. `directory`: the shared one, where xCAT's files are on it. */
   const ofXcat = <T>(look: (database: DatabaseEngine, directory: string | undefined) => T | Promise<T>) =>
     fact(async () => {
       const own = await settings();
       const facts = own && (await storage());
       if (facts && 'why' in facts && (await role()) === 'active') throw new NotApplicable(storageSilent);
-      return look(own?.database ?? 'sqlite', facts && seen(facts)?.manifest ? own.directory : undefined);
+      return look(own?.database ?? 'sqlite', facts && valueIfKnown(facts)?.manifest ? own.directory : undefined);
     });
   /** Before the set-up the data is on the node's own disk. */
   const ofData: typeof ofXcat = (look) =>
     ofXcat(async (database, directory) => {
       const own = await settings();
-      if (own) theStorage({ settings: own, storage: await storage(), cluster: await cluster(), role: await role() });
+      if (own) storageOrSkip({ settings: own, storage: await storage(), cluster: await cluster(), role: await role() });
       return look(database, directory);
     });
 
@@ -128,12 +128,12 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
   const siteTable = ofXcat((_, directory) => siteSettings(directory, deadline));
   const tables = ofXcat(() => tableFacts(deadline));
   const fileTables = once(async () => {
-    const rows: Partial<Record<string, readonly Row[]>> = known(await tables());
+    const rows: Partial<Record<string, readonly Row[]>> = valueOrSkip(await tables());
     return readFileTables(async (table) => rows[table] ?? readTable(table, deadline));
   });
   const addressing = ofSetup(async (own) => {
-    const here = seen(await cluster());
-    const records = (seen(await storage())?.records ?? []).filter(
+    const here = valueIfKnown(await cluster());
+    const records = (valueIfKnown(await storage())?.records ?? []).filter(
       ({ node }) => here?.clusterNodes.includes(node) ?? true,
     );
     const hosts = {
@@ -141,11 +141,11 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
       records,
       clusterAddresses: here ? clusterAddresses(here.cib) : [],
     };
-    return addressingHere({ ...hosts, virtual: [own, ...own.extraVips] }, known(await tables()), deadline);
+    return addressingHere({ ...hosts, virtual: [own, ...own.extraVips] }, valueOrSkip(await tables()), deadline);
   });
   const scope = ofXcat(async (_, directory) =>
     directory !== undefined && (await role()) === 'active'
-      ? readScope(known(await tables()), directory, deadline)
+      ? readScope(valueOrSkip(await tables()), directory, deadline)
       : undefined,
   );
 
@@ -160,7 +160,9 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
     storage,
     /** The data set that a removal has last copied back from the shared directory. */
     copiedBack: ofSetup(async ({ directory }) =>
-      required(await storage()).kind === 'directory' ? (await readCopiedBack(directory, deadline))?.set : undefined,
+      requiredValue(await storage()).kind === 'directory'
+        ? (await readCopiedBack(directory, deadline))?.set
+        : undefined,
     ),
     delegations: ofData((_, directory) => {
       if (directory === undefined) throw new NotApplicable('there is no data set');
@@ -168,11 +170,11 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
     }),
     /** What the fence agents and SBD's disks say of the cluster's devices. */
     fenceTraits: fact(async () => {
-      const cib = seen(await cluster())?.cib;
+      const cib = valueIfKnown(await cluster())?.cib;
       return cib ? inspectDevices(cib) : {};
     }),
     drbdSettings: fact(async () =>
-      Promise.all((seen(await cluster())?.replications ?? []).map((one) => drbdSettings(one, deadline))),
+      Promise.all((valueIfKnown(await cluster())?.replications ?? []).map((one) => drbdSettings(one, deadline))),
     ),
     /** corosync.conf; undefined where there is none. */
     corosync: once(() => readLocalFile(corosyncConf)),
@@ -182,43 +184,43 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
     unfinished: fact(() => Journal.read()?.unfinished ?? false),
     /** Whether a removal copies the data back, running or interrupted. */
     removing: fact(async () => {
-      const set = known(await ownSet());
-      return set !== undefined && knownProgress(set) !== undefined;
+      const set = valueOrSkip(await ownSet());
+      return set !== undefined && savedProgress(set) !== undefined;
     }),
     paths: ofSetup(host.pathFacts),
     addresses,
     /** The hardware address of another host that answers for the virtual address; undefined: none, or not looked for. */
     otherHolder: ofSetup(async (own) =>
-      host.otherHolder(own, (await role()) === 'active', seen(await cluster())?.situation, deadline),
+      host.otherHolder(own, (await role()) === 'active', valueIfKnown(await cluster())?.situation, deadline),
     ),
     /** The accounts that this node keeps itself. */
     accounts: fact(localAccounts),
     /** Whose files are in the shared data. */
     owners: ofData(async (_, directory) => {
       if (directory === undefined) throw new Error('there is no data set');
-      return fileOwners(directory, seen(await storage()) ?? {}, deadline);
+      return fileOwners(directory, valueIfKnown(await storage()) ?? {}, deadline);
     }),
     /** Files of this node that would bring the virtual address up at boot. */
     persistent: ofSetup(({ ip }) => host.filesWithAddress(ip)),
     extraVips: ofSetup(({ extraVips }) => extraVipFacts(extraVips, deadline)),
     names: fact(async () =>
-      host.nameFacts((await role()) === 'active' ? await settings() : undefined, seen(await addresses())),
+      host.nameFacts((await role()) === 'active' ? await settings() : undefined, valueIfKnown(await addresses())),
     ),
     units: fact(async () => host.unitFacts((await settings())?.database ?? 'sqlite', deadline)),
     externalDns: ofData(
-      async (_, directory) => directory !== undefined && known(await siteTable()).externalDns === true,
+      async (_, directory) => directory !== undefined && valueOrSkip(await siteTable()).externalDns === true,
     ),
-    siteUnits: fact(async () => siteUnitFacts(seen(await cluster())?.cib, deadline)),
+    siteUnits: fact(async () => siteUnitFacts(valueIfKnown(await cluster())?.cib, deadline)),
     starters: fact(async () =>
-      registeredStarterFacts((await settings())?.database ?? 'sqlite', seen(await cluster())?.cib, deadline),
+      registeredStarterFacts((await settings())?.database ?? 'sqlite', valueIfKnown(await cluster())?.cib, deadline),
     ),
     services: fact(host.serviceFacts),
-    roleServices: ofXcat(async (_, directory) => roleServiceFacts(seen(await cluster()), directory, deadline)),
+    roleServices: ofXcat(async (_, directory) => roleServiceFacts(valueIfKnown(await cluster()), directory, deadline)),
     flushing: fact(flushingFacts),
     namedVariants: fact(async () =>
       namedVariantsInUse(
-        seen(await cluster())?.cib,
-        async () => seen(await siteTable())?.externalDns ?? false,
+        valueIfKnown(await cluster())?.cib,
+        async () => valueIfKnown(await siteTable())?.externalDns ?? false,
         deadline,
       ),
     ),
@@ -228,8 +230,10 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
     missingAgents: once(host.missingAgents),
     /** What is assumed of this distribution; undefined of one that is known. */
     assumptions: once(assumptions),
-    missingOfXcat: once(async () => missingOfXcat((await settings())?.directory ?? '/')),
-    versions: ofXcat(async (database) => versionsHere(database, deadline, undefined, seen(await storage())?.records)),
+    missingOfXcat: once(async () => xcatInstallationProblems((await settings())?.directory ?? '/')),
+    versions: ofXcat(async (database) =>
+      versionsHere(database, deadline, undefined, valueIfKnown(await storage())?.records),
+    ),
     cfgloc: ofData(async (_, directory) => parseCfgloc(await cfglocText(directory, deadline))),
     databaseAnswer: ofData((database, directory) => databaseAnswer(database, directory, deadline)),
     /** Clients of the database without access; looked for where its server runs. */
@@ -242,7 +246,7 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
     ),
     mariadbUpgrade: ofData(async (database) =>
       database === 'mariadb' && (await role()) === 'active'
-        ? pendingUpgrade(placesOf(database).data, { ...databaseContext(), deadline })
+        ? pendingUpgrade(serverPathsOf(database).data, { ...databaseContext(), deadline })
         : undefined,
     ),
     databaseFilesOutside: ofData(async (_, directory) =>
@@ -258,11 +262,15 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
     bootFiles: ofSetup(async ({ attachments }) => {
       if ((await role()) !== 'active') return [];
       const shared = attachments.map(({ path }) => path);
-      return findBootFiles(bootPlaces(known(await tables()), shared), known(await addressing()).exchange, deadline);
+      return findBootFiles(
+        bootFilePaths(valueOrSkip(await tables()), shared),
+        valueOrSkip(await addressing()).exchange,
+        deadline,
+      );
     }),
     /** The interfaces of all nodes; undefined where the virtual address is not started. */
     placement: ofXcat(async (_, directory) =>
-      directory === undefined ? undefined : activePlacement(seen(await cluster())?.node, directory, deadline),
+      directory === undefined ? undefined : activePlacement(valueIfKnown(await cluster())?.node, directory, deadline),
     ),
     dhcp: ofXcat(async (_, directory) =>
       directory !== undefined && (await role()) === 'active' ? runningDhcp(directory, deadline) : undefined,
@@ -271,7 +279,7 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
       if ((await role()) !== 'active') return [];
       const rows = await fileTables();
       const paths = attachments.map(({ path }) => path);
-      const shared = { directory, paths, isAttached: true, cib: seen(await cluster())?.cib };
+      const shared = { directory, paths, isAttached: true, cib: valueIfKnown(await cluster())?.cib };
       const places = await outsidePlaces(await usedPlaces(async (table) => rows[table] ?? []), shared, deadline);
       return withFiles(places, hostFiles(rows, shared).named);
     }),
@@ -281,17 +289,19 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
       return missingFiles(await fileTables(), directory, deadline);
     }),
     certificates: ofData(async (_, directory) =>
-      certificateFacts(directory, deadline, directory && seen(await siteTable())?.configDirectory),
+      certificateFacts(directory, deadline, directory && valueIfKnown(await siteTable())?.configDirectory),
     ),
     /** What the nodes report of the files and settings that stay on each. */
-    comparison: ofSetup(async () => comparisonFacts(seen(await cluster()), seen(await scope()), deadline)),
+    comparison: ofSetup(async () =>
+      comparisonFacts(valueIfKnown(await cluster()), valueIfKnown(await scope()), deadline),
+    ),
     /** The last verdicts of the passive nodes. */
     readiness: once(async () => {
-      const here = seen(await cluster());
+      const here = valueIfKnown(await cluster());
       return here ? readReadiness(here, deadline) : [];
     }),
     selinux: fact(selinuxState),
-    networkdLinks: ofSetup(async (own) => networkdLinks(own, known(await addresses()))),
+    networkdLinks: ofSetup(async (own) => networkdLinks(own, valueOrSkip(await addresses()))),
     resolverObstacle: ofSetup(resolverObstacle),
     missingKeaDdns: ofXcat(async () => {
       if ((await role()) === 'passive') throw new NotApplicable('on the passive node, see services-installed');
@@ -310,7 +320,7 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
       );
     }),
     ssh: ofSetup(() => sshState(deadline)),
-    dumps: fact(host.dumpFiles),
+    dumps: fact(host.backupJobFiles),
     lastBackup: ofData((_, directory) => (directory === undefined ? undefined : readLastBackup(directory, deadline))),
     nfs: fact(async () => nfsFacts((await settings())?.attachments ?? [])),
     exportsWithoutFsid: fact(async () => host.exportsWithoutFsid((await settings())?.attachments ?? [])),
@@ -338,7 +348,7 @@ export function setupQuestions(deadline: Deadline, request: Request) {
     directory: request.directory,
     paths: standardPaths(request.database),
     isAttached: attachedSet() !== undefined,
-    cib: seen(await site.cluster())?.cib,
+    cib: valueIfKnown(await site.cluster())?.cib,
   }));
   return {
     ...site,
@@ -362,12 +372,12 @@ export function setupQuestions(deadline: Deadline, request: Request) {
 }
 
 /** All that the checks judge by. */
-export type Look = Answers<ReturnType<typeof siteQuestions>>;
+export type Facts = Answers<ReturnType<typeof siteQuestions>>;
 
 // What checks presuppose. Each throws NotApplicable, with the reason, where there is no such thing on this node now.
 
 /** What the management node is set up with: not before the set-up. */
-export function theSettings({ settings }: { readonly settings: Settings | undefined }): Settings {
+export function settingsOrSkip({ settings }: { readonly settings: Settings | undefined }): Settings {
   if (settings) return settings;
   throw new NotApplicable('this node is not set up');
 }
@@ -376,9 +386,9 @@ const notActive = 'this node is not the management node';
 const storageSilent = 'the shared directory does not answer, see storage-answers';
 
 /** What is on the shared directory: not where it is mounted on the other node only, or does not answer, which has a check of its own. */
-export function theStorage(look: Pick<Look, 'settings' | 'storage' | 'cluster' | 'role'>): StorageFacts {
-  theSettings(look);
-  const storage = seen(look.storage);
+export function storageOrSkip(look: Pick<Facts, 'settings' | 'storage' | 'cluster' | 'role'>): StorageFacts {
+  settingsOrSkip(look);
+  const storage = valueIfKnown(look.storage);
   if (!storage) throw new NotApplicable(storageSilent);
   if (isMountedElsewhere(look)) throw new NotApplicable('the cluster mounts it where the management node runs');
   return storage;
@@ -390,46 +400,46 @@ export function isMountedElsewhere({
   storage,
   cluster,
   role,
-}: Pick<Look, 'settings' | 'storage' | 'cluster' | 'role'>): boolean {
-  const cib = seen(cluster)?.cib;
-  if (!cib || !settings || role === 'active' || seen(storage)?.manifest) return false;
+}: Pick<Facts, 'settings' | 'storage' | 'cluster' | 'role'>): boolean {
+  const cib = valueIfKnown(cluster)?.cib;
+  if (!cib || !settings || role === 'active' || valueIfKnown(storage)?.manifest) return false;
   return orderOf(cib, groupId) !== undefined || filesystemResources(cib, settings.directory).length > 0;
 }
 
 /** The cluster: not where there is none, or where it does not answer, which has a check of its own. */
-export function theCluster({ cluster }: Look): Cluster {
+export function clusterOrSkip({ cluster }: Facts): Cluster {
   if (!('known' in cluster)) throw new NotApplicable('the cluster does not answer, see cluster-running');
   if (cluster.known) return cluster.known;
   throw new NotApplicable('this node has no cluster software');
 }
 
 /** The cluster, with the group registered. */
-export function registeredCluster(look: Look): Cluster {
-  const cluster = theCluster(look);
+export function registeredCluster(look: Facts): Cluster {
+  const cluster = clusterOrSkip(look);
   if (cluster.situation.resources.length > 0) return cluster;
   throw new NotApplicable('the group g-xcat is not registered');
 }
 
 /** Whether this node is the management node, with all that belongs to it, or the passive node: one that can become it. */
-export function isActive(look: Look): boolean {
+export function isActive(look: Facts): boolean {
   if (look.role === 'active') {
-    const cluster = seen(look.cluster);
+    const cluster = valueIfKnown(look.cluster);
     if (cluster && isGroupInTransition(cluster)) throw new NotApplicable('the group is starting or stopping');
   } else if (look.role === 'plain') {
-    theSettings(look);
+    settingsOrSkip(look);
     requireFinished(look);
     registeredCluster(look);
   }
   return look.role === 'active';
 }
 
-export function requireActive(look: Look): void {
+export function requireActive(look: Facts): void {
   if (!isActive(look)) throw new NotApplicable(notActive);
 }
 
 /** Not in the middle of a set-up, which has a check of its own: what it is about to make is not there yet. */
-export function requireFinished({ unfinished }: Look): void {
-  if (seen(unfinished)) throw new NotApplicable('a run of xcatha-setup was interrupted, see setup-finished');
+export function requireFinished({ unfinished }: Facts): void {
+  if (valueIfKnown(unfinished)) throw new NotApplicable('a run of xcatha-setup was interrupted, see setup-finished');
 }
 
 /** How long after a start or a probe the cluster may take to begin the next start, s. */
@@ -449,8 +459,8 @@ export function isGroupInTransition({ cib, situation }: Cluster): boolean {
 }
 
 /** Whether this node's data set was copied back to another node. */
-export function isCopiedBack({ copiedBack, localSet }: Look): boolean {
-  return localSet !== undefined && seen(copiedBack) === localSet;
+export function isCopiedBack({ copiedBack, localSet }: Facts): boolean {
+  return localSet !== undefined && valueIfKnown(copiedBack) === localSet;
 }
 
 /** A rule about the whole site. `judge` reads only the facts. It may throw NotApplicable, or any other error for "unknown". */
@@ -459,7 +469,7 @@ export interface Check {
   readonly id: string;
   /** What is true when the check passes. */
   readonly title: string;
-  readonly judge: (look: Look) => Finding;
+  readonly judge: (look: Facts) => Finding;
 }
 
 export function check(id: string, title: string, judge: Check['judge']): Check {

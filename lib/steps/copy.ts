@@ -17,9 +17,9 @@ import { Deadline, waitUntil } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { recordsDirectory } from '../xcat/layout';
 import { storageLimitMs } from '../xcat/manifest';
-import type { Running } from './step';
+import type { StepIo } from './step';
 
-type Copying = Pick<Running, 'progress' | 'stop'>;
+type CopyIo = Pick<StepIo, 'progress' | 'stop'>;
 
 const smallMs = 30_000;
 /** A copy takes the time it takes; the administrator sees it move and can stop it. */
@@ -37,7 +37,7 @@ const attributeFlags = ['-AX', '--filter=-x security.selinux'];
  * How rsync copies to or from a place on the shared directory. Each image of a compute node has programs with capabilities, on which it would
  * fail where none can be kept.
  */
-export function flagsFor(place: string, mounts = readMounts()): string[] {
+export function rsyncFlagsFor(place: string, mounts = readMounts()): string[] {
   return lacksAttributes(mountOf(mounts, place)?.type) ? rsyncFlags : [...rsyncFlags, ...attributeFlags];
 }
 
@@ -74,7 +74,7 @@ export function leftOutText(mount: Mount): string {
 }
 
 /** Where the copies of a node grow until they are complete. Another node's are no beginning of them: files of one size and time differ. */
-export function incomingPlace(directory: string, node: string): string {
+export function incomingDirectory(directory: string, node: string): string {
   return join(recordsDirectory(directory), 'incoming', node);
 }
 
@@ -82,8 +82,8 @@ export function incomingPlace(directory: string, node: string): string {
  * Ends copies that a set-up which was killed has left running: they would write old data over new. They are known by the
  * place where only copies of ours grow. @throws Failure `copy-stays` when one does not die.
  */
-export async function endOrphanCopies(directory: string): Promise<void> {
-  const place = incomingPlace(directory, '');
+export async function killOrphanCopies(directory: string): Promise<void> {
+  const place = incomingDirectory(directory, '');
   const orphans = () => findProcesses((words) => words.startsWith('rsync ') && words.includes(place));
   for (const pid of orphans()) killProcess(pid);
   if (await waitUntil(() => orphans().length === 0, Deadline.in(smallMs))) return;
@@ -91,7 +91,7 @@ export async function endOrphanCopies(directory: string): Promise<void> {
 }
 
 /** Copies a local directory or file below an incoming place; one that this node does not have becomes an empty one. @throws as mirrorTree. */
-export async function copyTree(path: string, place: string, copying: Copying, checksum: boolean): Promise<void> {
+export async function copyTree(path: string, place: string, copying: CopyIo, checksum: boolean): Promise<void> {
   if (isFile(path)) return copyFile(path, await targetIn(place, dirname(path)), basename(path), copying);
   const target = await targetIn(place, path);
   if (isDirectory(path)) await mirrorTree(path, target, copying, checksum);
@@ -108,29 +108,29 @@ interface Pass {
 }
 
 /** Copies most of a local directory while others still write to it, so that little is left to do. @throws Failure `command-failed`. */
-export async function copyAhead(
+export async function preCopy(
   path: string,
   place: string,
-  copying: Copying,
+  copying: CopyIo,
   { checksum, isLast }: Pass = {},
 ): Promise<void> {
   if (!isDirectory(path)) return isLast ? copyTree(path, place, copying, true) : undefined;
   const target = await targetIn(place, path);
-  const flags = [...flagsFor(target), ...mountFilters(path, target), ...(checksum ? ['--checksum'] : [])];
-  const result = await run('rsync', [...flags, ...shown, `${path}/`, `${target}/`], copyOptions(copying));
+  const flags = [...rsyncFlagsFor(target), ...mountFilters(path, target), ...(checksum ? ['--checksum'] : [])];
+  const result = await run('rsync', [...flags, ...progressFlags, `${path}/`, `${target}/`], copyOptions(copying));
   if (![0, vanished, ...(isLast ? [] : [incomplete])].includes(result.code ?? -1))
     throw new Failure('command-failed', failureText(result));
 }
 
 /** Copies a single file to a name in a directory, with everything kept. @throws Failure `command-failed`. */
-export async function copyFile(from: string, directory: string, name: string, copying: Copying): Promise<void> {
+export async function copyFile(from: string, directory: string, name: string, copying: CopyIo): Promise<void> {
   const flags = flagsBetween(from, directory).filter((flag) => flag !== '--delete');
   await runOk('rsync', [...flags, '--checksum', from, join(directory, name)], copyOptions(copying));
 }
 
 /** One of the two is on the shared directory. */
 function flagsBetween(from: string, to: string): string[] {
-  return flagsFor(from).length < flagsFor(to).length ? flagsFor(from) : flagsFor(to);
+  return rsyncFlagsFor(from).length < rsyncFlagsFor(to).length ? rsyncFlagsFor(from) : rsyncFlagsFor(to);
 }
 
 export function isFile(path: string): boolean {
@@ -149,9 +149,9 @@ function isDirectory(path: string): boolean {
 }
 
 /** What has rsync show how far it is. */
-const shown = ['--info=progress2', '--no-inc-recursive'];
+const progressFlags = ['--info=progress2', '--no-inc-recursive'];
 
-function copyOptions({ progress, stop }: Copying): RunOptions {
+function copyOptions({ progress, stop }: CopyIo): RunOptions {
   const onOutput = (piece: string) => {
     const text = copyProgress(piece);
     if (text !== undefined) progress(text);
@@ -168,14 +168,14 @@ function copyOptions({ progress, stop }: Copying): RunOptions {
 export async function mirrorTree(
   from: string,
   to: string,
-  copying: Copying & { readonly keepIn?: string },
+  copying: CopyIo & { readonly keepIn?: string },
   checksum = false,
 ): Promise<void> {
   const { progress, stop, keepIn } = copying;
   const trees = [`${from}/`, `${to}/`];
   const kept = keepIn === undefined ? [] : ['--backup', `--backup-dir=${keepIn}`, '--exclude=/*.xcatha-before*'];
   const flags = [...flagsBetween(from, to), ...kept, ...mountFilters(from, to), ...(checksum ? ['--checksum'] : [])];
-  await runOk('rsync', [...flags, ...shown, ...trees], copyOptions(copying));
+  await runOk('rsync', [...flags, ...progressFlags, ...trees], copyOptions(copying));
   progress('verifying');
   const compare = await runOk('rsync', [...flags, '--dry-run', '--itemize-changes', ...trees], {
     timeoutMs: copyMs,
@@ -226,7 +226,7 @@ export async function moveTree(from: string, to: string): Promise<void> {
 }
 
 /** Whether something is at a place on the shared directory. @throws Failure `storage-*`. */
-export async function treeThere(directory: string, place: string): Promise<boolean> {
+export async function existsOnStorage(directory: string, place: string): Promise<boolean> {
   const { kinds } = await onStorage(directory, { op: 'kinds', paths: [place] }, Deadline.in(smallMs), storageLimitMs);
   return kinds[0] !== 'absent';
 }

@@ -22,7 +22,7 @@ const settleMs = 2000;
  * This node's hold on the shared directory while the set-up writes there: the same owner record that the agent keeps, so that
  * neither another set-up nor a management node can start on half a copy. It is renewed in the background.
  */
-export class Hold {
+export class OwnerLease {
   private timer: NodeJS.Timeout | undefined;
   private lost: unknown;
   private renewal: Promise<void> | undefined;

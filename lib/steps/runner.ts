@@ -5,27 +5,27 @@ import type { Reporter } from '../site/reporter';
 import {
   type DiskContext,
   detailOf,
-  type Finding,
   type RemovalContext,
   type RemovalStep,
-  type Running,
   type SetupContext,
   type Step,
+  type StepIo,
+  type StepPlan,
 } from './step';
 import { isDataUsed, rollbackProblem } from './used-data';
 
 /** A step and what it found before anything was done. */
-export interface Checked<AStep> {
+export interface CheckedStep<AStep> {
   readonly step: AStep;
-  readonly finding: Finding;
+  readonly finding: StepPlan;
 }
 
 /** Lets every step look. @throws Refusal with all problems when a step is impossible, or with why one cannot look. */
-export async function checkPlan<Context, AStep extends { check(context: Context): Promise<Finding> }>(
+export async function checkPlan<Context, AStep extends { check(context: Context): Promise<StepPlan> }>(
   steps: readonly AStep[],
   context: Context,
-): Promise<Checked<AStep>[]> {
-  const checked: Checked<AStep>[] = [];
+): Promise<CheckedStep<AStep>[]> {
+  const checked: CheckedStep<AStep>[] = [];
   try {
     for (const step of steps) checked.push({ step, finding: await step.check(context) });
   } catch (error) {
@@ -37,7 +37,7 @@ export async function checkPlan<Context, AStep extends { check(context: Context)
 }
 
 /** Whether the plan would change anything. */
-export function hasWork(checked: readonly Checked<unknown>[]): boolean {
+export function hasWork(checked: readonly CheckedStep<unknown>[]): boolean {
   return checked.some(({ finding }) => finding.state === 'todo');
 }
 
@@ -48,7 +48,7 @@ export function hasWork(checked: readonly Checked<unknown>[]): boolean {
  * all is done but the journal cannot say so.
  */
 export async function performPlan(
-  checked: readonly Checked<Step>[],
+  checked: readonly CheckedStep<Step>[],
   context: SetupContext,
   reporter: Reporter,
   stop: AbortSignal,
@@ -64,7 +64,7 @@ export async function performPlan(
 
 /** The same for a part of a run, which stays unfinished. Without `mayUndo` a failure leaves all as it is: later steps stand on these. */
 export async function performSteps<Context extends DiskContext>(
-  checked: readonly Checked<Step<unknown, Context>>[],
+  checked: readonly CheckedStep<Step<unknown, Context>>[],
   context: Context,
   reporter: Reporter,
   stop: AbortSignal,
@@ -73,7 +73,7 @@ export async function performSteps<Context extends DiskContext>(
   const { journal, hold } = context;
   const steps = checked.map(({ step }) => step);
   const interrupted = () => new Interrupted(steps.filter((step) => journal.isDone(step.id)).map((step) => step.name));
-  const perform = async (step: Step<unknown, Context>, running: Running) => {
+  const perform = async (step: Step<unknown, Context>, running: StepIo) => {
     await journal.begin(step.id);
     const { memo } = journal.entry(step.id) ?? {};
     await step.run?.({ ...running, context, memo, note: (noted) => journal.note(step.id, noted) });
@@ -98,7 +98,7 @@ export async function performSteps<Context extends DiskContext>(
 }
 
 /** Runs one step that is outside the journal, and is never rolled back. @throws Interrupted; what `work` throws. */
-export async function performAlone(
+export async function performUnjournaled(
   title: string,
   reporter: Reporter,
   stop: AbortSignal,
@@ -116,12 +116,12 @@ export async function performAlone(
 
 /** Runs what a removal has to do. Run again after a failure, it continues there. @throws Error naming the step. */
 export async function performRemoval(
-  checked: readonly Checked<RemovalStep>[],
+  checked: readonly CheckedStep<RemovalStep>[],
   context: RemovalContext,
   reporter: Reporter,
   stop: AbortSignal,
 ): Promise<void> {
-  const perform = (step: RemovalStep, running: Running) => step.run({ ...running, context });
+  const perform = (step: RemovalStep, running: StepIo) => step.run({ ...running, context });
   await runInOrder(checked, context, reporter, stop, perform, async (step, error) => {
     if (!step || stop.aborted) return new Error('interrupted: run the command again to continue');
     const advice = 'fix the cause and run the command again to continue from this step';
@@ -134,14 +134,14 @@ async function runInOrder<
   Context extends Pick<SetupContext, 'hold'>,
   AStep extends { title(context: Context): string },
 >(
-  checked: readonly Checked<AStep>[],
+  checked: readonly CheckedStep<AStep>[],
   context: Context,
   reporter: Reporter,
   stop: AbortSignal,
-  perform: (step: AStep, running: Running) => Promise<void>,
+  perform: (step: AStep, running: StepIo) => Promise<void>,
   ended: (step?: AStep, error?: unknown) => Promise<Error>,
 ): Promise<void> {
-  const running: Running = { ...voiceOf(reporter), stop };
+  const running: StepIo = { ...outputOf(reporter), stop };
   try {
     for (const [index, { step, finding }] of checked.entries()) {
       if (stop.aborted) throw await ended();
@@ -179,7 +179,7 @@ export async function undoSteps(
     const { memo } = entry;
     if (step.undo) reporter.undoing(step.name);
     try {
-      if (memo !== undefined) await step.undo?.({ ...voiceOf(reporter), memo });
+      if (memo !== undefined) await step.undo?.({ ...outputOf(reporter), memo });
       await journal.drop(step.id);
     } catch (error) {
       leftovers.push(`not rolled back: ${step.name}: ${messageOf(error)}`);
@@ -188,7 +188,7 @@ export async function undoSteps(
   return leftovers;
 }
 
-function voiceOf(reporter: Reporter): Omit<Running, 'stop'> {
+function outputOf(reporter: Reporter): Omit<StepIo, 'stop'> {
   return {
     progress: (text) => reporter.progress(text),
     say: (text) => reporter.say(text),

@@ -11,13 +11,13 @@ import type { Versions } from '../site/facts/versions';
 import type { Journal, Mode, StepId } from '../site/journal';
 import type { SetupOptions } from '../site/options';
 import type { Reporter } from '../site/reporter';
-import type { Settled } from '../site/rules/agreement';
+import type { InheritedOptions } from '../site/rules/agreement';
 import type { DatabaseEngine } from '../xcat/layout';
 import type { Manifest, NodeRecord, Origin, OwnAddress } from '../xcat/manifest';
-import type { Hold } from './owner-lease';
+import type { OwnerLease } from './owner-lease';
 
 /** What a step found when it looked. */
-export type Finding =
+export type StepPlan =
   /** All is as it should be. */
   | { readonly state: 'done'; readonly found: string }
   /** There is something to do: descriptions or commands. */
@@ -28,15 +28,15 @@ export type Finding =
   | { readonly state: 'impossible'; readonly problems: readonly string[] };
 
 /** Makes each of them. */
-export const Finding = {
-  done: (found: string): Finding => ({ state: 'done', found }),
-  todo: (...plan: string[]): Finding => ({ state: 'todo', plan }),
-  unneeded: (why: string): Finding => ({ state: 'unneeded', why }),
-  impossible: (...problems: string[]): Finding => ({ state: 'impossible', problems }),
+export const StepPlan = {
+  done: (found: string): StepPlan => ({ state: 'done', found }),
+  todo: (...plan: string[]): StepPlan => ({ state: 'todo', plan }),
+  unneeded: (why: string): StepPlan => ({ state: 'unneeded', why }),
+  impossible: (...problems: string[]): StepPlan => ({ state: 'impossible', problems }),
 };
 
 /** What was found where there is nothing to do. */
-export function detailOf(finding: Finding): string {
+export function detailOf(finding: StepPlan): string {
   if (finding.state === 'done') return finding.found;
   return finding.state === 'unneeded' ? finding.why : '';
 }
@@ -61,7 +61,7 @@ interface NodeContext {
   /** What this run and earlier ones have done here. */
   readonly journal: Journal;
   /** By which this node owns the shared directory: taken before anything is written there. */
-  readonly hold: Hold;
+  readonly hold: OwnerLease;
 }
 
 /** The site's own paths and units (--share, --unit). */
@@ -75,7 +75,7 @@ export interface Extras {
 }
 
 /** What the steps of a set-up work with: the options, completed, and what was found before anything was changed. */
-export interface SetupContext extends NodeContext, Settled, Extras {
+export interface SetupContext extends NodeContext, InheritedOptions, Extras {
   readonly options: SetupOptions;
   readonly drbd?: DrbdSetup | undefined;
   /** The nodes of the cluster, without remote ones. */
@@ -158,12 +158,12 @@ export interface RemovalContext extends NodeContext {
 }
 
 /** What any step has while it does something. */
-export interface Running extends Pick<Reporter, 'progress' | 'say' | 'warn'> {
+export interface StepIo extends Pick<Reporter, 'progress' | 'say' | 'warn'> {
   /** The administrator wants to stop: a step that takes long ends early, by throwing. */
   readonly stop: AbortSignal;
 }
 
-export interface Work<Memo = unknown, Context = SetupContext> extends Running {
+export interface StepRun<Memo = unknown, Context = SetupContext> extends StepIo {
   readonly context: Context;
   /** What an earlier attempt of this step noted before it was killed; undefined at the first attempt. */
   readonly memo: Memo | undefined;
@@ -183,15 +183,15 @@ export interface Step<Memo = unknown, Context = SetupContext> {
   title(context: Context): string;
   /** False leaves the step out of the plan: it belongs to an option that the site does not use. */
   applies?(context: Context): boolean;
-  check(context: Context): Promise<Finding>;
+  check(context: Context): Promise<StepPlan>;
   /** What the step cannot keep. Shown before the first change. */
   warnings?(context: Context): Promise<string[]>;
-  run?(work: Work<Memo, Context>): Promise<void>;
+  run?(work: StepRun<Memo, Context>): Promise<void>;
   /**
    * Takes an unfinished run back, by the memo alone: the cluster or the storage may be gone by then. Called where `run` has noted
    * something: before that it has changed nothing. None where an earlier step takes back all that this one does.
    */
-  undo?(work: Pick<Running, 'progress' | 'warn'> & { readonly memo: Memo }): Promise<void>;
+  undo?(work: Pick<StepIo, 'progress' | 'warn'> & { readonly memo: Memo }): Promise<void>;
 }
 
 /**
@@ -204,8 +204,8 @@ export interface RemovalStep {
   title(context: RemovalContext): string;
   /** As for a step of the set-up. */
   applies?(): boolean;
-  check(context: RemovalContext): Promise<Finding>;
-  run(work: Running & { readonly context: RemovalContext }): Promise<void>;
+  check(context: RemovalContext): Promise<StepPlan>;
+  run(work: StepIo & { readonly context: RemovalContext }): Promise<void>;
 }
 
 /** Whether this node is the management node now: its services belong to the cluster. */

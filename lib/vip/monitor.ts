@@ -1,6 +1,6 @@
 import { uptimeSeconds } from '../host/clock';
 import { currentHostname, isHostnameFixed } from '../host/names/hostname';
-import { isInPlace, lossText } from '../host/names/name-service';
+import { isInPlace, missingSettingText } from '../host/names/name-service';
 import { heldAddresses, isHeldAndUp, placesText } from '../host/network/addresses';
 import { kernelNic, linkState, splitAlias } from '../host/network/interfaces';
 import type { ActionContext, Outcome } from '../ocf/agent';
@@ -9,7 +9,7 @@ import { ReturnCode } from '../ocf/return-codes';
 import { hostnamesOf, nameSettingsOf, type VipState, vipState } from './state';
 
 /** Where the address should be; undefined where any interface or prefix will do. */
-interface Expected {
+interface ExpectedAddress {
   readonly ip: string;
   readonly nic: string | undefined;
   readonly prefix: number | undefined;
@@ -27,7 +27,7 @@ export async function expectedNic(
 
 /** Whether the address is gone, or without link. A probe needs no reason. @throws Failure `vip-taken`, `vip-elsewhere`. */
 export async function addressProblem(
-  { ip, nic, prefix }: Expected,
+  { ip, nic, prefix }: ExpectedAddress,
   checkLink: boolean,
   { deadline, isProbe }: ActionContext,
 ): Promise<Outcome | undefined> {
@@ -59,7 +59,7 @@ export async function addressProblem(
 
 /** At depth 10: whether another host answers for the address too. */
 export async function addressConflict(
-  { ip, nic }: Expected,
+  { ip, nic }: ExpectedAddress,
   state: VipState | undefined,
   { depth, deadline }: ActionContext,
 ): Promise<Outcome | undefined> {
@@ -82,6 +82,6 @@ export function nameDrift(state: VipState, { instance }: ActionContext): Outcome
   }
   const lost = nameSettingsOf(state).find((setting) => !isInPlace(setting));
   if (!lost) return undefined;
-  if (lost.keeper === undefined) return { code, id: 'names-drift', reason: lossText(lost) };
-  return { code, id: 'resolver-foreign', reason: lossText(lost) };
+  if (lost.keeper === undefined) return { code, id: 'names-drift', reason: missingSettingText(lost) };
+  return { code, id: 'resolver-foreign', reason: missingSettingText(lost) };
 }

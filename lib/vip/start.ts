@@ -1,8 +1,8 @@
 import { uptimeSeconds } from '../host/clock';
-import { changingNames, currentHostname, hostnameNeededBy, setTemporaryHostname } from '../host/names/hostname';
-import { hostnameOf, putNameSettings } from '../host/names/name-service';
+import { currentHostname, hostnameNeededBy, setTemporaryHostname, withNamesLock } from '../host/names/hostname';
+import { applyNameSettings, hostnameOf } from '../host/names/name-service';
 import { heldAddresses } from '../host/network/addresses';
-import { claimAddress, placeFor } from '../host/network/claim';
+import { addressPlacement, claimAddress } from '../host/network/claim';
 import { kernelNic, linkState } from '../host/network/interfaces';
 import { announceInBackground } from '../host/network/neighbours';
 import type { ActionContext } from '../ocf/agent';
@@ -29,7 +29,7 @@ interface Options {
 /** Chooses the interface, prefix and host name, and records them. @throws Failure `link-down`, or as placeFor and hostnameOf. */
 export async function planAddress(ip: string, options: Options, context: ActionContext): Promise<VipState> {
   const nic = options.nic === undefined ? undefined : await kernelNic(options.nic, context.deadline);
-  const address = placeFor(ip, nic, options.cidr_netmask, await heldAddresses(context.deadline));
+  const address = addressPlacement(ip, nic, options.cidr_netmask, await heldAddresses(context.deadline));
   const hostname = options.set_hostname ? hostnameOf(ip, options.hostname) : undefined;
   if (options.check_link) await awaitLink(address.nic, context);
   const state = {
@@ -49,7 +49,7 @@ async function awaitLink(nic: string, { deadline, log }: ActionContext): Promise
   const hasLink = (): boolean => linkState(nic) === 'up';
   if (hasLink()) return;
   log.warning(`waiting for a link on ${nic}`);
-  if (await waitUntil(hasLink, deadline.keeping(10_000))) return;
+  if (await waitUntil(hasLink, deadline.reserving(10_000))) return;
   throw new Failure('link-down', `interface ${nic} has no link; check its cable and switch`);
 }
 
@@ -68,10 +68,10 @@ export async function bringUpAddress(state: VipState, options: Options, context:
 /** Sets name resolution and the host name. A setting that fails is logged, and monitor reports it for as long as it is missing. */
 export function applyNames(state: VipState, context: ActionContext): Promise<void> {
   const { instance, deadline, log } = context;
-  return changingNames(deadline, async () => {
+  return withNamesLock(deadline, async () => {
     const others = vipState.all(instance);
     await restrainNetworkManagers([...others, state], context);
-    const names = await putNameSettings(nameSettingsOf(state), deadline, others.flatMap(nameSettingsOf));
+    const names = await applyNameSettings(nameSettingsOf(state), deadline, others.flatMap(nameSettingsOf));
     for (const text of names.done) log.info(text);
     for (const text of names.left) log.warning(text);
     // The node keeps the name that another address has given it.

@@ -1,4 +1,4 @@
-import { changingNames, restoreHostname } from '../host/names/hostname';
+import { restoreHostname, withNamesLock } from '../host/names/hostname';
 import { undoNameSettings } from '../host/names/name-service';
 import { heldAddresses, removeAddress } from '../host/network/addresses';
 import { cutConnections } from '../host/network/neighbours';
@@ -11,7 +11,7 @@ import { hostnamesOf, nameSettingsOf, vipState } from './state';
 export function restoreNames(ip: string, hostname: string | undefined, context: ActionContext): Promise<void> {
   const { instance, deadline, log } = context;
   const warn = (error: unknown) => log.warning(`names of this node were not restored: ${messageOf(error)}`);
-  return changingNames(deadline, async () => {
+  return withNamesLock(deadline, async () => {
     const others = vipState.all(instance);
     await restoreHostname(hostname, deadline, hostnamesOf(others)).catch(warn);
     await undoNameSettings(ip, deadline, others.flatMap(nameSettingsOf)).catch(warn);

@@ -1,5 +1,5 @@
 import { isBelow } from '../host/files/paths';
-import { beganAt } from '../host/programs/processes';
+import { processStartTime } from '../host/programs/processes';
 import { bootId, ResourceMemory } from '../host/run-state';
 import { type Attachment, notAttached } from '../host/storage/attachment';
 import { isNetworkMount, mountOf, readMounts } from '../host/storage/mounts';
@@ -43,7 +43,7 @@ export function rememberAttached(resource: string, set: Omit<AttachedSet, 'boot'
  */
 export function predatesSharedData(pid: number): boolean {
   const since = attachedSet()?.since;
-  return since !== undefined && (beganAt(pid) ?? Number.POSITIVE_INFINITY) <= since;
+  return since !== undefined && (processStartTime(pid) ?? Number.POSITIVE_INFINITY) <= since;
 }
 
 /** What a resource attached here since this boot: links that outlived a reboot are not "running" and give undefined. */
@@ -68,7 +68,7 @@ export function attachedSet(): AttachedSet | undefined {
   return sets.find(holds) ?? sets[0];
 }
 
-export function standingAttachments(): Attachment[] {
+export function currentAttachments(): Attachment[] {
   return attachedSets().flatMap(({ attachments }) => attachments);
 }
 
@@ -93,7 +93,7 @@ export function requireSharedData(log: Log): void {
 
 /** Holds a database server back from data that would stay behind when the management node moves. @throws Failure `data-not-shared`. */
 export function requireOnSharedData(path: string): void {
-  const shared = standingAttachments().map((attachment) => attachment.path);
+  const shared = currentAttachments().map((attachment) => attachment.path);
   if (shared.length === 0 || isBelow(path, shared)) return;
   const text = `${path} is not on the shared directory, only ${shared.join(', ')}; check the parameter links`;
   throw new Failure('data-not-shared', text);
@@ -101,13 +101,13 @@ export function requireOnSharedData(path: string): void {
 
 /** A path as programs may know it: by its own name, and by that of its place on the shared directory. */
 export function namesOfPath(path: string): string[] {
-  const attachment = standingAttachments().find((candidate) => isBelow(path, [candidate.path]));
+  const attachment = currentAttachments().find((candidate) => isBelow(path, [candidate.path]));
   return attachment ? [path, `${attachment.source}${path.slice(attachment.path.length)}`] : [path];
 }
 
 /** All attached paths and their places on the shared directory. */
 export function attachedPlaces(): string[] {
-  return standingAttachments().flatMap(({ path, source }) => [path, source]);
+  return currentAttachments().flatMap(({ path, source }) => [path, source]);
 }
 
 /** Whether the shared directory answers at once, or each of several; true where none is attached. */

@@ -1,4 +1,4 @@
-import { foreignForm, textLines } from '../host/files/text-file';
+import { encodingProblem, textLines } from '../host/files/text-file';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { databaseServers, type ServerEngine, serverEngines } from './database-servers';
@@ -19,7 +19,7 @@ export interface DatabaseLocation {
 }
 
 /** How a database server is reached, and as whom. The password is for the client program alone: never for a message. */
-export interface Connection {
+export interface DatabaseConnection {
   readonly host: string;
   readonly port: number;
   readonly database: string;
@@ -48,7 +48,7 @@ const drivers = ['SQLite', 'Pg', 'mysql', 'MariaDB'];
 /** xCAT passes the first line to DBI as it is, but for the LF. The line has a password, so it is never quoted. */
 function flawOf(text: string): string | undefined {
   const [first = ''] = /^[^\n]*\n?/.exec(text) ?? [];
-  const form = foreignForm(first);
+  const form = encodingProblem(first);
   if (form) return `${cfglocFile} ${form}, which xCAT cannot read: save it as plain text with LF`;
   const line = lineOf(text);
   if (first.trim() !== line)
@@ -61,7 +61,7 @@ function flawOf(text: string): string | undefined {
 }
 
 /** The connection that the text of a cfgloc describes: `Pg:dbname=xcatdb;host=10.0.0.100|xcatadm|password`. */
-export function parseConnection(text: string): Connection {
+export function parseConnection(text: string): DatabaseConnection {
   const [, user = '', ...password] = lineOf(text).split('|');
   const source = sourceOf(text);
   const { engine, host } = parseCfgloc(text);

@@ -1,7 +1,7 @@
 import { uptimeSeconds } from '../host/clock';
 import { trimSlash } from '../host/files/paths';
 import { listenersAmong } from '../host/network/ports';
-import { beganAt, findProcesses } from '../host/programs/processes';
+import { findProcesses, processStartTime } from '../host/programs/processes';
 import { type CommandResult, failureCause, failureText, type RunOptions, run } from '../host/programs/run';
 import { onStorage, rememberStuckChild } from '../host/storage/storage';
 import { Deadline } from '../ocf/deadline';
@@ -41,14 +41,14 @@ export async function make([command = '', ...args]: readonly string[], deadline:
 const standstillMs = { busy: 30_000, idle: 15_000 };
 
 /** From this many requests on, xcatd counts as full: it serves some 64 at a time, unless site.xcatmaxconnections says otherwise. */
-const full = 60;
+const fullRequestCount = 60;
 /** A full xcatd still works as long as one of its requests is younger than this, s. */
 const freshSeconds = 600;
 
 /** Whether xcatd takes no further request only because it is full, not because it hangs. */
-function isCrowded(requests: readonly number[]): boolean {
+function isSaturated(requests: readonly number[]): boolean {
   const since = uptimeSeconds() - freshSeconds;
-  return requests.length >= full && requests.some((pid) => (beganAt(pid) ?? 0) > since);
+  return requests.length >= fullRequestCount && requests.some((pid) => (processStartTime(pid) ?? 0) > since);
 }
 
 /** The requests that xcatd is processing: each has a process, with this title once it has read the policy from the database. */
@@ -72,7 +72,7 @@ async function ask(command: string, args: readonly string[], deadline: Deadline)
     if (now.join() !== served.join()) progress = performance.now();
     served = now;
     const limit = served.length > 1 ? standstillMs.busy : standstillMs.idle;
-    if (!isCrowded(served) && performance.now() - (progress ?? began) > limit) hung.abort();
+    if (!isSaturated(served) && performance.now() - (progress ?? began) > limit) hung.abort();
   }, 1000);
   try {
     const limits = { deadline, timeoutMs: deadline.remaining(), stop: hung.signal };
@@ -81,7 +81,7 @@ async function ask(command: string, args: readonly string[], deadline: Deadline)
   } finally {
     clearInterval(watch);
   }
-  if ((progress === undefined && !isCrowded(served)) || hung.signal.aborted) {
+  if ((progress === undefined && !isSaturated(served)) || hung.signal.aborted) {
     throw new Failure('xcatd-hung', 'xcatd does not answer a request: it hangs (its main process, or its database)');
   }
   const text = `xcatd is busy with ${served.length} requests, and did not answer a request in time`;
@@ -175,7 +175,7 @@ export function parseTable(text: string): Row[] {
 }
 
 /** What of the site table the services depend on. */
-export interface Site {
+export interface SiteTable {
   readonly master: string;
   readonly domain?: string | undefined;
   /** Which DHCP server xCAT works with: auto, isc or kea, where it says. */
@@ -202,15 +202,15 @@ export interface Site {
 export const defaultXcatdPort = 3001;
 
 /** Before anybody knows, with xCAT's usual ports. */
-export const unknownSite: Site = { master: '', xcatdPort: defaultXcatdPort, installPort: 3002 };
+export const unknownSite: SiteTable = { master: '', xcatdPort: defaultXcatdPort, installPort: 3002 };
 
 /** @throws as readTable. */
-export async function readSite(deadline: Deadline): Promise<Site> {
+export async function readSite(deadline: Deadline): Promise<SiteTable> {
   return siteOf(await readTable('site', deadline));
 }
 
 /** The settings in the rows of the site table. */
-export function siteOf(rows: readonly Row[]): Site {
+export function siteOf(rows: readonly Row[]): SiteTable {
   const values = new Map(rows.filter(isEnabled).map((row) => [row.key ?? '', row.value ?? '']));
   const path = (key: string) => (values.get(key)?.startsWith('/') ? trimSlash(values.get(key) ?? '') : undefined);
   return {

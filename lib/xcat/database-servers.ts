@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { readLocalFile } from '../host/files/local-file';
-import { type Distribution, type Family, thisDistribution } from './distribution';
+import { type Distribution, type DistributionFamily, thisDistribution } from './distribution';
 
 /** Where a distribution keeps a database server. */
-export interface Places {
+export interface ServerPaths {
   /** The data directory, where the server's unit names no other; empty where several servers stand side by side, each with its own. */
   readonly data: string;
   /** The paths that belong on the shared directory. */
@@ -18,30 +18,32 @@ interface DatabaseServer {
   readonly aliases: readonly string[];
   readonly port: number;
   /** On a distribution that nobody has described they are looked for. */
-  readonly places: Readonly<Record<Exclude<Family, 'unknown'>, Places>> & { readonly unknown: () => Places };
+  readonly places: Readonly<Record<Exclude<DistributionFamily, 'unknown'>, ServerPaths>> & {
+    readonly unknown: () => ServerPaths;
+  };
 }
 
 /** Debian's postgresql-common: several servers, each with the unit postgresql@VERSION-NAME and its configuration outside of the data. */
-const clusters: Places = { data: '', shared: ['/var/lib/postgresql', '/etc/postgresql'] };
+const clusters: ServerPaths = { data: '', shared: ['/var/lib/postgresql', '/etc/postgresql'] };
 
-const postgresqlBelow = (home: string): Places => ({ data: `${home}/data`, shared: [home] });
-const postgresqlAlone = postgresqlBelow('/var/lib/pgsql');
+const postgresqlBelow = (home: string): ServerPaths => ({ data: `${home}/data`, shared: [home] });
+const singlePostgresql = postgresqlBelow('/var/lib/pgsql');
 
 /** In every distribution the data is below the home of the account postgres. */
 export function findPostgresql(
   hasClusters = existsSync('/usr/bin/pg_ctlcluster'),
   accounts = readLocalFile('/etc/passwd') ?? '',
-): Places {
+): ServerPaths {
   const home = /^postgres:.*$/m.exec(accounts)?.[0].split(':')[5];
   if (hasClusters) return clusters;
-  return home ? postgresqlBelow(home.replace(/\/data\/?$/, '')) : postgresqlAlone;
+  return home ? postgresqlBelow(home.replace(/\/data\/?$/, '')) : singlePostgresql;
 }
 
-const mariadbAlone: Places = { data: '/var/lib/mysql', shared: ['/var/lib/mysql'] };
+const mariadbDataOnly: ServerPaths = { data: '/var/lib/mysql', shared: ['/var/lib/mysql'] };
 /** Debian's MariaDB listens on localhost until its configuration says otherwise, so that belongs to the data. */
-const mariadbConfigured: Places = { data: '/var/lib/mysql', shared: ['/var/lib/mysql', '/etc/mysql'] };
-export function findMariadb(isConfigured = existsSync('/etc/mysql')): Places {
-  return isConfigured ? mariadbConfigured : mariadbAlone;
+const mariadbWithConfig: ServerPaths = { data: '/var/lib/mysql', shared: ['/var/lib/mysql', '/etc/mysql'] };
+export function findMariadb(isConfigured = existsSync('/etc/mysql')): ServerPaths {
+  return isConfigured ? mariadbWithConfig : mariadbDataOnly;
 }
 
 /** The one list of them, which parameters, options and texts follow. */
@@ -52,8 +54,8 @@ export const databaseServers = {
     port: 5432,
     places: {
       debian: clusters,
-      redHat: postgresqlAlone,
-      suse: postgresqlAlone,
+      redHat: singlePostgresql,
+      suse: singlePostgresql,
       unknown: findPostgresql,
     },
   },
@@ -61,7 +63,7 @@ export const databaseServers = {
     title: 'MariaDB',
     aliases: ['mysql'],
     port: 3306,
-    places: { debian: mariadbConfigured, redHat: mariadbAlone, suse: mariadbAlone, unknown: findMariadb },
+    places: { debian: mariadbWithConfig, redHat: mariadbDataOnly, suse: mariadbDataOnly, unknown: findMariadb },
   },
 } as const satisfies Readonly<Record<string, DatabaseServer>>;
 
@@ -70,7 +72,7 @@ export type ServerEngine = keyof typeof databaseServers;
 export const serverEngines = Object.keys(databaseServers) as readonly ServerEngine[];
 
 /** Where a distribution, this node's unless given, keeps a server. */
-export function placesOf(engine: ServerEngine, { family }: Distribution = thisDistribution()): Places {
+export function serverPathsOf(engine: ServerEngine, { family }: Distribution = thisDistribution()): ServerPaths {
   const { places } = databaseServers[engine];
   return family === 'unknown' ? places.unknown() : places[family];
 }

@@ -11,7 +11,7 @@ import { xcat } from './client';
 import { attachmentsOf, configurationDirectory, xcatdUnit } from './layout';
 
 /** Why xCAT counts as not installed on this node; undefined where it is. */
-export function notInstalled(): string | undefined {
+export function notInstalledReason(): string | undefined {
   if (!existsSync('/opt/xcat/bin/lsxcatd') && !existsSync('/opt/xcat/bin/tabdump')) {
     return 'xCAT is not installed (no /opt/xcat)';
   }
@@ -19,10 +19,10 @@ export function notInstalled(): string | undefined {
 }
 
 /** What is missing of an installed and configured xCAT on this node, each with what to do; empty when it is all there. */
-export function missingOfXcat(sharedDirectory: string): string[] {
-  const missing = notInstalled();
+export function xcatInstallationProblems(sharedDirectory: string): string[] {
+  const missing = notInstalledReason();
   if (missing !== undefined) {
-    const advice = `install it first (${installWords().join(' ')}, or let xcatha-setup --xcat-install auto do it)`;
+    const advice = `install it first (${installCommand().join(' ')}, or let xcatha-setup --xcat-install auto do it)`;
     return [`${missing}: ${advice}`];
   }
   const isAttached = notAttached(attachmentsOf(sharedDirectory, [configurationDirectory])).length === 0;
@@ -89,7 +89,7 @@ export function installProblem(text: string): string | undefined {
 }
 
 /** The words that install xCAT on this node: those of the command, else what this node has for it. */
-export function installWords(command: string = automatically): string[] {
+export function installCommand(command: string = automatically): string[] {
   if (command !== automatically) return command.trim().split(/\s+/);
   return installers.find(([program = '']) => isInstalled(program)) ?? goXcat;
 }

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { trimSlash } from '../host/files/paths';
 import type { Attachment } from '../host/storage/attachment';
-import { placesOf, type ServerEngine, serverEngines } from './database-servers';
+import { type ServerEngine, serverEngines, serverPathsOf } from './database-servers';
 import type { Distribution } from './distribution';
 
 export type DatabaseEngine = 'sqlite' | ServerEngine;
@@ -19,7 +19,7 @@ const commonPaths = ['/install', configurationDirectory, '/root/.xcat', '/tftpbo
 /** The local paths of xCAT that belong on the shared directory (docs/xcat.md, sections 6 and 10). */
 export function standardPaths(engine: DatabaseEngine, distribution?: Distribution): readonly string[] {
   if (engine === 'sqlite') return commonPaths;
-  return [...commonPaths, ...placesOf(engine, distribution).shared];
+  return [...commonPaths, ...serverPathsOf(engine, distribution).shared];
 }
 
 /** Where each path's data is on the shared directory: below it, under the same name, such as /etc/xcat -> /shared/etc/xcat. */

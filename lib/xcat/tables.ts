@@ -3,12 +3,12 @@ import { failureText } from '../host/programs/run';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { isSet, type Row, xcat } from './client';
-import { keyOf } from './references/schema';
+import { keyColumnOf } from './references/schema';
 
 // What xCAT's tables have to say for a management node that moves, and how the set-up changes and makes them.
 
 /** One attribute that does not say what it has to. */
-export interface WrongAttribute {
+export interface AttributeChange {
   readonly table: string;
   /** The key of the row, such as the name of a network, node or group; empty for the site. */
   readonly object: string;
@@ -18,7 +18,7 @@ export interface WrongAttribute {
 }
 
 /** What xCAT replaces by the address of the server that a node sees: also of a service node. */
-export const facing = '<xcatmaster>';
+export const xcatmasterKeyword = '<xcatmaster>';
 
 /**
  * Site attributes that do not name the virtual address and should. Other name servers beside it stay, and with site.externaldns, or with
@@ -30,14 +30,14 @@ export function wrongSiteAttributes(
   noderes: readonly Row[],
   vip: string,
   ownAddresses: readonly string[] = [],
-): WrongAttribute[] {
+): AttributeChange[] {
   const said = (attribute: string) => site.find((row) => row.key === attribute)?.value ?? '';
   const hasServiceNodes = noderes.some(({ servicenode }) => servicenode);
   const namesMn = said('nameservers')
     .split(',')
     .some((each) => [vip, ...ownAddresses].includes(each.trim()));
   const isOwnChoice =
-    namesMn || isSet(said('externaldns')) || (hasServiceNodes && said('nameservers').includes(facing));
+    namesMn || isSet(said('externaldns')) || (hasServiceNodes && said('nameservers').includes(xcatmasterKeyword));
   const nameservers = isOwnChoice ? exchanged(said('nameservers'), ownAddresses, vip) : vip;
   const wanted = {
     master: vip,
@@ -46,7 +46,7 @@ export function wrongSiteAttributes(
     logservers: exchanged(said('logservers'), ownAddresses, vip),
     dhcpinterfaces: said('dhcpinterfaces').replace(/:\d+\b/g, ''),
   };
-  return Object.entries(wanted).flatMap(([attribute, value]): WrongAttribute[] => {
+  return Object.entries(wanted).flatMap(([attribute, value]): AttributeChange[] => {
     const found = said(attribute);
     return found === value ? [] : [{ table: 'site', object: '', attribute, found, wanted: value }];
   });
@@ -61,7 +61,7 @@ function exchanged(servers: string, ownAddresses: readonly string[], other: stri
 }
 
 /** Whether an address is in a network of xCAT's table, which writes a mask dotted, or as /24; without one, a network is its address alone. */
-export function holds({ net, mask = '' }: Row, address: string): boolean {
+export function networkContains({ net, mask = '' }: Row, address: string): boolean {
   return net !== undefined && isIPv4(address) && sameNetwork(net, address, prefixLength(mask.replace('/', '')) ?? 32);
 }
 
@@ -74,10 +74,10 @@ export function wrongTftpServers(
   networks: readonly Row[],
   vip: string,
   ownAddresses: readonly string[],
-): WrongAttribute[] {
-  return networks.flatMap((row): WrongAttribute[] => {
+): AttributeChange[] {
+  return networks.flatMap((row): AttributeChange[] => {
     const found = row.tftpserver ?? '';
-    const wanted = holds(row, vip) ? vip : exchanged(found, ownAddresses, facing);
+    const wanted = networkContains(row, vip) ? vip : exchanged(found, ownAddresses, xcatmasterKeyword);
     return found === wanted
       ? []
       : [{ table: 'networks', object: row.netname ?? '', attribute: 'tftpserver', found, wanted }];
@@ -88,15 +88,19 @@ export function wrongTftpServers(
  * The other servers of networks that are an address of this very node, and would stay behind when the management node moves: in lists
  * the one address is exchanged. Nodes of a network without the virtual address may not reach it.
  */
-export function wrongServers(networks: readonly Row[], vip: string, ownAddresses: readonly string[]): WrongAttribute[] {
-  const home = networks.find((row) => holds(row, vip));
+export function wrongServers(
+  networks: readonly Row[],
+  vip: string,
+  ownAddresses: readonly string[],
+): AttributeChange[] {
+  const home = networks.find((row) => networkContains(row, vip));
   return networks.flatMap((row) => {
     const isHome = home === undefined || home === row;
     const here = {
       dhcpserver: vip,
-      nameservers: isHome ? vip : facing,
+      nameservers: isHome ? vip : xcatmasterKeyword,
       // It has to be in the network itself: makedhcp refuses any other.
-      gateway: home === row ? vip : facing,
+      gateway: home === row ? vip : xcatmasterKeyword,
       // Of these, none at all means the management node as that network sees it.
       ntpservers: isHome ? vip : '',
       logservers: isHome ? vip : '',
@@ -120,19 +124,21 @@ export function missingMaster(
   hosts: readonly Row[],
   vip: string,
   ownAddresses: readonly string[],
-): WrongAttribute[] {
+): AttributeChange[] {
   const known = [vip, ...ownAddresses];
   const areTold = noderes.some(
     ({ node, xcatmaster, servicenode }) =>
       servicenode || (xcatmaster && (node === everyGroup || !known.includes(xcatmaster.toLowerCase()))),
   );
-  const others = networks.filter((row) => !holds(row, vip) && ownAddresses.some((own) => holds(row, own)));
+  const others = networks.filter(
+    (row) => !networkContains(row, vip) && ownAddresses.some((own) => networkContains(row, own)),
+  );
   const addresses = hosts.flatMap(({ ip }) => ip ?? []).filter(isIPv4);
   // Addresses may stand there as an expression, whose nodes can be anywhere, or only in /etc/hosts.
   const mayHoldNodes = (row: Row) =>
     hosts.length === 0
       ? Boolean(row.dynamicrange)
-      : addresses.length < hosts.length || addresses.some((address) => holds(row, address));
+      : addresses.length < hosts.length || addresses.some((address) => networkContains(row, address));
   const areElsewhere = others.some(mayHoldNodes);
   if (areTold || areElsewhere) return [];
   return [{ table: 'noderes', object: everyGroup, attribute: 'xcatmaster', found: '', wanted: vip }];
@@ -146,7 +152,7 @@ export interface TrustRule {
   readonly name: string;
 }
 
-export function untrusted(policy: readonly Row[], names: readonly string[]): string[] {
+export function untrustedNames(policy: readonly Row[], names: readonly string[]): string[] {
   const trusted = new Set(policy.filter((row) => row.rule === 'trusted').map((row) => row.name));
   return [...new Set(names)].filter((name) => !trusted.has(name));
 }
@@ -154,7 +160,7 @@ export function untrusted(policy: readonly Row[], names: readonly string[]): str
 /** The rules that are missing for `names`, each with a free priority between 1.2, which xCAT gives itself, and 2. */
 export function missingTrust(policy: readonly Row[], names: readonly string[]): TrustRule[] {
   const free = freePriorities(policy.map((row) => row.priority ?? ''));
-  return untrusted(policy, names).map((name) => ({ priority: free.next().value, name }));
+  return untrustedNames(policy, names).map((name) => ({ priority: free.next().value, name }));
 }
 
 /** 1.3 to 1.9, then 1.91 to 1.99, and so on: xCAT orders them as numbers. */
@@ -169,17 +175,17 @@ function* freePriorities(taken: readonly string[]): Generator<string, never> {
 }
 
 /** The command that gives an attribute its value; an empty one takes it away. */
-export function changeCommand({ table, object, attribute, wanted }: Omit<WrongAttribute, 'found'>): string[] {
+export function changeCommand({ table, object, attribute, wanted }: Omit<AttributeChange, 'found'>): string[] {
   const change = `${attribute}=${wanted}`;
   if (table === 'site') return ['chdef', '-t', 'site', change];
   if (table === 'networks') return ['chdef', '-t', 'network', '-o', object, change];
   // Of a node or a group, whichever it is.
-  return ['chtab', `${keyOf(table)}=${object}`, `${table}.${change}`];
+  return ['chtab', `${keyColumnOf(table)}=${object}`, `${table}.${change}`];
 }
 
 /** Runs that command. Needs a running xcatd. @throws Failure `xcat-change`. */
 export function changeAttribute(
-  place: Pick<WrongAttribute, 'table' | 'object' | 'attribute'>,
+  place: Pick<AttributeChange, 'table' | 'object' | 'attribute'>,
   value: string,
   deadline: Deadline,
 ): Promise<void> {
@@ -215,7 +221,7 @@ export async function tableNames(deadline: Deadline): Promise<string[]> {
  * table that it is to work on, and needs no xcatd; what it is to delete here is in none. @throws Failure `xcat-dump`, also when
  * `stop` is raised.
  */
-export async function makeTables(
+export async function createTables(
   names: readonly string[],
   location: string,
   deadline: Deadline,

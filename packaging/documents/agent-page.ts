@@ -14,7 +14,7 @@ export function agentPage(definition: AgentDefinition, reasons: string): Page {
     '.SH SYNOPSIS',
     `${bold(definition.name)} [${verbs.map(bold).join(' | ')}]`,
     '.SH DESCRIPTION',
-    flowing(definition.longdesc),
+    singleLine(definition.longdesc),
     '.SH PARAMETERS',
     ...Object.entries(definition.parameters).flatMap(([key, parameter]) => parameterEntry(key, parameter)),
     '.SH ACTIONS',
@@ -34,7 +34,7 @@ export function fenceAgentPage({ name, shortdesc, longdesc, parameters }: FenceA
     '.SH SYNOPSIS',
     `${bold(name)} ${bold('-o')} ${italic('action')} ${bold('-n')} ${italic('node')} ${bold('--ip')} ${italic('address')}`,
     '.SH DESCRIPTION',
-    flowing(longdesc),
+    singleLine(longdesc),
     '.SH PARAMETERS',
     ...Object.entries(parameters).flatMap(([key, parameter]) => parameterEntry(key, parameter)),
   ];
@@ -49,7 +49,7 @@ function parameterEntry(name: string, parameter: Parameter): string[] {
     parameter.oneOf ? `one of ${parameter.oneOf.join(', ')}` : undefined,
     parameter.reloadable ? 'reloadable' : undefined,
   ];
-  const text = flowing(parameter.longdesc);
+  const text = singleLine(parameter.longdesc);
   return entry(`${bold(name)} (${plain(facts.filter((fact) => fact !== undefined).join('; '))})`, text);
 }
 
@@ -59,7 +59,7 @@ function actionEntry({ name, timeout, interval, depth }: AdvertisedAction): stri
 }
 
 /** One paragraph in one line: the sources break theirs where it suits them. */
-function flowing(text: string): string {
+function singleLine(text: string): string {
   return plain(text.replace(/\s+/g, ' ').trim());
 }
 

@@ -46,14 +46,14 @@ complete -F _${name.replace(/-/g, '_')} ${name}
 
 function casesOf(command: Command, indent: string, commands: readonly string[] = []): string {
   const { options } = command;
-  const behind = options.flatMap((option) => offerBehind(option, indent));
+  const behind = options.flatMap((option) => valueCompletion(option, indent));
   const all = [...commands, ...options.flatMap(({ short, long }) => [short ?? [], long ?? []].flat()), '--help'];
   return [`${indent}case $previous in`, ...behind, `${indent}*) words="${all.join(' ')}" ;;`, `${indent}esac`].join(
     '\n',
   );
 }
 
-function offerBehind(option: Option, indent: string): string[] {
+function valueCompletion(option: Option, indent: string): string[] {
   const value = /<([^>.]*)/.exec(option.flags)?.[1];
   if (value === undefined) return [];
   const names = [option.short, option.long].filter((name) => name !== undefined).join('|');

@@ -19,7 +19,7 @@ export function configExample(command: Command): string {
   const about = introduction.map((line) => `# ${line}`);
   const keys = settableOptions(command).flatMap((option) => [
     '',
-    `# ${aboutOf(option, command)}`,
+    `# ${optionDescription(option, command)}`,
     `#${option.name()} = ${keyValue(option)}`,
   ]);
   return `${[...about, ...keys].join('\n')}\n`;
@@ -36,7 +36,7 @@ export function configPage(command: Command): Page {
     ...introduction.map(plain),
     '.SH KEYS',
     ...settableOptions(command).flatMap((option) =>
-      entry(`${bold(option.name())} = ${italic(keyValue(option))}`, plain(aboutOf(option, command))),
+      entry(`${bold(option.name())} = ${italic(keyValue(option))}`, plain(optionDescription(option, command))),
     ),
   ];
   return { name: 'xcatha.conf', section: 5, lines };
@@ -47,7 +47,7 @@ function keyValue(option: Option): string {
 }
 
 /** What it says, and of which command where the program itself does not have it. */
-function aboutOf(option: Option, program: Command): string {
+function optionDescription(option: Option, program: Command): string {
   if (program.options.includes(option)) return option.description;
   const owner = program.commands.find(({ options }) => options.includes(option));
   return `(${owner?.name()}) ${option.description}`;

@@ -44,7 +44,7 @@ export interface Page {
 }
 
 /** What stands above and below every page. */
-export interface Imprint {
+export interface PageMetadata {
   readonly date: string;
   readonly release: string;
   /** The other pages. */
@@ -52,7 +52,7 @@ export interface Imprint {
 }
 
 /** A page as man reads it. */
-export function document({ name, section, lines }: Page, { date, release, others }: Imprint): string {
+export function document({ name, section, lines }: Page, { date, release, others }: PageMetadata): string {
   const names = others.map((other) => `${bold(other.name)}(${other.section})`);
   const all = [...lines, '.SH SEE ALSO', names.join(',\n')];
   const title = `.TH ${typed(name.toUpperCase())} ${section} ${date} "xcatha ${release}" "xcatha"`;

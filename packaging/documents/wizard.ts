@@ -2,7 +2,7 @@ import { buildModel, groupId } from '../../lib/cluster/configuration/model';
 import { render } from '../../lib/cluster/configuration/render';
 import { type GroupOptions, givenParameters, resourceDefinitions } from '../../lib/cluster/configuration/resources';
 import type { Parameter } from '../../lib/ocf/parameters';
-import { keyOf, optionTable } from '../../lib/site/options';
+import { optionKey, optionTable } from '../../lib/site/options';
 
 /** Options of the set-up that the wizard asks for. */
 const asked = ['ip', 'directory', 'nic', 'hostname', 'netmask', 'database', 'attach'] as const;
@@ -14,9 +14,9 @@ const storage = 'after';
  * it, with places for what it asks for.
  */
 export function wizard(templates: string): string {
-  const places = Object.fromEntries(asked.map((option) => [option, place(keyOf(option))]));
+  const places = Object.fromEntries(asked.map((option) => [option, placeholder(optionKey(option))]));
   const options = places as unknown as GroupOptions;
-  const model = buildModel(options, { storage: { id: place(storage), promoted: false } });
+  const model = buildModel(options, { storage: { id: placeholder(storage), promoted: false } });
   const lines = [
     '# Generated from the options of xcatha-setup and the parameters of the agents: do not edit.',
     'version: 2.2',
@@ -24,11 +24,11 @@ export function wizard(templates: string): string {
     'shortdesc: xCAT management node',
     `longdesc: ${quoted(longdesc)}`,
     'parameters:',
-    ...asked.flatMap((option) => parameterLines(option, rowOf(option, options))),
+    ...asked.flatMap((option) => parameterLines(option, parameterOf(option, options))),
     ...parameterLines(storage, undefined),
     'actions:',
     '  - cib: |',
-    ...whereGiven(render(model, 'crm', templates))
+    ...withOptionalSections(render(model, 'crm', templates))
       .trim()
       .split('\n')
       // The wizard's lines go on where the next one is indented further.
@@ -40,12 +40,12 @@ export function wizard(templates: string): string {
 const longdesc = `Registers the group ${groupId}, which keeps an xCAT management node alive on two nodes. xcatha-setup normally prepares the nodes
 and registers the group; use this wizard if the nodes are already prepared and you want to register it yourself.`;
 
-function place(name: string): string {
+function placeholder(name: string): string {
   return `{{${name}}}`;
 }
 
 /** The agents' own row of what a group's option sets: the first one that has it. */
-function rowOf(option: keyof GroupOptions, options: GroupOptions): Parameter | undefined {
+function parameterOf(option: keyof GroupOptions, options: GroupOptions): Parameter | undefined {
   for (const definition of resourceDefinitions) {
     const given = givenParameters(definition, options).find(({ value }) => value === options[option]);
     if (given) return definition.parameters[given.name];
@@ -55,7 +55,7 @@ function rowOf(option: keyof GroupOptions, options: GroupOptions): Parameter | u
 
 function parameterLines(option: (typeof asked)[number] | typeof storage, row: Parameter | undefined): string[] {
   return [
-    `  - name: ${keyOf(option)}`,
+    `  - name: ${optionKey(option)}`,
     `    shortdesc: ${quoted(optionTable[option].setup)}`,
     ...(row ? [`    longdesc: ${quoted(row.longdesc)}`] : []),
     `    required: ${row?.required ?? false}`,
@@ -67,7 +67,7 @@ function parameterLines(option: (typeof asked)[number] | typeof storage, row: Pa
 }
 
 /** What may be left out is written only where it was given: a parameter, all of an agent's, and the lines about the storage. */
-function whereGiven(text: string): string {
+function withOptionalSections(text: string): string {
   const unquoted = text.replace(/"(\{\{[\w-]+\}\})"/g, '$1');
   const parameters = unquoted.replace(/ (\w+)=\{\{([\w-]+)\}\}/g, (setting, _parameter, name: string) =>
     isNeeded(name) ? setting : `{{#${name}}}${setting}{{/${name}}}`,

@@ -5,7 +5,7 @@ import { gzipSync } from 'node:zlib';
 import { packageRelease } from './package-release';
 
 /** What packages say of themselves. */
-export interface Facts {
+export interface PackageMetadata {
   readonly version: string;
   /** What follows the version after a hyphen. */
   readonly release: string;
@@ -24,7 +24,7 @@ database, xcatd, DNS, DHCP and consoles. The package contains the Pacemaker reso
 registers the resources, and xcatha-failover. Installing it starts no services, and upgrading it does not interrupt them.`;
 
 /** Reads them from package.json and the documents. Throws when the changelog does not begin with this version. */
-export function readFacts(top: string): Facts {
+export function readPackageMetadata(top: string): PackageMetadata {
   const read = (name: string) => readFileSync(join(top, name), 'utf8');
   const { version, description: summary, license } = JSON.parse(read('package.json')) as Record<string, string>;
   const changelog = read('CHANGELOG.md');
@@ -42,14 +42,14 @@ export function readFacts(top: string): Facts {
 export type Runtime = 'bun' | 'node';
 
 /** Something that the program needs, and what the package that has it is called. */
-interface Need {
+interface Dependency {
   readonly what: string;
   readonly deb: string;
   /** With the names of Enterprise Linux and SUSE where they differ. */
   readonly rpm: string;
 }
 
-const needs: readonly Need[] = [
+const needs: readonly Dependency[] = [
   { what: 'the cluster', deb: 'pacemaker', rpm: 'pacemaker' },
   { what: 'its messages', deb: 'corosync', rpm: 'corosync' },
   { what: 'crm_mon, cibadmin', deb: 'pacemaker-cli-utils', rpm: '(pacemaker-cli or pacemaker)' },
@@ -65,7 +65,7 @@ const needs: readonly Need[] = [
 ];
 
 /** What one of the runtimes needs beside that. What the executable links against, rpm finds out itself. */
-const runtimeNeeds: Readonly<Record<Runtime, readonly Need[]>> = {
+const runtimeNeeds: Readonly<Record<Runtime, readonly Dependency[]>> = {
   bun: [{ what: 'the C library', deb: 'libc6', rpm: 'glibc' }],
   // By what the package says it provides: Red Hat's own version has an epoch, which any is newer than that has none.
   node: [{ what: 'Node', deb: 'nodejs (>= 20)', rpm: '(nodejs(engine) >= 20 or nodejs20 or nodejs22)' }],
@@ -86,7 +86,7 @@ export const recommended: Readonly<Record<'deb' | 'rpm', string>> = {
  * The shell's words with which a package refuses to go from a node that is set up: the agents would be gone under the cluster's
  * hands, which fences a node whose resources it cannot stop.
  */
-export const refusalToGo = `  if [ -e /var/lib/xcatha/set.json ]; then
+export const removalGuard = `  if [ -e /var/lib/xcatha/set.json ]; then
     echo "xcatha: this node is set up: without the agents the cluster could not stop the management node and would fence it" >&2
     echo "xcatha: run xcatha-setup remove first (or, if this node is no longer in a cluster, move /var/lib/xcatha/set.json away)" >&2
     exit 1
@@ -103,12 +103,12 @@ export function filesBelow(top: string): string[] {
 }
 
 /** The same bytes for the same text, whenever they are made. */
-export function packed(text: string | Buffer): Buffer {
+export function gzipped(text: string | Buffer): Buffer {
   return gzipSync(text, { level: 9 });
 }
 
 /** Runs one of the system's tools. Throws with its last words, or with the package that has it. */
-export function tool(program: string, args: readonly string[], packageName: string): string {
+export function runSystemTool(program: string, args: readonly string[], packageName: string): string {
   const result = spawnSync(program, args, { encoding: 'utf8' });
   if (result.error) throw new Error(`${program} is needed (package ${packageName}): ${result.error.message}`);
   if (result.status === 0) return result.stdout;

@@ -2,7 +2,16 @@ import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { chmodSync, lstatSync, outputFileSync, readFileSync, writeFileSync } from 'fs-extra';
 import { wrapped } from '../documents/roff';
-import { dependencies, type Facts, filesBelow, packed, type Runtime, recommended, refusalToGo, tool } from './common';
+import {
+  dependencies,
+  filesBelow,
+  gzipped,
+  type PackageMetadata,
+  type Runtime,
+  recommended,
+  removalGuard,
+  runSystemTool,
+} from './common';
 
 /** Who answers for a package that was made from these sources. */
 const maintainer = 'The xcatha authors <xcatha@localhost>';
@@ -11,11 +20,11 @@ const maintainer = 'The xcatha authors <xcatha@localhost>';
 const suggested = ['ndisc6'];
 
 /** Makes the package of the tree at `stage`; returns its path. */
-export function makeDeb(facts: Facts, runtime: Runtime, stage: string, target: string): string {
-  const architecture = runtime === 'node' ? 'all' : tool('dpkg', ['--print-architecture'], 'dpkg').trim();
+export function makeDeb(facts: PackageMetadata, runtime: Runtime, stage: string, target: string): string {
+  const architecture = runtime === 'node' ? 'all' : runSystemTool('dpkg', ['--print-architecture'], 'dpkg').trim();
   const documents = join(stage, 'usr/share/doc/xcatha');
   writeFileSync(join(documents, 'copyright'), copyrightFile(facts));
-  writeFileSync(join(documents, 'changelog.gz'), packed(facts.changelog));
+  writeFileSync(join(documents, 'changelog.gz'), gzipped(facts.changelog));
   const control = join(stage, 'DEBIAN');
   outputFileSync(join(control, 'md5sums'), sumsOf(stage));
   writeFileSync(join(control, 'prerm'), removalScript);
@@ -27,12 +36,12 @@ export function makeDeb(facts: Facts, runtime: Runtime, stage: string, target: s
   }
   writeFileSync(join(control, 'control'), controlFile(facts, runtime, architecture, sizeOf(stage)));
   const file = join(target, `xcatha_${debianVersion(facts)}_${architecture}.deb`);
-  tool('dpkg-deb', ['--root-owner-group', '-Zxz', '-z1', '--build', stage, file], 'dpkg');
+  runSystemTool('dpkg-deb', ['--root-owner-group', '-Zxz', '-z1', '--build', stage, file], 'dpkg');
   return file;
 }
 
 /** The control file of the Debian package. `installedKiB` is what it takes on the disk. */
-function controlFile(facts: Facts, runtime: Runtime, architecture: string, installedKiB: number): string {
+function controlFile(facts: PackageMetadata, runtime: Runtime, architecture: string, installedKiB: number): string {
   const fields: readonly (readonly [string, string])[] = [
     ['Package', 'xcatha'],
     ['Version', debianVersion(facts)],
@@ -51,7 +60,7 @@ function controlFile(facts: Facts, runtime: Runtime, architecture: string, insta
 }
 
 /** dpkg also calls it with `abort-upgrade`, to return to this version: that must not fail. */
-function installationScript({ cpuCheck }: Facts): string {
+function installationScript({ cpuCheck }: PackageMetadata): string {
   return cpuCheck.replace('\n', '\n[ "$1" = abort-upgrade ] && exit 0\n');
 }
 
@@ -59,17 +68,17 @@ function installationScript({ cpuCheck }: Facts): string {
 const removalScript = `#!/bin/sh
 set -e
 if [ "$1" = remove ]; then
-${refusalToGo}
+${removalGuard}
 fi
 `;
 
 /** The version with the package's own number. */
-function debianVersion({ version, release }: Facts): string {
+function debianVersion({ version, release }: PackageMetadata): string {
   return `${version}-${release}`;
 }
 
 /** Debian's own file about the licence. */
-function copyrightFile({ license, licenseText }: Facts): string {
+function copyrightFile({ license, licenseText }: PackageMetadata): string {
   const text = licenseText.trimEnd().split('\n');
   const body = text.map((line) => (line.trim() === '' ? ' .' : ` ${line}`)).join('\n');
   return `Format: https://www.debian.org/doc/packaging-manuals/copyright-format/1.0/

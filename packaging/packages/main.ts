@@ -1,6 +1,6 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { filesBelow, packed, readFacts } from './common';
+import { filesBelow, gzipped, readPackageMetadata } from './common';
 import { makeDeb } from './debian';
 import { makeRpm } from './rpm';
 
@@ -12,7 +12,7 @@ function main([kind, runtime, stage = '', target = '']: readonly string[]): void
   if ((kind !== 'deb' && kind !== 'rpm') || (runtime !== 'bun' && runtime !== 'node')) {
     throw new Error('usage: deb|rpm bun|node STAGE TARGET');
   }
-  const facts = readFacts('.');
+  const facts = readPackageMetadata('.');
   packManuals(stage);
   mkdirSync(target, { recursive: true });
   const file = kind === 'deb' ? makeDeb(facts, runtime, stage, target) : makeRpm(facts, runtime, stage, target);
@@ -23,7 +23,7 @@ function main([kind, runtime, stage = '', target = '']: readonly string[]): void
 function packManuals(top: string): void {
   for (const name of filesBelow(top).filter((path) => path.startsWith('usr/share/man/') && !path.endsWith('.gz'))) {
     const path = join(top, name);
-    writeFileSync(`${path}.gz`, packed(readFileSync(path)));
+    writeFileSync(`${path}.gz`, gzipped(readFileSync(path)));
     rmSync(path);
   }
 }

@@ -1,10 +1,18 @@
 import { basename, join, resolve } from 'node:path';
 import { emptyDirSync, lstatSync, renameSync, writeFileSync } from 'fs-extra';
 import { wrapped } from '../documents/roff';
-import { allBelow, dependencies, type Facts, type Runtime, recommended, refusalToGo, tool } from './common';
+import {
+  allBelow,
+  dependencies,
+  type PackageMetadata,
+  type Runtime,
+  recommended,
+  removalGuard,
+  runSystemTool,
+} from './common';
 
 /** Makes the package of the tree at `stage`; returns its path. */
-export function makeRpm(facts: Facts, runtime: Runtime, stage: string, target: string): string {
+export function makeRpm(facts: PackageMetadata, runtime: Runtime, stage: string, target: string): string {
   const top = resolve(stage, '..', 'rpmbuild');
   emptyDirSync(top);
   const files = allBelow(stage).map((name): PackagedFile => {
@@ -13,7 +21,7 @@ export function makeRpm(facts: Facts, runtime: Runtime, stage: string, target: s
   });
   const spec = join(top, 'xcatha.spec');
   writeFileSync(spec, specFile(facts, runtime, resolve(stage), files));
-  tool(
+  runSystemTool(
     'rpmbuild',
     ['-bb', '--define', `_topdir ${top}`, '--define', '_binary_payload w3.gzdio', spec],
     'rpm or rpm-build',
@@ -48,7 +56,7 @@ function isOwn(directory: string): boolean {
  * The spec of the RPM package. The tree at `stage` is taken as it is: it is built already, and stripping would take from the
  * executable what Bun has appended to it.
  */
-function specFile(facts: Facts, runtime: Runtime, stage: string, files: readonly PackagedFile[]): string {
+function specFile(facts: PackageMetadata, runtime: Runtime, stage: string, files: readonly PackagedFile[]): string {
   const lines = [
     '%global debug_package %{nil}',
     '%global __os_install_post %{nil}',
@@ -77,7 +85,7 @@ function specFile(facts: Facts, runtime: Runtime, stage: string, files: readonly
     ...(runtime === 'bun' ? ['%pre', facts.cpuCheck] : []),
     '%preun',
     'if [ "$1" = 0 ]; then',
-    ...refusalToGo.split('\n'),
+    ...removalGuard.split('\n'),
     'fi',
     '',
     '%files',

@@ -7,9 +7,9 @@ import { type CommandResult, failureText, run } from '../../host/programs/run';
 import { Deadline } from '../../ocf/deadline';
 import { roleStateIn } from '../../role-state/role-state';
 import { readSavedSite } from '../../role-state/saved-site';
-import type { Running } from '../../steps/step';
+import type { StepIo } from '../../steps/step';
 import { parseTable, siteOf } from '../../xcat/client';
-import { bootPlaces } from '../../xcat/references/boot-files';
+import { bootFilePaths } from '../../xcat/references/boot-files';
 import type { Restore } from './source';
 
 /** nodeset writes the node's state as a comment. */
@@ -31,7 +31,7 @@ interface Target {
 export async function renewBootFiles(
   { path, backup, kept }: Restore,
   { directory, copied, xcatVersion }: Target,
-  { stop, warn }: Pick<Running, 'stop' | 'warn'>,
+  { stop, warn }: Pick<StepIo, 'stop' | 'warn'>,
 ): Promise<void> {
   const { tftpDirectory = '/tftpboot', installDirectory = '/install' } = backup
     ? await readSavedSite(roleStateIn(directory, Deadline.in(60_000)))
@@ -46,7 +46,7 @@ export async function renewBootFiles(
     trees.filter((tree) => copied.includes(tree)).flatMap((tree) => entriesExcept(directory + tree, spared)),
   );
   if (isBelow(tftpDirectory, copied) && existsSync(directory + tftpDirectory)) {
-    const places = bootPlaces({ site: [{ key: 'tftpdir', value: directory + tftpDirectory }] }, [
+    const places = bootFilePaths({ site: [{ key: 'tftpdir', value: directory + tftpDirectory }] }, [
       directory + tftpDirectory,
     ]);
     // nodeset's scripts for UEFI lack the state, but name the installer's file in /install/autoinst.
@@ -78,13 +78,13 @@ export async function reinstallWarning(tftpDirectory: string): Promise<string | 
 }
 
 /** A site with petitboot has more `paths` than fit into the arguments of one command. */
-function withEach(words: readonly string[], paths: readonly string[]): Promise<CommandResult> {
+function runWithXargs(words: readonly string[], paths: readonly string[]): Promise<CommandResult> {
   const input = paths.map((path) => `${path}\0`).join('');
   return run('xargs', ['--null', '--no-run-if-empty', ...words, '--'], { input, timeoutMs: archiveMs });
 }
 
 async function remove(paths: readonly string[]): Promise<void> {
-  const result = await withEach(['rm', '-rf', '--one-file-system'], paths);
+  const result = await runWithXargs(['rm', '-rf', '--one-file-system'], paths);
   if (result.code !== 0) throw new Error(failureText(result));
 }
 
@@ -94,7 +94,7 @@ const someFailed = 123;
 /** The text files that match a pattern. */
 async function filesMatching(patterns: readonly string[], places: readonly string[]): Promise<string[]> {
   const search = ['--recursive', '--files-with-matches', '--null', '-I', ...patterns.flatMap((one) => ['-e', one])];
-  const found = await withEach(['grep', ...search], places);
+  const found = await runWithXargs(['grep', ...search], places);
   if (found.code !== 0 && (found.code !== someFailed || found.stderr !== ''))
     throw new Error(failureText({ ...found, command: 'grep', stdout: '' }));
   return found.stdout.split('\0').filter(Boolean);

@@ -1,24 +1,24 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { archiveMs, endExtraction, unpack } from '../../host/files/archive';
+import { archiveMs, killExtraction, unpack } from '../../host/files/archive';
 import { isBelow } from '../../host/files/paths';
 import { runOk } from '../../host/programs/run';
 import { bytesText } from '../../host/storage/directory';
 import { Deadline } from '../../ocf/deadline';
 import { roleStateDirectory } from '../../role-state/role-state';
-import { type DataMemo, data, isOurs, localSize, manifestOf, roomProblem } from '../../setup/steps/data';
+import { type DataMemo, data, isOwnData, localSize, manifestOf, spaceProblem } from '../../setup/steps/data';
 import { readOwner } from '../../shared-data/owner';
 import {
+  existsOnStorage,
   flushStorage,
-  incomingPlace,
+  incomingDirectory,
   makeParents,
   moveTree,
   removeEmptyParents,
   removeIncoming,
   removeRecord,
-  treeThere,
 } from '../../steps/copy';
-import { Finding, type SetupContext, type Step, type Work } from '../../steps/step';
+import { type SetupContext, type Step, StepPlan, type StepRun } from '../../steps/step';
 import { attachedSet } from '../../xcat/attached';
 import { recordsDirectory } from '../../xcat/layout';
 import { manifestPath, nodeRecordPath, writeManifest, writeNodeRecord } from '../../xcat/manifest';
@@ -35,7 +35,7 @@ export function restoreOf({ options }: SetupContext): Restore {
 }
 
 /** The context for the paths that are copied from this node. */
-export function ownPart(context: SetupContext): SetupContext {
+export function localPathsContext(context: SetupContext): SetupContext {
   const restore = restoreOf(context);
   const isOwn = (path: string) => !isBelow(path, [...restoredPaths(restore), ...restore.kept]);
   const attachments = context.attachments.filter(({ path }) => isOwn(path));
@@ -43,15 +43,15 @@ export function ownPart(context: SetupContext): SetupContext {
 }
 
 /** The set-up's step "data" for those paths. A server's data directory is among them: the dump is loaded into the copy. */
-export const ownData: Step<DataMemo> = {
+export const copyLocalData: Step<DataMemo> = {
   ...data,
   title: ({ node, directory }) => `what the backup lacks is copied from ${node} to ${directory}`,
 
   async check(context) {
-    const own = ownPart(context);
+    const own = localPathsContext(context);
     const found = await data.check(own);
     if (found.state !== 'todo') return found;
-    return Finding.todo(
+    return StepPlan.todo(
       `stop xCAT's services on ${context.node}`,
       ...own.attachments.map(({ path, source }) => `copy ${path} to ${source}`),
       ...restoreOf(context).kept.map((path) => `leave ${context.directory}${path} as it is`),
@@ -62,12 +62,12 @@ export const ownData: Step<DataMemo> = {
     const { context, memo, say } = work;
     const { directory } = context;
     // The step would delete it, and it may have the only copy of root's ssh key.
-    if (memo === undefined && (await treeThere(directory, roleStateDirectory(directory)))) {
+    if (memo === undefined && (await existsOnStorage(directory, roleStateDirectory(directory)))) {
       const kept = join(recordsDirectory(directory), 'kept', `luggage-${Date.now()}`);
       await moveTree(roleStateDirectory(directory), kept);
       say(`what was left of the former records is kept in ${kept}`);
     }
-    await data.run?.({ ...work, context: ownPart(context) });
+    await data.run?.({ ...work, context: localPathsContext(context) });
   },
 };
 
@@ -79,22 +79,22 @@ interface FilesMemo {
 }
 
 /** Extracts the archives beside their places, and then renames each path into its own. */
-export const files: Step<FilesMemo> = {
+export const restoreFiles: Step<FilesMemo> = {
   id: 'restore-files',
   name: 'the files of the backup',
   title: ({ directory }) => `the data set on ${directory} is complete`,
 
   async check(context) {
     const { directory, journal, node } = context;
-    if (journal.isDone('restore-files')) return Finding.done('done by an earlier run');
+    if (journal.isDone('restore-files')) return StepPlan.done('done by an earlier run');
     const restore = restoreOf(context);
     const plan = Object.entries(restore.backup?.trees ?? {}).map(
       ([name, paths]) => `extract ${name}: ${paths.join(', ')}`,
     );
     const problems = journal.entry('restore-files') ? [] : await problemsOf(context);
-    if (problems.length > 0) return Finding.impossible(...problems);
+    if (problems.length > 0) return StepPlan.impossible(...problems);
     const records = restore.records.filter((record) => record.node !== node);
-    return Finding.todo(
+    return StepPlan.todo(
       ...plan,
       ...(restore.backup?.files.includes('boot.tar') ? [`extract boot.tar: ${bootArchiveText(restore)}`] : []),
       ...records.map((record) => `write ${nodeRecordPath(directory, record.node)}`),
@@ -112,17 +112,17 @@ export const files: Step<FilesMemo> = {
     await hold.take();
     const missing: string[] = [];
     for (const path of restoredPaths(restore))
-      if (!(memo.placed.includes(path) && (await treeThere(directory, directory + path)))) missing.push(path);
+      if (!(memo.placed.includes(path) && (await existsOnStorage(directory, directory + path)))) missing.push(path);
     await extract(missing, staging, work);
     for (const path of missing) {
       hold.require();
-      if (await treeThere(directory, directory + path)) throw new Error(inTheWay(directory + path));
+      if (await existsOnStorage(directory, directory + path)) throw new Error(inTheWay(directory + path));
       memo = { ...memo, placed: [...new Set([...memo.placed, path])] };
       await note(memo);
       await makeParents(path, directory);
       await moveTree(staging + path, directory + path);
     }
-    const copied = ownPart(context).attachments.map(({ path }) => path);
+    const copied = localPathsContext(context).attachments.map(({ path }) => path);
     await renewBootFiles(restore, { directory, copied, xcatVersion: context.versions.xcatVersion }, work);
     await removeStaging(staging);
     for (const record of restore.records) await writeNodeRecord(directory, record, Deadline.in(smallMs));
@@ -156,18 +156,21 @@ async function problemsOf(context: SetupContext): Promise<string[]> {
   const restore = restoreOf(context);
   const problems: string[] = [];
   for (const place of restoredPaths(restore).map((path) => directory + path))
-    if (place !== roleStateDirectory(directory) && (await treeThere(directory, place))) problems.push(inTheWay(place));
-  const own = context.journal.isDone('data') ? { bytes: 0, inodes: 0 } : await localSize(ownPart(context).attachments);
+    if (place !== roleStateDirectory(directory) && (await existsOnStorage(directory, place)))
+      problems.push(inTheWay(place));
+  const own = context.journal.isDone('data')
+    ? { bytes: 0, inodes: 0 }
+    : await localSize(localPathsContext(context).attachments);
   const sizes = (restore.backup?.files ?? []).map((name) => statSync(join(restore.path, name)).size);
-  const shortage = await roomProblem(context, { ...own, bytes: sizes.reduce((sum, size) => sum + size, own.bytes) });
+  const shortage = await spaceProblem(context, { ...own, bytes: sizes.reduce((sum, size) => sum + size, own.bytes) });
   return shortage === undefined ? problems : [...problems, shortage];
 }
 
 function stagingPlace(directory: string, node: string): string {
-  return incomingPlace(directory, `${node}.restore`);
+  return incomingDirectory(directory, `${node}.restore`);
 }
 
-async function extract(paths: readonly string[], staging: string, work: Work<FilesMemo>): Promise<void> {
+async function extract(paths: readonly string[], staging: string, work: StepRun<FilesMemo>): Promise<void> {
   const { path, backup } = restoreOf(work.context);
   const needed = Object.entries(backup?.trees ?? {}).filter(([, trees]) => trees.some((one) => paths.includes(one)));
   await removeStaging(staging);
@@ -179,7 +182,7 @@ async function extract(paths: readonly string[], staging: string, work: Work<Fil
 }
 
 async function removeStaging(staging: string): Promise<void> {
-  endExtraction(staging);
+  killExtraction(staging);
   await removeTree(staging);
   await removeIncoming([], staging);
 }
@@ -191,16 +194,16 @@ async function removeTree(place: string): Promise<void> {
 const limitMs = 30_000;
 
 /** The step "restore-files", whose undo deletes only what nothing has worked on. */
-export const guardedFiles: typeof files = {
-  ...files,
+export const guardedFiles: typeof restoreFiles = {
+  ...restoreFiles,
   async undo(work) {
     const { directory, node, placed } = work.memo;
-    if (!(await isOurs({ directory, node, moved: placed }))) return;
+    if (!(await isOwnData({ directory, node, moved: placed }))) return;
     // First, so that nothing starts on the half that a killed rollback leaves.
     await removeRecord(manifestPath(directory));
     const wasAttached = (await readOwner(directory, Deadline.in(limitMs)))?.byCluster;
     if (wasAttached && !attachedSet()) await setAside(directory, placed, work.warn);
-    await files.undo?.(work);
+    await restoreFiles.undo?.(work);
   },
 };
 
@@ -210,7 +213,7 @@ async function setAside(directory: string, paths: readonly string[], warn: (text
   // Without the directories above them, such as /root, the paths might be readable by others.
   await runOk('mkdir', ['-p', '-m', '700', kept], { timeoutMs: limitMs });
   for (const path of paths) {
-    if (await treeThere(directory, directory + path)) await moveTree(directory + path, kept + path);
+    if (await existsOnStorage(directory, directory + path)) await moveTree(directory + path, kept + path);
   }
   warn(`xCAT has run on the restored files, so they are kept in ${kept}; remove it if nobody has worked with them`);
 }

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { needsActivation } from '../../setup/steps/activation';
-import { Finding, type Step } from '../../steps/step';
+import { type Step, StepPlan } from '../../steps/step';
 import { readTable } from '../../xcat/client';
 import { missingAdvice, missingFiles, missingLines } from '../../xcat/files/missing';
 import { readFileTables } from '../../xcat/files/table-files';
@@ -45,8 +45,8 @@ export const listMissing: Step = {
   title: () => 'missing files are listed',
 
   async check(context) {
-    if (!needsActivation(context)) return Finding.done('listed by an earlier run; see xcatha-setup check');
-    return Finding.todo('look for the files that images, tables and boot files name');
+    if (!needsActivation(context)) return StepPlan.done('listed by an earlier run; see xcatha-setup check');
+    return StepPlan.todo('look for the files that images, tables and boot files name');
   },
 
   async run({ context, warn }) {

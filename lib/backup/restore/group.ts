@@ -11,7 +11,7 @@ import { messageOf } from '../../ocf/failure';
 import { clusterAtRest, queryCib, runToolOk } from '../../pacemaker/access';
 import { findResource, parseCib, primitives } from '../../pacemaker/cib';
 import { needsActivation } from '../../setup/steps/activation';
-import { Finding, type SetupContext, type Step } from '../../steps/step';
+import { type SetupContext, type Step, StepPlan } from '../../steps/step';
 import { attachedSet } from '../../xcat/attached';
 
 // Where the hosts are still set up, the cluster's configuration stays as it is. The group is only stopped for the time of the restore.
@@ -35,7 +35,7 @@ export const stopGroup: Step<{ readonly wasStopped: boolean }> = {
   applies: ({ registered }) => registered,
 
   async check(context) {
-    return needsActivation(context) ? Finding.todo(`stop ${groupId}`) : Finding.done('stopped by an earlier run');
+    return needsActivation(context) ? StepPlan.todo(`stop ${groupId}`) : StepPlan.done('stopped by an earlier run');
   },
 
   async run({ context: { directory }, memo, note, progress, stop }) {
@@ -65,7 +65,7 @@ export const startGroup: Step = {
   title: () => `the cluster may start ${groupId}`,
   applies: ({ registered }) => registered,
 
-  check: async () => Finding.todo(`clear the failures of ${groupId} and ${network.name}`, `start ${groupId}`),
+  check: async () => StepPlan.todo(`clear the failures of ${groupId} and ${network.name}`, `start ${groupId}`),
 
   async run({ warn }) {
     try {

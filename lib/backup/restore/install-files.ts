@@ -10,7 +10,7 @@ import { flushStorage, removeEmptyParents } from '../../steps/copy';
 // Puts extracted files in their places among the host's own, and takes that back. A `staging` or `copies` directory has each file under
 // its absolute path. Copies are not kept beside the originals, where a wildcard or a *.d directory would pick them up.
 
-export interface Changes {
+export interface FileChanges {
   /** Files, links and whole directories that the host lacks. */
   readonly created: string[];
   readonly replaced: string[];
@@ -18,7 +18,7 @@ export interface Changes {
   readonly refused: string[];
 }
 
-export interface Limits {
+export interface ProtectedPaths {
   /** Nothing is replaced below these. */
   readonly fixed: readonly string[];
   /** Nothing is touched below these. */
@@ -26,8 +26,8 @@ export interface Limits {
 }
 
 /** Compares the extracted files with the host's. Only files and links are replaced; a directory keeps its owner and mode. @throws Error. */
-export async function changesFor(staging: string, { fixed, skipped }: Limits): Promise<Changes> {
-  const changes: Changes = { created: [], replaced: [], refused: [] };
+export async function changesFor(staging: string, { fixed, skipped }: ProtectedPaths): Promise<FileChanges> {
+  const changes: FileChanges = { created: [], replaced: [], refused: [] };
   const compare = async (path: string): Promise<void> => {
     if (isSkipped(dirname(path), skipped) || isBelow(path, skipped)) return void changes.refused.push(path);
     const [saved, own] = [lstatSync(staging + path), lstatSync(path, { throwIfNoEntry: false })];
@@ -56,8 +56,8 @@ async function isSame(savedPath: string, saved: Stats, path: string, own: Stats)
 }
 
 /** Each file appears whole, and only when the copy of its predecessor is on the disk. @throws Error. */
-export async function putBack(
-  { created, replaced }: Changes,
+export async function installFiles(
+  { created, replaced }: FileChanges,
   staging: string,
   copies: string,
   stop: AbortSignal,
@@ -75,7 +75,11 @@ export async function putBack(
 }
 
 /** Takes putBack back as far as it got. Returns the paths that stay because they were modified after `since`. @throws Error. */
-export async function takeBack({ created, replaced }: Changes, copies: string, since: string): Promise<string[]> {
+export async function rollBackFiles(
+  { created, replaced }: FileChanges,
+  copies: string,
+  since: string,
+): Promise<string[]> {
   const modified: string[] = [];
   const isModified = async (path: string) => {
     rmSync(temporaryName(path), { recursive: true, force: true });

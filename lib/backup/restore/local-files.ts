@@ -1,17 +1,17 @@
 import { mkdirSync, rmSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { endExtraction, unpack } from '../../host/files/archive';
+import { killExtraction, unpack } from '../../host/files/archive';
 import { namesIn } from '../../host/files/local-file';
 import { freeName, isThere } from '../../host/files/paths';
 import { runOk } from '../../host/programs/run';
-import { bytesText, freeRoom } from '../../host/storage/directory';
+import { bytesText, freeSpace } from '../../host/storage/directory';
 import { Deadline } from '../../ocf/deadline';
-import { Finding, type SetupContext, type Step, type Work } from '../../steps/step';
+import { type SetupContext, type Step, StepPlan, type StepRun } from '../../steps/step';
 import { foreignMounts } from '../../xcat/files/table-files';
 import { homesOf } from '../../xcat/files/users';
 import { systemPaths } from '../selection';
 import { restoreOf } from './files';
-import { type Changes, changesFor, type Limits, putBack, takeBack } from './install-files';
+import { changesFor, type FileChanges, installFiles, type ProtectedPaths, rollBackFiles } from './install-files';
 
 const stateDirectory = '/var/lib/xcatha';
 const staging = join(stateDirectory, 'restoring');
@@ -22,7 +22,7 @@ interface LocalMemo {
   readonly copies: string;
   /** When the first file was written, in ISO 8601. */
   readonly since: string;
-  readonly changes: Changes;
+  readonly changes: FileChanges;
 }
 
 /** The files that xCAT uses outside the shared data. They go onto this node's own disk. */
@@ -33,15 +33,15 @@ export const localFiles: Step<LocalMemo> = {
   applies: (context) => restoreOf(context).backup?.files.includes('local.tar') ?? false,
 
   async check(context) {
-    if (context.journal.isDone('restore-local')) return Finding.done('done by an earlier run');
+    if (context.journal.isDone('restore-local')) return StepPlan.done('done by an earlier run');
     const { path, backup } = restoreOf(context);
     const { size } = statSync(join(path, 'local.tar'));
-    const free = await freeRoom(dirname(stateDirectory), Deadline.in(lookMs));
+    const free = await freeSpace(dirname(stateDirectory), Deadline.in(lookMs));
     if (free.bytes < size && !isThere(staging))
-      return Finding.impossible(
+      return StepPlan.impossible(
         `${stateDirectory} has ${bytesText(free.bytes)} free, local.tar needs ${bytesText(size)}: free some space`,
       );
-    return Finding.todo(
+    return StepPlan.todo(
       `extract local.tar: ${shortList(backup?.siteFiles?.local ?? [])}`,
       `keep each file that it replaces in ${copiesPlace(context)}`,
     );
@@ -60,7 +60,7 @@ export const localFiles: Step<LocalMemo> = {
     await disownUnknownUsers(work);
     const changes = await changesFor(staging, limitsOf(context));
     await note({ ...begun, changes });
-    await putBack(changes, staging, begun.copies, stop);
+    await installFiles(changes, staging, begun.copies, stop);
     removeStaging();
     const { created, replaced, refused } = changes;
     if (replaced.length > 0)
@@ -73,7 +73,7 @@ export const localFiles: Step<LocalMemo> = {
 
   async undo({ memo: { changes, copies, since }, warn }) {
     removeStaging();
-    const modified = await takeBack(changes, copies, since);
+    const modified = await rollBackFiles(changes, copies, since);
     if (modified.length === 0) return;
     const former = isThere(copies) ? `; the former files are in ${copies}` : '';
     warn(`modified since they were restored, and left as they are: ${shortList(modified)}${former}`);
@@ -85,7 +85,7 @@ function copiesPlace(context: SetupContext): string {
 }
 
 /** A site may have edited xCAT's own templates. Those of another release would not fit. */
-function limitsOf(context: SetupContext): Limits {
+function limitsOf(context: SetupContext): ProtectedPaths {
   const { directory, attachments, versions } = context;
   const isSameXcat = restoreOf(context).backup?.versions.xcatVersion === versions.xcatVersion;
   return {
@@ -101,7 +101,7 @@ function dropRootKeys(): void {
 }
 
 /** The saved UID of a user whom this host does not know may be somebody else's here. */
-async function disownUnknownUsers({ context, warn }: Work<LocalMemo>): Promise<void> {
+async function disownUnknownUsers({ context, warn }: StepRun<LocalMemo>): Promise<void> {
   const homes = Object.entries(restoreOf(context).backup?.siteFiles?.homes ?? {});
   const known = await homesOf(
     homes.map(([user]) => user),
@@ -116,7 +116,7 @@ async function disownUnknownUsers({ context, warn }: Work<LocalMemo>): Promise<v
 }
 
 function removeStaging(): void {
-  endExtraction(staging);
+  killExtraction(staging);
   rmSync(staging, { recursive: true, force: true });
 }
 

@@ -2,10 +2,10 @@ import { readUnit } from '../../cluster/configuration/site-units';
 import { plan } from '../../setup/plan';
 import { needsActivation } from '../../setup/steps/activation';
 import type { StepId } from '../../site/journal';
-import { Finding, type SetupContext, type Step } from '../../steps/step';
+import { type SetupContext, type Step, StepPlan } from '../../steps/step';
 import { isDataUsed, overwriteProblem } from '../../steps/used-data';
 import { standardPaths } from '../../xcat/layout';
-import { guardedFiles, ownData, ownPart, restoreOf } from './files';
+import { copyLocalData, guardedFiles, localPathsContext, restoreOf } from './files';
 import { gapWarnings, listMissing } from './gaps';
 import { startGroup, stopGroup, unrestoredResources } from './group';
 import { localFiles } from './local-files';
@@ -20,10 +20,10 @@ function onlyIf(condition: (context: SetupContext) => boolean, step: Step): Step
 
 /** A step that replaces the tables must not do so once a management node has worked on them. */
 function unlessUsed(step: Step): Step {
-  const check = async (context: SetupContext): Promise<Finding> => {
+  const check = async (context: SetupContext): Promise<StepPlan> => {
     const found = await step.check(context);
     const overwrites = found.state === 'todo' && (await isDataUsed(context.journal));
-    return overwrites ? Finding.impossible(overwriteProblem(context.directory)) : found;
+    return overwrites ? StepPlan.impossible(overwriteProblem(context.directory)) : found;
   };
   return { ...step, check };
 }
@@ -32,7 +32,7 @@ function unlessUsed(step: Step): Step {
 const variants: Partial<Record<StepId, (step: Step) => readonly Step[]>> = {
   // Until it is stopped, the group itself may hold the address.
   'vip-free': (step) => [onlyIf(isNewPair, step), stopGroup],
-  data: () => [ownData, guardedFiles, localFiles],
+  data: () => [copyLocalData, guardedFiles, localFiles],
   shares: () => [],
   // No other node is active.
   admission: () => [],
@@ -51,10 +51,10 @@ export const restorePlan: readonly Step[] = [
 ];
 
 /** The step has looked at this node's own server. The restored one has yet to admit the service nodes, which only xcatd knows. */
-function withAccess(found: Finding, context: SetupContext): Finding {
+function withAccess(found: StepPlan, context: SetupContext): StepPlan {
   const isPending = context.database !== 'sqlite' && needsActivation(context) && !context.journal.isDone('database');
   if (!isPending || found.state === 'impossible' || isFromDump(context)) return found;
-  return Finding.todo(`grant the nodes and service nodes access to ${context.database}`);
+  return StepPlan.todo(`grant the nodes and service nodes access to ${context.database}`);
 }
 
 /** As on a node that joins, the host keys are those on the shared directory. */
@@ -68,7 +68,7 @@ export function restoreWarnings(context: SetupContext): string[] {
   const { node, database, versions, units } = context;
   const { backup } = restoreOf(context);
   const server = standardPaths(database).filter((path) => !standardPaths('sqlite').includes(path));
-  const own = ownPart(context)
+  const own = localPathsContext(context)
     .attachments.map(({ path }) => path)
     .filter((path) => !server.includes(path));
   const gaps = gapWarnings(restoreOf(context), own, node);

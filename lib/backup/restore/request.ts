@@ -8,23 +8,23 @@ import { isBelow, trimSlash } from '../../host/files/paths';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { wordsOf } from '../../ocf/parameters';
-import { knownDirectories } from '../../services/service-data';
+import { sharedServiceDirectories } from '../../services/service-data';
 import { type CompletedOptions, completeOptions, type KnownOptions } from '../../setup/known-options';
 import { closeFinishedRun } from '../../setup/setup';
-import { type Fact, required } from '../../site/fact';
+import { type Fact, requiredValue } from '../../site/fact';
 import { type Cluster, requiredCluster } from '../../site/facts/cluster';
 import { localUnits } from '../../site/facts/site-units';
 import type { Versions } from '../../site/facts/versions';
 import { Journal } from '../../site/journal';
-import { keyOf, type OptionTexts, readOptions, type SetupOptions } from '../../site/options';
+import { type OptionTexts, optionKey, readOptions, type SetupOptions } from '../../site/options';
 import { Refusal } from '../../site/refusal';
 import { restoreProblem, runningProblem } from '../../site/rules/restore';
 import { siteQuestions } from '../../site/site';
-import { treeThere } from '../../steps/copy';
+import { existsOnStorage } from '../../steps/copy';
 import { attachedSet } from '../../xcat/attached';
 import { standardPaths } from '../../xcat/layout';
 import type { BackupIndex } from '../format';
-import { type Restore, restoredPaths, type Source } from './source';
+import { type Restore, type RestoreSource, restoredPaths } from './source';
 
 // A restore is a set-up of the first node whose data comes from a backup. This turns its command line into the options of that set-up.
 
@@ -33,7 +33,7 @@ const failureMs = 120_000;
 
 /** `show` is called with what was not given. @throws Refusal. */
 export async function restoreOptions(
-  source: Source,
+  source: RestoreSource,
   given: OptionTexts,
   show: (completed: CompletedOptions) => void,
 ): Promise<SetupOptions> {
@@ -58,7 +58,7 @@ async function clusterNow(): Promise<Cluster> {
 
 /** Just after the loss, the cluster has yet to notice it and to detach the data, which hides this node's own. @throws Refusal. */
 async function awaitFailure(options: SetupOptions): Promise<void> {
-  const { manifest, ownFileSystem } = required(await siteQuestions(Deadline.in(lookMs), options).storage());
+  const { manifest, ownFileSystem } = requiredValue(await siteQuestions(Deadline.in(lookMs), options).storage());
   if (manifest || ownFileSystem !== undefined) return;
   const isDown = async () => !attachedSet() && !runningProblem(await clusterNow());
   if ((await waitUntil(isDown, Deadline.in(failureMs), 2000)) || !attachedSet()) return;
@@ -67,7 +67,7 @@ async function awaitFailure(options: SetupOptions): Promise<void> {
 
 /** A registered pair keeps its options. New hosts get those of the backup. */
 async function otherOptions(
-  { backup }: Source,
+  { backup }: RestoreSource,
   given: OptionTexts,
   { cib }: Cluster,
 ): Promise<KnownOptions | undefined> {
@@ -94,9 +94,9 @@ async function otherOptions(
 }
 
 /** What an interrupted run has found out. The set-up refuses to continue one with another source. @throws as examine. */
-async function resume(source: Source, options: SetupOptions, journal: Journal): Promise<Restore> {
+async function resume(source: RestoreSource, options: SetupOptions, journal: Journal): Promise<Restore> {
   const site = siteQuestions(Deadline.in(lookMs), options);
-  const [cluster, storage] = [requiredCluster(await site.cluster()), required(await site.storage())];
+  const [cluster, storage] = [requiredCluster(await site.cluster()), requiredValue(await site.storage())];
   // The node may have rebooted since.
   if (storage.ownFileSystem !== undefined && (options.drbd === undefined || registeredParameters(cluster.cib))) {
     const advice = 'have it mounted on this node again, then continue';
@@ -108,7 +108,7 @@ async function resume(source: Source, options: SetupOptions, journal: Journal): 
 }
 
 /** @throws Refusal; Failure `storage-*`. */
-async function examine(source: Source, options: SetupOptions): Promise<Restore> {
+async function examine(source: RestoreSource, options: SetupOptions): Promise<Restore> {
   await awaitFailure(options);
   const { backup } = source;
   const { directory, database } = options;
@@ -116,11 +116,11 @@ async function examine(source: Source, options: SetupOptions): Promise<Restore> 
   const site = siteQuestions(deadline, options);
   const cluster = requiredCluster(await site.cluster());
   const registered = registeredParameters(cluster.cib)?.[shareddata.name];
-  const set = required(await site.ownSet()) ?? (registered && backup?.set);
-  if (required(await site.removing()))
+  const set = requiredValue(await site.ownSet()) ?? (registered && backup?.set);
+  if (requiredValue(await site.removing()))
     throw new Refusal(['a removal on this node was interrupted: finish it with xcatha-setup remove --without-storage']);
-  const storage = required(await site.storage());
-  const leftovers = (await knownDirectories(directory, deadline)).map((path) => directory + path);
+  const storage = requiredValue(await site.storage());
+  const leftovers = (await sharedServiceDirectories(directory, deadline)).map((path) => directory + path);
   const problem = restoreProblem({ options, cluster, storage, leftovers, hadDrbd: backup?.options.drbd !== undefined });
   const problems = [
     ...(problem ? [problem] : []),
@@ -138,19 +138,19 @@ async function examine(source: Source, options: SetupOptions): Promise<Restore> 
   );
   const kept: string[] = [];
   for (const path of ['/install', '/tftpboot', ...shares])
-    if (!isBelow(path, restoredPaths(source)) && (await treeThere(directory, directory + path))) kept.push(path);
+    if (!isBelow(path, restoredPaths(source)) && (await existsOnStorage(directory, directory + path))) kept.push(path);
   const records = registered && set ? (backup?.records ?? []).map((record) => ({ ...record, set, directory })) : [];
   return { ...source, set, shares, kept, records };
 }
 
 /** Asked before the first change, which may be the formatting of a disk. @throws Error. */
 export async function dumpProblems(
-  { path, backup }: Source,
+  { path, backup }: RestoreSource,
   versions: () => Promise<Fact<Versions>>,
 ): Promise<string[]> {
   const saved = backup?.versions.databaseVersion;
   if (!backup || backup.database === 'sqlite' || saved === undefined) return [];
-  const { databaseVersion: installed } = required(await versions());
+  const { databaseVersion: installed } = requiredValue(await versions());
   const problem = installed && (await serverDumps[backup.database].problem(path, saved, installed));
   return problem ? [`the database dump in ${path} cannot be loaded: ${problem}`] : [];
 }
@@ -161,6 +161,6 @@ function differences({ options: saved }: BackupIndex, options: SetupOptions): st
     .filter((name) => options[name] !== undefined && options[name] !== saved[name])
     .map(
       (name) =>
-        `the backup is of a management node with --${keyOf(name)} ${saved[name]}, not ${options[name]}: give the right backup; a restore cannot change this option`,
+        `the backup is of a management node with --${optionKey(name)} ${saved[name]}, not ${options[name]}: give the right backup; a restore cannot change this option`,
     );
 }

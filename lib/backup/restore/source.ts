@@ -7,14 +7,14 @@ import { type BackupIndex, backupsIn, isBackup, readIndex, verifyBackup } from '
 import { CsvScan } from './csv-scan';
 
 /** What a restore reads. */
-export interface Source {
+export interface RestoreSource {
   readonly path: string;
   /** Undefined for a directory of dumpxCATdb. */
   readonly backup?: BackupIndex | undefined;
 }
 
 /** A source, and what a restore has found out before it began. The journal keeps it for a run that continues. */
-export interface Restore extends Source {
+export interface Restore extends RestoreSource {
   /** The id of the data set, where the nodes of a pair expect a certain one. */
   readonly set?: string | undefined;
   /** The paths of the data set beside xCAT's standard ones. */
@@ -26,12 +26,12 @@ export interface Restore extends Source {
 }
 
 /** The paths that come out of the backup. */
-export function restoredPaths({ backup }: Source): string[] {
+export function restoredPaths({ backup }: RestoreSource): string[] {
   return [...new Set(Object.values(backup?.trees ?? {}).flat())];
 }
 
 /** Finds and verifies a backup, the newest one in a directory of backups, or the files of dumpxCATdb. @throws Refusal. */
-export async function openSource(given: string, stop: AbortSignal): Promise<Source> {
+export async function openSource(given: string, stop: AbortSignal): Promise<RestoreSource> {
   if (!statSync(given, { throwIfNoEntry: false })?.isDirectory())
     throw new Refusal([`${given} is not a directory: give a backup, or a directory that dumpxCATdb has written`]);
   const backups = isBackup(given) ? [given] : backupsIn(given);
@@ -68,7 +68,7 @@ export function dumpedTables(directory: string): Map<string, string> {
   return new Map(files.sort().map((name) => [basename(name, '.csv'), join(directory, name)]));
 }
 
-async function openDump(path: string): Promise<Source> {
+async function openDump(path: string): Promise<RestoreSource> {
   const tables = dumpedTables(path);
   if (tables.size === 0) throw new Refusal([`${path} holds neither a backup of xcatha-setup nor a dump of dumpxCATdb`]);
   const problems = vitalTables.filter((table) => !tables.has(table)).map((table) => `${table}.csv is missing`);

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { type AgentSetting, runAgent } from '../../cluster/change/agent-run';
+import { type AgentEnvironment, runAgent } from '../../cluster/change/agent-run';
 import { shareddata } from '../../cluster/configuration/resources';
 import { provisionFor } from '../../database/provisions';
 import { serverDumps } from '../../database/server-dumps';
@@ -8,10 +8,10 @@ import { readLocalFile } from '../../host/files/local-file';
 import { failureCause } from '../../host/programs/run';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
-import { links, settingNow } from '../../setup/steps/activation';
+import { links, trialSetting } from '../../setup/steps/activation';
 import { databaseClients } from '../../site/facts/database';
 import { stopServices } from '../../site/local-services';
-import { Finding, type SetupContext, type Step } from '../../steps/step';
+import { type SetupContext, type Step, StepPlan } from '../../steps/step';
 import { cfglocFile, parseConnection } from '../../xcat/cfgloc';
 import { xcat } from '../../xcat/client';
 import type { DatabaseEngine } from '../../xcat/layout';
@@ -30,7 +30,7 @@ export function isSameServer(context: SetupContext): boolean {
 }
 
 /** Loads a backup's dump into a server that runs on the copy of this node's data directory. xcatd does not start without it. */
-export const serverDump: Step<{ readonly database: DatabaseEngine; readonly setting: AgentSetting }> = {
+export const serverDump: Step<{ readonly database: DatabaseEngine; readonly setting: AgentEnvironment }> = {
   ...links,
   id: 'restore-database',
   name: 'the database of the backup',
@@ -38,16 +38,16 @@ export const serverDump: Step<{ readonly database: DatabaseEngine; readonly sett
   applies: (context) => context.database !== 'sqlite' && restoreOf(context).backup !== undefined,
 
   async check(context) {
-    if (context.journal.isDone('restore-database')) return Finding.done('loaded by an earlier run');
+    if (context.journal.isDone('restore-database')) return StepPlan.done('loaded by an earlier run');
     const configuration = isSameServer(context) ? ['extract server.tar: its configuration'] : [];
-    return Finding.todo(`start ${context.database} on ${context.directory}, and load database.sql`, ...configuration);
+    return StepPlan.todo(`start ${context.database} on ${context.directory}, and load database.sql`, ...configuration);
   },
 
   async run({ context, note, progress, stop, warn }) {
     const { database, directory, address } = context;
     const { path, backup } = restoreOf(context);
     if (database === 'sqlite') return;
-    const [provision, setting] = [provisionFor(database), settingNow(context)];
+    const [provision, setting] = [provisionFor(database), trialSetting(context)];
     await note({ database, setting });
     // That also ends the load of a run that was killed.
     await stopServices(database, progress);
@@ -82,8 +82,8 @@ export const csvDump: Step = {
   applies: (context) => restoreOf(context).backup === undefined,
 
   async check(context) {
-    if (context.journal.isDone('restore-tables')) return Finding.done('loaded by an earlier run');
-    return Finding.todo(`tabrestore ${dumpedTables(restoreOf(context).path).size} tables, and count their rows`);
+    if (context.journal.isDone('restore-tables')) return StepPlan.done('loaded by an earlier run');
+    return StepPlan.todo(`tabrestore ${dumpedTables(restoreOf(context).path).size} tables, and count their rows`);
   },
 
   async run({ context, progress, stop, warn }) {

@@ -7,8 +7,8 @@ import { saveState } from '../../readiness/cache';
 import { readReadiness } from '../../readiness/exchange';
 import { publishAnswer, type TestRequest } from '../../readiness/messages';
 import { publicPorts, publishNeeds } from '../../readiness/needs';
-import { isExcused } from '../../readiness/verdict';
-import { seen } from '../../site/fact';
+import { isVerdictNotDue } from '../../readiness/verdict';
+import { valueIfKnown } from '../../site/fact';
 import { siteQuestions } from '../../site/site';
 
 /** The last request of each passive node that the active node has answered, and when, in seconds after boot. */
@@ -29,13 +29,13 @@ interface Work {
 /** The active node's part of the readiness test. It waits until the group has started, so that no attribute interrupts a takeover. */
 export async function answerRequests({ activeSince, last, fresh, silent }: Work, deadline: Deadline): Promise<void> {
   const site = siteQuestions(deadline);
-  const cluster = seen(await site.cluster());
+  const cluster = valueIfKnown(await site.cluster());
   const settings = await site.settings();
   if (!cluster || !settings || cluster.situation.activeNode !== cluster.node) return;
   if (!last) await withdrawReadiness(deadline);
   const nodes = { ...last?.nodes };
   // No node tests while a resource is stopped, so each gets time after the next start.
-  const excused = silent.length > 0 ? (await readReadiness(cluster, deadline)).filter(isExcused) : [];
+  const excused = silent.length > 0 ? (await readReadiness(cluster, deadline)).filter(isVerdictNotDue) : [];
   const overdue = silent.filter((name) => !excused.some(({ node }) => node === name));
   for (const [node, known] of Object.entries(nodes).filter(([name]) => overdue.includes(name))) {
     await runTool('attrd_updater', ['--node', node, '--name', readyAttribute, '--update', 'stale'], { deadline });

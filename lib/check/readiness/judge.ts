@@ -1,6 +1,6 @@
 import { messageOf } from '../../ocf/failure';
-import type { StandbyLook } from '../../readiness/facts';
-import { standbyRules } from '../../readiness/rules';
+import type { ReadinessFacts } from '../../readiness/facts';
+import { readinessRules } from '../../readiness/rules';
 import { NotApplicable } from '../../site/fact';
 import type { Finding } from '../../site/finding';
 import { checkNamed } from '../inspect';
@@ -27,13 +27,13 @@ const checks = [
 /** Of these only a problem counts: their warnings do not hinder a takeover. */
 const checksForProblems = ['tools-installed', 'selinux', 'names-resolution'];
 
-type Rule = (look: StandbyLook) => Finding[];
-type Questions = { readonly [Name in keyof StandbyLook]: () => Promise<StandbyLook[Name]> };
+type Rule = (look: ReadinessFacts) => Finding[];
+type Questions = { readonly [Name in keyof ReadinessFacts]: () => Promise<ReadinessFacts[Name]> };
 
 const rules: readonly (readonly [id: string, rule: Rule])[] = [
   ...checks.map((id) => [id, ofCheck(id, ['unknown', 'warning', 'problem'])] as const),
   ...checksForProblems.map((id) => [id, ofCheck(id, ['problem'])] as const),
-  ...Object.entries(standbyRules),
+  ...Object.entries(readinessRules),
 ];
 
 function ofCheck(id: string, counted: readonly Finding['severity'][]): Rule {
@@ -42,18 +42,18 @@ function ofCheck(id: string, counted: readonly Finding['severity'][]): Rule {
 }
 
 /** Why this node is not ready. A rule that cannot be judged is a reason too. */
-export async function reasonsAgainst(questions: Questions): Promise<Finding[]> {
+export async function reasonsNotReady(questions: Questions): Promise<Finding[]> {
   const answers = new Map<PropertyKey, unknown>();
   const reasons = new Map<string, Finding>();
   for (const [id, rule] of rules) {
-    for (const finding of await judged(rule, questions, answers))
+    for (const finding of await evaluateRule(rule, questions, answers))
       reasons.set(finding.evidence, reasons.get(finding.evidence) ?? { ...finding, id });
   }
   return [...reasons.values()];
 }
 
 class Unanswered extends Error {
-  constructor(readonly question: keyof StandbyLook) {
+  constructor(readonly question: keyof ReadinessFacts) {
     super(question);
   }
 }
@@ -62,9 +62,9 @@ class Unanswered extends Error {
  * Asks only the questions that a rule reads: the others cost time, and some would query the database or the virtual address. A rule is a
  * pure function, so it is run again after each answer.
  */
-async function judged(rule: Rule, questions: Questions, answers: Map<PropertyKey, unknown>): Promise<Finding[]> {
-  const look = new Proxy({} as StandbyLook, {
-    get(_target, name: keyof StandbyLook) {
+async function evaluateRule(rule: Rule, questions: Questions, answers: Map<PropertyKey, unknown>): Promise<Finding[]> {
+  const look = new Proxy({} as ReadinessFacts, {
+    get(_target, name: keyof ReadinessFacts) {
       if (answers.has(name)) return answers.get(name);
       throw new Unanswered(name);
     },

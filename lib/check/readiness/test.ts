@@ -10,16 +10,16 @@ import { messageOf } from '../../ocf/failure';
 import { attributeOf, setAttribute } from '../../pacemaker/node-attributes';
 import { supportAttribute } from '../../pacemaker/readiness-support';
 import { readyAttribute } from '../../readiness/attributes';
-import { type Exchanged, standbyQuestions } from '../../readiness/facts';
+import { type ExchangeResult, readinessQuestions } from '../../readiness/facts';
 import { publishRequest, publishVerdict, readAnswer, type Verdict } from '../../readiness/messages';
 import { publicPorts, readNeeds, unknownNeeds } from '../../readiness/needs';
-import { fact, seen } from '../../site/fact';
+import { fact, valueIfKnown } from '../../site/fact';
 import { publishedComparison } from '../../site/facts/comparison';
 import { type Finding, findingText, listText } from '../../site/finding';
 import { ownAddressBeside } from '../../site/rules/extra-vips';
 import { siteQuestions } from '../../site/site';
 import { attachedSet } from '../../xcat/attached';
-import { reasonsAgainst } from './judge';
+import { reasonsNotReady } from './judge';
 
 /** A period of the active node's timer, and time for its work. */
 const answerMs = 70_000;
@@ -36,20 +36,20 @@ export async function testReadiness(
 ): Promise<void> {
   const uptime = uptimeSeconds();
   const site = siteQuestions(deadline);
-  const cluster = seen(await site.cluster());
+  const cluster = valueIfKnown(await site.cluster());
   const settings = await site.settings();
   const activeNode = cluster?.situation.activeNode;
   if (!cluster || !settings || activeNode === undefined || activeNode === cluster.node) return;
-  const own = ownAddressBeside({ ...settings, nic: undefined }, seen(await site.addresses()) ?? [])?.ip;
+  const own = ownAddressBeside({ ...settings, nic: undefined }, valueIfKnown(await site.addresses()) ?? [])?.ip;
   const parties = { activeNode, canAnswer: await hasTest(activeNode, deadline), own, virtual: settings.ip };
   const { remarks, activeAt, ...found } = await exchange(parties, last, deadline);
   const unansweredSince = parties.canAnswer && activeAt === undefined ? (last?.unansweredSince ?? uptime) : undefined;
   const exchanged = { ...found, unansweredSeconds: uptime - (unansweredSince ?? uptime) };
   if (attachedSet() || (await site.atWork()) !== undefined) return;
   const at = Math.round(Date.now() / 1000);
-  const reasons = await reasonsAgainst({
+  const reasons = await reasonsNotReady({
     ...site,
-    ...standbyQuestions(exchanged, cluster, settings, deadline),
+    ...readinessQuestions(exchanged, cluster, settings, deadline),
     comparison: fact(() => publishedComparison(cluster, deadline)),
   });
   if ((await clusterSituation({ deadline })).activeNode !== activeNode) return;
@@ -85,7 +85,7 @@ async function exchange(
   { activeNode, canAnswer, own, virtual }: Parties,
   last: Verdict | undefined,
   deadline: Deadline,
-): Promise<Exchanged & Pick<Verdict, 'activeAt' | 'remarks'>> {
+): Promise<ExchangeResult & Pick<Verdict, 'activeAt' | 'remarks'>> {
   const hasNft = isInstalled('nft');
   const address = hasNft && own !== undefined && isIPv4(own) ? own : undefined;
   const id = randomUUID().slice(0, 8);
@@ -111,7 +111,7 @@ async function exchange(
         remarks: [`not tested, because ${activeNode} did not answer: ${what}`],
       };
     }
-    const clockAhead = leastLead(asked, Date.now() / 1000, activeAt);
+    const clockAhead = minimumClockOffset(asked, Date.now() / 1000, activeAt);
     try {
       if (!obstacle) blocked = await blockedPorts(publicPorts(needs), deadline);
     } catch (error) {
@@ -135,7 +135,7 @@ async function exchange(
 }
 
 /** How far a clock is at least ahead of another one, which showed `other` at some moment between `from` and `to`. */
-export function leastLead(from: number, to: number, other: number): number {
+export function minimumClockOffset(from: number, to: number, other: number): number {
   return Math.max(0, from - other) + Math.min(0, to - other);
 }
 

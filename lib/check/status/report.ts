@@ -1,11 +1,11 @@
 import { isExtraVipId } from '../../cluster/configuration/extra-vips';
 import { network } from '../../cluster/configuration/resources';
-import { fencingGap, type Gap } from '../../cluster/fencing/gaps';
+import { type FencingGap, fencingGap } from '../../cluster/fencing/gaps';
 import { remedy } from '../../cluster/remedy';
 import { storageIds } from '../../cluster/state/dependencies';
 import { type MoveConstraint, moveConstraints, retriedResources } from '../../cluster/state/group';
-import { failCounts, groupStarts, latest, type Operated, operations } from '../../cluster/state/history';
-import { clusterLog, emptyLog, wholeHistory } from '../../cluster/state/log';
+import { failCounts, groupStarts, latest, type OperationRecord, operations } from '../../cluster/state/history';
+import { clusterLog, emptyLog, mergeHistory } from '../../cluster/state/log';
 import { unitStates } from '../../cluster/state/site-units';
 import { failedText, isInTransition, type NodeStatus } from '../../cluster/state/situation';
 import { isTriggerActive } from '../../host/programs/units';
@@ -18,12 +18,18 @@ import { localTime, localTimeOf } from '../../pacemaker/time';
 import { packagesText } from '../../services/required-services';
 import { retryUnderWay } from '../../services/with-retries';
 import { readLastBackup } from '../../shared-data/last-backup';
-import { answersTo, fact, once, seen } from '../../site/fact';
+import { answersTo, fact, once, valueIfKnown } from '../../site/fact';
 import type { Cluster } from '../../site/facts/cluster';
-import { type Finding, together } from '../../site/finding';
+import { type Finding, mergeFindings } from '../../site/finding';
 import { unlistedFinding, unlistedNodes } from '../../site/rules/cluster';
 import { type OwnRuns, unfinishedRun } from '../../site/rules/host';
-import { copyFinding, holders, isAvailable, outdatedSurvivor, replicationReport } from '../../site/rules/replication';
+import {
+  copyFinding,
+  isAvailable,
+  outdatedSurvivor,
+  replicaNodes,
+  replicationReport,
+} from '../../site/rules/replication';
 import { groupFailures } from '../../site/rules/running';
 import { unitFindings } from '../../site/rules/site-units';
 import {
@@ -48,7 +54,7 @@ export type GroupState = 'running' | 'partly' | 'stopped' | 'unregistered' | 'un
 type Note = Pick<Finding, 'evidence' | 'remedy'>;
 
 /** All that the status shows. */
-export type StatusReport = ReturnType<typeof reportOf>;
+export type StatusReport = ReturnType<typeof buildStatusReport>;
 
 /** What the report is made of. */
 export type StatusFacts = Awaited<ReturnType<typeof statusFacts>>;
@@ -89,24 +95,24 @@ export async function statusFacts() {
     leaseWaits: fact(leaseWaits),
     isRetryTimerActive: fact(() => isTriggerActive('xcatha-retry.timer', Deadline.in(statusMs))),
     lastBackup: once(async () => {
-      const directory = seen(await storage())?.manifest && (await registered())?.directory;
+      const directory = valueIfKnown(await storage())?.manifest && (await registered())?.directory;
       return directory ? readLastBackup(directory, Deadline.in(backupRecordMs)).catch(() => undefined) : undefined;
     }),
     /** What this node has logged of the cluster. */
     log: once(async () => {
-      const cib = seen(await cluster())?.cib;
+      const cib = valueIfKnown(await cluster())?.cib;
       return cib ? clusterLog(cib, new Date()) : emptyLog;
     }),
   });
 }
 
 /** Puts the facts together. Never throws. */
-export function reportOf(found: StatusFacts) {
+export function buildStatusReport(found: StatusFacts) {
   const { cluster, settings, log, storage } = found;
-  const facts = seen(cluster);
-  const retrying = seen(found.retrying);
-  const owner = seen(storage)?.owner;
-  const history = wholeHistory(facts ? operations(facts.cib) : [], log);
+  const facts = valueIfKnown(cluster);
+  const retrying = valueIfKnown(found.retrying);
+  const owner = valueIfKnown(storage)?.owner;
+  const history = mergeHistory(facts ? operations(facts.cib) : [], log);
   const situation = facts?.situation;
   // `since`: when the last start was done where it runs, in seconds since 1970; none when a reload hides it.
   const members = (situation?.resources ?? []).map(({ id, role, nodes: [node], managed }) => {
@@ -124,7 +130,7 @@ export function reportOf(found: StatusFacts) {
   const state = isLost ? 'unknown' : groupStateOf(facts);
   const noAnswer = 'known' in cluster ? (facts ? undefined : 'no cluster software on this node') : cluster.why;
   const { failed = [], degraded = [] } = facts ? groupFailures(facts) : {};
-  const { running, missing = [] } = seen(found.roleServices) ?? {};
+  const { running, missing = [] } = valueIfKnown(found.roleServices) ?? {};
   const ids = members.map(({ id }) => id);
   const notices = log.notices.filter(({ what, subject }) => what !== 'fenced' || isNode(subject));
   const move =
@@ -162,7 +168,7 @@ export function reportOf(found: StatusFacts) {
       node,
     })),
     /** Those of this node, when it is the management node. */
-    services: seen(found.services) ?? [],
+    services: valueIfKnown(found.services) ?? [],
     directory: settings?.directory,
     owner: owner && { node: owner.node, state: owner.state },
     /** Pacemaker mounts the directory on the active node only, so this one sees neither the data nor its owner. */
@@ -188,7 +194,7 @@ export function reportOf(found: StatusFacts) {
       ...interruptedRun(found),
       ...(missing.length > 0 ? [{ evidence: `this node lacks ${packagesText(missing)}` }] : []),
       ...(retrying === undefined ? [] : [{ evidence: `the agent on this node is retrying: ${retrying}` }]),
-      ...(seen(found.leaseWaits) ?? []).map((evidence) => ({ evidence })),
+      ...(valueIfKnown(found.leaseWaits) ?? []).map((evidence) => ({ evidence })),
       ...(facts ? notesOf(facts, found) : []),
     ],
   };
@@ -204,17 +210,17 @@ function canFailOver(cluster: Cluster, found: StatusFacts): boolean {
 /** Whether xcatha-retry.timer clears transient failures. `inactive`: it is not turned off, but does not run on this node. */
 function retryState({ cib }: Cluster, { isRetryTimerActive }: StatusFacts): 'on' | 'off' | 'inactive' {
   if (retriedResources(cib).length === 0) return 'off';
-  return seen(isRetryTimerActive) ? 'on' : 'inactive';
+  return valueIfKnown(isRetryTimerActive) ? 'on' : 'inactive';
 }
 
 /** Whether a resource is stopping, or has stopped since the group came to that node. */
 function isStopped(
   { id, role }: { readonly id: string; readonly role: string },
   node: string | undefined,
-  history: readonly Operated[],
+  history: readonly OperationRecord[],
 ): boolean {
   const arrival = node === undefined ? undefined : groupStarts(history, node)[0];
-  const isStop = (one: Operated) => one.resource === id && one.node === node && one.task === 'stop';
+  const isStop = (one: OperationRecord) => one.resource === id && one.node === node && one.task === 'stop';
   return (
     role === 'Stopping' ||
     (role === 'Stopped' && history.some((one) => isStop(one) && one.since > (arrival?.since ?? 0)))
@@ -222,7 +228,7 @@ function isStopped(
 }
 
 /** Pacemaker keeps one failed result per resource and node, and "degraded" overwrites it. The log still has what the fail count stands for. */
-function overwrittenFailures(cluster: Cluster, history: readonly Operated[]): string[] {
+function overwrittenFailures(cluster: Cluster, history: readonly OperationRecord[]): string[] {
   const { failed } = groupFailures(cluster);
   const counts = failCounts(cluster.cib).filter(({ resource }) =>
     cluster.situation.resources.some(({ id }) => id === resource),
@@ -245,8 +251,8 @@ function interruptedRun(runs: OwnRuns): Note[] {
   return run ? [run] : [];
 }
 
-function startOf(history: readonly Operated[], resource: string, node: string): number | undefined {
-  const isOwnStart = (one: Operated) => one.resource === resource && one.node === node && one.task === 'start';
+function startOf(history: readonly OperationRecord[], resource: string, node: string): number | undefined {
+  const isOwnStart = (one: OperationRecord) => one.resource === resource && one.node === node && one.task === 'start';
   const start = resource === network.name || isExtraVipId(resource) ? latest(history.filter(isOwnStart)) : undefined;
   return (start ?? groupStarts(history, node).find((one) => one.resource === resource))?.ended;
 }
@@ -301,15 +307,15 @@ function storageNotes(cluster: Cluster, said: Finding | undefined): Note[] {
     const texts = starting.map(({ id, role, nodes }) => `${id} is ${role.toLowerCase()} on ${nodes.join(' and ')}`);
     return [{ evidence: `it starts when its storage is up: ${texts.join(', ')}` }];
   }
-  const findings = holders(cluster)
+  const findings = replicaNodes(cluster)
     .flatMap((node) => (isAvailable(cluster, node) && copyFinding(cluster, node)) || [])
     .filter(({ evidence }) => !said?.evidence.includes(evidence));
-  return findings.length > 0 ? [together(...findings)] : [];
+  return findings.length > 0 ? [mergeFindings(...findings)] : [];
 }
 
 /** A node that cannot be fenced blocks the failover when it is lost. */
-function fencingGaps({ cib, clusterNodes }: Cluster, { corosync = '', fenceTraits }: StatusFacts): Gap[] {
-  const fencing = readFencing(cib, seen(fenceTraits));
+function fencingGaps({ cib, clusterNodes }: Cluster, { corosync = '', fenceTraits }: StatusFacts): FencingGap[] {
+  const fencing = readFencing(cib, valueIfKnown(fenceTraits));
   return fencingState(cib).enabled ? clusterNodes.flatMap((node) => fencingGap(fencing, node, corosync) ?? []) : [];
 }
 

@@ -11,7 +11,7 @@ import type { ResourceDefinition } from '../configuration/resources';
 const graceMs = 5000;
 
 /** What an agent is run with where it is not the cluster that runs it. */
-export interface AgentSetting {
+export interface AgentEnvironment {
   /** This node's name in the cluster, where it is known. */
   readonly node: string | undefined;
   /** Set by the set-up, whose agents alone may start the data set before it is finished. */
@@ -38,7 +38,7 @@ export function agentCommand(definition: ResourceDefinition, action: string): st
 export async function runAgent(
   definition: ResourceDefinition,
   action: 'start' | 'stop' | 'monitor',
-  { node, isTrial, parameters }: AgentSetting,
+  { node, isTrial, parameters }: AgentEnvironment,
 ): Promise<ReturnCode> {
   const advertised = definition.actions.find(({ name }) => name === action);
   const limitMs = (advertised?.timeout ?? 20) * 1000;

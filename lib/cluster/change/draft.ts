@@ -76,7 +76,7 @@ export async function applyPatch(patch: string, access: ClusterAccess): Promise<
 }
 
 /** Keeps the configuration as it was, in a file for root alone, and returns its path. Throws system errors. */
-export function backUp(before: string, directory: string): string {
+export function backUpCib(before: string, directory: string): string {
   ensureDirSync(directory, 0o700);
   const path = join(directory, `cib-${new Date().toISOString().replace(/[:.]/g, '-')}.xml`);
   writeDurably(path, before, 0o600);

@@ -7,7 +7,7 @@ import { drbdCloneId, drbdId } from '../configuration/drbd';
 import { filesystemId } from '../configuration/model';
 import { createPropertySet, dropPropertySet, propertySetXml } from '../property-set';
 import { type DrbdRecord, drbdRecordId, drbdRecordValues, readDrbdRecord } from '../state/drbd-record';
-import { applyPatch, backUp, backupDirectory, draftPatch } from './draft';
+import { applyPatch, backUpCib, backupDirectory, draftPatch } from './draft';
 import { namesAny } from './unregister';
 
 // The changes to the CIB that --drbd needs besides the registration.
@@ -61,6 +61,6 @@ export async function unregisterDrbd(stopBy: Deadline, access: ClusterAccess = {
       await runToolOk('cibadmin', ['--delete', '--xml-text', `<${name} id="${attributes.id}"/>`], draft.access);
     }
   });
-  backUp(cib.text, backupDirectory);
+  backUpCib(cib.text, backupDirectory);
   await applyPatch(patch, access);
 }

@@ -4,7 +4,7 @@ import type { FenceRequest } from '../configuration/fencing';
 import { buildModel } from '../configuration/model';
 import { render } from '../configuration/render';
 import type { GroupOptions } from '../configuration/resources';
-import { applyPatch, backUp, backupDirectory, type Draft, draftPatch } from './draft';
+import { applyPatch, backUpCib, backupDirectory, type Draft, draftPatch } from './draft';
 import { requireValues } from './read-back';
 
 /** Whether Pacemaker starts no resource at all, because fencing is on and there is no device. */
@@ -38,7 +38,7 @@ export async function registerFencing(
     }
     requireValues(fences, await queryCib(draft.access));
   });
-  const backup = backUp(cib.text, backups);
+  const backup = backUpCib(cib.text, backups);
   await applyPatch(patch, access);
   return backup;
 }

@@ -1,4 +1,4 @@
-import { type Cib, findResource, plainSets, primitives, settingsOf, type XmlElement } from '../../pacemaker/cib';
+import { type Cib, findResource, nvpairsOf, primitives, unconditionalSets, type XmlElement } from '../../pacemaker/cib';
 import { type Device, isArbiterId } from '../../pacemaker/fencing/devices';
 import { type Level, levelElements, readFencing } from '../../pacemaker/fencing/topology';
 import { xmlText } from '../configuration/quoting';
@@ -67,7 +67,7 @@ export function arbiterResources(cib: Cib): XmlElement[] {
 /** The parameters that editDevices has added, which go when the arbiter goes. */
 export function addedParameters(cib: Cib): XmlElement[] {
   return primitives(cib).flatMap((device) =>
-    settingsOf(device, 'instance_attributes').filter(
+    nvpairsOf(device, 'instance_attributes').filter(
       ({ attributes: { id, name = '' } }) => id === addedId(device.attributes.id ?? '', name),
     ),
   );
@@ -78,7 +78,7 @@ function addedId(device: string, name: string): string {
 }
 
 function pairXml(device: XmlElement, setName: string, id: string, name: string, value: string): string {
-  const setId = plainSets(device, setName)[0]?.attributes.id ?? `${device.attributes.id}-${setName}`;
+  const setId = unconditionalSets(device, setName)[0]?.attributes.id ?? `${device.attributes.id}-${setName}`;
   const pair = `<nvpair id="${id}" name="${name}" value="${xmlText(value)}"/>`;
   return `<primitive id="${device.attributes.id}"><${setName} id="${setId}">${pair}</${setName}></primitive>`;
 }

@@ -5,7 +5,7 @@ import { deviceOf, levelElements, readFencing } from '../../pacemaker/fencing/to
 import { groupId } from '../configuration/model';
 import { storageAndParents } from '../state/dependencies';
 import { relatedIds } from '../state/probes';
-import { applyPatch, backUp, backupDirectory, draftPatch } from './draft';
+import { applyPatch, backUpCib, backupDirectory, draftPatch } from './draft';
 import { namesAny } from './unregister';
 
 /**
@@ -45,7 +45,7 @@ export async function deleteObjectsOfFormerNodes(
       await runToolOk('cibadmin', ['--delete', '--xml-text', `<${name} id="${attributes.id}"/>`], draft.access);
     }
   });
-  const backup = backUp(cib.text, backupDirectory);
+  const backup = backUpCib(cib.text, backupDirectory);
   await applyPatch(patch, access);
   return backup;
 }

@@ -32,7 +32,7 @@ export function requireValues(fences: readonly FenceRequest[], cib: Cib): void {
 }
 
 /** Loads devices into an empty configuration, to see whether this node's Pacemaker can store them. @throws Failure `value-altered`. */
-export async function rehearseDevices(
+export async function requireStorableDevices(
   fences: readonly FenceRequest[],
   options: GroupOptions,
   access: ClusterAccess,

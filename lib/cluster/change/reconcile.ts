@@ -8,9 +8,9 @@ import {
   findConstraint,
   findResource,
   isFalse,
-  plainSets,
+  nvpairsOf,
   propertyEntry,
-  settingsOf,
+  unconditionalSets,
   valuesOf,
   type XmlElement,
 } from '../../pacemaker/cib';
@@ -36,7 +36,7 @@ import {
   type Setting,
   type SettingSet,
   settingSet,
-  sorted,
+  sortedByName,
   type UnitResource,
 } from '../configuration/model';
 import { services } from '../configuration/resources';
@@ -51,7 +51,7 @@ interface Notes extends Edits {
 }
 
 /** The model as it is to be loaded into this very cluster, and how that differs from what is there. */
-export interface CarriedOver extends Notes {
+export interface Reconciled extends Notes {
   readonly model: ClusterModel;
   /** Nothing of ours is registered yet. */
   readonly isNew: boolean;
@@ -62,35 +62,37 @@ export interface CarriedOver extends Notes {
  * belong to the administrator once they are registered, and only missing ones are added. Parameters that were given are set, all others stay.
  * @throws Failure `id-taken` when one of our ids belongs to something else, `partly-registered`.
  */
-export function carryOver(model: ClusterModel, cib: Cib): CarriedOver {
+export function reconcile(model: ClusterModel, cib: Cib): Reconciled {
   const notes: Notes = { changes: [], kept: [], outdated: [], merges: [] };
   const group = findResource(cib, model.id);
   requireWholeGroup(model, cib, group);
   if (!group) notes.changes.push(`add group ${model.id} of ${model.resources.map(({ id }) => id).join(', ')}`);
-  const meta = group ? keepSettings(model.meta, group, 'meta_attributes', model.id, notes) : model.meta;
-  const resources = model.resources.map((resource) => keepResource(resource, findResource(cib, resource.id), notes));
-  const network = keepNetwork(model.network, meta, cib, notes);
-  const addresses = model.addresses.map((address) => keepAddress(address, cib, notes));
-  const units = model.units.map((unit) => keepUnit(unit, cib, notes));
-  const drbd = model.drbd && keepDrbd(model.drbd, cib, notes);
-  const filesystem = model.filesystem && keepFilesystem(model.filesystem, cib, notes);
+  const meta = group ? mergeSettings(model.meta, group, 'meta_attributes', model.id, notes) : model.meta;
+  const resources = model.resources.map((resource) =>
+    reconcileResource(resource, findResource(cib, resource.id), notes),
+  );
+  const network = mergeNetwork(model.network, meta, cib, notes);
+  const addresses = model.addresses.map((address) => mergeAddress(address, cib, notes));
+  const units = model.units.map((unit) => mergeUnit(unit, cib, notes));
+  const drbd = model.drbd && mergeDrbd(model.drbd, cib, notes);
+  const filesystem = model.filesystem && mergeFilesystem(model.filesystem, cib, notes);
   // Once registered, its meta attributes belong to the administrator.
   const filesystemMeta = findResource(cib, filesystemId)
     ? { ...model.filesystemMeta, settings: [] }
     : model.filesystemMeta;
-  keepConstraint(model.order, orderText, cib, notes);
-  keepConstraint(model.colocation, colocationText, cib, notes);
-  keepLocations(model.locations, cib, notes);
-  keepConstraint(model.preference, preferenceText, cib, notes);
+  mergeConstraint(model.order, orderText, cib, notes);
+  mergeConstraint(model.colocation, colocationText, cib, notes);
+  mergeLocations(model.locations, cib, notes);
+  mergeConstraint(model.preference, preferenceText, cib, notes);
   const fences = model.fences.filter((fence) => isNewFence(fence, cib, notes));
-  const arbiter = model.arbiter && keepArbiter(model.arbiter, cib, notes);
+  const arbiter = model.arbiter && mergeArbiter(model.arbiter, cib, notes);
   if (!arbiter && model.fences.length > 0) {
     notes.kept.push(
       `the fencing topology, without ${arbiterId}: nothing keeps a node that is cut off from fencing the other one`,
     );
   }
-  const connectivity = model.connectivity && keepConnectivity(withSiteAttribute(model.connectivity, cib), cib, notes);
-  const properties = keepProperties(model.properties, cib, notes);
+  const connectivity = model.connectivity && mergeConnectivity(withSiteAttribute(model.connectivity, cib), cib, notes);
+  const properties = mergeProperties(model.properties, cib, notes);
   const merged = {
     ...model,
     meta,
@@ -147,9 +149,9 @@ function idTaken(id: string, what: string): Failure {
   );
 }
 
-function keepResource(resource: Resource, live: XmlElement | undefined, notes: Notes): Resource {
+function reconcileResource(resource: Resource, live: XmlElement | undefined, notes: Notes): Resource {
   if (!live) return resource;
-  for (const pair of settingsOf(live, 'meta_attributes')) notes.kept.push(`${resource.id} ${pairText(pair)}`);
+  for (const pair of nvpairsOf(live, 'meta_attributes')) notes.kept.push(`${resource.id} ${pairText(pair)}`);
   return mergeResource(resource, live, notes);
 }
 
@@ -158,22 +160,22 @@ function mergeResource(resource: Resource, live: XmlElement, notes: Notes): Reso
   return {
     ...resource,
     params: setParameters(resource, live, notes),
-    operations: resource.operations.map((wanted) => keepOperation(resource.id, wanted, operations, notes)),
+    operations: resource.operations.map((wanted) => mergeOperation(resource.id, wanted, operations, notes)),
   };
 }
 
 /** In a group that was registered without it, xcat-services has run its services too. */
-function keepNetwork(wanted: NetworkResource, groupMeta: SettingSet, cib: Cib, notes: Notes): NetworkResource {
+function mergeNetwork(wanted: NetworkResource, groupMeta: SettingSet, cib: Cib, notes: Notes): NetworkResource {
   const { resource, meta, afterData, withData, stopsLast } = wanted;
   const live = findResource(cib, resource.id);
   if (!live) notes.changes.push(`add resource ${resource.id} beside the group, where ${withData['with-rsc']} is`);
   // Of a new resource its constraints go without saying.
   const about = live ? notes : { ...notes, changes: [] };
-  keepConstraint(afterData, orderText, cib, about);
-  keepConstraint(withData, colocationText, cib, about);
-  keepConstraint(stopsLast, orderText, cib, about);
+  mergeConstraint(afterData, orderText, cib, about);
+  mergeConstraint(withData, colocationText, cib, about);
+  mergeConstraint(stopsLast, orderText, cib, about);
   if (live) {
-    const kept = keepSettings(meta, live, 'meta_attributes', resource.id, notes);
+    const kept = mergeSettings(meta, live, 'meta_attributes', resource.id, notes);
     return { ...wanted, resource: mergeResource(resource, live, notes), meta: kept };
   }
   const former = findResource(cib, services.name);
@@ -187,33 +189,33 @@ function keepNetwork(wanted: NetworkResource, groupMeta: SettingSet, cib: Cib, n
   };
 }
 
-function keepAddress(wanted: AddressResource, cib: Cib, notes: Notes): AddressResource {
+function mergeAddress(wanted: AddressResource, cib: Cib, notes: Notes): AddressResource {
   const { resource, meta, withVip, beforeNetwork } = wanted;
   const live = ownResource(resource, cib);
   if (!live) {
     notes.changes.push(`add resource ${resource.id} beside the group, where ${withVip['with-rsc']} is`);
     return wanted;
   }
-  keepConstraint(withVip, colocationText, cib, notes);
-  keepConstraint(beforeNetwork, orderText, cib, notes);
-  const kept = keepSettings(meta, live, 'meta_attributes', resource.id, notes);
+  mergeConstraint(withVip, colocationText, cib, notes);
+  mergeConstraint(beforeNetwork, orderText, cib, notes);
+  const kept = mergeSettings(meta, live, 'meta_attributes', resource.id, notes);
   return { ...wanted, resource: mergeResource(resource, live, notes), meta: kept };
 }
 
 /** A unit can be made critical later. Only an administrator takes that back. */
-function keepUnit(wanted: UnitResource, cib: Cib, notes: Notes): UnitResource {
+function mergeUnit(wanted: UnitResource, cib: Cib, notes: Notes): UnitResource {
   const { resource, critical, orders, colocation } = wanted;
-  const live = liveHelper(resource, cib);
+  const live = stockResource(resource, cib);
   const effect = critical ? 'moves' : 'does not move';
   if (!live)
     notes.changes.push(`add resource ${resource.id} (systemd:${resource.type}), whose failure ${effect} ${groupId}`);
   const about = live ? notes : { ...notes, changes: [] };
-  for (const order of orders) keepConstraint(order, orderText, cib, about);
-  keepConstraint(colocation, colocationText, cib, about);
+  for (const order of orders) mergeConstraint(order, orderText, cib, about);
+  mergeConstraint(colocation, colocationText, cib, about);
   if (!live) return wanted;
   const isRaised = critical && isFalse(valuesOf(live, 'meta_attributes').critical);
   if (isRaised) notes.changes.push(`set ${resource.id} critical=true`);
-  const meta = keepSettings(
+  const meta = mergeSettings(
     wanted.meta,
     live,
     'meta_attributes',
@@ -228,13 +230,13 @@ function keepUnit(wanted: UnitResource, cib: Cib, notes: Notes): UnitResource {
 function withParametersOf(resource: Resource, former: XmlElement): Resource {
   const { database: _, ...given } = valuesOf(former, 'instance_attributes');
   const own = Object.fromEntries(resource.params.settings.map(({ name, value }) => [name, value]));
-  return { ...resource, params: settingSet(resource.params.id, sorted({ ...given, ...own })) };
+  return { ...resource, params: settingSet(resource.params.id, sortedByName({ ...given, ...own })) };
 }
 
 /** A given parameter is always set. One that was given with its default value is written only where the cluster has another value. */
 function setParameters(resource: Resource, live: XmlElement, notes: Notes): SettingSet {
   const id = setId(live, 'instance_attributes', resource.params.id);
-  const pairs = settingsOf(live, 'instance_attributes');
+  const pairs = nvpairsOf(live, 'instance_attributes');
   const pairOf = (name: string) => pairs.find(({ attributes }) => attributes.name === name)?.attributes;
   const wanted = [...resource.params.settings, ...resource.givenDefaults.filter(({ name }) => pairOf(name))];
   const settings = wanted.map(({ name, value }) => {
@@ -251,7 +253,7 @@ function setParameters(resource: Resource, live: XmlElement, notes: Notes): Sett
 }
 
 /** An operation is the same one by its id, or by its name, depth and role: its times may have been changed, and so may its id. */
-function keepOperation(resource: string, wanted: Operation, live: readonly XmlElement[], notes: Notes): Operation {
+function mergeOperation(resource: string, wanted: Operation, live: readonly XmlElement[], notes: Notes): Operation {
   const same =
     live.find((op) => op.attributes.id === wanted.id) ??
     live.find(
@@ -269,15 +271,15 @@ function keepOperation(resource: string, wanted: Operation, live: readonly XmlEl
   if (interval !== wanted.interval) notes.kept.push(`${title} interval=${interval}`);
   if (timeout !== undefined && timeout !== wanted.timeout) notes.kept.push(`${title} timeout=${timeout}`);
   if (timeout === undefined) notes.changes.push(`set ${title} timeout=${wanted.timeout}`);
-  const attributes = keepSettings(wanted.attributes, same, 'instance_attributes', title, notes);
+  const attributes = mergeSettings(wanted.attributes, same, 'instance_attributes', title, notes);
   const role = wanted.role && { role: same.attributes.role ?? wanted.role };
   return { id, name: wanted.name, interval, timeout: timeout ?? wanted.timeout, attributes, ...role };
 }
 
 /** Present settings stay, with their values and ids; missing ones are added. */
-function keepSettings(wanted: SettingSet, live: XmlElement, setName: string, title: string, notes: Notes): SettingSet {
+function mergeSettings(wanted: SettingSet, live: XmlElement, setName: string, title: string, notes: Notes): SettingSet {
   const id = setId(live, setName, wanted.id);
-  const pairs = settingsOf(live, setName);
+  const pairs = nvpairsOf(live, setName);
   for (const pair of pairs) {
     const ours = wanted.settings.find((setting) => setting.name === pair.attributes.name);
     if (ours?.value !== pair.attributes.value) notes.kept.push(`${title} ${pairText(pair)}`);
@@ -312,8 +314,8 @@ function formerDelay(cib: Cib): XmlElement | undefined {
   return isOurs && delay?.attributes.value === '15s' ? delay : undefined;
 }
 
-function keepArbiter({ devices, levels, guarded }: Arbiter, cib: Cib, notes: Notes): Arbiter {
-  for (const { id, type } of devices.filter((device) => !liveHelper(device, cib))) {
+function mergeArbiter({ devices, levels, guarded }: Arbiter, cib: Cib, notes: Notes): Arbiter {
+  for (const { id, type } of devices.filter((device) => !stockResource(device, cib))) {
     const purpose =
       id === arbiterId ? 'which decides whether a node may fence another one' : 'the same for a further level';
     notes.changes.push(`add ${id} (${type}), ${purpose}`);
@@ -328,7 +330,7 @@ function keepArbiter({ devices, levels, guarded }: Arbiter, cib: Cib, notes: Not
   for (const live of arbiterResources(cib)) {
     const { id } = live.attributes;
     const wanted = devices.find((device) => device.id === id);
-    const listed = settingsOf(live, 'instance_attributes').find(({ attributes }) => attributes.name === hostList);
+    const listed = nvpairsOf(live, 'instance_attributes').find(({ attributes }) => attributes.name === hostList);
     if (!wanted) {
       notes.changes.push(`remove ${id}, which no fencing level needs`);
       notes.outdated.push(live);
@@ -338,7 +340,7 @@ function keepArbiter({ devices, levels, guarded }: Arbiter, cib: Cib, notes: Not
     }
   }
   return {
-    devices: devices.map((device) => keepResource(device, findResource(cib, device.id), notes)),
+    devices: devices.map((device) => reconcileResource(device, findResource(cib, device.id), notes)),
     levels: added,
     guarded,
   };
@@ -346,48 +348,48 @@ function keepArbiter({ devices, levels, guarded }: Arbiter, cib: Cib, notes: Not
 
 const hostList = 'pcmk_host_list';
 
-function keepFilesystem(wanted: Resource, cib: Cib, notes: Notes): Resource {
-  const live = liveHelper(wanted, cib);
+function mergeFilesystem(wanted: Resource, cib: Cib, notes: Notes): Resource {
+  const live = stockResource(wanted, cib);
   if (!live) {
     const { device, directory } = Object.fromEntries(wanted.params.settings.map(({ name, value }) => [name, value]));
     notes.changes.push(`add resource ${wanted.id} (${wanted.type}), which mounts ${device} at ${directory}`);
   }
-  return keepResource(wanted, live, notes);
+  return reconcileResource(wanted, live, notes);
 }
 
-function keepDrbd(wanted: Drbd, cib: Cib, notes: Notes): Drbd {
+function mergeDrbd(wanted: Drbd, cib: Cib, notes: Notes): Drbd {
   const { resource, clone, meta, order, colocation } = wanted;
-  const live = liveHelper(resource, cib);
+  const live = stockResource(resource, cib);
   const liveClone = findResource(cib, clone);
   if (live?.parent !== liveClone) throw idTaken(live ? resource.id : clone, 'another resource');
   if (!live) notes.changes.push(`add promotable clone ${clone} of ${resource.id} (ocf:linbit:drbd)`);
-  keepConstraint(order, orderText, cib, notes);
-  keepConstraint(colocation, colocationText, cib, notes);
-  const kept = liveClone ? keepSettings(meta, liveClone, 'meta_attributes', clone, notes) : meta;
-  return { ...wanted, resource: keepResource(resource, live, notes), meta: kept };
+  mergeConstraint(order, orderText, cib, notes);
+  mergeConstraint(colocation, colocationText, cib, notes);
+  const kept = liveClone ? mergeSettings(meta, liveClone, 'meta_attributes', clone, notes) : meta;
+  return { ...wanted, resource: reconcileResource(resource, live, notes), meta: kept };
 }
 
 function isPromotedRole(role: string | undefined): boolean {
   return role === 'Promoted' || role === 'Master';
 }
 
-function keepConnectivity(wanted: Connectivity, cib: Cib, notes: Notes): Connectivity {
-  const live = liveHelper(wanted.ping, cib);
+function mergeConnectivity(wanted: Connectivity, cib: Cib, notes: Notes): Connectivity {
+  const live = stockResource(wanted.ping, cib);
   if (!live) notes.changes.push(`add clone ${wanted.clone} of ${wanted.ping.id}`);
-  keepConstraint(wanted.rule, connectivityText, cib, notes);
+  mergeConstraint(wanted.rule, connectivityText, cib, notes);
   const clone = live?.parent?.name === 'clone' ? (live.parent.attributes.id ?? wanted.clone) : wanted.clone;
-  return { ...wanted, clone, ping: keepResource(wanted.ping, live, notes) };
+  return { ...wanted, clone, ping: reconcileResource(wanted.ping, live, notes) };
 }
 
 /** As ownResource, for a resource whose agent is not of the provider "xcat". @throws Failure `id-taken`. */
-function liveHelper({ id, type }: Resource, cib: Cib): XmlElement | undefined {
+function stockResource({ id, type }: Resource, cib: Cib): XmlElement | undefined {
   const live = findResource(cib, id);
   if (live && (live.name !== 'primitive' || live.attributes.type !== type)) throw idTaken(id, `a ${live.name}`);
   return live;
 }
 
 /** Properties that are set already stay, except that fencing is turned off on explicit request. */
-function keepProperties(wanted: SettingSet, cib: Cib, notes: Notes): SettingSet {
+function mergeProperties(wanted: SettingSet, cib: Cib, notes: Notes): SettingSet {
   // Where both are set, Pacemaker 3.0.2 goes by the new name.
   const fencing = ['fencing-enabled', 'stonith-enabled'];
   const there = fencing.flatMap((name) => propertyEntry(cib, name) ?? [])[0]?.attributes;
@@ -410,7 +412,7 @@ function keepProperties(wanted: SettingSet, cib: Cib, notes: Notes): SettingSet 
 }
 
 function setId(live: XmlElement, setName: string, ours: string): string {
-  return plainSets(live, setName)[0]?.attributes.id ?? ours;
+  return unconditionalSets(live, setName)[0]?.attributes.id ?? ours;
 }
 
 function depthOf(op: XmlElement): string {
@@ -428,7 +430,7 @@ function pairText(pair: XmlElement): string {
 type Attributes = XmlElement['attributes'];
 
 /** A constraint of ours follows the request; without a request, the present one stays. */
-function keepConstraint(
+function mergeConstraint(
   wanted: Constraint | undefined,
   textOf: (attributes: Attributes, rule?: Attributes) => string,
   cib: Cib,
@@ -443,7 +445,7 @@ function keepConstraint(
 }
 
 /** A ban is removed when its node has been set up meanwhile, or has left the cluster. */
-function keepLocations(wanted: readonly Constraint[] | undefined, cib: Cib, notes: Notes): void {
+function mergeLocations(wanted: readonly Constraint[] | undefined, cib: Cib, notes: Notes): void {
   if (!wanted) return;
   for (const live of constraints(cib)) {
     const { id = '' } = live.attributes;
@@ -456,7 +458,7 @@ function keepLocations(wanted: readonly Constraint[] | undefined, cib: Cib, note
     notes.changes.push(`remove ${locationText(live.attributes)}`);
     notes.outdated.push(live);
   }
-  for (const location of wanted) keepConstraint(location, locationText, cib, notes);
+  for (const location of wanted) mergeConstraint(location, locationText, cib, notes);
 }
 
 // Constraints in words, ours and the cluster's.

@@ -6,19 +6,19 @@ import { allNodes, type Cib, findResource, parseCib } from '../../pacemaker/cib'
 import { corosyncConf, requireNodeNames } from '../../pacemaker/corosync';
 import { arbiterId, fenceId } from '../../pacemaker/fencing/devices';
 import { drbdId } from '../configuration/drbd';
-import { buildModel, filesystemId, pingId, type Surroundings } from '../configuration/model';
+import { buildModel, type ClusterOptions, filesystemId, pingId } from '../configuration/model';
 import { render, valueProblem } from '../configuration/render';
 import { type GroupOptions, optionProblems } from '../configuration/resources';
 import { remedyText } from '../remedy';
 import { optInCluster, registeredParameters } from '../state/group';
 import { hasOldRoles, resolveStorage } from '../state/storage';
-import { applyPatch, backUp, backupDirectory, type Draft, draftPatch, merge, verifyDraft } from './draft';
+import { applyPatch, backUpCib, backupDirectory, type Draft, draftPatch, merge, verifyDraft } from './draft';
 import { examineFencing } from './fencing-requirements';
 import { requireValues } from './read-back';
-import { type CarriedOver, carryOver } from './reconcile';
+import { type Reconciled, reconcile } from './reconcile';
 
 /** What is to be registered. */
-export interface RegistrationRequest extends Omit<Surroundings, 'storage' | 'drbd' | 'notOn' | 'existing'> {
+export interface RegistrationRequest extends Omit<ClusterOptions, 'storage' | 'drbd' | 'notOn' | 'existing'> {
   readonly options: GroupOptions;
   /** `filesystem` is on DRBD, which is registered too. */
   readonly withDrbd?: boolean | undefined;
@@ -79,7 +79,7 @@ export async function planRegistration(
     request.nodes &&
     allNodes(cib).filter((node) => !request.nodes?.includes(node) && !request.unlisted?.includes(node));
   const drbd = request.withDrbd ? { oldRoles: hasOldRoles(cib) } : undefined;
-  const carried = carryOver(buildModel(request.options, { ...request, storage, drbd, notOn, existing, fences }), cib);
+  const carried = reconcile(buildModel(request.options, { ...request, storage, drbd, notOn, existing, fences }), cib);
   const { changes, kept } = carried;
   if (changes.length === 0) return { changes, kept, shell: undefined, before: cib.text, patch: '' };
   let shell: Shell = 'cibadmin';
@@ -111,7 +111,7 @@ export async function register(
 ): Promise<RegistrationResult> {
   const plan = await planRegistration(request, access);
   if (plan.patch === '') return { changed: false, plan };
-  const backup = backUp(plan.before, backups);
+  const backup = backUpCib(plan.before, backups);
   const refusal = await applyPatch(plan.patch, access).then(
     () => undefined,
     (error: unknown) => error,
@@ -144,7 +144,7 @@ export function requireSymmetry(cib: Cib): void {
  * A new group is made by the shell that the site uses, which checks it in its own way. An existing one is always changed by
  * cibadmin, which merges: the shells' own update replaces objects whole, and with them what an administrator has added.
  */
-async function load(carried: CarriedOver, shell: Shell, draft: Draft, templates: string | undefined): Promise<void> {
+async function load(carried: Reconciled, shell: Shell, draft: Draft, templates: string | undefined): Promise<void> {
   // A merge would leave attributes of the old constraint on the new one, such as its role.
   for (const { name, attributes } of carried.outdated) {
     await runToolOk('cibadmin', ['--delete', '--xml-text', `<${name} id="${attributes.id}"/>`], draft.access);

@@ -11,7 +11,7 @@ import { remedyText } from '../remedy';
 import { extraVipResources } from '../state/extra-vips';
 import { registeredUnits } from '../state/site-units';
 import { clusterSituation } from '../state/situation';
-import { applyPatch, backUp, backupDirectory, draftPatch, merge } from './draft';
+import { applyPatch, backUpCib, backupDirectory, draftPatch, merge } from './draft';
 import { addedParameters, arbiterResources, levelXml } from './fencing-changes';
 
 export interface UnregistrationRequest {
@@ -48,7 +48,7 @@ export async function unregister(
       await runToolOk('cibadmin', ['--delete', '--xml-text', `<${name} id="${attributes.id}"/>`], draft.access);
     }
   });
-  const backup = backUp(cib.text, request.backups ?? backupDirectory);
+  const backup = backUpCib(cib.text, request.backups ?? backupDirectory);
   await applyPatch(patch, access);
   return { removed: objects.map((object) => object.attributes.id ?? ''), backup };
 }

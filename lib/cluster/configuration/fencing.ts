@@ -55,7 +55,7 @@ export function readFence(text: string): FenceRequest {
 }
 
 /** Warnings of secrets that the text of a fencing device has itself. */
-export function exposedSecrets(text: string): string[] {
+export function exposedSecretWarnings(text: string): string[] {
   const parsed = parseFence(text);
   if (typeof parsed === 'string') return [];
   return Object.entries(parsed.params)
@@ -67,7 +67,7 @@ export function exposedSecrets(text: string): string[] {
 }
 
 /** Values that reach the CIB intact, but not the device: the stock fence agents strip them. */
-export function strippedValues({ node, params }: FenceRequest): string[] {
+export function strippedValueWarnings({ node, params }: FenceRequest): string[] {
   return Object.entries(params).flatMap(([key, value]) => {
     const quoted = /^".*"$/s.test(value.trimEnd()) ? ['is enclosed in double quotes'] : [];
     const found = [...quoted, ...(value === value.trimEnd() ? [] : ['ends in a space'])].join(' and ');

@@ -1,9 +1,9 @@
 import { drbdResource } from '../../host/drbd/resource-file';
 import type { VirtualAddress } from '../../host/network/virtual-address';
 import { arbiterId, type Device, everyNode, fenceId, isArbiterId } from '../../pacemaker/fencing/devices';
-import { deviceOf, type Fencing, type Level, unknownCluster } from '../../pacemaker/fencing/topology';
+import { defaultFencing, deviceOf, type Fencing, type Level } from '../../pacemaker/fencing/topology';
 import { arbitratedDevices } from '../fencing/plan';
-import { type Action, joined, type Remedy } from '../remedy';
+import { type Action, joinRemedies, type Remedy } from '../remedy';
 import { plannedFencing } from './arbiter';
 import { drbdCloneId, drbdId } from './drbd';
 import { extraVipDefinition, extraVipParameters, isExtraVipId } from './extra-vips';
@@ -22,7 +22,7 @@ import { type SiteUnit, unitResourceId, unitTimeouts } from './site-units';
 import type { FileSystemRequest, Storage } from './storage';
 
 /** What else a site decides about the cluster around the group. */
-export interface Surroundings {
+export interface ClusterOptions {
   /** The further virtual addresses. */
   readonly addresses?: readonly VirtualAddress[] | undefined;
   /** The resource that provides the shared directory. */
@@ -137,7 +137,7 @@ export const provider = 'xcat';
 /** An action on each of these resources, by the id of the group for its members. Without resources: on the group. */
 export function forResources(action: (id: string) => Action, resources: readonly string[]): Remedy {
   const named = new Set(resources.map((id) => (id === network.name || isExtraVipId(id) ? id : groupId)));
-  return joined([...(named.size > 0 ? named : [groupId])].map(action), ' and ');
+  return joinRemedies([...(named.size > 0 ? named : [groupId])].map(action), ' and ');
 }
 
 export function cleanupOf(resources: readonly string[]): Remedy {
@@ -165,8 +165,8 @@ export const tuningProperties = {
 } as const satisfies Readonly<Record<string, string>>;
 
 /** Builds the model. */
-export function buildModel(options: GroupOptions, surroundings: Surroundings = {}): ClusterModel {
-  const { filesystem, noFencing, notOn, prefer, fences = [], existing = unknownCluster, ping } = surroundings;
+export function buildModel(options: GroupOptions, surroundings: ClusterOptions = {}): ClusterModel {
+  const { filesystem, noFencing, notOn, prefer, fences = [], existing = defaultFencing, ping } = surroundings;
   const fencing = plannedFencing(existing, fences);
   const storage = filesystem ? { id: filesystemId, promoted: false } : surroundings.storage;
   const keptOff = (prefix: string, rsc: string) =>
@@ -322,7 +322,7 @@ function buildResource(
   return {
     id,
     type,
-    params: settingSet(`${id}-instance_attributes`, sorted(params)),
+    params: settingSet(`${id}-instance_attributes`, sortedByName(params)),
     initial: [],
     givenDefaults: [],
     operations: operations.map(([name, interval, timeout, depth]) => {
@@ -335,7 +335,7 @@ function buildResource(
 }
 
 /** By name. */
-export function sorted(values: Readonly<Record<string, string>>): Record<string, string> {
+export function sortedByName(values: Readonly<Record<string, string>>): Record<string, string> {
   return Object.fromEntries(Object.entries(values).sort(([one], [other]) => (one < other ? -1 : 1)));
 }
 

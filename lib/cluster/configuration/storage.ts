@@ -81,11 +81,11 @@ export function withDevicePath(filesystem: FileSystemRequest): FileSystemRequest
 }
 
 /** The arguments of mount(8) that mount it for the time of the set-up. */
-export function mountWords({ device, type, options }: FileSystemRequest, directory: string): string[] {
+export function mountArguments({ device, type, options }: FileSystemRequest, directory: string): string[] {
   return ['-t', type, ...(options === undefined ? [] : ['-o', options]), device, directory];
 }
 
 /** The same as a command to type. */
 export function mountCommand(filesystem: FileSystemRequest, directory: string): string {
-  return ['mount', ...mountWords(filesystem, directory)].map(shellWord).join(' ');
+  return ['mount', ...mountArguments(filesystem, directory)].map(shellWord).join(' ');
 }

@@ -1,13 +1,20 @@
 import { hasQuorumDevice } from '../../pacemaker/corosync';
 import { type Device, type DeviceKind, isArbiterId, lacksUnfencing, mayFence } from '../../pacemaker/fencing/devices';
 import { secondsText, timeoutMs } from '../../pacemaker/fencing/timing';
-import { deviceOf, type Fencing, isVoid, type Level, levelsFor, noDeviceText } from '../../pacemaker/fencing/topology';
+import {
+  deviceOf,
+  type Fencing,
+  type Level,
+  levelsFor,
+  noDeviceText,
+  succeedsWithoutFencing,
+} from '../../pacemaker/fencing/topology';
 import { type Remedy, remedy } from '../remedy';
 
 // Whether a node can be fenced. The set-up refuses by this rule, and `check` and `status` report it.
 
 /** What is wrong with a node's fencing, and how to correct it. */
-export interface Gap {
+export interface FencingGap {
   readonly evidence: string;
   readonly remedy: Remedy;
   /** The node can be cut off from the storage, but not powered off. */
@@ -18,7 +25,7 @@ const repair = 'run xcatha-setup again to repair the fencing levels';
 const addDevice = remedy`add a power fencing device with xcatha-setup --fence, or with ${{ createDevice: 'any' }}`;
 
 /** Why a node cannot be fenced reliably; undefined where it can. `corosync` is the text of corosync.conf. */
-export function fencingGap(fencing: Fencing, node: string, corosync: string): Gap | undefined {
+export function fencingGap(fencing: Fencing, node: string, corosync: string): FencingGap | undefined {
   const devices = fencing.devices.filter((device) => whyUnusable(fencing, device, node) === undefined);
   const levels = levelsFor(fencing, node);
   // Without levels, Pacemaker uses any one device.
@@ -50,9 +57,9 @@ export function fencingGap(fencing: Fencing, node: string, corosync: string): Ga
 }
 
 /** Where a device reports success without having fenced the node. */
-function falseSuccess(fencing: Fencing, node: string, used: readonly Device[]): Gap | undefined {
+function falseSuccess(fencing: Fencing, node: string, used: readonly Device[]): FencingGap | undefined {
   const levels = levelsFor(fencing, node);
-  const empty = levels.find((level) => isVoid(fencing, level));
+  const empty = levels.find((level) => succeedsWithoutFencing(fencing, level));
   if (empty) return { evidence: `${node} cannot be fenced: ${noDeviceText(empty, node)}`, remedy: repair };
   const arbiter = levels.length === 0 ? used.find(({ kind }) => kind === 'arbiter') : undefined;
   if (arbiter) {

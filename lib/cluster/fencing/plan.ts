@@ -12,7 +12,13 @@ import {
   nthArbiterId,
   watchdogId,
 } from '../../pacemaker/fencing/devices';
-import { deviceOf, type Fencing, isVoid, type Level, levelsFor } from '../../pacemaker/fencing/topology';
+import {
+  deviceOf,
+  type Fencing,
+  type Level,
+  levelsFor,
+  succeedsWithoutFencing,
+} from '../../pacemaker/fencing/topology';
 
 // The fencing levels that the set-up wants. It repairs and extends levels that have the arbiter, and leaves all others alone.
 
@@ -154,7 +160,7 @@ function repair(fencing: Fencing, level: Level): Level[] {
   // One missing device of several is not dropped: the others may cut only one of two power supplies.
   if (hasDevice(fencing, level)) {
     const others = level.devices.filter((id) => id !== arbiterId);
-    return [isVoid(fencing, level) ? { ...level, devices: [arbiterId, ...others] } : level];
+    return [succeedsWithoutFencing(fencing, level) ? { ...level, devices: [arbiterId, ...others] } : level];
   }
   const siblings = siblingsOf(fencing.levels, level);
   const firstEmpty = siblings.find((sibling) => isArbitrated(sibling) && !hasDevice(fencing, sibling));

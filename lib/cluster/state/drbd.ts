@@ -72,7 +72,7 @@ export function unmonitoredRoles({ primitive }: DrbdClone): string[] {
 }
 
 /** The kinds of constraint that should tie something to the promoted instance, and do not. */
-export function missingPromotionBonds(cib: Cib, { id }: DrbdClone): string[] {
+export function missingPromotionConstraints(cib: Cib, { id }: DrbdClone): string[] {
   const sets = constraints(cib)
     .flatMap((constraint) => descendants(constraint, 'resource_set'))
     .filter((set) => set.children.some(({ attributes }) => attributes.id === id));

@@ -10,7 +10,7 @@ import {
   valuesOf,
   type XmlElement,
 } from '../../pacemaker/cib';
-import { secondsOf } from '../../pacemaker/time';
+import { epochSecondsOf } from '../../pacemaker/time';
 import { isExtraVipId } from '../configuration/extra-vips';
 import { filesystemId, groupId, retryAttribute } from '../configuration/model';
 import { resourceDefinitions } from '../configuration/resources';
@@ -85,7 +85,7 @@ function readConstraint(constraint: XmlElement): MoveConstraint {
   const { id = '', rsc: resource = '', node } = constraint.attributes;
   const expression = descendants(constraint, 'expression').find(({ attributes }) => attributes.attribute === '#uname');
   const end = descendants(constraint, 'date_expression').find(({ attributes }) => attributes.operation === 'lt');
-  const ends = secondsOf(end?.attributes.end ?? '');
+  const ends = epochSecondsOf(end?.attributes.end ?? '');
   return {
     id,
     resource,
@@ -96,13 +96,13 @@ function readConstraint(constraint: XmlElement): MoveConstraint {
 }
 
 /** A node from which a constraint bans the group for good; that of a move is not one. */
-export interface Ban {
+export interface LocationBan {
   readonly id: string;
   readonly node: string;
 }
 
 /** All of them, on the group or on the given resources. */
-export function bans(cib: Cib, resources: readonly string[] = [groupId]): Ban[] {
+export function bans(cib: Cib, resources: readonly string[] = [groupId]): LocationBan[] {
   const moves = moveElements(cib);
   return constraints(cib)
     .filter((constraint) => !moves.includes(constraint))

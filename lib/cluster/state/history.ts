@@ -2,7 +2,7 @@ import { type Cib, childrenOf, descendants, type XmlElement } from '../../pacema
 import { groupResources } from '../configuration/resources';
 
 /** The last operation of its kind that the cluster remembers of a resource on a node. */
-export interface Operated {
+export interface OperationRecord {
   readonly node: string;
   readonly resource: string;
   /** start, stop, monitor, ... */
@@ -21,21 +21,21 @@ export interface Operated {
 }
 
 /** The operations that show a move of a resource. */
-const lifeTasks = ['start', 'stop', 'monitor', 'promote', 'demote', 'reload-agent', 'reload'];
+const lifecycleTasks = ['start', 'stop', 'monitor', 'promote', 'demote', 'reload-agent', 'reload'];
 
 /**
  * What the cluster remembers of each resource on each node, in the status section of the CIB. A node that was fenced or left
  * has no history any more.
  */
-export function operations(cib: Cib): Operated[] {
-  return allOperations(cib).filter(({ task, code }) => lifeTasks.includes(task) && code !== stillUnderWay);
+export function operations(cib: Cib): OperationRecord[] {
+  return allOperations(cib).filter(({ task, code }) => lifecycleTasks.includes(task) && code !== pendingCode);
 }
 
-function allOperations(cib: Cib): Operated[] {
+function allOperations(cib: Cib): OperationRecord[] {
   return nodeStates(cib).flatMap((node) =>
     descendants(node, 'lrm_resource').flatMap((resource) =>
       childrenOf(resource, 'lrm_rsc_op').map(({ attributes }) =>
-        operated(node.attributes.uname ?? '', resource.attributes.id ?? '', attributes),
+        parseOperation(node.attributes.uname ?? '', resource.attributes.id ?? '', attributes),
       ),
     ),
   );
@@ -47,15 +47,15 @@ function nodeStates({ configuration }: Cib): XmlElement[] {
 }
 
 /** PCMK_OCF_UNKNOWN: the operation was begun, its result is not known yet. */
-export const stillUnderWay = 193;
+export const pendingCode = 193;
 
 /** Starts that were begun and have not ended. */
 export function startsUnderWay(cib: Cib): { readonly node: string; readonly resource: string }[] {
-  return allOperations(cib).filter(({ task, code }) => task === 'start' && code === stillUnderWay);
+  return allOperations(cib).filter(({ task, code }) => task === 'start' && code === pendingCode);
 }
 
 /** Reads the attributes that an operation (lrm_rsc_op) has in the CIB. */
-export function operated(node: string, resource: string, attributes: XmlElement['attributes']): Operated {
+export function parseOperation(node: string, resource: string, attributes: XmlElement['attributes']): OperationRecord {
   const since = Number(attributes['last-rc-change'] ?? attributes['last-run'] ?? 0);
   return {
     node,
@@ -85,12 +85,12 @@ export function failCounts(cib: Cib): { readonly node: string; readonly resource
  * Whether the last failed result of a monitor is outdated: the same monitor has succeeded since, or the resource was restarted. The
  * cluster keeps the old result until a cleanup.
  */
-export function isOver(
+export function isFailureOutdated(
   said: { readonly resource: string; readonly node: string; readonly interval: number },
-  history: readonly Operated[],
+  history: readonly OperationRecord[],
 ): boolean {
   const own = history.filter(({ resource, node }) => resource === said.resource && node === said.node);
-  const isSame = ({ task, interval }: Operated) => task === 'monitor' && interval === said.interval;
+  const isSame = ({ task, interval }: OperationRecord) => task === 'monitor' && interval === said.interval;
   // Two degraded monitors take turns in one entry, so the CIB may have been read while it held the other one's result.
   const failed = own.filter(({ task, interval, code }) => task === 'monitor' && interval > 0 && code !== 0);
   const last = Math.max(0, ...(failed.some(isSame) ? failed.filter(isSame) : failed).map(({ since }) => since));
@@ -98,7 +98,7 @@ export function isOver(
 }
 
 /** The one that was begun last. */
-export function latest(operations: readonly Operated[]): Operated | undefined {
+export function latest(operations: readonly OperationRecord[]): OperationRecord | undefined {
   return operations.toSorted((one, other) => other.since - one.since)[0];
 }
 
@@ -108,10 +108,10 @@ export function latest(operations: readonly Operated[]): Operated | undefined {
  * state"). Resources start one after the other, so a start that is later than that of a resource behind it was a reload, and an earlier
  * one counts, where it is known. For the last resource nothing tells them apart.
  */
-export function groupStarts(history: readonly Operated[], node: string): Operated[] {
-  const found: Operated[] = [];
+export function groupStarts(history: readonly OperationRecord[], node: string): OperationRecord[] {
+  const found: OperationRecord[] = [];
   // A node that was fenced has no stop on record, but the group has started elsewhere since.
-  const isStartElsewhere = (one: Operated) => one.node !== node && one.task === 'start' && one.code === 0;
+  const isStartElsewhere = (one: OperationRecord) => one.node !== node && one.task === 'start' && one.code === 0;
   const left =
     latest(history.filter((one) => isStartElsewhere(one) && groupResources.some(({ name }) => name === one.resource)))
       ?.since ?? 0;

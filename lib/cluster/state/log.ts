@@ -2,7 +2,7 @@ import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { run } from '../../host/programs/run';
 import { type Cib, listedNodes } from '../../pacemaker/cib';
-import { type Operated, operated, stillUnderWay } from './history';
+import { type OperationRecord, parseOperation, pendingCode } from './history';
 
 /** Something that led to a move, or is a part of it. */
 export interface Notice {
@@ -37,7 +37,7 @@ export interface Notice {
  */
 export interface ClusterLog {
   /** The newest first. */
-  readonly operations: readonly Operated[];
+  readonly operations: readonly OperationRecord[];
   /** In their order. */
   readonly notices: readonly Notice[];
 }
@@ -45,14 +45,17 @@ export interface ClusterLog {
 export const emptyLog: ClusterLog = { operations: [], notices: [] };
 
 /** What the CIB remembers, with the log's better times, and behind that what the log alone has, the newest first. */
-export function wholeHistory(remembered: readonly Operated[], { operations: logged }: ClusterLog): Operated[] {
-  const isSame = (one: Operated, other: Operated) =>
+export function mergeHistory(
+  remembered: readonly OperationRecord[],
+  { operations: logged }: ClusterLog,
+): OperationRecord[] {
+  const isSame = (one: OperationRecord, other: OperationRecord) =>
     one.node === other.node &&
     one.resource === other.resource &&
     one.task === other.task &&
     one.interval === other.interval &&
     one.code === other.code &&
-    Math.abs(one.ended - other.ended) < newsSeconds;
+    Math.abs(one.ended - other.ended) < logDelaySeconds;
   const better = remembered.map((one) => logged.find((other) => isSame(one, other)) ?? one);
   return [...better, ...logged.filter((one) => !better.includes(one))];
 }
@@ -60,7 +63,7 @@ export function wholeHistory(remembered: readonly Operated[], { operations: logg
 /** Where all distributions have it. */
 const directory = '/var/log/pacemaker';
 /** The lines that parseLog reads, for grep. */
-const telling = [
+const relevantLines = [
   'state is now (member|lost)',
   'controller successfully started',
   'was terminated',
@@ -75,7 +78,7 @@ const telling = [
 export async function clusterLog(cib: Cib, now: Date): Promise<ClusterLog> {
   const files = latestFiles();
   if (files.length === 0) return emptyLog;
-  const { stdout } = await run('zgrep', ['-h', '-a', '-E', telling, ...files], { timeoutMs: 10_000 });
+  const { stdout } = await run('zgrep', ['-h', '-a', '-E', relevantLines, ...files], { timeoutMs: 10_000 });
   return parseLog(stdout, nodeNames(cib), now);
 }
 
@@ -97,7 +100,7 @@ function nodeNames(cib: Cib): ReadonlyMap<string, string> {
 
 const daySeconds = 86_400;
 /** Between the end of an operation by its node's clock and the entry in the log of another one, s. */
-const newsSeconds = 3;
+const logDelaySeconds = 3;
 
 const notices: readonly (readonly [Notice['what'], RegExp])[] = [
   ['began', /^Pacemaker controller successfully started()/],
@@ -121,7 +124,7 @@ export function parseLog(text: string, names: ReadonlyMap<string, string>, now: 
   for (const line of text.split('\n')) {
     const [, time = '', daemon, said] = /^(\S+ +\d+ [\d:.]+) \S+ pacemaker-(\w+) .*?\t?\w+: (.*)$/.exec(line) ?? [];
     if (said === undefined) continue;
-    const at = momentOf(time, now);
+    const at = parseLogTime(time, now);
     const exact = time.includes('.');
     replay.see(said, at, exact);
     // Each daemon logs who has joined.
@@ -143,7 +146,7 @@ interface Entry {
 
 /** Follows the entries of operations in the CIB from one logged change to the next. */
 class Replay {
-  readonly done: Operated[] = [];
+  readonly done: OperationRecord[] = [];
   private readonly entries = new Map<string, Entry>();
 
   constructor(private readonly names: ReadonlyMap<string, string>) {}
@@ -152,13 +155,13 @@ class Replay {
     const [node, attributes] = this.entryIn(said) ?? [];
     if (node === undefined || attributes?.operation === undefined) return;
     const key = `${node} ${attributes.id}`;
-    const isUnderWay = Number(attributes['rc-code']) === stillUnderWay;
+    const isUnderWay = Number(attributes['rc-code']) === pendingCode;
     const before = this.entries.get(key);
     this.entries.set(key, { attributes, begun: isUnderWay ? at : undefined });
     // When a node joins, or another one leads the cluster, what is known already is logged once more.
     if (isUnderWay || before?.attributes['call-id'] === attributes['call-id']) return;
-    const known = operated(node, (attributes.operation_key ?? '').replace(/_[a-z-]+_\d+$/, ''), attributes);
-    if (Math.abs(at - known.ended) < newsSeconds)
+    const known = parseOperation(node, (attributes.operation_key ?? '').replace(/_[a-z-]+_\d+$/, ''), attributes);
+    if (Math.abs(at - known.ended) < logDelaySeconds)
       this.done.push({ ...known, since: before?.begun ?? known.since, ended: at, exact });
   }
 
@@ -181,7 +184,7 @@ class Replay {
 const months = 'Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec'.split(' ');
 
 /** `Dec 17 12:36:23.198`, in this node's own time, in seconds since 1970. */
-function momentOf(text: string, now: Date): number {
+function parseLogTime(text: string, now: Date): number {
   const [, month = '', day, hour, minute, second] = /^(\w+) +(\d+) (\d+):(\d+):([\d.]+)$/.exec(text) ?? [];
   const inYear = (year: number) =>
     new Date(year, months.indexOf(month), Number(day), Number(hour), Number(minute)).getTime() / 1000 + Number(second);

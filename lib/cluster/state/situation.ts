@@ -39,7 +39,7 @@ export async function clusterSituation(access: ClusterAccess = {}): Promise<Situ
   const resources = situation.resources.map((resource) =>
     isStarting(resource) ? { ...resource, role: 'Starting' } : resource,
   );
-  return { ...situation, resources, activeNode: placeOf(resources) };
+  return { ...situation, resources, activeNode: activeNodeOf(resources) };
 }
 
 export function situationOf(state: ClusterState): Situation {
@@ -51,11 +51,11 @@ export function situationOf(state: ClusterState): Situation {
   if (beside && resources.length > 0)
     resources.splice(resources.findIndex(({ id }) => id === shareddata.name) + 1, 0, beside);
   const units = state.resources.filter(({ id }) => id.startsWith(unitPrefix));
-  return { ...state, resources, allResources: state.resources, units, activeNode: placeOf(resources) };
+  return { ...state, resources, allResources: state.resources, units, activeNode: activeNodeOf(resources) };
 }
 
 /** The one node where every resource is started, or undefined. */
-function placeOf(resources: readonly ResourceStatus[]): string | undefined {
+function activeNodeOf(resources: readonly ResourceStatus[]): string | undefined {
   const first = resources[0]?.nodes[0];
   const isThere = (resource: ResourceStatus) =>
     isStarted(resource) && resource.nodes[0] === first && resource.nodes.length === 1;

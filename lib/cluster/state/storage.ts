@@ -1,13 +1,5 @@
 import { Failure } from '../../ocf/failure';
-import {
-  type Cib,
-  descendants,
-  findResource,
-  isTrue,
-  settingsOf,
-  valuesOf,
-  type XmlElement,
-} from '../../pacemaker/cib';
+import { type Cib, descendants, findResource, isTrue, nvpairsOf, valuesOf, type XmlElement } from '../../pacemaker/cib';
 import { readStorage, type Storage } from '../configuration/storage';
 
 /**
@@ -91,7 +83,7 @@ export function filesystemsOf(cib: Cib, directory: string): string[][] {
 export function filesystemResources(cib: Cib, directory: string): XmlElement[] {
   return descendants(cib.configuration, 'primitive').filter((primitive) => {
     if (primitive.attributes.type !== 'Filesystem') return false;
-    const point = settingsOf(primitive, 'instance_attributes').find((pair) => pair.attributes.name === 'directory');
+    const point = nvpairsOf(primitive, 'instance_attributes').find((pair) => pair.attributes.name === 'directory');
     const path = point?.attributes.value?.replace(/\/+$/, '');
     return path !== undefined && `${directory}/`.startsWith(`${path}/`);
   });

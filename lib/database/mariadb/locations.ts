@@ -2,7 +2,7 @@ import { resolve } from 'node:path';
 import { failureText, run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
-import { placesOf } from '../../xcat/database-servers';
+import { serverPathsOf } from '../../xcat/database-servers';
 import type { FileLocation } from '../provision';
 
 /** Settings that name a file or directory which the server needs to start or to recover. Relative paths start at datadir. */
@@ -53,7 +53,7 @@ export function locationsInOptions(options: string): FileLocation[] {
 }
 
 function locationsOf(settings: ReadonlyMap<string, string>): FileLocation[] {
-  const datadir = resolve('/', settings.get('datadir') || placesOf('mariadb').data);
+  const datadir = resolve('/', settings.get('datadir') || serverPathsOf('mariadb').data);
   const named = pathSettings.flatMap((what) => {
     const value = what === 'datadir' ? datadir : settings.get(what);
     return value ? [{ what, path: resolve(datadir, value) }] : [];

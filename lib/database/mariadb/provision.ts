@@ -11,13 +11,13 @@ import type { Deadline } from '../../ocf/deadline';
 import { Failure, messageOf } from '../../ocf/failure';
 import { noLog } from '../../ocf/log';
 import { parseConnection } from '../../xcat/cfgloc';
-import { placesOf } from '../../xcat/database-servers';
+import { serverPathsOf } from '../../xcat/database-servers';
 import {
   databaseName,
   type FileLocation,
+  type OriginalServerState,
   type Provision,
   runStatements,
-  type ServerBefore,
   type WantedDatabase,
 } from '../provision';
 import { fillTables } from '../sqlite-migration';
@@ -52,14 +52,14 @@ export const mariadbProvision: Provision = {
   ],
   location: ({ address, password }) => `mysql:dbname=${databaseName};host=${address}|${account}|${password}`,
   before,
-  isInitialized: async () => existsSync(join(placesOf('mariadb').data, 'mysql')),
+  isInitialized: async () => existsSync(join(serverPathsOf('mariadb').data, 'mysql')),
   rightsProblem,
   fileLocations,
   locallyConfiguredFiles: async (deadline) => (settingsAreShared() ? [] : configuredLocations(deadline)),
   start,
   open,
   hosts: accountHosts,
-  admit: ({ address, clients, password }, deadline) => letInToo([address, ...clients], password, deadline),
+  admit: ({ address, clients, password }, deadline) => grantMissingAccess([address, ...clients], password, deadline),
   withoutAccess: async (addresses, deadline) => withoutAccess(await accounts(deadline), addresses),
   close,
   localize,
@@ -69,7 +69,7 @@ export const mariadbProvision: Provision = {
   fill: async (tables, wanted, deadline, stop) =>
     fillTables(tables, {
       schema: 'DATABASE()',
-      settings: `SET NAMES ${await driverCharacters(wanted, deadline)}; SET SESSION sql_mode = 'STRICT_ALL_TABLES'`,
+      settings: `SET NAMES ${await driverCharacterSet(wanted, deadline)}; SET SESSION sql_mode = 'STRICT_ALL_TABLES'`,
       name: (name) => `\`${name}\``,
       text,
       sql: (statements) => sql(statements, deadline, databaseName, stop),
@@ -77,7 +77,7 @@ export const mariadbProvision: Provision = {
   withdraw,
 };
 
-async function before(deadline: Deadline): Promise<ServerBefore> {
+async function before(deadline: Deadline): Promise<OriginalServerState> {
   const { unit } = await mariadb.find(parseConnection('mysql:'), { deadline, log: noLog, statementTimeoutMs: 0 });
   return { unit };
 }
@@ -111,7 +111,7 @@ function settingsFile(): string {
 
 /** Where they are not, the server has to listen on all addresses by itself (see `missing`): a file on this node would be none of the other one's. */
 function settingsAreShared(): boolean {
-  return isBelow(settingsFile(), placesOf('mariadb').shared);
+  return isBelow(settingsFile(), serverPathsOf('mariadb').shared);
 }
 
 /** Where the server listens by /etc/my.cnf, which on SUSE reads its directory last. */
@@ -124,12 +124,12 @@ function configuredAddress(): string | undefined {
   return [...text.matchAll(/^\s*bind[-_]address\s*=\s*(\S+)/gm)].at(-1)?.[1];
 }
 
-async function start({ unit }: ServerBefore, deadline: Deadline): Promise<void> {
+async function start({ unit }: OriginalServerState, deadline: Deadline): Promise<void> {
   await startUnit(unit, deadline);
 }
 
 /** MariaDB listens on one address or on all: on the virtual one alone its own tools would not reach it. */
-async function open(_wanted: WantedDatabase, { unit }: ServerBefore, deadline: Deadline): Promise<void> {
+async function open(_wanted: WantedDatabase, { unit }: OriginalServerState, deadline: Deadline): Promise<void> {
   if (!settingsAreShared()) return;
   await replaceFile(
     settingsFile(),
@@ -141,14 +141,14 @@ async function open(_wanted: WantedDatabase, { unit }: ServerBefore, deadline: D
 async function create({ address, clients, password }: WantedDatabase, deadline: Deadline): Promise<void> {
   await drop(deadline);
   await sql(`CREATE DATABASE ${databaseName} DEFAULT CHARACTER SET utf8mb4`, deadline);
-  await letIn(['localhost', address, ...clients], password, deadline);
+  await grantAccess(['localhost', address, ...clients], password, deadline);
 }
 
 /**
  * The character set of the connection that Perl's driver makes for xCAT (docs/xcat.md, section 3). xCAT sends UTF-8 whatever it is: texts
  * that are written by another one come back damaged. @throws Failure `db-provision`.
  */
-async function driverCharacters(wanted: WantedDatabase, deadline: Deadline): Promise<string> {
+async function driverCharacterSet(wanted: WantedDatabase, deadline: Deadline): Promise<string> {
   const script =
     'use DBI; chomp(my @login = <STDIN>); print DBI->connect(@login, {RaiseError => 1})->selectrow_array(q(SELECT @@character_set_client))';
   const login = `dbi:${mariadbProvision.location(wanted).replaceAll('|', '\n')}\n`;
@@ -160,12 +160,12 @@ async function driverCharacters(wanted: WantedDatabase, deadline: Deadline): Pro
   );
 }
 
-async function letInToo(hosts: readonly string[], password: string, deadline: Deadline): Promise<void> {
-  await letIn(withoutAccess(await accounts(deadline), hosts), password, deadline);
+async function grantMissingAccess(hosts: readonly string[], password: string, deadline: Deadline): Promise<void> {
+  await grantAccess(withoutAccess(await accounts(deadline), hosts), password, deadline);
 }
 
 /** An account of its own for each host: that one counts, whatever others there are. */
-async function letIn(hosts: readonly string[], password: string, deadline: Deadline): Promise<void> {
+async function grantAccess(hosts: readonly string[], password: string, deadline: Deadline): Promise<void> {
   for (const host of new Set(hosts)) {
     await sql(`CREATE USER IF NOT EXISTS '${account}'@'${host}' IDENTIFIED BY ${text(password)}`, deadline);
     await sql(`GRANT ALL ON ${databaseName}.* TO '${account}'@'${host}'`, deadline);
@@ -176,34 +176,34 @@ function text(value: string): string {
   return `'${value.replace(/[\\']/g, '\\$&')}'`;
 }
 
-async function close(before: ServerBefore, hosts: readonly string[], deadline: Deadline): Promise<void> {
+async function close(before: OriginalServerState, hosts: readonly string[], deadline: Deadline): Promise<void> {
   await start(before, deadline);
-  await shutOut((host) => !hosts.includes(host), deadline);
+  await dropAccounts((host) => !hosts.includes(host), deadline);
   removeFile(settingsFile());
   await restartUnit(before.unit, deadline);
 }
 
 async function localize(
   { address, clients, password }: WantedDatabase,
-  before: ServerBefore,
+  before: OriginalServerState,
   hosts: readonly string[] | undefined,
   deadline: Deadline,
 ): Promise<void> {
   await start(before, deadline);
-  await letInToo(['localhost'], password, deadline);
+  await grantMissingAccess(['localhost'], password, deadline);
   const isOurs = (host: string) => [address, ...clients].includes(host) && !hosts?.includes(host);
   // Where there was no account before, all are ours, those of service nodes too.
-  await shutOut((host) => (hosts?.length === 0 ? host !== 'localhost' : isOurs(host)), deadline);
+  await dropAccounts((host) => (hosts?.length === 0 ? host !== 'localhost' : isOurs(host)), deadline);
   removeFile(settingsFile());
   await restartUnit(before.unit, deadline);
 }
 
 async function drop(deadline: Deadline): Promise<void> {
   await sql(`DROP DATABASE IF EXISTS ${databaseName}`, deadline);
-  await shutOut(() => true, deadline);
+  await dropAccounts(() => true, deadline);
 }
 
-async function shutOut(whom: (host: string) => boolean, deadline: Deadline): Promise<void> {
+async function dropAccounts(whom: (host: string) => boolean, deadline: Deadline): Promise<void> {
   for (const host of (await accountHosts(deadline)).filter(whom)) {
     await sql(`DROP USER '${account}'@'${host}'`, deadline);
   }
@@ -260,7 +260,7 @@ function fits(host: string, address: string): boolean {
   return new RegExp(`^${pattern}$`, 'i').test(address);
 }
 
-async function withdraw(before: ServerBefore, deadline: Deadline): Promise<void> {
+async function withdraw(before: OriginalServerState, deadline: Deadline): Promise<void> {
   await start(before, deadline);
   await drop(deadline);
   await close(before, [], deadline);

@@ -7,8 +7,8 @@ import { onStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/return-codes';
-import type { Connection } from '../../xcat/cfgloc';
-import { databaseServers, placesOf } from '../../xcat/database-servers';
+import type { DatabaseConnection } from '../../xcat/cfgloc';
+import { databaseServers, serverPathsOf } from '../../xcat/database-servers';
 import { type UnitNames, unitNames } from '../../xcat/distribution';
 import { storageLimitMs } from '../../xcat/manifest';
 import type { DatabaseContext } from '../database';
@@ -33,17 +33,17 @@ export const mariadb: ServerKind = {
   bootUnits: (unit) => [unit ?? installedUnit(mariadbUnits()) ?? 'mariadb'],
   runningUnits: () => runningUnits((unit) => mariadbUnits().includes(unit)),
   find,
-  dataBelow: async (directory) => [{ unit: 'mariadb', data: `${directory}${placesOf('mariadb').data}` }],
+  dataBelow: async (directory) => [{ unit: 'mariadb', data: `${directory}${serverPathsOf('mariadb').data}` }],
   version: async (context) => (await installedVersion(context))?.join('.'),
   requireFittingVersion,
   ownLog,
   query,
   keyColumn: '`key`',
   // Without the log on the disk at each commit, or in tables of another engine, what was written last is not there after a crash.
-  risks: `SELECT CONCAT('innodb_flush_log_at_trx_commit=', @@innodb_flush_log_at_trx_commit) FROM DUAL WHERE @@innodb_flush_log_at_trx_commit = 0 OR @@innodb_flush_log_at_trx_commit = 2
+  riskySettingsQuery: `SELECT CONCAT('innodb_flush_log_at_trx_commit=', @@innodb_flush_log_at_trx_commit) FROM DUAL WHERE @@innodb_flush_log_at_trx_commit = 0 OR @@innodb_flush_log_at_trx_commit = 2
     UNION ALL SELECT CONCAT('table ', table_name, ' has ENGINE=', engine) FROM information_schema.tables WHERE table_schema = DATABASE() AND engine <> 'InnoDB'`,
   // By number, whatever the language of the words behind it.
-  meanings: [
+  errorPatterns: [
     [/ERROR (1040|1203|1226)\b/, 'db-connections'],
     [/ERROR (1044|1045|1049|1130|1142|1698)\b/, 'db-access'],
     [/ERROR 1146\b/, 'db-tables'],
@@ -55,9 +55,9 @@ export function mariadbUnits(): readonly string[] {
   return unitNames(namesOfUnit);
 }
 
-async function find(_connection: Connection, context: DatabaseContext): Promise<Server> {
+async function find(_connection: DatabaseConnection, context: DatabaseContext): Promise<Server> {
   const unit = context.unit ?? installedUnit(mariadbUnits());
-  if (unit) return { unit, data: placesOf('mariadb').data };
+  if (unit) return { unit, data: serverPathsOf('mariadb').data };
   throw new Failure(
     'db-no-server',
     `MariaDB is not installed on this node (no unit ${mariadbUnits().join(' or ')})`,
@@ -140,7 +140,11 @@ export async function runEither(
 }
 
 /** Puts a question over xCAT's connection, under a time limit. */
-async function query(question: string, connection: Connection, context: DatabaseContext): Promise<CommandResult> {
+async function query(
+  question: string,
+  connection: DatabaseConnection,
+  context: DatabaseContext,
+): Promise<CommandResult> {
   const { deadline, statementTimeoutMs } = context;
   const { host, port, user, database, password } = connection;
   const seconds = Math.max(1, Math.ceil(statementTimeoutMs / 1000));

@@ -7,7 +7,7 @@ import { unitProcesses } from '../../host/programs/unit-processes';
 import { programOnStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
-import { databaseServers, placesOf } from '../../xcat/database-servers';
+import { databaseServers, serverPathsOf } from '../../xcat/database-servers';
 import { storageLimitMs } from '../../xcat/manifest';
 import type { Server } from '../server-kind';
 
@@ -49,7 +49,7 @@ export function psqlProgram(): string {
 export async function serverOf(unit: string, deadline: Deadline): Promise<Server> {
   const words = ['show', '--property=Environment', `${unit}.service`];
   const { stdout } = await run('systemctl', words, { deadline, timeoutMs: 5000 });
-  const { data, shared } = placesOf('postgresql');
+  const { data, shared } = serverPathsOf('postgresql');
   const version = pgdgVersionOf(unit);
   const usual = version === undefined ? data : join(shared[0] ?? '', version, 'data');
   return { unit, data: trimSlash(/(?:^|[= ])PGDATA=(\S+)/.exec(stdout)?.[1] ?? usual) };
@@ -95,7 +95,7 @@ function lastUsed([last, ...older]: readonly Initialized[]): Initialized | undef
 
 /** The PGDG units whose usual data directory exists, installed on this node or not. */
 async function unitsWithData(directory: string, deadline: Deadline): Promise<string[]> {
-  const home = `${directory}${placesOf('postgresql').shared[0]}`;
+  const home = `${directory}${serverPathsOf('postgresql').shared[0]}`;
   const { stdout } = await programOnStorage(home, ['/bin/ls', '-1', '--', `${home}/`], deadline, storageLimitMs);
   return stdout.split('\n').flatMap((name) => (/^\d[\d.]*$/.test(name) ? [`${distributionUnit}-${name}`] : []));
 }

@@ -7,13 +7,13 @@ import { restartUnit, startUnit } from '../../host/programs/units';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure, messageOf } from '../../ocf/failure';
 import { noLog } from '../../ocf/log';
-import { type Connection, parseCfgloc, parseConnection, readCfgloc } from '../../xcat/cfgloc';
+import { type DatabaseConnection, parseCfgloc, parseConnection, readCfgloc } from '../../xcat/cfgloc';
 import {
   databaseName,
   type FileLocation,
+  type OriginalServerState,
   type Provision,
   runStatements,
-  type ServerBefore,
   type WantedDatabase,
 } from '../provision';
 import type { Server } from '../server-kind';
@@ -76,7 +76,7 @@ function missing(): string[] {
 }
 
 /** xCAT's connection to PostgreSQL; one to the default port while xCAT uses another engine. */
-export async function xcatConnection(deadline: Deadline): Promise<Connection> {
+export async function xcatConnection(deadline: Deadline): Promise<DatabaseConnection> {
   const cfgloc = (await readCfgloc(deadline)) ?? '';
   return parseConnection(parseCfgloc(cfgloc).engine === 'postgresql' ? cfgloc : 'Pg:');
 }
@@ -85,7 +85,7 @@ export async function localServer(deadline: Deadline): Promise<Server> {
   return postgresql.find(await xcatConnection(deadline), { deadline, log: noLog, statementTimeoutMs: 0 });
 }
 
-async function before(deadline: Deadline): Promise<ServerBefore> {
+async function before(deadline: Deadline): Promise<OriginalServerState> {
   const { unit, data } = await localServer(deadline);
   const own = /^listen_addresses = '(.*)'/m.exec(readLocalFile(join(data, 'postgresql.auto.conf')) ?? '')?.[1];
   return { unit, ...(own === undefined ? {} : { listens: own }) };
@@ -119,26 +119,30 @@ async function exists(deadline: Deadline): Promise<boolean> {
   return (await sql(names, deadline)).split('\n').some((name) => name === databaseName || name === account);
 }
 
-async function start({ unit }: ServerBefore, deadline: Deadline): Promise<void> {
+async function start({ unit }: OriginalServerState, deadline: Deadline): Promise<void> {
   await initialize(deadline);
   await startUnit(unit, deadline);
 }
 
-async function open({ address, clients }: WantedDatabase, { unit }: ServerBefore, deadline: Deadline): Promise<void> {
+async function open(
+  { address, clients }: WantedDatabase,
+  { unit }: OriginalServerState,
+  deadline: Deadline,
+): Promise<void> {
   const listens = (await sql('SHOW listen_addresses', deadline)).split(',').map((each) => each.trim());
   if (!listens.includes('*') && !listens.includes(address)) {
     await sql(`ALTER SYSTEM SET listen_addresses = '${listening(address)}'`, deadline);
   }
   // Monitors have to understand why it refuses a connection, and it says so in its own language.
   await sql("ALTER SYSTEM SET lc_messages = 'C'", deadline);
-  await letIn([address, ...clients], mark, deadline);
+  await grantAccess([address, ...clients], mark, deadline);
   await restartUnit(unit, deadline);
 }
 
 /** Beside those that are let in already. */
 async function admit({ address, clients }: WantedDatabase, deadline: Deadline): Promise<void> {
-  const lines = await admissions([address, ...clients], mark, deadline);
-  await editAdmissions(lines, lines, deadline);
+  const lines = await hbaRules([address, ...clients], mark, deadline);
+  await editHbaRules(lines, lines, deadline);
   await sql('SELECT pg_reload_conf()', deadline);
 }
 
@@ -165,32 +169,32 @@ function listening(address: string): string {
   return `localhost,${address}`;
 }
 
-async function letIn(addresses: readonly string[], ours: string, deadline: Deadline): Promise<void> {
-  await editAdmissions([mark, ours], await admissions(addresses, ours, deadline), deadline);
+async function grantAccess(addresses: readonly string[], ours: string, deadline: Deadline): Promise<void> {
+  await editHbaRules([mark, ours], await hbaRules(addresses, ours, deadline), deadline);
 }
 
-async function admissions(addresses: readonly string[], ours: string, deadline: Deadline): Promise<string[]> {
+async function hbaRules(addresses: readonly string[], ours: string, deadline: Deadline): Promise<string[]> {
   // An account that is older than the server's present way keeps its password as it was stored.
   const stored = `SELECT 'md5' FROM pg_authid WHERE rolname = '${account}' AND rolpassword LIKE 'md5%'`;
   const method = (await sql(stored, deadline)) || (await sql('SHOW password_encryption', deadline));
   if (!['md5', 'scram-sha-256'].includes(method)) {
     throw new Failure('db-provision', `PostgreSQL uses an unknown password encryption: ${method.slice(0, 40)}`);
   }
-  return addresses.map((address) => admission(account, address, method, ours));
+  return addresses.map((address) => hbaRule(account, address, method, ours));
 }
 
-async function editAdmissions(dropped: readonly string[], added: readonly string[], deadline: Deadline): Promise<void> {
+async function editHbaRules(dropped: readonly string[], added: readonly string[], deadline: Deadline): Promise<void> {
   // Under the account of the server, which says where the file is: root must not follow that.
   const file = await sql('SHOW hba_file', deadline);
   const next = `${file}.xcatha-next`;
-  const input = withAdmissions(`${await doneByPostgres(['cat', file], deadline)}\n`, dropped, added);
-  await doneByPostgres(['dd', `of=${next}`, 'status=none', 'conv=fsync'], deadline, input);
-  await doneByPostgres(['chmod', '600', next], deadline);
-  await doneByPostgres(['mv', next, file], deadline);
+  const input = withHbaRules(`${await runAsPostgres(['cat', file], deadline)}\n`, dropped, added);
+  await runAsPostgres(['dd', `of=${next}`, 'status=none', 'conv=fsync'], deadline, input);
+  await runAsPostgres(['chmod', '600', next], deadline);
+  await runAsPostgres(['mv', next, file], deadline);
 }
 
 /** Returns what the command has written, without its final newline. @throws Failure `db-provision`. */
-async function doneByPostgres(words: readonly string[], deadline: Deadline, input = ''): Promise<string> {
+async function runAsPostgres(words: readonly string[], deadline: Deadline, input = ''): Promise<string> {
   const [program = '', ...args] = asPostgres(...words);
   const result = await run(program, args, { deadline, timeoutMs: 15_000, input });
   if (result.code === 0) return result.stdout;
@@ -198,7 +202,7 @@ async function doneByPostgres(words: readonly string[], deadline: Deadline, inpu
 }
 
 /** A line of pg_hba.conf that lets an account into xCAT's database from one address, or from the host of a name; `mark` ends it. */
-export function admission(account: string, from: string, method: string, mark: string): string {
+export function hbaRule(account: string, from: string, method: string, mark: string): string {
   return `host ${databaseName} ${account} ${sourceOf(from)} ${method}${mark}`;
 }
 
@@ -209,7 +213,7 @@ function sourceOf(from: string): string {
 }
 
 /** The text of a pg_hba.conf without the lines that end with one of these marks, and with others before all that stay: the first line that fits counts. */
-export function withAdmissions(text: string, dropped: readonly string[], added: readonly string[]): string {
+export function withHbaRules(text: string, dropped: readonly string[], added: readonly string[]): string {
   const kept = text.split('\n').filter((line) => !dropped.some((mark) => line.endsWith(mark)));
   return [...new Set(added), ...kept].join('\n');
 }
@@ -252,26 +256,26 @@ function text(value: string): string {
   return `'${value.replaceAll("'", "''")}'`;
 }
 
-async function withdraw(before: ServerBefore, deadline: Deadline): Promise<void> {
+async function withdraw(before: OriginalServerState, deadline: Deadline): Promise<void> {
   await start(before, deadline);
   await drop(deadline);
   await close(before, deadline);
 }
 
-async function close(before: ServerBefore, deadline: Deadline): Promise<void> {
+async function close(before: OriginalServerState, deadline: Deadline): Promise<void> {
   await start(before, deadline);
   await listenAt(before.listens, deadline);
-  await editAdmissions([mark], [], deadline);
+  await editHbaRules([mark], [], deadline);
   await restartUnit(before.unit, deadline);
 }
 
-async function localize({ address }: WantedDatabase, before: ServerBefore, deadline: Deadline): Promise<void> {
+async function localize({ address }: WantedDatabase, before: OriginalServerState, deadline: Deadline): Promise<void> {
   await start(before, deadline);
   const now = await sql('SHOW listen_addresses', deadline);
   const known = before.listens === listening(address) ? undefined : before.listens;
   if (now === listening(address)) await listenAt(known, deadline);
   // Red Hat's package asks there for the account of the system, which is root's and not xcatadm's.
-  await letIn(['127.0.0.1', '::1'], localMark, deadline);
+  await grantAccess(['127.0.0.1', '::1'], localMark, deadline);
   await restartUnit(before.unit, deadline);
 }
 

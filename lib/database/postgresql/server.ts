@@ -9,8 +9,8 @@ import { onStorage, programOnStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/return-codes';
-import { type Connection, cfglocFile, parseConnection } from '../../xcat/cfgloc';
-import { databaseServers, placesOf } from '../../xcat/database-servers';
+import { cfglocFile, type DatabaseConnection, parseConnection } from '../../xcat/cfgloc';
+import { databaseServers, serverPathsOf } from '../../xcat/database-servers';
 import { readShared, storageLimitMs } from '../../xcat/manifest';
 import type { DatabaseContext } from '../database';
 import type { Server, ServerKind } from '../server-kind';
@@ -28,7 +28,7 @@ export const postgresql: ServerKind = {
   },
   isServer: (words) => /^\S*(postgres|postmaster)(:|\s|$)/.test(words),
   // An "immediate" shutdown (PostgreSQL's documentation, "Shutting Down the Server"); TERM and INT wait for clients or checkpoints.
-  hurry: 'QUIT',
+  immediateStopSignal: 'QUIT',
   // Debian's unit stops the server by a program that reads its configuration, which hangs where the storage does. A signal
   // asks for the same "fast" shutdown; so does Red Hat's unit by itself.
   unitSettings: () => ['ExecStop=', 'KillMode=mixed', 'KillSignal=SIGINT'],
@@ -43,12 +43,12 @@ export const postgresql: ServerKind = {
   removeStaleFiles,
   query,
   keyColumn: '"key"',
-  risks: `SELECT name || '=off' FROM pg_settings WHERE name IN ('fsync', 'synchronous_commit', 'full_page_writes') AND setting = 'off'`,
+  riskySettingsQuery: `SELECT name || '=off' FROM pg_settings WHERE name IN ('fsync', 'synchronous_commit', 'full_page_writes') AND setting = 'off'`,
   // Whom psql asked, and where it has the password from.
-  phrases:
+  errorBoilerplate:
     /psql: error: |connection to server at "[^"]*"( \([^)]*\))?, port \d+ failed: |password retrieved from file "[^"]*"/g,
   // In the server's own language (lc_messages).
-  meanings: [
+  errorPatterns: [
     [/too many clients|too many connections|remaining connection slots/i, 'db-connections'],
     [/is starting up|shutting down|not yet accepting|in recovery mode/i, 'db-starting'],
     [/relation "site" does not exist/i, 'db-tables'],
@@ -61,7 +61,7 @@ export const postgresql: ServerKind = {
 
 /** Whether several servers stand side by side, as on Debian. */
 export function hasClusters(): boolean {
-  return placesOf('postgresql').data === '';
+  return serverPathsOf('postgresql').data === '';
 }
 
 function bootUnits(unit?: string): string[] {
@@ -77,7 +77,7 @@ async function dataBelow(directory: string, deadline: Deadline): Promise<Server[
     const { unit, data } = await chooseServer(parseConnection(cfgloc ?? '').port, deadline, directory);
     return [{ unit, data: `${directory}${data}` }];
   }
-  const top = `${directory}${placesOf('postgresql').shared[0]}`;
+  const top = `${directory}${serverPathsOf('postgresql').shared[0]}`;
   const words = ['/usr/bin/find', top, '-mindepth', '3', '-maxdepth', '3', '-name', 'PG_VERSION'];
   const found = await programOnStorage(directory, words, deadline, storageLimitMs);
   return found.stdout.split('\n').flatMap((file) => {
@@ -87,7 +87,7 @@ async function dataBelow(directory: string, deadline: Deadline): Promise<Server[
 }
 
 /** Several servers side by side: the one that holds the port of xCAT's connection, or runs under the unit that was named. */
-async function findCluster({ port }: Connection, { unit, deadline }: DatabaseContext): Promise<Server> {
+async function findCluster({ port }: DatabaseConnection, { unit, deadline }: DatabaseContext): Promise<Server> {
   const program = '/usr/bin/pg_lsclusters';
   if (!existsSync(program))
     throw new Failure('db-no-server', 'PostgreSQL is not installed on this node', ReturnCode.installed);
@@ -108,7 +108,7 @@ async function findCluster({ port }: Connection, { unit, deadline }: DatabaseCon
   );
 }
 
-function findByUnit({ port }: Connection, { unit, deadline }: DatabaseContext): Promise<Server> {
+function findByUnit({ port }: DatabaseConnection, { unit, deadline }: DatabaseContext): Promise<Server> {
   return unit === undefined ? chooseServer(port, deadline) : serverOf(unit, deadline);
 }
 
@@ -184,7 +184,7 @@ async function removeStaleFiles({ data }: Server, { deadline, log }: DatabaseCon
 }
 
 /** Puts a question over xCAT's connection, read-only and under a time limit. */
-function query(question: string, connection: Connection, context: DatabaseContext): Promise<CommandResult> {
+function query(question: string, connection: DatabaseConnection, context: DatabaseContext): Promise<CommandResult> {
   const { deadline, statementTimeoutMs } = context;
   const { host, port, user, database, password } = connection;
   const words = ['-X', '-w', '-q', '-A', '-t', '-h', host, '-p', String(port), '-U', user, '-d', database];

@@ -20,7 +20,7 @@ export const sqlite: Database = {
     const { awaitDatabaseFiles } = await import('../../host/storage/delegations.js');
     await awaitDatabaseFiles(configurationDirectory, context.deadline);
     await requireTables(context);
-    const lock = await checkSoundness(context, 'mayRecover');
+    const lock = await checkIntegrity(context, 'mayRecover');
     if (lock) throw new Failure('sqlite-locked', lock.reason);
   },
 
@@ -36,7 +36,7 @@ export const sqlite: Database = {
 
   async checkDeeply(context) {
     await requireTables(context);
-    return checkSoundness(context, 'readOnly');
+    return checkIntegrity(context, 'readOnly');
   },
 
   version: async () => undefined,
@@ -57,7 +57,7 @@ async function requireTables({ deadline }: DatabaseContext): Promise<void> {
  * After a power cut a journal may be waiting to be rolled back, which takes a write: start may do that, a monitor never.
  * Returns what keeps a table from being looked at. @throws Failure `sqlite-damaged`, `storage-hung`.
  */
-async function checkSoundness(
+async function checkIntegrity(
   { deadline, log, statementTimeoutMs }: DatabaseContext,
   access: 'readOnly' | 'mayRecover',
 ): Promise<Degradation | undefined> {

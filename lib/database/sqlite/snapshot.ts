@@ -45,11 +45,11 @@ export async function snapshotTables(
     for (const name of changed) copiedAt.set(name, before[watched.indexOf(name)]);
     changed = watched.filter((name, at) => after[at] !== copiedAt.get(name));
   }
-  await requireSound(files, from, to, stop);
+  await requireIntact(files, from, to, stop);
   return { copied: files, restless: changed };
 }
 
-async function requireSound(files: readonly string[], from: string, to: string, stop: AbortSignal): Promise<void> {
+async function requireIntact(files: readonly string[], from: string, to: string, stop: AbortSignal): Promise<void> {
   const checks = files.flatMap((name) => [`.open ${quoted(join(to, name))}`, 'PRAGMA quick_check(1);']);
   const answers = (await sqlite(checks, from, stop)).split('\n');
   const damaged = files.find((_name, at) => answers[at] !== 'ok');

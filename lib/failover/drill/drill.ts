@@ -7,13 +7,13 @@ import { roleStateIn } from '../../role-state/role-state';
 import { readSavedSite } from '../../role-state/saved-site';
 import { queryCluster } from '../../site/facts/cluster';
 import { type Finding, findingText, listText } from '../../site/finding';
-import { unfitness } from '../../site/rules/takeover-obstacles';
-import { type Site, unknownSite } from '../../xcat/client';
-import { ask, clear, clearConstraint, type OwnConstraint, requireOnlyMove } from '../constraint';
+import { takeoverObstacle } from '../../site/rules/takeover-obstacles';
+import { type SiteTable, unknownSite } from '../../xcat/client';
+import { clearConstraint, clearMove, type OwnConstraint, requestMove, requireOnlyMove } from '../constraint';
 import { requireCleanMove } from '../incidents';
-import type { FailoverWork } from '../plan';
+import type { FailoverIo } from '../plan';
 import { waitForRequests } from '../requests';
-import { moveFailure, settled } from '../with-pacemaker';
+import { moveFailure, waitUntilSettled } from '../with-pacemaker';
 import { startGuard } from './guard';
 import type { DrillPlan } from './plan';
 import { type Proof, prove } from './proofs';
@@ -62,12 +62,12 @@ export function stepTitles({ home, standby, ip }: DrillPlan): Record<StepId, str
 export class Drill {
   private readonly steps: Step[] = [];
   private readonly proofs: DrillReport['services'][number][] = [];
-  private site: Site = unknownSite;
+  private site: SiteTable = unknownSite;
 
   /** `waitMs`: how long the move back waits for running xCAT requests. */
   constructor(
     private readonly plan: DrillPlan,
-    private readonly work: FailoverWork,
+    private readonly work: FailoverIo,
     private readonly waitMs?: number,
   ) {}
 
@@ -80,12 +80,12 @@ export class Drill {
     for (const constraint of found.leftovers) await clearConstraint(constraint);
     if (stop.aborted) throw new Failure('failover-interrupted', 'interrupted; nothing was moved');
     const away = moveTo(standby);
-    await ask(away);
+    await requestMove(away);
     // The constraint stays meanwhile: without it, a preference for the other node could end the stay.
     if ((await this.step('move', () => this.arrive(away, found.situation))) && !stop.aborted) {
       await this.step('prove', () => this.proveOn(standby));
     }
-    const isCleared = await this.step('clear', () => clear(away));
+    const isCleared = await this.step('clear', () => clearMove(away));
     if (isCleared && !stop.aborted && (await activeNodeAtRest()) !== home) {
       await this.step('move-back', () => this.moveBack());
     }
@@ -113,7 +113,7 @@ export class Drill {
 
   private async arrive(own: OwnConstraint, before: Situation): Promise<void> {
     await requireOnlyMove(own);
-    const now = await settled(this.work.stop);
+    const now = await waitUntilSettled(this.work.stop);
     if (now.activeNode !== own.node) throw await moveFailure(this.plan.found, now, own, [own.node]);
     requireCleanMove(before, now);
   }
@@ -127,7 +127,7 @@ export class Drill {
     }
     let obstacle: Finding | undefined;
     const isFit = async (): Promise<boolean> => {
-      obstacle = unfitness(await queryCluster({ deadline: Deadline.in(lookMs) }), home);
+      obstacle = takeoverObstacle(await queryCluster({ deadline: Deadline.in(lookMs) }), home);
       return obstacle === undefined || stop.aborted;
     };
     await waitUntil(isFit, Deadline.in(recoveryMs), 2000);
@@ -135,8 +135,8 @@ export class Drill {
     if (obstacle) throw new Error(findingText(obstacle));
     const back = moveTo(home);
     const before = await clusterSituation();
-    await ask(back);
-    await this.arrive(back, before).finally(() => clear(back));
+    await requestMove(back);
+    await this.arrive(back, before).finally(() => clearMove(back));
   }
 
   private async proveOn(node: string): Promise<void> {
@@ -166,7 +166,7 @@ function moveTo(node: string): OwnConstraint {
 
 /** Not to be interrupted: the report has to say where the management node runs. */
 async function activeNodeAtRest(): Promise<string | null> {
-  const now = await settled(new AbortController().signal).catch(() => undefined);
+  const now = await waitUntilSettled(new AbortController().signal).catch(() => undefined);
   return now?.activeNode ?? null;
 }
 

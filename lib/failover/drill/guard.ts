@@ -4,8 +4,8 @@ import { runOk } from '../../host/programs/run';
 import { selfCommand } from '../../host/programs/self';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { queryCib } from '../../pacemaker/access';
-import { clear, hasNotedConstraint, sortedConstraints } from '../constraint';
-import { alone, lockFile } from '../failover';
+import { classifyMoves, clearMove, hasNotedConstraint } from '../constraint';
+import { lockFile, withFailoverLock } from '../failover';
 
 // A drill may run unattended, and one that is killed cannot clear its move constraint. A transient unit does, outside the login session.
 
@@ -31,9 +31,9 @@ export async function guardDrill(log: (line: string) => void): Promise<void> {
     findProcesses((words) => words.startsWith('crm_resource --move')).length === 0;
   await waitUntil(hasEnded, Deadline.in(Number.POSITIVE_INFINITY), 1000);
   if (!hasNotedConstraint()) return;
-  await alone(async () => {
-    for (const constraint of sortedConstraints(await queryCib()).leftovers) {
-      await clear(constraint);
+  await withFailoverLock(async () => {
+    for (const constraint of classifyMoves(await queryCib()).leftovers) {
+      await clearMove(constraint);
       log(`the drill did not finish: cleared ${constraint.id}; xcatha-setup status shows the active node`);
     }
   });

@@ -9,16 +9,16 @@ import { freshReadiness, readReadiness } from '../../readiness/exchange';
 import { readinessText } from '../../readiness/verdict';
 import { type ServiceName, serviceNames } from '../../services/catalogue';
 import { roleServices } from '../../services/role-services';
-import { type Settings, settingsKnown } from '../../site/facts/settings';
-import { findingText, together } from '../../site/finding';
-import { destinations, type Found, lookAround } from '../failover-state';
+import { configuredSettings, type Settings } from '../../site/facts/settings';
+import { findingText, mergeFindings } from '../../site/finding';
+import { destinations, type FailoverState, readFailoverState } from '../failover-state';
 import { requireRoomForTakeover } from '../free-space';
 import type { FailoverOptions, FailoverPlan } from '../plan';
 import { servesTime } from './proofs';
 
 /** A drill that can be done: nothing has been changed yet. */
 export interface DrillPlan extends Pick<FailoverPlan, 'parameters' | 'stops'> {
-  readonly found: Found;
+  readonly found: FailoverState;
   /** The active node, and the one that is to take over. */
   readonly home: string;
   readonly standby: string;
@@ -41,11 +41,11 @@ const lookMs = 300_000;
 export async function planDrill({ force, dryRun }: FailoverOptions, isTested: boolean): Promise<DrillPlan> {
   if (!pacemakerRuns()) throw new Failure('cluster-down', 'a drill needs Pacemaker, which does not run on this node');
   const deadline = Deadline.in(lookMs);
-  const before = await lookAround(deadline);
+  const before = await readFailoverState(deadline);
   // What rules a move out is told at once, without waiting for a test.
   nodesOf(before);
   const verdicts = await (dryRun || force || isTested ? readReadiness : freshReadiness)(before, deadline);
-  const found = await lookAround(deadline);
+  const found = await readFailoverState(deadline);
   const { home, candidates } = nodesOf(found);
   const ofCandidates = verdicts.filter(({ node }) => candidates.includes(node));
   const verdict = ofCandidates.find(({ state }) => state === 'ready') ?? ofCandidates[0];
@@ -53,12 +53,12 @@ export async function planDrill({ force, dryRun }: FailoverOptions, isTested: bo
   const readiness = verdict ? readinessText(verdict) : `${standby} has not tested its readiness`;
   const isReady = verdict !== undefined && (dryRun ? verdict.reasons.length === 0 : verdict.state === 'ready');
   if (!isReady && !force) {
-    const why = verdict?.reasons.length ? `: ${findingText(together(...verdict.reasons))}` : '';
+    const why = verdict?.reasons.length ? `: ${findingText(mergeFindings(...verdict.reasons))}` : '';
     throw new Failure('standby-not-ready', `${readiness}${why}; nothing was moved`);
   }
   const { node, cib, parameters, situation } = found;
   if (!force) await requireRoomForTakeover(found, parameters, deadline);
-  const { ip, extraVips, directory } = settingsKnown(cib) as Settings;
+  const { ip, extraVips, directory } = configuredSettings(cib) as Settings;
   return {
     ...{ found, parameters, home, standby, readiness, ip, directory },
     stops: { node: home, isHere: home === node },
@@ -69,7 +69,7 @@ export async function planDrill({ force, dryRun }: FailoverOptions, isTested: bo
 }
 
 /** On a passive node, the drill is that node's. */
-function nodesOf(found: Found): { readonly home: string; readonly candidates: readonly string[] } {
+function nodesOf(found: FailoverState): { readonly home: string; readonly candidates: readonly string[] } {
   const home = found.situation.activeNode;
   if (home === undefined) {
     throw new Failure('not-running', `${groupId} is not completely started on one node: see xcatha-setup status`);
@@ -78,7 +78,12 @@ function nodesOf(found: Found): { readonly home: string; readonly candidates: re
 }
 
 /** @throws Failure `services-unknown`. */
-async function servicesInUse(found: Found, ip: string, directory: string, deadline: Deadline): Promise<ServiceName[]> {
+async function servicesInUse(
+  found: FailoverState,
+  ip: string,
+  directory: string,
+  deadline: Deadline,
+): Promise<ServiceName[]> {
   const { activeNode } = found.situation;
   const services = await roleServices(found.parameters, activeNode, directory, deadline);
   if (!services) {

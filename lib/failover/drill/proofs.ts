@@ -1,21 +1,21 @@
 import { askDhcpServer, askTftpServer, askTimeServer } from '../../host/network/datagrams';
-import { askNameServer, askWebServer, talk } from '../../host/network/service-requests';
+import { askNameServer, askWebServer, probeSocket } from '../../host/network/service-requests';
 import { run } from '../../host/programs/run';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { printable } from '../../ocf/parameters';
 import type { ServiceName } from '../../services/catalogue';
 import { askControlPorts } from '../../services/dhcp/dhcpd';
-import type { Site } from '../../xcat/client';
+import type { SiteTable } from '../../xcat/client';
 
 // The request with which a drill proves each service. None needs credentials, so a passive node can send them all.
 
 /** Where the services are asked. */
-export interface Target {
+export interface ProofTarget {
   readonly ip: string;
   /** The further virtual IPv4 addresses. */
   readonly extraIps: readonly string[];
-  readonly site: Site;
+  readonly site: SiteTable;
   /** This node has the addresses. */
   readonly isHere: boolean;
 }
@@ -33,7 +33,7 @@ type Answer = Omit<Proof, 'service'>;
 const patienceMs = 30_000;
 const replyMs = 2000;
 
-const requests: Readonly<Record<ServiceName, (target: Target, deadline: Deadline) => Promise<Answer>>> = {
+const requests: Readonly<Record<ServiceName, (target: ProofTarget, deadline: Deadline) => Promise<Answer>>> = {
   xcatd: askXcatd,
   named: async ({ ip, site: { domain = 'localhost' } }, deadline) =>
     answer(`DNS query for ${domain}`, (await askNameServer(ip, domain, deadline)) !== undefined),
@@ -51,7 +51,7 @@ const requests: Readonly<Record<ServiceName, (target: Target, deadline: Deadline
 /** Asks a service until it answers, the time is up, or `stop` is raised. Never throws. */
 export async function prove(
   service: ServiceName,
-  target: Target,
+  target: ProofTarget,
   stop: AbortSignal,
   deadline: Deadline = Deadline.in(patienceMs),
 ): Promise<Proof> {
@@ -76,11 +76,11 @@ function answer(request: string, isGood: boolean, reply: string = isGood ? 'answ
 }
 
 async function answersAt(host: string, port: number, request: string | Uint8Array): Promise<boolean> {
-  return (await talk({ host, port }, request, replyMs)) === 'answers';
+  return (await probeSocket({ host, port }, request, replyMs)) === 'answers';
 }
 
 /** xCAT's default policy allows everybody this command, and xcatd reads that policy from its database. */
-async function askXcatd({ ip, site }: Target, deadline: Deadline): Promise<Answer> {
+async function askXcatd({ ip, site }: ProofTarget, deadline: Deadline): Promise<Answer> {
   const input = '<xcatrequest><command>lsxcatd</command><arg>-d</arg></xcatrequest>\n';
   const done = new AbortController();
   let reply = '';
@@ -97,7 +97,7 @@ async function askXcatd({ ip, site }: Target, deadline: Deadline): Promise<Answe
   return answer('lsxcatd -d', engine !== undefined, engine ? `database ${engine}` : error && printable(error));
 }
 
-async function askHttp({ ip, site: { httpPort = 80 } }: Target, deadline: Deadline): Promise<Answer> {
+async function askHttp({ ip, site: { httpPort = 80 } }: ProofTarget, deadline: Deadline): Promise<Answer> {
   const ask = async (path: string) => ({ path, status: await askWebServer(ip, httpPort, path, deadline) });
   const listing = await ask('/install/');
   // Directory listings may be turned off. Then ask for a file that every compute node needs.
@@ -107,7 +107,7 @@ async function askHttp({ ip, site: { httpPort = 80 } }: Target, deadline: Deadli
 }
 
 /** DHCP servers read raw packets from their interfaces, and so never see a request from their own host. */
-async function askDhcp({ ip, extraIps, isHere }: Target): Promise<Answer> {
+async function askDhcp({ ip, extraIps, isHere }: ProofTarget): Promise<Answer> {
   if (isHere) {
     const answers = await askControlPorts(replyMs);
     const isClosed = answers.every((one) => one === undefined || one === 'refused');

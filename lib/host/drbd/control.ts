@@ -13,12 +13,12 @@ export async function drbdadm(...words: string[]): Promise<void> {
 }
 
 /** Undefined while the resource is down. */
-export function ownState(): Promise<DrbdState | undefined> {
+export function localDrbdState(): Promise<DrbdState | undefined> {
   return drbdState(drbdResource, Deadline.in(limitMs));
 }
 
 /** Brings the resource up without a connection, so that nothing written to it can reach another disk. */
-export async function attachAlone(major: number): Promise<void> {
+export async function attachDisconnected(major: number): Promise<void> {
   await takeDown();
   if (major >= 9) return drbdadm('adjust', '--skip-net');
   for (const command of ['new-resource', 'new-minor', 'attach']) await drbdadm(command);
@@ -27,11 +27,11 @@ export async function attachAlone(major: number): Promise<void> {
 /** udev opens the device for a moment after it was written to, and DRBD refuses meanwhile. */
 export async function demote(): Promise<void> {
   const isDemoted = async (): Promise<boolean> => (await run('drbdadm', ['secondary', drbdResource])).code === 0;
-  if ((await ownState())?.role !== 'Primary') return;
+  if ((await localDrbdState())?.role !== 'Primary') return;
   if (!(await waitUntil(isDemoted, Deadline.in(20_000), 1000))) await drbdadm('secondary');
 }
 
 export async function takeDown(): Promise<void> {
   await demote();
-  if (await ownState()) await runOk('drbdsetup', ['down', drbdResource], { timeoutMs: limitMs });
+  if (await localDrbdState()) await runOk('drbdsetup', ['down', drbdResource], { timeoutMs: limitMs });
 }

@@ -86,7 +86,7 @@ export async function unpack(
 }
 
 /** Kills a tar that a killed run has left extracting into `top`. */
-export function endExtraction(top: string): void {
+export function killExtraction(top: string): void {
   for (const pid of findProcesses((words) => words.startsWith('tar ') && words.includes(top))) killProcess(pid);
 }
 

@@ -15,7 +15,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { errnoOf, onFile } from '../../ocf/failure';
+import { errnoOf, withPathInErrors } from '../../ocf/failure';
 import { run } from '../programs/run';
 import { jsonValue } from './json';
 import { readLocalFile } from './local-file';
@@ -28,7 +28,7 @@ import { linkTarget } from './paths';
  * otherwise make it unreadable to users). A symbolic link stays and is followed. Throws system errors.
  */
 export async function replaceFile(path: string, text: string | Uint8Array, mode = 0o644): Promise<void> {
-  const target = endOfLinks(path);
+  const target = resolveLinks(path);
   const old = statSync(target, { throwIfNoEntry: false });
   const temporary = temporaryOf(target);
   rmSync(temporary, { force: true });
@@ -52,7 +52,7 @@ function temporaryOf(target: string): string {
 
 /** Takes away what a replacement that was killed has left beside a file. Throws system errors. */
 export function discardUnfinished(path: string): void {
-  rmSync(temporaryOf(endOfLinks(path)), { force: true });
+  rmSync(temporaryOf(resolveLinks(path)), { force: true });
 }
 
 /** Removes a file that `replaceFile` made, and what one that was killed has left beside it. Throws system errors. */
@@ -62,13 +62,13 @@ export function removeFile(path: string): void {
 }
 
 /** Where a path's symbolic links lead, also when nothing is there. Throws system errors, ELOOP among them. */
-export function endOfLinks(path: string): string {
+export function resolveLinks(path: string): string {
   try {
     return realpathSync(path);
   } catch (error) {
     if (errnoOf(error) !== 'ENOENT') throw error;
     const target = linkTarget(path);
-    return target === undefined ? path : endOfLinks(resolve(dirname(path), target));
+    return target === undefined ? path : resolveLinks(resolve(dirname(path), target));
   }
 }
 
@@ -82,7 +82,7 @@ export function writeDurably(
 ): void {
   const file = openSync(path, constants.O_WRONLY | constants.O_CREAT | constants.O_EXCL | flags, 0o600);
   try {
-    onFile(path, () => {
+    withPathInErrors(path, () => {
       if (owner) fchownSync(file, owner.uid, owner.gid);
       fchmodSync(file, mode & 0o7777);
       // Not writeSync, which may write a part and succeed.
@@ -98,7 +98,7 @@ export function writeDurably(
 export function syncDirectory(path: string): void {
   const directory = openSync(path, 'r');
   try {
-    onFile(path, () => fsyncSync(directory));
+    withPathInErrors(path, () => fsyncSync(directory));
   } finally {
     closeSync(directory);
   }

@@ -13,14 +13,14 @@ const recordDirectory = '/var/lib/xcatha';
 const temporaryName = '.xcatha-new';
 
 /** A file that is to stand in for one of this host's own. */
-export interface StandIn {
+export interface FileOverride {
   readonly path: string;
   readonly text: string;
   readonly mode: number;
 }
 
 /** What was done, on the disk before it is done, so that a crash in between loses nothing. */
-interface Put {
+interface OverrideEntry {
   readonly path: string;
   /** Digests of the texts that were written there: they show whether the file was changed since. */
   readonly digests: readonly string[];
@@ -30,7 +30,7 @@ interface Put {
 }
 
 /** The record of this host's own files that are put aside; it exists as long as any is. */
-export function standInsRecord(name: string, records = recordDirectory): string {
+export function overridesRecordPath(name: string, records = recordDirectory): string {
   return join(records, `${name}.json`);
 }
 
@@ -39,13 +39,13 @@ export function standInsRecord(name: string, records = recordDirectory): string 
  * also works on a full disk. A file that stands in already is replaced. Returns the paths where a file waits already; then nothing was
  * done. Throws system errors.
  */
-export async function putStandIns(
+export async function overrideFiles(
   name: string,
-  files: readonly StandIn[],
+  files: readonly FileOverride[],
   records = recordDirectory,
 ): Promise<string[]> {
-  const record = standInsRecord(name, records);
-  const puts = new Map(readPuts(record).map((put) => [put.path, put]));
+  const record = overridesRecordPath(name, records);
+  const puts = new Map(readOverrides(record).map((put) => [put.path, put]));
   const inTheWay = files.filter(({ path }) => !puts.has(path) && isThere(asideOf(path)));
   if (inTheWay.length > 0) return inTheWay.map(({ path }) => asideOf(path));
   for (const { path, text } of files) {
@@ -57,11 +57,11 @@ export async function putStandIns(
     puts.set(path, { path, digests: [...digests, await digestOf(text)], wasAbsent, directoryWasAbsent });
   }
   await writeRecord(record, [...puts.values()]);
-  for (const file of files) putStandIn(file, puts.get(file.path)?.wasAbsent ?? false);
+  for (const file of files) overrideFile(file, puts.get(file.path)?.wasAbsent ?? false);
   return [];
 }
 
-function putStandIn({ path, text, mode }: StandIn, wasAbsent: boolean): void {
+function overrideFile({ path, text, mode }: FileOverride, wasAbsent: boolean): void {
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
   // By a second name, so that the file has one at each moment; it may be there, of a run that was killed after this.
   if (!wasAbsent) attempt(() => linkSync(path, asideOf(path)), 'EEXIST');
@@ -74,10 +74,10 @@ function putStandIn({ path, text, mode }: StandIn, wasAbsent: boolean): void {
 
 /** Gives this host its own files back. Returns where one is kept, beside a stand-in that was changed. Throws system errors. */
 export async function restoreOwnFiles(name: string, records = recordDirectory): Promise<string[]> {
-  const record = standInsRecord(name, records);
+  const record = overridesRecordPath(name, records);
   const changed: string[] = [];
-  for (const put of readPuts(record)) {
-    if ((await ownFileBack(put)) || !isThere(asideOf(put.path))) continue;
+  for (const put of readOverrides(record)) {
+    if ((await restoreOwnFile(put)) || !isThere(asideOf(put.path))) continue;
     // Under this name it is not in the way of the next stand-in.
     const kept = freeName(join(dirname(put.path), `.${basename(put.path)}.xcatha-before`));
     renameSync(asideOf(put.path), kept);
@@ -88,10 +88,10 @@ export async function restoreOwnFiles(name: string, records = recordDirectory): 
 }
 
 /** Makes the stand-ins permanent: the host's own files stay as NAME.xcatha-before. Returns those names. Throws system errors. */
-export function keepStandIns(name: string, records = recordDirectory): string[] {
-  const record = standInsRecord(name, records);
+export function makeOverridesPermanent(name: string, records = recordDirectory): string[] {
+  const record = overridesRecordPath(name, records);
   const waiting: string[] = [];
-  for (const { path } of readPuts(record)) {
+  for (const { path } of readOverrides(record)) {
     if (!isThere(asideOf(path))) continue;
     const former = freeName(`${path}.xcatha-before`);
     renameSync(asideOf(path), former);
@@ -102,7 +102,7 @@ export function keepStandIns(name: string, records = recordDirectory): string[] 
   return waiting;
 }
 
-async function ownFileBack({ path, digests, wasAbsent, directoryWasAbsent }: Put): Promise<boolean> {
+async function restoreOwnFile({ path, digests, wasAbsent, directoryWasAbsent }: OverrideEntry): Promise<boolean> {
   const aside = asideOf(path);
   rmSync(join(dirname(path), temporaryName), { force: true });
   const now = readLocalFile(path);
@@ -136,10 +136,16 @@ async function digestOf(text: string): Promise<string> {
   return createHash('sha256').update(text).digest('hex');
 }
 
-function readPuts(record: string): readonly Put[] {
+function readOverrides(record: string): readonly OverrideEntry[] {
   const isPut = (value: unknown) =>
-    withFields<Put>(value, { path: 'string', digests: 'list', wasAbsent: 'boolean', directoryWasAbsent: 'boolean' });
-  const whole = (value: unknown) => (Array.isArray(value) && value.every(isPut) ? (value as Put[]) : undefined);
+    withFields<OverrideEntry>(value, {
+      path: 'string',
+      digests: 'list',
+      wasAbsent: 'boolean',
+      directoryWasAbsent: 'boolean',
+    });
+  const whole = (value: unknown) =>
+    Array.isArray(value) && value.every(isPut) ? (value as OverrideEntry[]) : undefined;
   const advice = `the original files are kept as .NAME${asideSuffix}: move them back, then delete it`;
   return readRecord(record, whole, advice) ?? [];
 }

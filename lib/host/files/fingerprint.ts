@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { errnoOf } from '../../ocf/failure';
-import { matches, realPath } from './path-lookup';
+import { expandGlob, realPath } from './path-lookup';
 
 /** How much content one fingerprint reads. Files beyond that count by name, mode and size. */
 const contentBytes = 64 * 1024 * 1024;
@@ -38,6 +38,6 @@ export function fingerprint(pattern: string, skipped: readonly string[] = []): s
       hash.update(`${name}\0${errnoOf(error)}\0`);
     }
   };
-  for (const path of matches(pattern, skipped)) add(path, path, '/');
+  for (const path of expandGlob(pattern, skipped)) add(path, path, '/');
   return visited.size === 0 ? undefined : hash.digest('hex');
 }

@@ -22,8 +22,8 @@ interface Index {
  * What is kept already counts, so that a run that is repeated keeps nothing that has been written since. Throws system errors;
  * Failure as runOk.
  */
-export async function keepFiles(paths: readonly string[], directory = keptDirectory): Promise<void> {
-  if (areFilesKept(directory)) return;
+export async function saveOriginalFiles(paths: readonly string[], directory = keptDirectory): Promise<void> {
+  if (hasOriginalFiles(directory)) return;
   const kept = paths.filter(isThere);
   for (const path of kept) {
     const copy = join(directory, path);
@@ -38,12 +38,12 @@ export async function keepFiles(paths: readonly string[], directory = keptDirect
 }
 
 /** Whether copies are kept here. */
-export function areFilesKept(directory = keptDirectory): boolean {
+export function hasOriginalFiles(directory = keptDirectory): boolean {
   return existsSync(join(directory, indexName));
 }
 
 /** The files that are not, or not any more, as they were when they were kept. Throws system errors. */
-export function changedSinceKept(directory = keptDirectory): string[] {
+export function changedSinceSaved(directory = keptDirectory): string[] {
   const { kept, absent } = readIndex(directory);
   return [...kept.filter((path) => !isSame(path, join(directory, path))), ...absent.filter(isThere)];
 }
@@ -52,9 +52,9 @@ export function changedSinceKept(directory = keptDirectory): string[] {
  * Makes all of them what they were, each in one step; one that was not there is taken away. A file whose directory is gone is left
  * alone: so is what it belonged to. The copies stay. Throws system errors; Failure as runOk.
  */
-export async function restoreKeptFiles(directory = keptDirectory): Promise<void> {
+export async function restoreOriginalFiles(directory = keptDirectory): Promise<void> {
   const { kept } = readIndex(directory);
-  for (const path of changedSinceKept(directory)) {
+  for (const path of changedSinceSaved(directory)) {
     if (!isThere(dirname(path))) continue;
     if (kept.includes(path)) await putBack(join(directory, path), path);
     else rmSync(path, { force: true });
@@ -63,7 +63,7 @@ export async function restoreKeptFiles(directory = keptDirectory): Promise<void>
 }
 
 /** Takes the copies away. Throws system errors. */
-export function forgetKeptFiles(directory = keptDirectory): void {
+export function discardOriginalFiles(directory = keptDirectory): void {
   rmSync(join(directory, indexName), { force: true });
   rmSync(directory, { recursive: true, force: true });
 }

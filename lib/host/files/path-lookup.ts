@@ -9,7 +9,7 @@ import { isBelow, linkTarget } from './paths';
 const linkLimit = 40;
 
 /** The paths for an absolute pattern with `*`, `?` and `[...]`. Names without a wildcard need not exist. */
-export function matches(pattern: string, skipped: readonly string[]): string[] {
+export function expandGlob(pattern: string, skipped: readonly string[]): string[] {
   let paths = ['/'];
   for (const part of pattern.split('/').filter(Boolean)) {
     const wildcard = wildcardOf(part);

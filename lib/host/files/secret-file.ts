@@ -1,6 +1,6 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { onFile } from '../../ocf/failure';
+import { withPathInErrors } from '../../ocf/failure';
 import { dropLeftovers, runStateDirectory } from '../run-state';
 import { isGarbled, readSmallFile, textLines } from './text-file';
 
@@ -14,7 +14,7 @@ export async function withSecretFile<T>(text: string, work: (path: string) => Pr
   dropLeftovers();
   const path = join(directory, `.secret.${crypto.randomUUID()}.${process.pid}`);
   try {
-    onFile(path, () => writeFileSync(path, text, { mode: 0o600, flag: 'wx' }));
+    withPathInErrors(path, () => writeFileSync(path, text, { mode: 0o600, flag: 'wx' }));
     return await work(path);
   } finally {
     rmSync(path, { force: true });

@@ -77,7 +77,7 @@ export function lineWords(line: string): string[] {
  * How a file was saved, if that keeps a program from reading it that splits bytes at LF, as glibc and xCAT do: "has CRLF line ends".
  * The text may be decoded as UTF-8 or as latin1.
  */
-export function foreignForm(text: string): string | undefined {
+export function encodingProblem(text: string): string | undefined {
   if (text.includes('\0')) return 'is saved as UTF-16';
   if (/^(\uFEFF|\xEF\xBB\xBF)/.test(text)) return 'begins with a byte order mark (BOM)';
   if (text.includes('\r\n')) return 'has CRLF line ends';

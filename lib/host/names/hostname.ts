@@ -4,7 +4,7 @@ import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { withFields } from '../files/json';
 import { readLocalFile } from '../files/local-file';
-import { inTurn } from '../lock';
+import { withLockOrTimeout } from '../lock';
 import { isIPv4 } from '../network/ip-address';
 import { failureText, run } from '../programs/run';
 import { forget, recall, remember } from '../run-state';
@@ -15,8 +15,8 @@ const memory = 'hostname';
 const turnLimitMs = 5000;
 
 /** All addresses of a node change the same name files and the host name: one after the other, and each keeps the entries of the others. */
-export function changingNames<T>(deadline: Deadline, work: () => Promise<T>): Promise<T> {
-  return inTurn('/run/xcatha-names.lock', deadline.within(turnLimitMs), work);
+export function withNamesLock<T>(deadline: Deadline, work: () => Promise<T>): Promise<T> {
+  return withLockOrTimeout('/run/xcatha-names.lock', deadline.within(turnLimitMs), work);
 }
 
 /**

@@ -1,16 +1,16 @@
 import type { Deadline } from '../../ocf/deadline';
 import { attempt, Failure, messageOf } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/return-codes';
-import { foreignForm, lineWords, textLines } from '../files/text-file';
+import { encodingProblem, lineWords, textLines } from '../files/text-file';
 import { familyOf, sameIp } from '../network/ip-address';
 import { type HostsLine, hostsFile, namesInLine, parseHostsLine, readHosts } from './hosts-file';
 import {
   addResolvedServer,
   nameserversOf,
   removeResolvedServer,
-  resolvConfKeeper,
+  resolvConfManager,
   resolved,
-  resolvedAsks,
+  resolvedUsesServer,
 } from './resolver';
 import { editNameFile, linesInBlock, readNameFile, withBlockFirst, withLineReplaced, withoutBlock } from './text-block';
 
@@ -49,7 +49,7 @@ export function nameSettings(
 ): NameSetting[] {
   const hosts = hostname === undefined ? [] : [hostsEntry(ip, hostname)];
   if (!setNameserver) return hosts;
-  const keeper = resolvConfKeeper();
+  const keeper = resolvConfManager();
   const server: NameSetting =
     keeper === resolved
       ? { where: resolved, what: `name server ${ip} on ${nic}`, ip, nic }
@@ -104,7 +104,7 @@ function withLineInBlock(text: string | undefined, line: string): string {
 /** Whether a setting is in place; one that cannot be read is not. */
 export function isInPlace(setting: NameSetting): boolean {
   try {
-    if ('nic' in setting) return resolvedAsks(setting.ip);
+    if ('nic' in setting) return resolvedUsesServer(setting.ip);
     const text = readNameFile(setting.where);
     return text !== undefined && setting.present(text);
   } catch {
@@ -113,16 +113,16 @@ export function isInPlace(setting: NameSetting): boolean {
 }
 
 /** A missing setting, as text. */
-export function lossText({ where, what, keeper }: NameSetting): string {
+export function missingSettingText({ where, what, keeper }: NameSetting): string {
   if (keeper === undefined) {
-    const form = where === resolved ? undefined : foreignForm(attempt(() => readNameFile(where)) ?? '');
+    const form = where === resolved ? undefined : encodingProblem(attempt(() => readNameFile(where)) ?? '');
     return `${where} has lost ${what}${form === undefined ? '' : `; the file ${form}`}`;
   }
   return `${where}, kept by ${keeper}, has to begin with ${what}; or set set_nameserver=false`;
 }
 
 /** Puts in place what is not, beside those of this node's other addresses. Returns what was done and what could not be. Never throws. */
-export async function putNameSettings(
+export async function applyNameSettings(
   settings: readonly NameSetting[],
   deadline: Deadline,
   others: readonly NameSetting[],
@@ -133,7 +133,7 @@ export async function putNameSettings(
     const { where, what, keeper } = setting;
     const isThere = isInPlace(setting);
     if (keeper !== undefined) {
-      if (!isThere) left.push(lossText(setting));
+      if (!isThere) left.push(missingSettingText(setting));
       continue;
     }
     // A file may also have lines of an address that a crash has left there.
@@ -148,11 +148,11 @@ export async function putNameSettings(
 
 /** Makes an edit, unless it is there already, beside `others` that are to be in force too. Throws system errors. */
 export async function makeEdit(edit: NameEdit, others: readonly NameSetting[] = []): Promise<void> {
-  await makeOnly([...others, edit], edit.where);
+  await applyOnly([...others, edit], edit.where);
 }
 
 /** Leaves just these edits in a file: any other one is taken back, and a file that was not there before goes with the last. */
-async function makeOnly(settings: readonly NameSetting[], path: string): Promise<void> {
+async function applyOnly(settings: readonly NameSetting[], path: string): Promise<void> {
   const edits = settings.filter((one): one is NameEdit => one.where === path && one.keeper === undefined);
   await editNameFile(path, (text) => edits.reduce((made, edit) => edit.edited(made), withoutBlock(text, owner)));
 }
@@ -168,7 +168,7 @@ export async function undoNameSettings(ip: string, deadline: Deadline, others: r
 export async function undoNameEdits(kept: readonly NameSetting[] = []): Promise<void> {
   const problems: string[] = [];
   for (const path of [nsswitchFile, resolvFile, hostsFile]) {
-    await makeOnly(kept, path).catch((error: unknown) => problems.push(`${path}: ${messageOf(error)}`));
+    await applyOnly(kept, path).catch((error: unknown) => problems.push(`${path}: ${messageOf(error)}`));
   }
   if (problems.length > 0) throw new Error(problems.join('; '));
 }
@@ -219,11 +219,11 @@ function entriesOf(lines: readonly string[]): HostsLine[] {
 }
 
 /** How /etc/hosts was saved, if glibc misses entries because of it; CRLF does no harm there. Throws system errors. */
-export function misreadHosts(): string | undefined {
+export function hostsEncodingProblem(): string | undefined {
   const text = (readNameFile(hostsFile) ?? '').replace(/\r+(\n|$)/g, '\n');
   // A BOM hides the line that it stands in, also below a block of ours.
   const [hiddenEntry] = /^\xEF\xBB\xBF[ \t]*[^\s#]/m.exec(text) ?? [];
-  return foreignForm(hiddenEntry ?? text.replace(/^\xEF\xBB\xBF/, ''));
+  return encodingProblem(hiddenEntry ?? text.replace(/^\xEF\xBB\xBF/, ''));
 }
 
 /** The line of nsswitch.conf for host names, as glibc finds it: in lower case, indented or not, with or without the colon. */

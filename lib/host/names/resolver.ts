@@ -35,7 +35,7 @@ const writers: readonly Writer[] = [
 ];
 
 /** The program that keeps a resolv.conf, by its link or its comments, and would write over our edits; undefined where none does. */
-export function resolvConfKeeper(path = '/etc/resolv.conf'): string | undefined {
+export function resolvConfManager(path = '/etc/resolv.conf'): string | undefined {
   const target = attempt(() => resolve(dirname(path), readlinkSync(path))); // no link, or nothing there
   const byLink = target && writers.find((writer) => writer.target?.test(target));
   if (byLink) return byLink.program;
@@ -54,7 +54,7 @@ export function nameserversOf(text: string): string[] {
 const resolvedServers = '/run/systemd/resolve/resolv.conf';
 
 /** Whether systemd-resolved asks the name server at an address. No program is started. Throws system errors. */
-export function resolvedAsks(ip: string): boolean {
+export function resolvedUsesServer(ip: string): boolean {
   return nameserversOf(readTextFile(resolvedServers) ?? '').includes(ip);
 }
 
@@ -66,7 +66,7 @@ export async function addResolvedServer(ip: string, nic: string, deadline: Deadl
 
 /** Takes an address from the name servers of every interface that asks it; the others stay as they are. @throws Failure as runOk. */
 export async function removeResolvedServer(ip: string, deadline: Deadline): Promise<void> {
-  if (!resolvedAsks(ip)) return;
+  if (!resolvedUsesServer(ip)) return;
   for (const [nic, servers] of await linkServers(deadline)) {
     const others = servers.filter((server) => server !== ip);
     if (others.length < servers.length) await setServers(nic, others, deadline);

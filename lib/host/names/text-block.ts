@@ -1,5 +1,5 @@
 import { rmSync } from 'node:fs';
-import { discardUnfinished, endOfLinks, replaceFile } from '../files/atomic-file';
+import { discardUnfinished, replaceFile, resolveLinks } from '../files/atomic-file';
 import { readLocalFile } from '../files/local-file';
 
 /**
@@ -116,6 +116,6 @@ export async function editNameFile(
   const before = readNameFile(path);
   const text = edited(before);
   if (text === before) return;
-  if (text === undefined) rmSync(endOfLinks(path), { force: true });
+  if (text === undefined) rmSync(resolveLinks(path), { force: true });
   else await replaceFile(path, Buffer.from(text, 'latin1'));
 }

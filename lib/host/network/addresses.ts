@@ -56,7 +56,7 @@ const flagFailed = 0x08;
 const flagTentative = 0x40;
 
 /** Every place of this node that holds an IPv6 address, by the kernel's own list: no program is started. Throws system errors. */
-export function placesOf6(ip: string): HeldAddress[] {
+export function heldIpv6(ip: string): HeldAddress[] {
   const digits = hexDigits(ip);
   const lines = (readLocalFile('/proc/net/if_inet6') ?? '').split('\n').map((line) => line.trim().split(/\s+/));
   return lines.flatMap(([address, , prefix = '', , flagDigits = '', nic = '']) => {
@@ -92,7 +92,7 @@ function upPlaces4(ip: string): Pick<HeldAddress, 'nic' | 'prefix'>[] {
 
 /** From the kernel's list: the system's short answer does not tell what another host has claimed. */
 function upPlaces6(ip: string): HeldAddress[] {
-  return placesOf6(ip).filter(({ nic, detection }) => detection !== 'failed' && linkState(nic) === 'up');
+  return heldIpv6(ip).filter(({ nic, detection }) => detection !== 'failed' && linkState(nic) === 'up');
 }
 
 /**

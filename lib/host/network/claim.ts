@@ -1,7 +1,7 @@
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/return-codes';
-import { addAddress, type HeldAddress, placesOf6, placesText, removeAddress } from './addresses';
+import { addAddress, type HeldAddress, heldIpv6, placesText, removeAddress } from './addresses';
 import { interfaceSetting, linkState, splitAlias, withSettingOn } from './interfaces';
 import { familyOf, hostPartProblem, prefixLength, sameNetwork } from './ip-address';
 import { otherHostAnswering } from './neighbours';
@@ -11,7 +11,7 @@ import { otherHostAnswering } from './neighbours';
  * from the connected network that holds the address. `nicText` is a name of the kernel's, or an alias of one.
  * @throws Failure `nic-absent` (5), `no-network` or `no-host-address` (2).
  */
-export function placeFor(
+export function addressPlacement(
   ip: string,
   nicText: string | undefined,
   netmask: string | undefined,
@@ -99,8 +99,8 @@ function detectsDuplicates(nic: string): boolean {
 async function settle(address: HeldAddress, deadline: Deadline): Promise<void> {
   const { ip, nic } = address;
   if (familyOf(ip) === 4 || linkState(nic) !== 'up') return;
-  const detection = () => placesOf6(ip).find((place) => place.nic === nic)?.detection;
-  await waitUntil(() => detection() !== 'tentative', deadline.keeping(3000), 50);
+  const detection = () => heldIpv6(ip).find((place) => place.nic === nic)?.detection;
+  await waitUntil(() => detection() !== 'tentative', deadline.reserving(3000), 50);
   const end = detection();
   if (end === undefined) return;
   await removeAddress(address, deadline);

@@ -5,13 +5,13 @@ import { failureText, run } from '../programs/run';
 import { canonicalIp, familyOf } from './ip-address';
 
 /** A TCP connection as tickle_tcp reads it: `LOCAL:PORT REMOTE:PORT`, IPv6 without brackets. */
-export type Connection = string;
+export type TcpConnection = string;
 
 /** States of /proc/net/tcp in which no peer waits for data: FIN_WAIT2, TIME_WAIT, CLOSE and LISTEN. */
 const finishedStates = ['05', '06', '07', '0A'];
 
 /** The open connections with other hosts. They include closed sockets whose last data the peer has not received yet. */
-export function openConnections(): Connection[] {
+export function openConnections(): TcpConnection[] {
   const own = ownAddresses();
   // A local client of a virtual address has another of the node's addresses.
   return ['tcp', 'tcp6']
@@ -24,7 +24,7 @@ function ownAddresses(): string[] {
 }
 
 /** The same from the text of /proc/net/tcp or tcp6. */
-export function parseConnections(table: string): Connection[] {
+export function parseConnections(table: string): TcpConnection[] {
   return [...table.matchAll(/^ *\d+: (\w+):(\w+) (\w+):(\w+) (\w+) /gm)].flatMap(
     ([, local = '', localPort = '', remote = '', remotePort = '', state = '']) => {
       if (local === remote || finishedStates.includes(state)) return [];
@@ -52,7 +52,7 @@ export function acceptedCount(): number {
 }
 
 /** The well-formed connections whose local address this node holds now. */
-export function atOwnAddresses(connections: readonly Connection[]): Connection[] {
+export function atOwnAddresses(connections: readonly TcpConnection[]): TcpConnection[] {
   const own = ownAddresses();
   return connections.filter((connection) => {
     const [, local = '', remote = ''] = /^(\S+):\d{1,5} (\S+):\d{1,5}$/.exec(connection) ?? [];
@@ -67,7 +67,7 @@ const ticklers = ['/usr/libexec', '/usr/lib', '/usr/lib64'].map((directory) => `
  * Sends each peer an out-of-window ACK. The peer answers it, and where this node does not have the connection, its kernel replies with a
  * reset. A connection that this node does have is unaffected. @throws Error if tickle_tcp is missing or fails.
  */
-export async function tickle(connections: readonly Connection[]): Promise<void> {
+export async function tickle(connections: readonly TcpConnection[]): Promise<void> {
   const program = ticklers.find((path) => existsSync(path));
   if (program === undefined) throw new Error('tickle_tcp of the package resource-agents is not installed');
   for (let rest = connections; rest.length > 0; ) {

@@ -1,7 +1,7 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { networkInterfaces } from 'node:os';
-import { inTime } from '../../ocf/deadline';
+import { raceTimeout } from '../../ocf/deadline';
 import { sameNetwork } from './ip-address';
 
 // One request each to servers that speak UDP, over IPv4. None of them changes anything on the server.
@@ -66,7 +66,7 @@ async function exchange(
       socket.on('error', () => resolve(false));
       socket.send(request, server.port, server.address);
     });
-    return await inTime(answered, limitMs, false);
+    return await raceTimeout(answered, limitMs, false);
   } finally {
     socket.close();
   }

@@ -3,7 +3,7 @@ import type { Deadline } from '../../ocf/deadline';
 import { attempt, errnoOf } from '../../ocf/failure';
 import { readLocalFile } from '../files/local-file';
 import { run } from '../programs/run';
-import type { Family } from './ip-address';
+import type { IpFamily } from './ip-address';
 
 const interfaces = '/sys/class/net';
 
@@ -65,12 +65,17 @@ function directoryOf(nic: string): string {
 }
 
 /** A setting of the kernel for an interface, or undefined where it has none of that name. Throws other system errors. */
-export function interfaceSetting(family: Family, nic: string, name: string): string | undefined {
+export function interfaceSetting(family: IpFamily, nic: string, name: string): string | undefined {
   return readLocalFile(settingFile(family, nic, name))?.trim();
 }
 
 /** Does `work` with a setting of an interface turned on, as far as this kernel has it and lets it be changed (not in a container). */
-export async function withSettingOn<T>(family: Family, nic: string, name: string, work: () => Promise<T>): Promise<T> {
+export async function withSettingOn<T>(
+  family: IpFamily,
+  nic: string,
+  name: string,
+  work: () => Promise<T>,
+): Promise<T> {
   const before = interfaceSetting(family, nic, name);
   const change = (value: string) => attempt(() => writeFileSync(settingFile(family, nic, name), value));
   if (before === undefined || before === '1') return work();
@@ -82,6 +87,6 @@ export async function withSettingOn<T>(family: Family, nic: string, name: string
   }
 }
 
-function settingFile(family: Family, nic: string, name: string): string {
+function settingFile(family: IpFamily, nic: string, name: string): string {
   return `/proc/sys/net/ipv${family}/conf/${nic}/${name}`;
 }

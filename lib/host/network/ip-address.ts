@@ -1,9 +1,9 @@
 /** IP addresses as texts. Nothing here asks the machine. Not node:net: loading it takes a monitor longer than all it does. */
 
-export type Family = 4 | 6;
+export type IpFamily = 4 | 6;
 
 /** The family of an address, or undefined for a text that is none. */
-export function familyOf(text: string): Family | undefined {
+export function familyOf(text: string): IpFamily | undefined {
   const bytes = bytesOf(text);
   return bytes && (bytes.length === 4 ? 4 : 6);
 }
@@ -58,7 +58,7 @@ function unfit6(bytes: readonly number[], ip: string): string | undefined {
 }
 
 /** What is wrong with a text as a prefix length, or as a dotted mask, for addresses of a family (undefined: of any). */
-export function netmaskProblem(text: string, family?: Family): string | undefined {
+export function netmaskProblem(text: string, family?: IpFamily): string | undefined {
   const length = prefixLength(text);
   const dotted = text.includes('.');
   if (family === 6) return length !== undefined && !dotted ? undefined : 'must be a prefix length such as 64';

@@ -1,17 +1,17 @@
 import type { NetConnectOpts } from 'node:net';
-import { type Deadline, inTime } from '../../ocf/deadline';
+import { type Deadline, raceTimeout } from '../../ocf/deadline';
 import { errnoOf } from '../../ocf/failure';
 
 /** Whether a TCP port of an address accepts a connection within the time. */
-export async function takesConnections(address: string, port: number, limitMs: number): Promise<boolean> {
-  return (await talk({ host: address, port }, undefined, limitMs)) !== 'refused';
+export async function acceptsConnections(address: string, port: number, limitMs: number): Promise<boolean> {
+  return (await probeSocket({ host: address, port }, undefined, limitMs)) !== 'refused';
 }
 
 /**
  * Connects to a program, sends a text, and waits for the first data. `refused`: no process accepts the connection. `silent`: the
  * kernel takes it for a program that does not answer, as one that hangs. Without a text to say only the connection counts.
  */
-export async function talk(
+export async function probeSocket(
   where: NetConnectOpts,
   text: string | Uint8Array | undefined,
   limitMs: number,
@@ -63,7 +63,7 @@ export async function askNameServer(server: string, name: string, deadline: Dead
   const resolver = new Resolver({ timeout: deadline.limit(2000), tries: 1 });
   try {
     resolver.setServers([server]);
-    return await inTime(resolver.resolve4(`${name}.`), deadline.limit(2500), undefined);
+    return await raceTimeout(resolver.resolve4(`${name}.`), deadline.limit(2500), undefined);
   } catch (error) {
     return ['ENOTFOUND', 'ENODATA', 'DNS_ENOTFOUND', 'DNS_ENODATA'].includes(errnoOf(error) ?? '') ? [] : undefined;
   }

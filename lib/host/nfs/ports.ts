@@ -38,7 +38,7 @@ export async function lockdRuns(deadline: Deadline): Promise<boolean> {
 export async function blockNfs(ip: string, deadline: Deadline): Promise<void> {
   await replaceTable(
     tableOf(ip),
-    await dropping(`${familyOf(ip) === 6 ? 'ip6' : 'ip'} daddr ${ip}`, '', deadline),
+    await dropRules(`${familyOf(ip) === 6 ? 'ip6' : 'ip'} daddr ${ip}`, '', deadline),
     deadline,
   );
 }
@@ -50,7 +50,7 @@ export function unblockNfs(ip: string, deadline: Deadline): Promise<void> {
 
 /** Blocks the NFS ports of all addresses, for a restart of the server. @throws Failure as runOk. */
 export async function pauseNfs(deadline: Deadline): Promise<void> {
-  await replaceTable(pauseTable, await dropping('', ` timeout ${pauseSeconds}s`, deadline), deadline);
+  await replaceTable(pauseTable, await dropRules('', ` timeout ${pauseSeconds}s`, deadline), deadline);
 }
 
 /** @throws Failure as runOk. */
@@ -67,7 +67,7 @@ function tableOf(ip: string): string {
  * waits a minute before it makes a new one. The exception is requests to a lockd that outlives nfsd. mountd is not blocked, because a mount
  * that has got past rpcbind fails if mountd is silent. lockd may get another port at a restart, but clients learn that from rpcbind.
  */
-async function dropping(destination: string, expiry: string, deadline: Deadline): Promise<string> {
+async function dropRules(destination: string, expiry: string, deadline: Deadline): Promise<string> {
   const registered = await registrations(deadline);
   const portsOf = (protocol: string, ...wanted: string[]) =>
     registered.filter((one) => one.protocol === protocol && wanted.includes(one.program)).map(({ port }) => port);

@@ -1,5 +1,5 @@
 import { closeSync } from 'node:fs';
-import { inTime } from '../../ocf/deadline';
+import { raceTimeout } from '../../ocf/deadline';
 import { contentOf, scratchFile } from '../files/scratch-file';
 
 /** The exit code and output of a child that ended in time. */
@@ -49,7 +49,7 @@ async function startChild(
  * waited for. Its streams are files in memory, not pipes: Node's streams would take longer to load than it takes,
  * and none can be left open. `overtime` is called when the limit has passed, and extends it until it returns.
  */
-export async function askChild(
+export async function runChild(
   words: readonly string[],
   input: string | undefined,
   limitMs: number,
@@ -60,8 +60,8 @@ export async function askChild(
   const stderr = scratchFile();
   try {
     const { pid, exited } = await startChild(words, [stdin, stdout, stderr]);
-    let code = await inTime(exited, limitMs, 'late');
-    if (code === 'late' && overtime) code = await overtime(exited).then(() => inTime(exited, 0, 'late'));
+    let code = await raceTimeout(exited, limitMs, 'late');
+    if (code === 'late' && overtime) code = await overtime(exited).then(() => raceTimeout(exited, 0, 'late'));
     if (code === 'late') return { late: pid };
     return { code, stdout: contentOf(stdout), stderr: code === 0 ? '' : contentOf(stderr) };
   } finally {

@@ -78,7 +78,7 @@ function targetOf(link: string): string | undefined {
 const ticksPerSecond = 100;
 
 /** When a process began, in seconds after boot; undefined when it is gone. */
-export function beganAt(pid: number): number | undefined {
+export function processStartTime(pid: number): number | undefined {
   const identity = identify(pid);
   return identity && Number(identity.startTime) / ticksPerSecond;
 }

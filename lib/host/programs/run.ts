@@ -51,7 +51,7 @@ let shielded = false;
  * From now on commands get process groups of their own, so that Ctrl-C at the terminal reaches this program alone, which then
  * ends what it does in order. Not for agents: the cluster ends an agent that is too late together with its group.
  */
-export function shieldCommands(): void {
+export function useSeparateProcessGroups(): void {
   shielded = true;
 }
 

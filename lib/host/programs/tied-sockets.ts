@@ -7,24 +7,24 @@ import { removeFile, replaceFile } from '../files/atomic-file';
 // activates nothing, so clients cannot cancel the stop. Changes take effect when systemd reloads.
 
 /** Both names have their suffix. */
-export interface Tie {
+export interface SocketTie {
   readonly socket: string;
   readonly service: string;
 }
 
-function dropIns({ socket, service }: Tie): [file: string, setting: string][] {
+function dropIns({ socket, service }: SocketTie): [file: string, setting: string][] {
   return [
     [`/etc/systemd/system/${service}.d/xcatha-${socket}.conf`, `Wants=${socket}`],
     [`/etc/systemd/system/${socket}.d/xcatha-${service}.conf`, `PartOf=${service}`],
   ];
 }
 
-export function isTied(tie: Tie): boolean {
+export function isTied(tie: SocketTie): boolean {
   return dropIns(tie).every(([file]) => existsSync(file));
 }
 
 /** Throws system errors. */
-export async function tieSocket(tie: Tie): Promise<void> {
+export async function tieSocket(tie: SocketTie): Promise<void> {
   for (const [file, setting] of dropIns(tie)) {
     mkdirSync(dirname(file), { recursive: true, mode: 0o755 });
     await replaceFile(file, `# Written by xcatha-setup: the socket runs only with its service.\n[Unit]\n${setting}\n`);
@@ -32,7 +32,7 @@ export async function tieSocket(tie: Tie): Promise<void> {
 }
 
 /** Throws system errors. */
-export function untieSocket(tie: Tie): void {
+export function untieSocket(tie: SocketTie): void {
   for (const [file] of dropIns(tie)) {
     removeFile(file);
     attempt(() => rmdirSync(dirname(file)), 'ENOENT', 'ENOTEMPTY');

@@ -6,12 +6,12 @@ import { unitDirectories } from './units';
 
 // The symbolic links that enable units.
 
-export interface Link {
+export interface Symlink {
   readonly path: string;
   readonly target: string;
 }
 
-export interface UnitLink extends Link {
+export interface UnitLink extends Symlink {
   /** The unit that it enables, or the alias that it defines. */
   readonly name: string;
   /** The unit in whose directory `.wants`, `.requires` or `.upholds` it is; undefined for an alias. */
@@ -41,7 +41,7 @@ export function unitLinks(): UnitLink[] {
 }
 
 /** Creates links again, unless their unit file is gone or something has taken their place. Throws system errors. */
-export function restoreLinks(links: readonly Link[]): void {
+export function restoreLinks(links: readonly Symlink[]): void {
   for (const { path, target } of links) {
     if (!existsSync(resolve(dirname(path), target))) continue;
     mkdirSync(dirname(path), { recursive: true, mode: 0o755 });

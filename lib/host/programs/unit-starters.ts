@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
 import { bootTarget, declaresStart, type GraphUnit, loadUnitGraph, templateName, type UnitGraph } from './unit-graph';
-import { type Link, type UnitLink, unitLinks } from './unit-links';
+import { type Symlink, type UnitLink, unitLinks } from './unit-links';
 import { unitName } from './units';
 
 // What can start a service behind the cluster's back, at boot or on demand.
@@ -12,7 +12,7 @@ export interface Starters {
   /** Which of the service and its `sockets` are enabled at boot. */
   readonly enabled: readonly string[];
   /** The links that enable them, aliases included. */
-  readonly links: readonly Link[];
+  readonly links: readonly Symlink[];
   /** The service is a System V script that starts at boot. */
   readonly isEnabledScript: boolean;
   /** The sockets that activate it, and that can listen while it is stopped. */

@@ -112,7 +112,7 @@ export async function isActive(unit: string, deadline: Deadline): Promise<boolea
 }
 
 /** Which of these units are not at rest: active, on the way up or down, or about to be started again. */
-export async function restlessUnits(units: readonly string[], deadline: Deadline): Promise<string[]> {
+export async function notStoppedUnits(units: readonly string[], deadline: Deadline): Promise<string[]> {
   if (units.length === 0) return [];
   const { stdout } = await systemctl(['is-active', ...units.map((unit) => `${unit}.service`)], deadline);
   const states = stdout.split('\n');
@@ -195,7 +195,7 @@ export async function killUnit(unit: string, deadline: Deadline): Promise<void> 
   // Stopped first: none of them shall go to its data once more because another one has ended.
   for (const signal of ['STOP', 'KILL']) await systemctl(['kill', '-s', signal, `${unit}.service`], deadline);
   // A little is kept back for saying what remains.
-  if (await waitUntil(() => unitEnded(unit), deadline.keeping(500).within(lastWaitMs))) return;
+  if (await waitUntil(() => unitEnded(unit), deadline.reserving(500).within(lastWaitMs))) return;
   const pids = unitProcesses(unit)
     .filter((pid) => !hasEnded(pid))
     .join(', ');

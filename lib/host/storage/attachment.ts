@@ -15,7 +15,7 @@ import { readLocalFile } from '../files/local-file';
 import { freeName, isBelow, isThere, linkTarget } from '../files/paths';
 import { processesUsing } from '../programs/processes';
 import { failureText, run } from '../programs/run';
-import { isBindOf, isForOneNode, type Mount, mountAt, mountOf, readMounts } from './mounts';
+import { isBindOf, isSingleNodeFileSystem, type Mount, mountAt, mountOf, readMounts } from './mounts';
 import { pathBehindLinks, rememberStuckChild, stuckChild } from './storage';
 import { isPseudo, mountsBelow, mountText, outermost, pseudoMountsBelow } from './submounts';
 import type { Say } from './unmounting';
@@ -52,7 +52,7 @@ function newerPath(path: string): string {
 }
 
 /** The directories that are kept so for a path. Throws system errors. */
-export function keptNewer(path: string): string[] {
+export function keptNewerDirectories(path: string): string[] {
   const parent = dirname(path);
   const beside = isThere(parent) ? readdirSync(parent).map((name) => join(parent, name)) : [];
   return beside.filter((each) => each.startsWith(newerPath(path)));
@@ -62,7 +62,7 @@ export function keptNewer(path: string): string[] {
  * Notes for attachments that are remembered what will tell later what is ours: a bind mount outlives the mount of the shared
  * directory that it was taken from, and a directory in the place of a link has come after it.
  */
-export function located(
+export function withMountDetails(
   attachments: readonly Attachment[],
   by: AttachMode,
   before: readonly Attachment[] = [],
@@ -176,7 +176,7 @@ export async function attach(
   if (by === 'bind') {
     makeDirectory(isFile ? dirname(path) : path);
     if (isFile && !isThere(path)) writeFileSync(path, '', { mode: 0o600 });
-    if (mountAt(readMounts(), path)) await separate(path, deadline);
+    if (mountAt(readMounts(), path)) await leavePeerGroup(path, deadline);
     const result = await run('mount', ['--bind', source, path], { deadline, timeoutMs: 15_000 });
     if (result.code !== 0) throw new Failure('bind', `cannot attach ${path}: ${failureText(result)}`);
   } else {
@@ -191,7 +191,7 @@ export async function attach(
  * Where a mount is itself a bind of another directory, what is mounted over it would appear there too, and be kept busy from there. Shared
  * again: a service in a namespace of its own has to lose the shared data when this host does.
  */
-async function separate(path: string, deadline: Deadline): Promise<void> {
+async function leavePeerGroup(path: string, deadline: Deadline): Promise<void> {
   for (const kind of ['--make-private', '--make-shared'])
     await run('mount', [kind, path], { deadline, timeoutMs: 15_000 });
 }
@@ -261,7 +261,7 @@ async function unmountStrays(attachment: Attachment, deadline: Deadline, say: Sa
 async function unmountImages({ path, source }: Attachment, deadline: Deadline, say: Say): Promise<void> {
   const mounts = readMounts();
   const home = mountOf(mounts, source);
-  if (home === undefined || !isForOneNode(home)) return;
+  if (home === undefined || !isSingleNodeFileSystem(home)) return;
   const { endProcessesUsing, imageOf } = await unmounting();
   for (const { source: device, mountPoint } of mounts) {
     const image = imageOf(device);
@@ -284,7 +284,7 @@ async function unmount(attachment: Attachment, deadline: Deadline, say: Say): Pr
     return stillThere() ? failureText(result) : '';
   };
   const mount = mountAt(readMounts(), path);
-  const forOneNode = mount !== undefined && isForOneNode(mount);
+  const forOneNode = mount !== undefined && isSingleNodeFileSystem(mount);
   // What could not be unmounted by itself goes with the path, and must not take the host's own mounts along.
   const hasMounts = mountsBelow(readMounts(), path).length > 0;
   const isolated = hasMounts ? await makePrivate(path, deadline) : undefined;
@@ -313,7 +313,7 @@ function busy(path: string, problem: string): Failure {
 async function requireUnused(path: string, problem: string): Promise<void> {
   const users = processesUsing([path]);
   if (users.length === 0 && stuckChild(path)) return;
-  const { namesOf } = await unmounting();
+  const { processNamesText: namesOf } = await unmounting();
   throw busy(path, users.length > 0 ? `${namesOf(users)} still there` : problem);
 }
 

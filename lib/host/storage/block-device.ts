@@ -31,7 +31,7 @@ export function blockDevice(given: string): BlockDevice | undefined {
   if (numbers === undefined) return undefined;
   const real = realpathSync(given);
   const bytes = Number(readLocalFile(`/sys/dev/block/${numbers}/size`) ?? 0) * 512;
-  return { path: real === given ? (lastingLink(real) ?? real) : given, real, numbers, bytes };
+  return { path: real === given ? (persistentLink(real) ?? real) : given, real, numbers, bytes };
 }
 
 /** Whether a path leads to the device. */
@@ -40,7 +40,7 @@ export function leadsTo(path: string, { numbers }: BlockDevice): boolean {
 }
 
 /** The kernel names disks in the order in which it finds them. */
-function lastingLink(real: string): string | undefined {
+function persistentLink(real: string): string | undefined {
   const directory = '/dev/disk/by-id';
   const names = namesIn(directory).filter(
     (name) => /^[\w.:@+=,#-]+$/.test(name) && attempt(() => realpathSync(join(directory, name))) === real,

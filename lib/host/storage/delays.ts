@@ -1,6 +1,6 @@
-import { type Deadline, inTime } from '../../ocf/deadline';
+import { type Deadline, raceTimeout } from '../../ocf/deadline';
 import { attempt } from '../../ocf/failure';
-import { askChild } from '../programs/child';
+import { runChild } from '../programs/child';
 import { identify, killProcess, type ProcessIdentity, stillRuns } from '../programs/processes';
 import { ResourceMemory } from '../run-state';
 import { type Mount, readMounts } from './mounts';
@@ -10,7 +10,7 @@ import { leaseSeconds } from './nfs-statistics';
 // has expired. To the process that waits, this looks like storage that hangs. The difference is that the server still accepts other writes.
 
 /** The start action that this process runs. */
-export interface Starter {
+export interface StartAction {
   readonly instance: string;
   readonly log: { info(text: string): void; warning(text: string): void };
 }
@@ -36,13 +36,13 @@ const writeLimitMs = 15_000;
 const reportingMs = 1000;
 
 /** Waits for a request up to its limit; in a start, for a whole lease if the server works. Returns whether the server works. */
-export async function awaitSlowRequest(request: SlowRequest, starter: Starter | undefined): Promise<boolean> {
+export async function awaitSlowRequest(request: SlowRequest, starter: StartAction | undefined): Promise<boolean> {
   const { mount, subject, exited, limit, deadline } = request;
-  const endsWithin = async (ms: number) => (await inTime(exited, ms, 'late')) !== 'late';
+  const endsWithin = async (ms: number) => (await raceTimeout(exited, ms, 'late')) !== 'late';
   const works = await acceptsWrites(mount, limit.remaining());
   if ((await endsWithin(limit.remaining())) || !works || !starter) return works;
   const lease = leaseSeconds(mount);
-  const patience = deadline.keeping(reportingMs).within(1000 * (lease + retrySeconds));
+  const patience = deadline.reserving(reportingMs).within(1000 * (lease + retrySeconds));
   if (patience.passed()) return true;
   const cause = `it keeps the delegations and locks of a failed node until their lease of ${lease} s expires`;
   const withdraw = announce(starter, `waiting for the NFS server to release ${subject}: ${cause}`);
@@ -61,7 +61,7 @@ export async function awaitSlowRequest(request: SlowRequest, starter: Starter | 
 /** Sets the access time of the file system's first mount point: that needs the server's disk, and no file that could be delegated. */
 async function acceptsWrites(mount: Mount, limitMs: number): Promise<boolean> {
   const { mountPoint } = readMounts().find(({ device }) => device === mount.device) ?? mount;
-  const answer = await askChild(['/usr/bin/touch', '-a', '--no-create', '--', mountPoint], undefined, limitMs);
+  const answer = await runChild(['/usr/bin/touch', '-a', '--no-create', '--', mountPoint], undefined, limitMs);
   if (!('late' in answer)) return answer.code === 0;
   if (answer.late !== undefined) killProcess(answer.late);
   return false;
@@ -77,7 +77,7 @@ const memory = new ResourceMemory<Waiting>('nfs-wait', '', { text: 'string' });
 const waits: string[] = [];
 
 /** Logs a wait, and notes it for the status. Returns what removes the note. A full /run does not fail the start. */
-function announce({ instance, log }: Starter, text: string): () => void {
+function announce({ instance, log }: StartAction, text: string): () => void {
   const note = () => {
     if (waits.length === 0) memory.forget(instance);
     else memory.remember(instance, { process: identify(process.pid), text: `${instance} is ${waits[0]}` });

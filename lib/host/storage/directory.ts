@@ -40,13 +40,13 @@ export async function directoryFacts(path: string, deadline: Deadline): Promise<
 }
 
 /** Free room of a file system; `inodes` is undefined where it has no fixed number of them. */
-export interface FreeRoom {
+export interface FreeSpace {
   readonly bytes: number;
   readonly inodes: number | undefined;
 }
 
 /** The room that is left where a path lies. @throws Failure as runOk. */
-export async function freeRoom(path: string, deadline: Deadline): Promise<FreeRoom> {
+export async function freeSpace(path: string, deadline: Deadline): Promise<FreeSpace> {
   const args = ['-B1', '--output=avail,itotal,iavail', path];
   const answer = await runOk('df', args, { deadline, timeoutMs: limitMs });
   const [bytes = 0, allInodes = 0, inodes = 0] = (answer.stdout.split('\n')[1] ?? '').trim().split(/\s+/).map(Number);

@@ -58,7 +58,7 @@ export function isClusterFileSystem(type: string): boolean {
 }
 
 /** Whether a file system is destroyed when a second node mounts it: one on a disk that keeps no locks for others. */
-export function isForOneNode({ type, source }: Mount): boolean {
+export function isSingleNodeFileSystem({ type, source }: Mount): boolean {
   return type === 'zfs' || (source.startsWith('/dev/') && !isClusterFileSystem(type));
 }
 

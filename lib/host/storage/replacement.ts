@@ -66,7 +66,7 @@ function isRecent(timeMs: number, now: number): boolean {
  * which stays as NAME.xcatha-before. What was copied waits as PATH.xcatha-copied. Killed anywhere, it can be repeated. The caller
  * owns the data. @throws Failure `storage-*`; system errors.
  */
-export async function takeIn(attachment: Attachment, directory: string, deadline: Deadline): Promise<void> {
+export async function adoptReplacement(attachment: Attachment, directory: string, deadline: Deadline): Promise<void> {
   const { path } = attachment;
   await copyIn(attachment, directory, deadline);
   renameSync(path, freeName(`${path}.xcatha-copied`));
@@ -92,7 +92,7 @@ export async function copyIn({ path, source }: Attachment, directory: string, de
 }
 
 /** Ends what `takeIn` was killed in the middle of, on this node or another one: what was copied whole is the data. @throws Failure `storage-*`. */
-export async function endReplacing(
+export async function finishReplacements(
   directory: string,
   attachments: readonly Attachment[],
   deadline: Deadline,

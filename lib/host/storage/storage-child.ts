@@ -25,7 +25,7 @@ import { freeName, isThere, successorPath } from '../files/paths';
 import { mountOf, readMounts } from './mounts';
 
 /** What this program's own child does on shared storage. Every write is whole and on the disk, or not there at all; but see overwrite. */
-export type OwnRequest =
+export type ChildRequest =
   /** Replaces a file, which keeps its owner and mode, making its directory when it is missing. */
   | ({ readonly op: 'write' } & NewText)
   /** Puts the whole directory `by` in the place of another, which stays as NAME.xcatha-before. Without `by`: ends a killed one. */
@@ -44,7 +44,7 @@ interface NewText {
 /** The child's whole life: does the one request given as JSON text and returns the answer as JSON text. Never throws. */
 export function serveStorageRequest(text: string): string {
   try {
-    const request = JSON.parse(text) as OwnRequest & { readonly expires: number };
+    const request = JSON.parse(text) as ChildRequest & { readonly expires: number };
     const expired = () => uptimeSeconds() > request.expires;
     if (request.op === 'write') write(request, expired);
     else if (request.op === 'replace') replace(request.path, request.by, expired);
@@ -120,14 +120,14 @@ function requireFresh(expired: () => boolean): void {
 function replace(path: string, by: string | undefined, expired: () => boolean): void {
   requireFresh(expired);
   const successor = successorPath(path);
-  if (isThere(successor)) succeed(path);
+  if (isThere(successor)) promoteSuccessor(path);
   if (by === undefined) return;
   renameSync(by, successor);
   syncDirectory(dirname(path));
-  succeed(path);
+  promoteSuccessor(path);
 }
 
-function succeed(path: string): void {
+function promoteSuccessor(path: string): void {
   if (isThere(path)) renameSync(path, freeName(`${path}.xcatha-before`));
   renameSync(successorPath(path), path);
   syncDirectory(dirname(path));

@@ -5,13 +5,13 @@ import { ReturnCode } from '../../ocf/return-codes';
 import { uptimeSeconds } from '../clock';
 import { jsonValue, withFields } from '../files/json';
 import { linkTarget } from '../files/paths';
-import { askChild, type ChildResult } from '../programs/child';
+import { type ChildResult, runChild } from '../programs/child';
 import { asIdentity, identify, killProcess, type ProcessIdentity, stillRuns } from '../programs/processes';
 import { selfCommand } from '../programs/self';
-import { forget, recall, remember, remembersLike } from '../run-state';
-import type { Starter } from './delays';
+import { forget, recall, remember, remembersWithPrefix } from '../run-state';
+import type { StartAction } from './delays';
 import { type Mount, mountOf, readMounts } from './mounts';
-import type { OwnRequest } from './storage-child';
+import type { ChildRequest } from './storage-child';
 
 /** What is asked of shared storage. */
 type StorageRequest =
@@ -23,7 +23,7 @@ type StorageRequest =
   | { readonly op: 'overwrite'; readonly path: string; readonly text: string; readonly sync?: boolean }
   /** Removes a file; one that is not there is already removed. */
   | { readonly op: 'remove'; readonly path: string }
-  | OwnRequest;
+  | ChildRequest;
 
 type PathKind = 'directory' | 'file' | 'other' | 'absent';
 
@@ -74,10 +74,10 @@ export function programOnStorage(
   return boundedChild(directory, { command: words, subject: directory }, deadline, limitMs);
 }
 
-let starter: Starter | undefined;
+let starter: StartAction | undefined;
 
 /** Wraps an agent's start action: while it runs, a request that an NFSv4 server delays is waited for beyond its limit (delays.ts). */
-export function waitingForLeases<Values, Context extends Starter>(
+export function waitingForLeases<Values, Context extends StartAction>(
   start: (values: Values, context: Context) => Promise<void>,
 ): typeof start {
   return (values, context) => {
@@ -116,7 +116,7 @@ async function boundedChild(
     const { awaitSlowRequest } = await import('./delays.js');
     isDelayed = mount !== undefined && (await awaitSlowRequest({ mount, subject, exited, limit, deadline }, starter));
   };
-  const answer = await (mount ? askChild(command, input, ms / 2, overtime) : askChild(command, input, ms));
+  const answer = await (mount ? runChild(command, input, ms / 2, overtime) : runChild(command, input, ms));
   if (!('late' in answer)) return answer;
   if (answer.late !== undefined) {
     if (!isDelayed) rememberStuckChild(directory, answer.late);
@@ -216,7 +216,7 @@ const stuckPrefix = 'storage+';
 
 /** The child that still waits for the storage under a directory, whichever action left it behind; undefined when there is none. */
 export function stuckChild(directory: string): ProcessIdentity | undefined {
-  if (!remembersLike(stuckPrefix)) return undefined; // as nearly always, and cheaper to see than the mounts are to read
+  if (!remembersWithPrefix(stuckPrefix)) return undefined; // as nearly always, and cheaper to see than the mounts are to read
   const record = stuckRecord(directory);
   const known = asIdentity(recall(record));
   if (known && stillRuns(known)) return known;

@@ -5,7 +5,7 @@ import { readLocalFile } from '../files/local-file';
 import { isBelow } from '../files/paths';
 import { allProcesses, ancestors, killProcess, processesUsing, programName } from '../programs/processes';
 import { type CommandResult, failureText, run } from '../programs/run';
-import { isForOneNode, type Mount, parseMounts, readMounts } from './mounts';
+import { isSingleNodeFileSystem, type Mount, parseMounts, readMounts } from './mounts';
 import { rememberStuckChild } from './storage';
 import { isCovered, mountText, outermost } from './submounts';
 
@@ -51,7 +51,7 @@ async function unmountTree(top: Mount, home: Mount, deadline: Deadline, say: Say
     const result = await makePrivate(mountPoint, deadline);
     if (result.code !== 0) return result;
   }
-  if (!isForOneNode(home)) return umount(['--lazy', mountPoint], deadline);
+  if (!isSingleNodeFileSystem(home)) return umount(['--lazy', mountPoint], deadline);
   await endProcessesUsing(mountPoint, deadline, say);
   // A lazy unmount would hide that the disk is still in use when the other node mounts it.
   const mayUseDisk = ({ device, source, type }: Mount) =>
@@ -75,7 +75,8 @@ export async function unmountCopies(originals: readonly Mount[], deadline: Deadl
       tried.add(top.id);
       const isolated = await makePrivate(top.mountPoint, deadline, inside);
       const result = isolated.code === 0 ? await umount([...inside, '--lazy', top.mountPoint], deadline) : isolated;
-      if (result.code !== 0) say(`${top.mountPoint} stays mounted for ${namesOf([pid])}: ${failureText(result)}`);
+      if (result.code !== 0)
+        say(`${top.mountPoint} stays mounted for ${processNamesText([pid])}: ${failureText(result)}`);
       if (result.timedOut) return;
     }
   }
@@ -116,13 +117,13 @@ export async function endProcessesUsing(path: string, deadline: Deadline, say: S
   const spared = ancestors();
   const users = () => processesUsing([path]).filter((pid) => !spared.includes(pid));
   const found = users();
-  if (found.length > 0) say(`ending processes that still use ${path}: ${namesOf(found)}`);
+  if (found.length > 0) say(`ending processes that still use ${path}: ${processNamesText(found)}`);
   for (const signal of ['SIGTERM', 'SIGKILL'] as const) {
     for (const pid of users()) killProcess(pid, signal);
     if (await waitUntil(() => users().length === 0, deadline.within(endingMs))) return;
   }
 }
 
-export function namesOf(pids: readonly number[]): string {
+export function processNamesText(pids: readonly number[]): string {
   return pids.map((pid) => `${programName(pid)} (${pid})`).join(', ');
 }

@@ -1,6 +1,6 @@
 import { forget, recall, remember } from '../../host/run-state';
 import type { Cib } from '../cib';
-import { secondsOf } from '../time';
+import { epochSecondsOf } from '../time';
 import { longestDelayMs } from './timing';
 import { readFencing, whyConsentIsUnsafe } from './topology';
 
@@ -37,7 +37,7 @@ export function whyRefuse(cib: Cib, { target, self, action, startedAt }: Attempt
   }
   if (recall(memory) === undefined) return undefined;
   forget(memory);
-  const changedAt = 1000 * secondsOf(cib.configuration.parent?.attributes['cib-last-written'] ?? '');
+  const changedAt = 1000 * epochSecondsOf(cib.configuration.parent?.attributes['cib-last-written'] ?? '');
   const isLater = changedAt > 0 && changedAt < startedAt - launchMs - longestDelayMs(fencing);
   return isLater ? undefined : outdated;
 }

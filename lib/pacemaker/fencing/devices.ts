@@ -2,9 +2,9 @@ import {
   type Cib,
   clusterNodes,
   clusterProperty,
-  isBarred,
+  isBannedFrom,
   isDisabled,
-  isTime,
+  isNonZeroDuration,
   isTrue,
   primitives,
   valuesOf,
@@ -83,7 +83,7 @@ export function readDevices(cib: Cib, traits: KnownTraits = {}): Device[] {
         ...device,
         providesUnfencing,
         isEnabled: !isDisabled(element) && (device.kind !== 'watchdog' || hasWatchdog(cib)),
-        bannedFrom: clusterNodes(cib).filter((node) => isBarred(cib, element, node)),
+        bannedFrom: clusterNodes(cib).filter((node) => isBannedFrom(cib, element, node)),
       };
     });
   const isImplicit = hasWatchdog(cib) && !configured.some(({ id }) => id === watchdogId);
@@ -138,7 +138,7 @@ export function fencingProperty(cib: Cib, name: string): string | undefined {
 
 export function hasWatchdog(cib: Cib): boolean {
   const time = fencingProperty(cib, 'watchdog-timeout');
-  return isTrue(clusterProperty(cib, 'have-watchdog')) && isTime(time);
+  return isTrue(clusterProperty(cib, 'have-watchdog')) && isNonZeroDuration(time);
 }
 
 /** Whether a device does anything to its target when it is asked for "off", as every device behind the arbiter is. */

@@ -3,7 +3,7 @@ import { Deadline } from '../../ocf/deadline';
 import { thisNode } from '../access';
 import { parseXml } from '../cib';
 import { type ClusterState, clusterState, fencingEvents } from '../crm-mon';
-import { secondsOf } from '../time';
+import { epochSecondsOf } from '../time';
 
 // What Pacemaker knows about the fencing of a node. Nothing here throws: a cluster that does not answer proves nothing.
 
@@ -20,19 +20,19 @@ export async function isToBeFenced(): Promise<boolean> {
 }
 
 /** What a cluster with fencing can guarantee about one of its nodes. */
-export type Vouched =
+export type NodeGuarantee =
   /** It is not online, and no fencing of it is pending. */
   | 'dead'
   /** It has nothing of a resource that is just starting here: its stop on every other node has succeeded, or that one was fenced. */
   | 'clear';
 
 /** Whether the cluster guarantees that. Never without fencing. */
-export async function clusterVouches(node: string, that: Vouched, deadline: Deadline): Promise<boolean> {
+export async function clusterGuarantees(node: string, that: NodeGuarantee, deadline: Deadline): Promise<boolean> {
   const state = await stateIfKnown(deadline);
-  return state !== undefined && vouches(state, node, that);
+  return state !== undefined && stateGuarantees(state, node, that);
 }
 
-export function vouches({ fencingEnabled, nodes }: ClusterState, node: string, that: Vouched): boolean {
+export function stateGuarantees({ fencingEnabled, nodes }: ClusterState, node: string, that: NodeGuarantee): boolean {
   return (
     fencingEnabled && nodes.some((one) => one.name === node && !one.unclean && (that === 'clear' || !one.isMember))
   );
@@ -45,7 +45,7 @@ export async function lastFenced(node: string, deadline: Deadline): Promise<numb
   if (code !== 0) return undefined;
   const times = (await parseXml(stdout, 'stonith_admin').then(fencingEvents, () => []))
     .filter(({ target, status, action }) => target === node && status === 'success' && action !== 'on')
-    .map(({ at }) => secondsOf(at))
+    .map(({ at }) => epochSecondsOf(at))
     .filter((time) => !Number.isNaN(time));
   return times.length === 0 ? undefined : Math.max(...times);
 }

@@ -38,7 +38,7 @@ export interface Fencing {
 }
 
 /** A cluster of which nothing is known, with Pacemaker's defaults. */
-export const unknownCluster: Fencing = {
+export const defaultFencing: Fencing = {
   devices: [],
   levels: [],
   nodes: [],
@@ -72,7 +72,7 @@ export function readFencing(cib: Cib, traits: KnownTraits = {}): Fencing {
     levels,
     nodes,
     reboots: (fencingProperty(cib, 'action') ?? 'reboot') === 'reboot',
-    timeoutMs: durationMs(fencingProperty(cib, 'timeout') ?? '') || unknownCluster.timeoutMs,
+    timeoutMs: durationMs(fencingProperty(cib, 'timeout') ?? '') || defaultFencing.timeoutMs,
     priorityDelayMs: hasPriorities ? (durationMs(clusterProperty(cib, 'priority-fencing-delay') ?? '') ?? 0) : 0,
   };
 }
@@ -148,7 +148,7 @@ function behindArbiter(fencing: Fencing, { devices }: Level): string[] {
 }
 
 /** Whether a level can succeed with an arbiter's consent as its last word. A device that does not exist makes its level fail. */
-export function isVoid(fencing: Fencing, level: Level): boolean {
+export function succeedsWithoutFencing(fencing: Fencing, level: Level): boolean {
   const isIdle = (device: Device | undefined): boolean => device !== undefined && !actsOnTarget(device);
   return hasArbiter(fencing, level) && behindArbiter(fencing, level).every((id) => isIdle(deviceOf(fencing, id)));
 }
@@ -165,7 +165,8 @@ export function whyConsentIsUnsafe(fencing: Fencing, node: string, self: string)
   const isReal = (device: Device | undefined): boolean => device?.isEnabled === true && actsOnTarget(device);
   const hasDevice = (level: Level): boolean =>
     behindArbiter(fencing, level).some((id) => isReal(deviceOf(fencing, id)));
-  const empty = levels.find((level) => isVoid(fencing, level)) ?? (levels.some(hasDevice) ? undefined : levels[0]);
+  const empty =
+    levels.find((level) => succeedsWithoutFencing(fencing, level)) ?? (levels.some(hasDevice) ? undefined : levels[0]);
   return empty && noDeviceText(empty, node);
 }
 

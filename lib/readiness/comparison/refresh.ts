@@ -5,7 +5,7 @@ import { uptimeSeconds } from '../../host/clock';
 import { replaceFile } from '../../host/files/atomic-file';
 import { jsonValue, withFields } from '../../host/files/json';
 import { readLocalFile } from '../../host/files/local-file';
-import { inTurn } from '../../host/lock';
+import { withLockOrTimeout } from '../../host/lock';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { stopTrigger } from '../../host/programs/units';
 import { Deadline } from '../../ocf/deadline';
@@ -60,7 +60,7 @@ export async function refreshReport(demand?: Demand): Promise<Report | undefined
   if (!isSetUp()) return undefined;
   mkdirSync(stateDirectory, { recursive: true, mode: 0o700 });
   const deadline = Deadline.in(limitMs);
-  return inTurn(join(stateDirectory, 'lock'), deadline.within(limitMs / 3), () => refresh(demand, deadline));
+  return withLockOrTimeout(join(stateDirectory, 'lock'), deadline.within(limitMs / 3), () => refresh(demand, deadline));
 }
 
 async function refresh(demand: Demand | undefined, deadline: Deadline): Promise<Report> {

@@ -4,7 +4,7 @@ import type { RoleState } from '../../role-state/role-state';
 import { readTable } from '../../xcat/client';
 import { resolvedNames } from '../../xcat/references/addressing';
 import { applyChanges } from '../../xcat/references/change';
-import { hasPartsByName, wrongInterfaces } from './attributes';
+import { hasEntriesByName, wrongInterfaces } from './attributes';
 import { activePlacement } from './placement';
 
 /**
@@ -27,7 +27,7 @@ export async function adoptInterfaces(
   if (!regeneratesDhcp && now === (await roleState.read('interfaces'))) return;
   const read = (table: string) => readTable(table, deadline);
   const tables = { site: await read('site'), networks: await read('networks'), noderes: await read('noderes') };
-  const changes = hasPartsByName(tables)
+  const changes = hasEntriesByName(tables)
     ? wrongInterfaces({ ...tables, nodelist: await read('nodelist') }, placement, resolvedNames(readHosts()))
     : wrongInterfaces(tables, placement);
   // One at a time, to keep their order.

@@ -3,10 +3,16 @@ import { splitAlias } from '../../host/network/interfaces';
 import type { VirtualAddress } from '../../host/network/virtual-address';
 import { wordsOf } from '../../ocf/parameters';
 import type { Row } from '../../xcat/client';
-import { type Host, hostNaming, type Resolved } from '../../xcat/references/host-naming';
+import { type Host, hostNaming, type ResolvedNames } from '../../xcat/references/host-naming';
 import { enabledRows, type TableRows } from '../../xcat/references/rows';
-import { facing, holds, type WrongAttribute } from '../../xcat/tables';
-import { type Layout, partsOf, partsText, wantedDhcpInterfaces, wantedDnsInterfaces } from './interfaces';
+import { type AttributeChange, networkContains, xcatmasterKeyword } from '../../xcat/tables';
+import {
+  type InterfaceLayout,
+  interfaceEntriesText,
+  parseInterfaceEntries,
+  wantedDhcpInterfaces,
+  wantedDnsInterfaces,
+} from './interfaces';
 import type { Placement } from './placement';
 
 // The attributes from which xCAT derives an interface or a gateway of the management node.
@@ -23,23 +29,25 @@ const interfaceAttributes = ['dhcpinterfaces', 'dnsinterfaces'];
 export function wrongInterfaces(
   tables: TableRows,
   placement: Placement,
-  resolved: Resolved = new Map(),
-): WrongAttribute[] {
+  resolved: ResolvedNames = new Map(),
+): AttributeChange[] {
   const { hosts, virtual, hostname, probed, bridges, backends } = placement;
   const [main, ...extra] = virtual;
-  const isHome = (row: Row) => holds(row, main.ip) && row.mgtifname && !row.mgtifname.includes('!remote!');
+  const isHome = (row: Row) => networkContains(row, main.ip) && row.mgtifname && !row.mgtifname.includes('!remote!');
   const networks = enabledRows(tables, 'networks').map((row) => (isHome(row) ? { ...row, mgtifname: probed } : row));
   const asked = siteValue(tables, 'dhcpbackend').toLowerCase();
   const isKea = backends[asked === 'isc' || asked === 'kea' ? asked : 'auto'] === 'kea';
   const isDetected = (nic: string) =>
     isKea ? networks.some(({ mgtifname }) => mgtifname === nic) : detectedNames.test(nic) || bridges.includes(nic);
-  const defined = [...hosts[0].addresses, ...extra].filter(({ ip }) => networks.some((row) => holds(row, ip)));
+  const defined = [...hosts[0].addresses, ...extra].filter(({ ip }) =>
+    networks.some((row) => networkContains(row, ip)),
+  );
   // A further address may be in a public network, where nobody has asked for DHCP.
-  const hasRange = ({ ip }: HeldAddress) => networks.some((row) => holds(row, ip) && row.dynamicrange);
+  const hasRange = ({ ip }: HeldAddress) => networks.some((row) => networkContains(row, ip) && row.dynamicrange);
   // wrongSiteAttributes reports aliases.
   const value = (siteValue(tables, 'dhcpinterfaces') || siteValue(tables, 'dhcpinterface')).replace(/:\d+\b/g, '');
   const naming = hostNaming(tables, [{ ...main, hostname }, ...extra], resolved);
-  const layout: Layout = { hosts, ip: main.ip, naming, hasServiceNodes: hasServiceNodes(tables) };
+  const layout: InterfaceLayout = { hosts, ip: main.ip, naming, hasServiceNodes: hasServiceNodes(tables) };
   const wanted = wantedDhcpInterfaces(value, {
     ...layout,
     detected: [main, ...defined].map(({ nic }) => nic).filter(isDetected),
@@ -56,8 +64,8 @@ export function wrongInterfaces(
 }
 
 /** Whether only nodelist and /etc/hosts can tell whom some interfaces are for. Both grow with the site. */
-export function hasPartsByName(tables: TableRows): boolean {
-  const parts = interfaceAttributes.flatMap((attribute) => partsOf(siteValue(tables, attribute)));
+export function hasEntriesByName(tables: TableRows): boolean {
+  const parts = interfaceAttributes.flatMap((attribute) => parseInterfaceEntries(siteValue(tables, attribute)));
   return parts.some(({ whose = '' }) => /[a-z]/i.test(whose));
 }
 
@@ -65,11 +73,11 @@ export function hasPartsByName(tables: TableRows): boolean {
  * Gateways that xCAT resolves to the host's own address, also for BMCs and for nodes with static addresses. `<xcatmaster>` stays where it
  * may mean a service node, and on a host that does not forward, where it means no gateway.
  */
-export function wrongGateways(tables: TableRows, { virtual, forwards }: Placement): WrongAttribute[] {
+export function wrongGateways(tables: TableRows, { virtual, forwards }: Placement): AttributeChange[] {
   if (!forwards || hasServiceNodes(tables)) return [];
   return enabledRows(tables, 'networks').flatMap((row) => {
-    const address = virtual.find(({ ip }) => holds(row, ip));
-    return address && row.gateway === facing ? changed(row, 'gateway', address.ip) : [];
+    const address = virtual.find(({ ip }) => networkContains(row, ip));
+    return address && row.gateway === xcatmasterKeyword ? changed(row, 'gateway', address.ip) : [];
   });
 }
 
@@ -79,20 +87,20 @@ export function withoutVirtualAddresses(
   virtual: readonly [VirtualAddress, ...VirtualAddress[]],
   { node, addresses }: Host,
   forwards: boolean,
-  resolved: Resolved = new Map(),
-): WrongAttribute[] {
-  const ownIn = (row: Row) => addresses.find(({ ip }) => holds(row, ip));
-  const home = enabledRows(tables, 'networks').filter((row) => holds(row, virtual[0].ip));
+  resolved: ResolvedNames = new Map(),
+): AttributeChange[] {
+  const ownIn = (row: Row) => addresses.find(({ ip }) => networkContains(row, ip));
+  const home = enabledRows(tables, 'networks').filter((row) => networkContains(row, virtual[0].ip));
   const self = home.map(ownIn)[0]?.ip ?? node;
   const { isVirtual } = hostNaming(tables, virtual, resolved);
   const forSelf = (attribute: string) => {
-    const parts = partsOf(siteValue(tables, attribute));
+    const parts = parseInterfaceEntries(siteValue(tables, attribute));
     if (!parts.some(({ whose = '' }) => wordsOf(whose).some(isVirtual))) return [];
     const own = (whose: string) =>
       wordsOf(whose)
         .map((name) => (isVirtual(name) ? self : name))
         .join(',');
-    const wanted = partsText(parts.map(({ whose, names }) => ({ whose: whose && own(whose), names })));
+    const wanted = interfaceEntriesText(parts.map(({ whose, names }) => ({ whose: whose && own(whose), names })));
     return changedInSite(tables, attribute, wanted);
   };
   const isAlias = ({ mgtifname = '' }: Row) => splitAlias(mgtifname).label !== undefined;
@@ -102,16 +110,16 @@ export function withoutVirtualAddresses(
     ...interfaceAttributes.flatMap(forSelf),
     ...enabledRows(tables, 'networks')
       .filter(isGateway)
-      .flatMap((row) => changed(row, 'gateway', facing)),
+      .flatMap((row) => changed(row, 'gateway', xcatmasterKeyword)),
   ];
 }
 
-function changed(row: Row, attribute: string, wanted: string): WrongAttribute[] {
+function changed(row: Row, attribute: string, wanted: string): AttributeChange[] {
   const found = row[attribute] ?? '';
   return found === wanted ? [] : [{ table: 'networks', object: row.netname ?? '', attribute, found, wanted }];
 }
 
-function changedInSite(tables: TableRows, attribute: string, wanted: string): WrongAttribute[] {
+function changedInSite(tables: TableRows, attribute: string, wanted: string): AttributeChange[] {
   const found = enabledRows(tables, 'site').find(({ key }) => key === attribute)?.value ?? '';
   return found.trim() === wanted ? [] : [{ table: 'site', object: '', attribute, found, wanted }];
 }

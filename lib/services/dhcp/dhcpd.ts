@@ -1,7 +1,7 @@
-import { talk } from '../../host/network/service-requests';
+import { probeSocket } from '../../host/network/service-requests';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
-import type { Site } from '../../xcat/client';
+import type { SiteTable } from '../../xcat/client';
 import {
   type DhcpBackend,
   type Distribution,
@@ -43,22 +43,22 @@ export const dhcpd: Service = {
     directories: ['/etc/dhcp', '/var/lib/dhcp', '/var/lib/dhcpd', ...kea.directories],
     // ISC dhcpd flushes its leases itself.
     unflushed: kea.directories,
-    madeByUnit: kea.madeByUnit,
+    stateDirectories: kea.madeByUnit,
     files: ['/etc/dhcpd.conf', '/etc/default/isc-dhcp-server', '/etc/sysconfig/dhcpd'],
     namesNode: ['/etc/dhcp/dhcpd.conf', '/etc/dhcpd.conf', ...kea.namesNode],
     discovery: ['xcat/xnba/nets', 'pxelinux.cfg', 'pxelinux.cfg/p', 'etc'].map((path) => `/tftpboot/${path}`),
     accounts: ['dhcpd', ...kea.accounts],
   },
-  making: {
+  generator: {
     writes: [...iscFiles, ...kea.files],
     before: [['makedhcp', '-n']],
     test: (unit) => (unitNames(iscUnit).includes(unit) ? ['dhcpd', '-t'] : ['kea-dhcp4', '-t', kea.namesNode[0]]),
     after: [['makedhcp', '-a']],
-    runsUnmade: true,
+    runsOnOldConfig: true,
   },
-  elsewhere: ({ externalDhcp }) => (externalDhcp ? 'site.externaldhcpservers is set' : undefined),
-  beside: kea.beside,
-  ask: silence,
+  externalReason: ({ externalDhcp }) => (externalDhcp ? 'site.externaldhcpservers is set' : undefined),
+  companionUnits: kea.beside,
+  ask: hangProblem,
 };
 
 /**
@@ -86,12 +86,12 @@ const omapi = { host: '127.0.0.1', port: 7911 };
 const answerMs = 30_000;
 
 /** Asks both servers of this node where xCAT's own commands reach them. */
-export function askControlPorts(limitMs: number): Promise<(Awaited<ReturnType<typeof talk>> | undefined)[]> {
-  return Promise.all([talk(omapi, '', limitMs), kea.ask(limitMs)]);
+export function askControlPorts(limitMs: number): Promise<(Awaited<ReturnType<typeof probeSocket>> | undefined)[]> {
+  return Promise.all([probeSocket(omapi, '', limitMs), kea.ask(limitMs)]);
 }
 
 /** Whether the server hangs; nothing is known of one that has no control port. */
-async function silence(_site: Site, deadline: Deadline, limitMs = answerMs): Promise<Failure | undefined> {
+async function hangProblem(_site: SiteTable, deadline: Deadline, limitMs = answerMs): Promise<Failure | undefined> {
   if (!(await askControlPorts(deadline.limit(limitMs))).includes('silent')) return undefined;
   return new Failure('dhcp-silent', 'dhcpd accepts connections of makedhcp and does not answer: it hangs');
 }

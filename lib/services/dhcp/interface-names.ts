@@ -6,7 +6,7 @@ import type { OwnAddress } from '../../xcat/manifest';
 // A DHCP configuration names the interfaces of the node that it was made on. The next node may call them differently, or lack one.
 
 /** The interfaces that a configuration names. */
-export interface NamedInterfaces {
+export interface ConfiguredInterfaces {
   readonly interfaces?: readonly string[];
   /** Their addresses on that node: on another one, the same name may face another network. */
   readonly addresses?: readonly OwnAddress[];
@@ -26,7 +26,7 @@ export interface Renaming {
   readonly names: ReadonlyMap<string, string>;
   /** Interfaces that were left out on the former node. */
   readonly added: readonly string[];
-  readonly result: NamedInterfaces;
+  readonly result: ConfiguredInterfaces;
 }
 
 /** Comment lines, then the lists of interfaces of ISC dhcpd and Kea, then the places that name a single one. */
@@ -44,19 +44,19 @@ export function interfacesHere(): Interfaces {
 }
 
 /** The interfaces of a node that these texts name. */
-export function namedInterfaces(texts: readonly string[], node: Interfaces): NamedInterfaces {
+export function configuredInterfaces(texts: readonly string[], node: Interfaces): ConfiguredInterfaces {
   const named = texts.flatMap((text) => [...text.matchAll(parts)].map(([, list, single]) => list ?? single ?? ''));
   const words = new Set(named.flatMap((part) => part.match(word) ?? []));
-  return only(node, (name) => words.has(name));
+  return selectInterfaces(node, (name) => words.has(name));
 }
 
-function only({ names, addresses }: Interfaces, isNamed: (name: string) => boolean): NamedInterfaces {
+function selectInterfaces({ names, addresses }: Interfaces, isNamed: (name: string) => boolean): ConfiguredInterfaces {
   return { interfaces: names.filter(isNamed), addresses: addresses.filter(({ nic }) => isNamed(nic)) };
 }
 
 /** Matches interfaces by their networks. Undefined where the network of a missing one is unknown, or none would be left. */
 export function renamingFor(
-  { interfaces = [], addresses = [], leftOut = [] }: NamedInterfaces,
+  { interfaces = [], addresses = [], leftOut = [] }: ConfiguredInterfaces,
   node: Interfaces,
 ): Renaming | undefined {
   const facing = (networks: readonly OwnAddress[]) =>
@@ -78,7 +78,7 @@ export function renamingFor(
     ...leftOut.filter((one) => facing([one]).length === 0),
     ...addresses.filter(({ nic }) => names.get(nic) === ''),
   ];
-  return { names, added, result: { ...only(node, (name) => named.includes(name)), leftOut: missing } };
+  return { names, added, result: { ...selectInterfaces(node, (name) => named.includes(name)), leftOut: missing } };
 }
 
 export function withRenamedInterfaces(text: string, renaming: Renaming): string {

@@ -7,12 +7,12 @@ import type { Host, HostNaming } from '../../xcat/references/host-naming';
 // The values of site.dhcpinterfaces and site.dnsinterfaces with which xCAT serves the same networks on every node of the cluster.
 
 /** A part of site.dhcpinterfaces or site.dnsinterfaces: `eth0,eth1` for every host, or `mn1|eth0`, `service|bond0` for a node or group. */
-export interface Part {
+export interface InterfaceEntry {
   readonly whose: string | undefined;
   readonly names: readonly string[];
 }
 
-export function partsOf(text: string): Part[] {
+export function parseInterfaceEntries(text: string): InterfaceEntry[] {
   return text.split(';').flatMap((part) => {
     const [first = '', second] = part.split('|');
     const names = wordsOf(second ?? first);
@@ -20,11 +20,11 @@ export function partsOf(text: string): Part[] {
   });
 }
 
-export function partsText(parts: readonly Part[]): string {
+export function interfaceEntriesText(parts: readonly InterfaceEntry[]): string {
   return parts.map(({ whose, names }) => `${whose === undefined ? '' : `${whose}|`}${names.join(',')}`).join(';');
 }
 
-export interface Layout {
+export interface InterfaceLayout {
   /** This node first. */
   readonly hosts: readonly [Host, ...Host[]];
   /** The main virtual address. */
@@ -34,7 +34,7 @@ export interface Layout {
   readonly hasServiceNodes: boolean;
 }
 
-export interface DhcpLayout extends Layout {
+export interface DhcpLayout extends InterfaceLayout {
   /** The interfaces of this node that makedhcp finds when the attribute names none. */
   readonly detected: readonly string[];
   /** Those that it has to serve in that case. */
@@ -45,8 +45,9 @@ export interface DhcpLayout extends Layout {
 export function wantedDhcpInterfaces(value: string, layout: DhcpLayout): string {
   const { hosts, ip, naming, hasServiceNodes } = layout;
   const { isVirtual, isHost, includesHost } = naming;
-  const parts = partsOf(value);
-  const isNamed = (host: Host, { whose = '' }: Part) => wordsOf(whose).some((name) => includesHost(host, name));
+  const parts = parseInterfaceEntries(value);
+  const isNamed = (host: Host, { whose = '' }: InterfaceEntry) =>
+    wordsOf(whose).some((name) => includesHost(host, name));
   const given = (host: Host) =>
     parts
       .filter((part) => part.whose === undefined || wordsOf(part.whose).some(isVirtual) || isNamed(host, part))
@@ -69,18 +70,18 @@ export function wantedDhcpInterfaces(value: string, layout: DhcpLayout): string 
     return rest.length === 0 ? [] : [{ whose: rest.join(','), names }];
   });
   const shared = hasServiceNodes || others.length > 0 ? ip : undefined;
-  return partsText([...partsFor(layout, wantedOn, shared), ...others]);
+  return interfaceEntriesText([...entriesFor(layout, wantedOn, shared), ...others]);
 }
 
 /**
  * The same for site.dnsinterfaces. makedns takes only the first part that is for its host, and recognises neither lists nor groups.
  * Without such a part, named listens on all interfaces.
  */
-export function wantedDnsInterfaces(value: string, layout: Layout): string {
+export function wantedDnsInterfaces(value: string, layout: InterfaceLayout): string {
   const { hosts, ip, naming, hasServiceNodes } = layout;
-  const parts = partsOf(value);
-  const isNamed = (host: Host, part?: Part) => part?.whose !== undefined && naming.isHost(host, part.whose);
-  const isFor = (host: Host, part: Part) =>
+  const parts = parseInterfaceEntries(value);
+  const isNamed = (host: Host, part?: InterfaceEntry) => part?.whose !== undefined && naming.isHost(host, part.whose);
+  const isFor = (host: Host, part: InterfaceEntry) =>
     part.whose === undefined || naming.isVirtual(part.whose) || isNamed(host, part);
   const partOf = (host: Host) => parts.find((part) => isFor(host, part));
   const given = (host: Host) => partOf(host)?.names ?? [];
@@ -104,15 +105,15 @@ export function wantedDnsInterfaces(value: string, layout: Layout): string {
   const others = parts.filter((part) =>
     part.whose === undefined ? hasServiceNodes || part !== partOf(model) : !hosts.some((host) => isFor(host, part)),
   );
-  return partsText([...partsFor(layout, wantedOn, ip), ...others]);
+  return interfaceEntriesText([...entriesFor(layout, wantedOn, ip), ...others]);
 }
 
 /** One part, for `shared`, if all hosts need the same interfaces, and otherwise one for each host. */
-function partsFor(
-  { hosts, ip }: Layout,
+function entriesFor(
+  { hosts, ip }: InterfaceLayout,
   namesOn: (host: Host) => readonly string[],
   shared: string | undefined,
-): Part[] {
+): InterfaceEntry[] {
   const names = namesOn(hosts[0]);
   if (hosts.every((host) => isSame(namesOn(host), names))) return [{ whose: shared, names }];
   // By address: xCAT does not recognise a host whose name resolves to 127.0.1.1.

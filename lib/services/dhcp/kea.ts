@@ -2,20 +2,20 @@ import { existsSync } from 'node:fs';
 import { withoutComments } from '../../host/files/config-files';
 import { jsonValue } from '../../host/files/json';
 import { readLocalFile } from '../../host/files/local-file';
-import { talk } from '../../host/network/service-requests';
+import { probeSocket } from '../../host/network/service-requests';
 import { installedUnit } from '../../host/programs/units';
 import { type UnitNames, unitNames } from '../../xcat/distribution';
 
 /** The parts of Kea, each a unit and the file that it reads: the one that serves IPv4, then those beside it. */
 const parts = [
-  { unit: called('kea-dhcp4', 'kea-dhcp4-server'), file: '/etc/kea/kea-dhcp4.conf' },
-  { unit: called('kea-dhcp6', 'kea-dhcp6-server'), file: '/etc/kea/kea-dhcp6.conf' },
-  { unit: called('kea-dhcp-ddns', 'kea-dhcp-ddns-server'), file: '/etc/kea/kea-dhcp-ddns.conf' },
-  { unit: called('kea-ctrl-agent', 'kea-ctrl-agent'), file: '/etc/kea/kea-ctrl-agent.conf' },
+  { unit: keaUnitNames('kea-dhcp4', 'kea-dhcp4-server'), file: '/etc/kea/kea-dhcp4.conf' },
+  { unit: keaUnitNames('kea-dhcp6', 'kea-dhcp6-server'), file: '/etc/kea/kea-dhcp6.conf' },
+  { unit: keaUnitNames('kea-dhcp-ddns', 'kea-dhcp-ddns-server'), file: '/etc/kea/kea-dhcp-ddns.conf' },
+  { unit: keaUnitNames('kea-ctrl-agent', 'kea-ctrl-agent'), file: '/etc/kea/kea-ctrl-agent.conf' },
 ] as const;
 
 /** Kea's own packages for Debian have names of their own, too. */
-function called(usual: string, onDebian: string): UnitNames {
+function keaUnitNames(usual: string, onDebian: string): UnitNames {
   const debian = [onDebian, `isc-${onDebian}`];
   return { debian, redHat: [usual], suse: [usual], unknown: [...new Set([usual, ...debian])] };
 }
@@ -44,6 +44,6 @@ export const kea = {
 
   /** What the IPv4 server does with a command; undefined where it takes none. */
   ask(limitMs: number) {
-    return existsSync(socket) ? talk({ path: socket }, '{ "command": "version-get" }', limitMs) : undefined;
+    return existsSync(socket) ? probeSocket({ path: socket }, '{ "command": "version-get" }', limitMs) : undefined;
   },
 } as const;

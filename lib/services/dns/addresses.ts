@@ -11,7 +11,7 @@ import { isIPv4, sameNetwork } from '../../host/network/ip-address';
 import { failureCause, isInstalled, run, runOk } from '../../host/programs/run';
 import { Deadline } from '../../ocf/deadline';
 import { virtualAddressesHere } from '../../vip/state';
-import type { Site } from '../../xcat/client';
+import type { SiteTable } from '../../xcat/client';
 import { running } from '../running';
 import { listenLists } from './named';
 import { blocksIn, readNamedConf } from './named-conf';
@@ -62,16 +62,16 @@ export function withVirtualAddresses(
     .map((route) => `server ${networkText(route)} { ${sources(sourceOf(route) ?? '*').join(' ')} }; ${mark}\n`);
   const [main] = files.keys();
   return editedFiles(found, (_text, path) => {
-    const listening = extended(withoutRepeats(files.get(path) ?? '', ipv4), 'listen-on', (head, list) =>
+    const listening = prependToBlocks(withoutRepeats(files.get(path) ?? '', ipv4), 'listen-on', (head, list) =>
       missingListeners(head, list, ipv4),
     );
-    const text = extended(listening, 'server', inServer);
+    const text = prependToBlocks(listening, 'server', inServer);
     return path === main && servers.length > 0 ? text.replace(/\n?$/, '\n') + servers.join('') : text;
   });
 }
 
 /** Puts `entries` at the beginning of each block of a keyword. */
-function extended(text: string, keyword: string, entries: (head: string, body: string) => string[]): string {
+function prependToBlocks(text: string, keyword: string, entries: (head: string, body: string) => string[]): string {
   return blocksIn(withoutComments(text), keyword).reduceRight((edited, { head, body, at }) => {
     const added = entries(head, body).map((entry) => ` ${entry} ${mark}`);
     return edited.slice(0, at) + added.join('') + edited.slice(at);
@@ -129,13 +129,16 @@ export function routesIn(json: string): Route[] {
 }
 
 /** What `correctDnsConfiguration` would write. @throws Failure as runOk; system errors. */
-export async function dnsCorrections(site: Pick<Site, 'bindConfig'>, deadline: Deadline): Promise<ConfigFiles> {
+export async function dnsCorrections(site: Pick<SiteTable, 'bindConfig'>, deadline: Deadline): Promise<ConfigFiles> {
   const { stdout } = await runOk('ip', ['-json', '-4', 'route'], { deadline, timeoutMs: 5000 });
   return withVirtualAddresses(readNamedConf(site), virtualAddressesHere(), routesIn(stdout));
 }
 
 /** Fits the configuration to the virtual addresses on this node. Returns what it has done. @throws Failure as runOk; system errors. */
-export async function correctDnsConfiguration(site: Pick<Site, 'bindConfig'>, deadline: Deadline): Promise<string[]> {
+export async function correctDnsConfiguration(
+  site: Pick<SiteTable, 'bindConfig'>,
+  deadline: Deadline,
+): Promise<string[]> {
   const corrected = await dnsCorrections(site, deadline);
   if (corrected.size === 0) return [];
   const found = readNamedConf(site);

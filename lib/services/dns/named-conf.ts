@@ -2,7 +2,7 @@ import { dirname, resolve } from 'node:path';
 import { type ConfigFiles, pathIn, readConfigFiles, statementsOf } from '../../host/files/config-files';
 import { readLocalFile } from '../../host/files/local-file';
 import { attempt } from '../../ocf/failure';
-import type { Site } from '../../xcat/client';
+import type { SiteTable } from '../../xcat/client';
 
 // What xcatha reads of named's configuration.
 
@@ -26,12 +26,12 @@ export interface Zone {
 }
 
 /** The files that makedns may have written. */
-export function namedConfigurations({ bindConfig }: Pick<Site, 'bindConfig'>): string[] {
+export function namedConfigurations({ bindConfig }: Pick<SiteTable, 'bindConfig'>): string[] {
   return bindConfig === undefined ? ['/etc/named.conf', '/etc/bind/named.conf'] : [bindConfig];
 }
 
 /** Throws system errors. */
-export function readNamedConf(site: Pick<Site, 'bindConfig'>): ConfigFiles {
+export function readNamedConf(site: Pick<SiteTable, 'bindConfig'>): ConfigFiles {
   return readConfigFiles(...namedConfigurations(site));
 }
 

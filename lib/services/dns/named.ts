@@ -4,8 +4,8 @@ import { askNameServer } from '../../host/network/service-requests';
 import { run } from '../../host/programs/run';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
-import { standingAttachments } from '../../xcat/attached';
-import type { Site } from '../../xcat/client';
+import { currentAttachments } from '../../xcat/attached';
+import type { SiteTable } from '../../xcat/client';
 import { hookCommand, runBy, type Service } from '../service';
 import { namedConfigurations } from './named-conf';
 
@@ -47,27 +47,27 @@ export const named: Service = {
     files: [...files, ...unsharedBindConfig(site)],
     namesNode: [...namedConfigurations(site), debianOptions],
   }),
-  making: {
+  generator: {
     writes: configurations,
     before: [['makedns', '-n']],
     test: (_unit, site) => ['named-checkconf', '-z', '-j', ...namedConfigurations(site).filter(existsSync).slice(0, 1)],
-    impossible: ({ domain }) =>
+    impossibleReason: ({ domain }) =>
       domain === undefined ? 'site.domain is not set, so makedns has nothing to generate' : undefined,
     // makedns fails on a single invalid name in /etc/hosts, which must not stop the management node.
-    runsUnmade: true,
+    runsOnOldConfig: true,
   },
-  elsewhere: ({ externalDns }) => (externalDns ? 'site.externaldns is set' : undefined),
-  finish: afterLoading,
+  externalReason: ({ externalDns }) => (externalDns ? 'site.externaldns is set' : undefined),
+  afterStart: afterLoading,
   ask: answerProblem,
 };
 
 /** The file that site.bindconf names, if it would not move with the management node otherwise. */
-export function unsharedBindConfig({ bindConfig }: Site): string[] {
-  const shared = [...files, ...(named.data?.directories ?? []), ...standingAttachments().map(({ path }) => path)];
+export function unsharedBindConfig({ bindConfig }: SiteTable): string[] {
+  const shared = [...files, ...(named.data?.directories ?? []), ...currentAttachments().map(({ path }) => path)];
   return bindConfig === undefined || isBelow(bindConfig, shared) ? [] : [bindConfig];
 }
 
-async function afterLoading(deadline: Deadline, site: Site): Promise<void> {
+async function afterLoading(deadline: Deadline, site: SiteTable): Promise<void> {
   if (site.master === '' || (await answerProblem(site, deadline, loadingMs))) return;
   // Until named has loaded its zones it answers SERVFAIL, and it caches that answer for a second (servfail-ttl).
   await run('rndc', ['flush'], { deadline, timeoutMs: 1000 });
@@ -78,7 +78,7 @@ async function afterLoading(deadline: Deadline, site: Site): Promise<void> {
 
 /** Whether the name server at the management node's address answers, asked directly and not through the resolver. */
 async function answerProblem(
-  { master, domain = 'localhost' }: Site,
+  { master, domain = 'localhost' }: SiteTable,
   deadline: Deadline,
   limitMs = answerLimitMs,
 ): Promise<Failure | undefined> {

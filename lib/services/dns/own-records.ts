@@ -6,7 +6,7 @@ import { failureCause, run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
 import { corosyncNodes } from '../../pacemaker/corosync';
 import { vipState } from '../../vip/state';
-import type { Site } from '../../xcat/client';
+import type { SiteTable } from '../../xcat/client';
 import { absoluteName, keysIn, readNamedConf, zonesIn } from './named-conf';
 
 // The records that are about the management node itself. They change by dynamic updates, which leave the rest of a zone alone.
@@ -31,7 +31,7 @@ const ttl = 86400;
  * Returns what has failed. Throws system errors.
  */
 export async function updateOwnRecords(
-  site: Site,
+  site: SiteTable,
   deadline: Deadline,
   formerNames: readonly string[] = [],
 ): Promise<string[]> {

@@ -5,7 +5,7 @@ import type { ActionContext } from '../../ocf/agent';
 import { messageOf } from '../../ocf/failure';
 import { virtualAddressesHere } from '../../vip/state';
 import { isSetUp } from '../../xcat/manifest';
-import { note, running } from '../running';
+import { running, updateState } from '../running';
 import { needsNoXcatd } from '../selection';
 import { roleUsesNfs } from './service';
 
@@ -61,7 +61,7 @@ export async function releaseNfsClients(
   const warn = (ip: string, error: unknown) => {
     const text = `NFS at ${ip} stays blocked: ${messageOf(error)}`;
     log.warning(text);
-    note(instance, ({ lacking = [] }) => ({ lacking: [...lacking, text] }));
+    updateState(instance, ({ lacking = [] }) => ({ lacking: [...lacking, text] }));
   };
   await Promise.all(ips.filter(isHeld).map((ip) => release(ip).catch((error: unknown) => warn(ip, error))));
 }

@@ -5,7 +5,7 @@ import { withFields } from '../../host/files/json';
 import { isBelow } from '../../host/files/paths';
 import { editNameFile, readNameFile } from '../../host/names/text-block';
 import type { RoleState } from '../../role-state/role-state';
-import { exportsMark, hasExportsMark, rolePlaces } from './service';
+import { exportsMark, hasExportsMark, rolePaths } from './service';
 
 // The lines that export shared paths follow the management node. On the active node they stand in the files where xCAT and the
 // administrator wrote them. A node's own lines for those paths are commented out from the set-up until the removal.
@@ -20,12 +20,12 @@ type Lines = Readonly<Record<string, readonly string[]>>;
 
 /** Saves the lines of the active node. @throws Failure `storage-*`; system errors. */
 export async function saveExports(roleState: RoleState): Promise<void> {
-  const files = linesFor(rolePlaces(), (line) => line);
+  const files = linesFor(rolePaths(), (line) => line);
   if (Object.keys(files).length > 0 || (await readSaved(roleState))) await roleState.write(recordName, { files });
 }
 
 /** Saves the lines of the node whose data becomes the shared data. @throws as saveExports. */
-export async function saveFirstExports(places: readonly string[], roleState: RoleState): Promise<void> {
+export async function saveInitialExports(places: readonly string[], roleState: RoleState): Promise<void> {
   const files = linesFor(places, enable);
   if (Object.keys(files).length > 0 && !(await readSaved(roleState))) await roleState.write(recordName, { files });
 }
@@ -35,7 +35,7 @@ export async function saveFirstExports(places: readonly string[], roleState: Rol
  * among them. @throws as saveExports.
  */
 export async function installExports(roleState: RoleState): Promise<string[]> {
-  const places = rolePlaces();
+  const places = rolePaths();
   const saved = await readSaved(roleState);
   const found = isMarkedActive() ? [] : enabledExports(places);
   await disableAll(places);
@@ -71,7 +71,7 @@ export function restoreOwnExports(): Promise<void> {
 }
 
 /** Makes the saved lines permanent on a node that goes on with xCAT alone. @throws as saveExports. */
-export async function keepExports(places: readonly string[], roleState: RoleState): Promise<void> {
+export async function makeExportsPermanent(places: readonly string[], roleState: RoleState): Promise<void> {
   const saved = await readSaved(roleState);
   await restoreOwnExports();
   if (!saved || JSON.stringify(saved) === JSON.stringify(linesFor(places, enable))) return;

@@ -1,7 +1,7 @@
 import { statSync } from 'node:fs';
 import { exportFiles, exportsDirectory } from '../../host/exports';
 import { withFields } from '../../host/files/json';
-import { inTurn } from '../../host/lock';
+import { withLockOrTimeout } from '../../host/lock';
 import { type ClientRecord, clientRecordsFile, readClientRecords } from '../../host/nfs/client-records';
 import { isInGracePeriod, lockHolders, lockHoldersDirectory } from '../../host/nfs/lock-holders';
 import { Deadline } from '../../ocf/deadline';
@@ -44,8 +44,8 @@ function sorted(list: readonly string[]): string[] {
 }
 
 /** Keeps the stop and xcatha-clients.service from saving at the same time. */
-export function inTurnToSave<T>(deadline: Deadline, save: () => Promise<T>): Promise<T> {
-  return inTurn('/run/xcatha-nfs.lock', deadline.within(5000), save);
+export function withNfsSaveLock<T>(deadline: Deadline, save: () => Promise<T>): Promise<T> {
+  return withLockOrTimeout('/run/xcatha-nfs.lock', deadline.within(5000), save);
 }
 
 /** Returns a function that saves the exports and clients if they have changed since its last call. It throws as saveClients. */
@@ -57,7 +57,7 @@ export function nfsChangeSaver(): () => Promise<void> {
     const now = [isInGracePeriod(), ...[...lists, exportsDirectory, ...exportFiles()].map(versionOf)].join();
     if (now === saved || !serving()) return;
     const deadline = Deadline.in(saveLimitMs);
-    await inTurnToSave(deadline, async () => {
+    await withNfsSaveLock(deadline, async () => {
       const known = serving();
       const roleState = known && (await openRoleState(known.node, deadline));
       if (!roleState) return;

@@ -16,14 +16,14 @@ import { nfsRuns } from './service';
 // period in which they reclaim them.
 
 const limitMs = 10_000;
-const politeMs = 20_000;
+const stopTimeoutMs = 20_000;
 /** A path written here makes lockd drop the locks on that file system (nfsd(7)). */
 const unlockFile = '/proc/fs/nfsd/unlock_filesystem';
 
 /** The unit ends the server before it unexports anything. @throws Failure `unit-stop`, `nfs-stays`. */
 export async function stopServer(units: readonly string[], deadline: Deadline): Promise<void> {
   const runs = await nfsRuns(deadline);
-  for (const unit of units) await stopUnit(unit, deadline, politeMs);
+  for (const unit of units) await stopUnit(unit, deadline, stopTimeoutMs);
   const ended = () => !listeningPorts().has('tcp', nfsPort);
   if (!runs || (await waitUntil(ended, deadline.within(limitMs)))) return;
   throw new Failure('nfs-stays', `nfs: the kernel still serves tcp port ${nfsPort}; it may be blocked on the storage`);

@@ -2,7 +2,7 @@ import { configuredExports, currentExports, exportFiles, type NfsExport } from '
 import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
 import { isActive, startCommands } from '../../host/programs/units';
-import { isForOneNode, mountOf, ownFileSystem, readMounts } from '../../host/storage/mounts';
+import { isSingleNodeFileSystem, mountOf, ownFileSystem, readMounts } from '../../host/storage/mounts';
 import { programOnStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
@@ -27,7 +27,7 @@ export const nfs: Service = {
   tcp: [2049],
   inKernel: true,
   hooks: scopeHooks,
-  finish: reexport,
+  afterStart: reexport,
   problem: exportsProblem,
 };
 
@@ -70,7 +70,7 @@ export async function reexport(deadline: Deadline): Promise<void> {
 
 /** Whether /etc/exports names a path of the management node's data. Reads local files only. */
 export function roleIsExported(): boolean {
-  return ofRole(configuredExports()).length > 0;
+  return roleExportsAmong(configuredExports()).length > 0;
 }
 
 /** Whether xcatha has changed the exports files. */
@@ -86,36 +86,36 @@ export function roleUsesNfs(): boolean {
 /** Whether the NFS server serves nothing but the management node's data on this node. */
 export function exportsBelongToRole(): boolean {
   const all = configuredExports();
-  return roleUsesNfs() && ofRole(all).length === all.length;
+  return roleUsesNfs() && roleExportsAmong(all).length === all.length;
 }
 
 /** What of the management node's data is exported now, and to whom. */
 export function roleExportsNow(): NfsExport[] {
-  return ofRole(currentExports()).filter(({ client }) => client !== '');
+  return roleExportsAmong(currentExports()).filter(({ client }) => client !== '');
 }
 
 /** Which of the management node's paths in /etc/exports is not exported, if so. */
 function exportsProblem(): Failure | undefined {
   const now = new Set(roleExportsNow().map(({ path }) => path));
   // exportfs follows symbolic links: a path that is attached by one is exported under its name on the shared directory.
-  const configured = new Set(ofRole(configuredExports()).map(({ path }) => path));
+  const configured = new Set(roleExportsAmong(configuredExports()).map(({ path }) => path));
   const lost = [...configured].filter((path) => !namesOfPath(path).some((name) => now.has(name)));
   return lost.length > 0 ? new Failure('nfs-exports', `nfs: no longer exported: ${lost.join(', ')}`) : undefined;
 }
 
-function ofRole(exports: readonly NfsExport[]): NfsExport[] {
-  const places = exports.length > 0 ? rolePlaces() : [];
+function roleExportsAmong(exports: readonly NfsExport[]): NfsExport[] {
+  const places = exports.length > 0 ? rolePaths() : [];
   return exports.filter(({ path }) => isBelow(path, places));
 }
 
 /** The shared paths under both their names, and all of a file system that moves with them. */
-export function rolePlaces(): readonly string[] {
+export function rolePaths(): readonly string[] {
   const places = attachedPlaces();
   if (places.length === 0) return standardPaths('sqlite');
   const mounts = readMounts();
   const moving = attachedSets().flatMap(({ directory }) => {
     const mount = mountOf(mounts, directory);
-    return mount && isForOneNode(mount) && !ownFileSystem(mounts, directory) ? [mount.mountPoint] : [];
+    return mount && isSingleNodeFileSystem(mount) && !ownFileSystem(mounts, directory) ? [mount.mountPoint] : [];
   });
   return [...places, ...moving];
 }

@@ -2,9 +2,9 @@ import { hostname } from 'node:os';
 import { pauseNfs, resumeNfs } from '../../host/nfs/ports';
 import type { ActionContext } from '../../ocf/agent';
 import { messageOf } from '../../ocf/failure';
-import { type RoleState, restore } from '../../role-state/role-state';
-import { note, type Running, running, servesNfs } from '../running';
-import { type AskedServices, type Chosen, serviceNamesOf } from '../selection';
+import { type RoleState, restoreOrWarn } from '../../role-state/role-state';
+import { type Running, running, servesNfs, updateState } from '../running';
+import { type RequestedServices, type ServiceInstance, serviceNamesOf } from '../selection';
 import { holdNfsClients, isHeld, releaseNfsClients, virtualIps } from './block-clients';
 import { installExports, restoreOwnExports } from './exports';
 import { noClients, readSavedClients } from './saved-clients';
@@ -18,7 +18,7 @@ import { exportsBelongToRole, hasExportsMark, nfs, nfsRuns, reexport } from './s
  * @throws Failure `storage-*`.
  */
 export async function prepareNfs(
-  asked: AskedServices,
+  asked: RequestedServices,
   except: readonly string[],
   roleState: RoleState | undefined,
   { instance, log }: ActionContext,
@@ -36,16 +36,16 @@ export async function prepareNfs(
       log.warning(`nfs: the exports of the previous active node replace this node's line: ${line}`);
   };
   const lacking: string[] = [];
-  return (await restore('NFS exports', install(), lacking)) ? { nfs: 'starting' } : { nfs: 'unmanaged', lacking };
+  return (await restoreOrWarn('NFS exports', install(), lacking)) ? { nfs: 'starting' } : { nfs: 'unmanaged', lacking };
 }
 
 /** Where the resource has no server to take over, clients need not wait for one. Never throws. */
-export async function startWithoutNfs(asked: AskedServices, context: ActionContext): Promise<void> {
+export async function startWithoutNfs(asked: RequestedServices, context: ActionContext): Promise<void> {
   const { instance, deadline, log } = context;
   const { nfs: stage, services = [] } = running.recall(instance) ?? {};
   if (stage === undefined || (stage === 'starting' && serviceNamesOf(services).includes('nfs'))) return;
   try {
-    if (stage === 'starting') note(instance, () => ({ nfs: 'serving' }));
+    if (stage === 'starting') updateState(instance, () => ({ nfs: 'serving' }));
     // The site has taken the server out of the cluster's hands.
     if (!asked.names.includes('nfs') && hasExportsMark()) {
       await restoreOwnExports();
@@ -62,7 +62,7 @@ export async function startWithoutNfs(asked: AskedServices, context: ActionConte
  * this host's own exports is restarted, and its clients do the same. @throws what `start` throws; Failure `unit-stop`, `nfs-stays`.
  */
 export async function takeOverNfs<T>(
-  { units }: Chosen,
+  { units }: ServiceInstance,
   roleState: RoleState | undefined,
   context: ActionContext,
   start: () => Promise<T>,
@@ -91,7 +91,7 @@ export async function takeOverNfs<T>(
     await expectClients(all, saved && !servesOwn ? 'replace' : 'add', deadline).catch(warn);
     return await start();
   } finally {
-    note(instance, () => ({ nfs: 'serving' }));
+    updateState(instance, () => ({ nfs: 'serving' }));
     await Promise.all([releaseNfsClients(virtualIps(), context), servesOwn && resumeNfs(deadline).catch(warn)]);
     // Nothing records which address a client has mounted. It ignores the others.
     const holders = new Map([[node, own.v3], ...ips.map((ip) => [ip, v3] as const)]);

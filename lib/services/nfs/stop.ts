@@ -9,12 +9,12 @@ import type { Deadline } from '../../ocf/deadline';
 import { attempt, messageOf } from '../../ocf/failure';
 import type { RoleState } from '../../role-state/role-state';
 import { type Running, running, servesNfs } from '../running';
-import { type Chosen, serviceNamesOf } from '../selection';
+import { type ServiceInstance, serviceNamesOf } from '../selection';
 import { holdNfsClients, virtualIps } from './block-clients';
 import { saveExports, withdrawExports } from './exports';
-import { inTurnToSave, type NfsClients, noClients, saveClients } from './saved-clients';
+import { type NfsClients, noClients, saveClients, withNfsSaveLock } from './saved-clients';
 import { announceRestart, dropLocks, expectClients, presentClients, stopServer } from './server';
-import { exportsBelongToRole, hasExportsMark, nfsRuns, roleExportsNow, rolePlaces, roleUsesNfs } from './service';
+import { exportsBelongToRole, hasExportsMark, nfsRuns, roleExportsNow, rolePaths, roleUsesNfs } from './service';
 
 // The NFS part of a stop of xcat-services.
 
@@ -25,7 +25,7 @@ export async function saveExportsBeforeStop(roleState: RoleState | undefined, co
   const { instance, deadline, log } = context;
   const state = running.resources().includes(instance) ? running.recall(instance) : undefined;
   if (!roleState || !state || !servesNfs(state)) return;
-  await inTurnToSave(deadline, () => saveExports(roleState)).catch((error: unknown) =>
+  await withNfsSaveLock(deadline, () => saveExports(roleState)).catch((error: unknown) =>
     log.warning(`the NFS exports were not saved for the next node: ${messageOf(error)}`),
   );
 }
@@ -35,7 +35,7 @@ export async function saveExportsBeforeStop(roleState: RoleState | undefined, co
  * before for this host's own exports, it is started again. @throws Failure `unit-stop`, `nfs-stays`.
  */
 export async function handOverNfs(
-  { units }: Chosen,
+  { units }: ServiceInstance,
   state: Running | undefined,
   roleState: RoleState | undefined,
   context: ActionContext,
@@ -43,7 +43,7 @@ export async function handOverNfs(
   const { deadline, log } = context;
   const warn = (error: unknown) => log.warning(`nfs: ${messageOf(error)}`);
   await holdNfsClients(virtualIps(), context);
-  if (roleState && state && servesNfs(state)) await inTurnToSave(deadline, () => saveClients(roleState)).catch(warn);
+  if (roleState && state && servesNfs(state)) await withNfsSaveLock(deadline, () => saveClients(roleState)).catch(warn);
   const wasStarted = state !== undefined && serviceNamesOf(state.services).includes('nfs');
   // On exports that cannot be read, the server stays stopped.
   const servesOwn =
@@ -51,7 +51,7 @@ export async function handOverNfs(
   if (servesOwn) await pauseNfs(deadline).catch(warn);
   const own = servesOwn ? presentClients() : noClients;
   await stopServer(units, deadline);
-  await withdrawExports(rolePlaces()).catch(warn);
+  await withdrawExports(rolePaths()).catch(warn);
   const keepsLocks = await lockdRuns(deadline);
   if (keepsLocks) await dropLocks(deadline).catch(warn);
   if (servesOwn) return resumeOwnExports(units, own, context);
@@ -80,7 +80,7 @@ async function resumeOwnExports(units: readonly string[], clients: NfsClients, c
 }
 
 /** For a boot, before the server starts: does what a crash has kept the stop from doing. Throws system errors. */
-export async function tidyNfs(places: readonly string[], deadline: Deadline): Promise<void> {
+export async function cleanUpNfsAtBoot(places: readonly string[], deadline: Deadline): Promise<void> {
   if (!roleUsesNfs()) return;
   await announceUnderOwnName();
   if (!hasExportsMark()) return;

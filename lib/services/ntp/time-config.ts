@@ -1,5 +1,10 @@
 import { existsSync } from 'node:fs';
-import { keepStandIns, putStandIns, restoreOwnFiles, standInsRecord } from '../../host/files/file-override';
+import {
+  makeOverridesPermanent,
+  overrideFiles,
+  overridesRecordPath,
+  restoreOwnFiles,
+} from '../../host/files/file-override';
 import { withFields } from '../../host/files/json';
 import { readLocalFile } from '../../host/files/local-file';
 import { run } from '../../host/programs/run';
@@ -16,7 +21,7 @@ import { ntp } from './service';
 
 /** In the role state: `Saved`. In the run state: the text of this node's file when it was last saved or restored. */
 const recordName = 'time-config';
-const standInName = 'time-config-before';
+const overrideName = 'time-config-before';
 const restartMs = 20_000;
 
 type Daemon = 'chronyd' | 'ntpd';
@@ -67,14 +72,14 @@ async function install(saved: Saved, { daemon, unit, path }: TimeService, deadli
     log.warning(`makentp configured ${saved.daemon}, but this node has ${daemon}: install the same one on both nodes`);
     return;
   }
-  const [obstacle] = await putStandIns(standInName, [{ path, text: saved.text, mode: 0o644 }]);
+  const [obstacle] = await overrideFiles(overrideName, [{ path, text: saved.text, mode: 0o644 }]);
   if (obstacle !== undefined) throw new Error(`${obstacle} is in the way`);
   try {
     await restartUnit(unit, deadline.within(restartMs));
     log.info(`${path} is the configuration that makentp wrote for the management node`);
   } catch (error) {
     log.warning(`this node keeps its own ${path}, because that of makentp does not work here: ${messageOf(error)}`);
-    await restoreOwnFiles(standInName);
+    await restoreOwnFiles(overrideName);
     await restartUnit(unit, deadline.within(restartMs));
   }
 }
@@ -95,8 +100,8 @@ export async function saveTimeConfig(roleState: RoleState): Promise<void> {
 /** Gives this node its own configuration back, and has the time service load it. Throws system errors. */
 export async function restoreOwnTimeConfig(deadline: Deadline, log: Log): Promise<void> {
   forget(recordName);
-  if (!existsSync(standInsRecord(standInName))) return;
-  for (const path of await restoreOwnFiles(standInName)) {
+  if (!existsSync(overridesRecordPath(overrideName))) return;
+  for (const path of await restoreOwnFiles(overrideName)) {
     log.warning(
       `the time service keeps the configuration that it got while this node was active; the original is ${path}`,
     );
@@ -107,10 +112,10 @@ export async function restoreOwnTimeConfig(deadline: Deadline, log: Log): Promis
 }
 
 /** Makes the saved configuration permanent on a node that goes on with xCAT alone. Returns where its own is kept. @throws as restoreTimeConfig. */
-export async function keepTimeConfig(roleState: RoleState, log: Log): Promise<string[]> {
+export async function makeTimeConfigPermanent(roleState: RoleState, log: Log): Promise<string[]> {
   await restoreTimeConfig(roleState, log);
   forget(recordName);
-  return keepStandIns(standInName);
+  return makeOverridesPermanent(overrideName);
 }
 
 function timeService(): TimeService | undefined {

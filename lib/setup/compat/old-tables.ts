@@ -1,15 +1,15 @@
 import { databaseFor } from '../../database/engines';
-import type { ServerBefore } from '../../database/provision';
+import type { OriginalServerState } from '../../database/provision';
 import { provisionFor } from '../../database/provisions';
 import { readLocalFile } from '../../host/files/local-file';
 import { stopUnit } from '../../host/programs/units';
 import { Deadline } from '../../ocf/deadline';
 import { databaseContext, startXcatd, stopXcatd } from '../../site/local-services';
-import { Finding, type RemovalContext } from '../../steps/step';
+import { type RemovalContext, StepPlan } from '../../steps/step';
 import { cfglocFile } from '../../xcat/cfgloc';
 import type { DatabaseEngine } from '../../xcat/layout';
 import { xcatdUnit } from '../../xcat/layout';
-import { changeAttribute, type WrongAttribute } from '../../xcat/tables';
+import { type AttributeChange, changeAttribute } from '../../xcat/tables';
 import { putCfgloc } from '../steps/database';
 
 /*
@@ -23,7 +23,7 @@ const changeMs = 120_000;
 /** What such a version noted of the attributes. */
 interface OldAttributes {
   readonly database: DatabaseEngine;
-  readonly changed: readonly WrongAttribute[];
+  readonly changed: readonly AttributeChange[];
 }
 
 /** And of the database. */
@@ -31,7 +31,7 @@ interface OldDatabase {
   readonly engine: DatabaseEngine;
   /** The one before; today's journals have none. */
   readonly from?: DatabaseEngine;
-  readonly server: ServerBefore & { readonly ran: boolean };
+  readonly server: OriginalServerState & { readonly ran: boolean };
   /** cfgloc before, without its password; null: there was none. */
   readonly cfgloc: string | null;
   readonly created: boolean;
@@ -53,11 +53,11 @@ export function startedForOldSetup(context: RemovalContext): string[] {
   ];
 }
 
-export function checkOldTables(context: RemovalContext): Finding {
+export function checkOldTables(context: RemovalContext): StepPlan {
   const { attributes, moved } = oldMemos(context);
   const changed = attributes?.changed ?? [];
-  if (changed.length === 0 && !moved) return Finding.unneeded('its local tables were not changed');
-  return Finding.todo(
+  if (changed.length === 0 && !moved) return StepPlan.unneeded('its local tables were not changed');
+  return StepPlan.todo(
     ...(moved ? [`restore ${cfglocFile} and ${moved.engine}`] : []),
     ...changed.map(({ attribute, found }) => `${attribute}=${found || '(empty)'}`),
   );

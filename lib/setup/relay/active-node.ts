@@ -3,24 +3,24 @@ import { isStarted } from '../../cluster/state/situation';
 import { requireShape } from '../../host/files/shape';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
-import { answersTo, seen } from '../../site/fact';
+import { answersTo, valueIfKnown } from '../../site/fact';
 import { Refusal } from '../../site/refusal';
 import type { Request } from '../../site/request';
 import { isMountedElsewhere, siteQuestions } from '../../site/site';
 import { isSetUp } from '../../xcat/manifest';
-import { ask, NoAnswer } from './channel';
-import { type RelayedView, type Requests, viewShape } from './protocol';
+import { NoAnswer, sendRequest } from './channel';
+import { type RelayedView, type RelayRequests, viewShape } from './protocol';
 
 const lookMs = 60_000;
 
 /** Has the active node do something for this `node`, and returns its answer. @throws NoAnswer; Error. */
-export async function askActiveNode<Name extends keyof Requests>(
+export async function askActiveNode<Name extends keyof RelayRequests>(
   node: string,
   name: Name,
-  details: Requests[Name],
+  details: RelayRequests[Name],
 ): Promise<unknown> {
   try {
-    return await ask(node, { name, details });
+    return await sendRequest(node, { name, details });
   } catch (error) {
     if (!(error instanceof NoAnswer)) throw error;
     throw new NoAnswer(`${error.message}: install this release of xcatha there, and run xcatha-setup there`);
@@ -30,11 +30,11 @@ export async function askActiveNode<Name extends keyof Requests>(
 /** Undefined unless the cluster has mounted the shared directory on another node only. @throws Refusal where that does not answer. */
 export async function relayedView(request: Request): Promise<RelayedView | undefined> {
   const { cluster, settings, storage, role } = siteQuestions(Deadline.in(lookMs), request);
-  const here = seen(await cluster());
+  const here = valueIfKnown(await cluster());
   const data = here?.situation.resources.find(({ id }) => id === shareddata.name);
   if (!here || !data || !isStarted(data)) return undefined;
   const look = await answersTo({ cluster, settings, storage, role });
-  if (!seen(look.storage) || !isMountedElsewhere(look)) return undefined;
+  if (!valueIfKnown(look.storage) || !isMountedElsewhere(look)) return undefined;
   try {
     const view = await askActiveNode(here.node, 'look', {});
     return requireShape(view, viewShape, "the active node's answer");

@@ -28,7 +28,7 @@ type Handler = (node: string, request: unknown) => Promise<unknown>;
 export class NoAnswer extends Error {}
 
 /** Sends a request from this node, and returns the answer. @throws NoAnswer; Error with what has failed on the active node. */
-export async function ask(node: string, request: object): Promise<unknown> {
+export async function sendRequest(node: string, request: object): Promise<unknown> {
   const keys = newKeys();
   const message = messageText('request', [keys.getPublicKey(), pack(request)]);
   const deadline = Deadline.in(answerMs);
@@ -56,7 +56,7 @@ function valueIn(answer: unknown): unknown {
 }
 
 /** Answers the requests of all nodes, and returns at once where there is none. @throws Failure `cluster-refused`. */
-export async function serve(handle: Handler): Promise<void> {
+export async function serveRequests(handle: Handler): Promise<void> {
   const whole = Deadline.in(longestMs);
   const answered = new Set<string>();
   let linger = Deadline.in(0);

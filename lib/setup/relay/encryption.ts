@@ -9,14 +9,14 @@ const cipher = 'aes-256-gcm';
 /** The size limit of an uncompressed message, in bytes. */
 const maxOutputLength = 4 * 1024 * 1024;
 
-export type Kind = 'request' | 'answer';
+export type MessageKind = 'request' | 'answer';
 
-export function messageText(kind: Kind, parts: readonly Buffer[]): string {
+export function messageText(kind: MessageKind, parts: readonly Buffer[]): string {
   return [kind, ...parts.map((part) => part.toString('base64url'))].join('.');
 }
 
 /** Undefined unless the message is of this kind. */
-export function partsOf(text: string, kind: Kind): Buffer[] | undefined {
+export function partsOf(text: string, kind: MessageKind): Buffer[] | undefined {
   const [found, ...parts] = text.split('.');
   return found === kind ? parts.map((part) => Buffer.from(part, 'base64url')) : undefined;
 }

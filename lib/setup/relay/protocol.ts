@@ -25,7 +25,7 @@ import {
   versionsFields,
 } from '../../shared-data/record-shapes';
 import type { StorageFacts } from '../../site/facts/shared-directory';
-import type { Site } from '../../xcat/client';
+import type { SiteTable } from '../../xcat/client';
 import { type DatabaseEngine, databaseEngines } from '../../xcat/layout';
 import type { Manifest, NodeRecord, Origin } from '../../xcat/manifest';
 
@@ -36,14 +36,14 @@ export interface RelayedView {
   readonly storage: StorageFacts;
   /** Whether each shared path is a file or a directory, by its place on the shared directory. */
   readonly kinds: Readonly<Record<string, string | undefined>>;
-  readonly site: Site;
+  readonly site: SiteTable;
   readonly hostKeys: HostKeys | undefined;
   /** The text of the active node's DRBD resource file. */
   readonly drbdFile: string | undefined;
 }
 
 /** What a set-up can ask of the active node, and the details of each request. */
-export interface Requests {
+export interface RelayRequests {
   look: Record<string, never>;
   /** Write the asking node's record, or remove it. */
   record: { readonly record: NodeRecord | undefined };
@@ -84,7 +84,7 @@ const recordShape = fields<NodeRecord>({
   joined: optional(number),
 });
 
-export const requestShapes: { readonly [Name in keyof Requests]: Shape<Requests[Name]> } = {
+export const requestShapes: { readonly [Name in keyof RelayRequests]: Shape<RelayRequests[Name]> } = {
   look: fields({}),
   record: fields({ record: optional(recordShape) }),
   forget: fields({ nodes: listOf(hostName) }),
@@ -138,7 +138,7 @@ const storageShape = fields<StorageFacts>({
 export const viewShape = fields<RelayedView>({
   storage: storageShape,
   kinds: mapOf(line),
-  site: fields<Site>({
+  site: fields<SiteTable>({
     master: line,
     domain: optional(line),
     dhcpBackend: optional(line),

@@ -18,19 +18,21 @@ import { type Manifest, readManifest, storageLimitMs } from '../../xcat/manifest
 import { forgetNodes, putNodeRecord } from '../node-records';
 import { admitClients } from '../steps/database';
 import { trustNames } from '../steps/policy';
-import { type RelayedView, type Requests, requestShapes } from './protocol';
+import { type RelayedView, type RelayRequests, requestShapes } from './protocol';
 
 // What the active node does for the set-up of another node.
 
 const limitMs = 30_000;
 
 /** The node that asks, and the shared directory on this one. */
-interface Asker {
+interface Requester {
   readonly node: string;
   readonly directory: string;
 }
 
-const handlers: { [Name in keyof Requests]: (asker: Asker, details: Requests[Name]) => Promise<unknown> } = {
+const handlers: {
+  [Name in keyof RelayRequests]: (asker: Requester, details: RelayRequests[Name]) => Promise<unknown>;
+} = {
   look: ({ directory }) => viewOf(directory),
   async record({ node, directory }, { record }) {
     if (record && record.node !== node) throw new Error(`${node} cannot write the record of ${record.node}`);
@@ -68,11 +70,11 @@ export async function handleRequest(node: string, request: unknown): Promise<unk
   return perform({ node, directory }, name, details);
 }
 
-function isKnown(name: string): name is keyof Requests {
+function isKnown(name: string): name is keyof RelayRequests {
   return Object.hasOwn(handlers, name);
 }
 
-function perform<Name extends keyof Requests>(asker: Asker, name: Name, details: unknown): Promise<unknown> {
+function perform<Name extends keyof RelayRequests>(asker: Requester, name: Name, details: unknown): Promise<unknown> {
   return handlers[name](asker, requireShape(details, requestShapes[name], `the request "${name}"`));
 }
 

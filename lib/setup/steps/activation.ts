@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { type AgentSetting, agentCommand, runAgent } from '../../cluster/change/agent-run';
+import { type AgentEnvironment, agentCommand, runAgent } from '../../cluster/change/agent-run';
 import { parametersFor, resourceDefinitions, shareddata, vip as xcatVip } from '../../cluster/configuration/resources';
 import { readLocalFile } from '../../host/files/local-file';
 import { hasBlocks } from '../../host/names/text-block';
@@ -15,12 +15,12 @@ import { claimant, releaseOwnership } from '../../shared-data/owner';
 import { engineHere } from '../../site/facts/own-xcat';
 import { startXcatd, stopServices } from '../../site/local-services';
 import {
-  Finding,
   isActiveHere,
   type RemovalContext,
   type RemovalStep,
   type SetupContext,
   type Step,
+  StepPlan,
 } from '../../steps/step';
 import type { DatabaseEngine } from '../../xcat/layout';
 import { writeManifest } from '../../xcat/manifest';
@@ -42,23 +42,23 @@ export const vipFree: Step = {
   title: ({ address }) => `virtual address ${address.ip} is not in use`,
 
   async check({ address, activeOn, owner, node, registered }) {
-    if (activeOn !== undefined) return Finding.done(`it is managed by the cluster, active on ${activeOn}`);
+    if (activeOn !== undefined) return StepPlan.done(`it is managed by the cluster, active on ${activeOn}`);
     const other = await otherHostAnswering(address.ip, address.nic, Deadline.in(limitMs));
-    if (other === undefined) return Finding.done('no host answers for it');
+    if (other === undefined) return StepPlan.done('no host answers for it');
     if (owner?.state === 'held' && owner.node !== node && !registered) {
-      return Finding.impossible(
+      return StepPlan.impossible(
         `${address.ip} is in use by ${owner.node}, where xcatha-setup is running or was killed: let it finish there`,
       );
     }
     const who = other === 'unknown' ? 'another host' : `the host with hardware address ${other}`;
-    return Finding.impossible(
+    return StepPlan.impossible(
       `${address.ip} is in use: ${who} answers for it on ${address.nic}; choose another --vip, or stop that host`,
     );
   },
 };
 
 interface VipMemo {
-  readonly setting: AgentSetting;
+  readonly setting: AgentEnvironment;
   readonly directory: string;
   readonly node: string;
   /** Where the address was on this node before: xCAT may reach its database there. */
@@ -75,13 +75,13 @@ export const vip: Step<VipMemo> = {
   title: ({ address, hostname }) => `${address.ip} and the host name ${hostname} are temporarily on this node`,
 
   async check(context) {
-    if (!needsActivation(context)) return Finding.unneeded('nothing on this node needs it now');
-    return Finding.todo(agentCommand(xcatVip, 'start'));
+    if (!needsActivation(context)) return StepPlan.unneeded('nothing on this node needs it now');
+    return StepPlan.todo(agentCommand(xcatVip, 'start'));
   },
 
   async run({ context, memo, note }) {
     const { address, directory, node, hold } = context;
-    const setting = settingNow(context);
+    const setting = trialSetting(context);
     const held = await heldAddresses(Deadline.in(limitMs));
     await note(memo ?? { setting, directory, node, before: held.find(({ ip }) => ip === address.ip) });
     await hold.take();
@@ -105,7 +105,7 @@ export function needsActivation({ mode, journal }: SetupContext): boolean {
 }
 
 /** As the group will be registered, but for the name server: none answers at the address yet. */
-export function settingNow(context: SetupContext): AgentSetting {
+export function trialSetting(context: SetupContext): AgentEnvironment {
   const { address, hostname, directory, database, attach, node } = context;
   const { ip, prefix, nic } = address;
   const shareList = context.shares.join(',');
@@ -128,19 +128,19 @@ export function settingNow(context: SetupContext): AgentSetting {
 }
 
 /** Whatever xCAT is told from now on is written into the copy: this node's own xCAT stays as it was. */
-export const links: Step<{ readonly database: DatabaseEngine; readonly setting: AgentSetting }> = {
+export const links: Step<{ readonly database: DatabaseEngine; readonly setting: AgentEnvironment }> = {
   id: 'links',
   name: 'xCAT on the shared directory',
   title: ({ directory }) => `xCAT temporarily runs on ${directory}`,
 
   async check(context) {
-    if (!needsActivation(context)) return Finding.unneeded('the cluster attaches it on the active node');
-    return Finding.todo(agentCommand(shareddata, 'start'), 'start xcatd and its database');
+    if (!needsActivation(context)) return StepPlan.unneeded('the cluster attaches it on the active node');
+    return StepPlan.todo(agentCommand(shareddata, 'start'), 'start xcatd and its database');
   },
 
   async run({ context, note, progress }) {
     const { database } = context;
-    const setting = settingNow(context);
+    const setting = trialSetting(context);
     await note({ database, setting });
     // A run that was killed may have left them running.
     await stopServices(database, progress);
@@ -167,15 +167,19 @@ export const deactivate: Step = {
 
   async check(context) {
     const { mode, journal } = context;
-    if (isActiveHere(context)) return Finding.unneeded('the cluster runs the management node here');
-    if (mode === 'join') return Finding.unneeded('a joining node is not activated');
-    if (journal.isDone('deactivate')) return Finding.done('deactivated by an earlier run');
-    return Finding.todo('stop xcatd and its database', agentCommand(shareddata, 'stop'), agentCommand(xcatVip, 'stop'));
+    if (isActiveHere(context)) return StepPlan.unneeded('the cluster runs the management node here');
+    if (mode === 'join') return StepPlan.unneeded('a joining node is not activated');
+    if (journal.isDone('deactivate')) return StepPlan.done('deactivated by an earlier run');
+    return StepPlan.todo(
+      'stop xcatd and its database',
+      agentCommand(shareddata, 'stop'),
+      agentCommand(xcatVip, 'stop'),
+    );
   },
 
   async run({ context, progress }) {
     const { database, manifest, directory, hold } = context;
-    const setting = settingNow(context);
+    const setting = trialSetting(context);
     await stopServices(database, progress);
     if (!manifest) await writeManifest(directory, manifestOf(context), Deadline.in(limitMs));
     // The agent releases the directory.
@@ -195,44 +199,44 @@ export const removeLeftovers: RemovalStep = {
   title: ({ node }) => `leftovers of the management node are removed from ${node}`,
 
   async check(context) {
-    const left = await leftHere(context);
+    const left = await findLeftovers(context);
     const owned = ownedUnitsNow().map((unit) => `${unit} is controlled by the cluster`);
-    if (left.length + owned.length === 0) return Finding.done('none found');
+    if (left.length + owned.length === 0) return StepPlan.done('none found');
     const commands = left.length === 0 ? [] : stops.map((definition) => agentCommand(definition, 'stop'));
-    return Finding.todo(...left, ...owned, ...commands);
+    return StepPlan.todo(...left, ...owned, ...commands);
   },
 
   async run({ context, progress, warn }) {
     // Where the cluster has just stopped the management node here, little is left to do.
-    const needed = (await leftHere(context)).length > 0 ? stops : [];
+    const needed = (await findLeftovers(context)).length > 0 ? stops : [];
     for (const definition of needed) {
       progress(`stopping ${definition.name}`);
       await runAgent(definition, 'stop', settingOf(context));
     }
     await stopExtraVips(context.node);
     await releaseUnits(ownedUnitsNow(), Deadline.in(limitMs));
-    const left = await leftHere(context);
-    const lasting = left.filter((text) => !text.endsWith(waits));
+    const left = await findLeftovers(context);
+    const lasting = left.filter((text) => !text.endsWith(notRestoredSuffix));
     if (lasting.length > 0) throw new Error(`not removed: ${lasting.join('; ')}`);
     // Something has taken its place meanwhile, such as the upgrade of a package.
     for (const text of left) warn(`${text}, but its original path is in use: move away the one that is not needed`);
   },
 };
 
-const waits = ' has not been restored';
+const notRestoredSuffix = ' has not been restored';
 const stops = [...resourceDefinitions].reverse();
 /** Files that the management node has lines in, and the agents' notes about files of this host that they have put aside. */
 const nameFiles = ['/etc/hosts', '/etc/resolv.conf', '/etc/nsswitch.conf'];
 const notes = [hostsRecord, keysRecord];
 
-async function leftHere({ attachments, ip }: RemovalContext): Promise<string[]> {
+async function findLeftovers({ attachments, ip }: RemovalContext): Promise<string[]> {
   const addresses = await heldAddresses(Deadline.in(limitMs));
   const attached = attachments.filter((attachment) => attachmentState(attachment) === 'attached');
   const aside = attachments.map(({ path }) => asidePath(path)).filter((path) => existsSync(path));
   const edited = nameFiles.filter((path) => hasBlocks(readLocalFile(path) ?? ''));
   return [
     ...attached.map(({ path, source }) => `${path} is attached to ${source}`),
-    ...aside.map((path) => `${path}${waits}`),
+    ...aside.map((path) => `${path}${notRestoredSuffix}`),
     ...edited.map((path) => `${path} has lines added by xcatha`),
     ...notes.filter((path) => existsSync(path)).map((path) => `${path} exists`),
     ...addresses.filter((held) => sameIp(held.ip, ip)).map(({ nic }) => `${ip} is on ${nic}`),
@@ -241,7 +245,7 @@ async function leftHere({ attachments, ip }: RemovalContext): Promise<string[]> 
 }
 
 /** As the set-up would register them; the group itself may be out of the cluster by now. */
-function settingOf({ node, ip, directory, database, attachments, journal }: RemovalContext): AgentSetting {
+function settingOf({ node, ip, directory, database, attachments, journal }: RemovalContext): AgentEnvironment {
   const { nic, hostname, netmask, attach } = journal.options;
   const links = attachments.map(({ path }) => path).join(',');
   return { node, parameters: parametersFor({ ip, directory, database, nic, hostname, netmask, attach, links }) };

@@ -12,22 +12,22 @@ import { forwardsPackets, readPlacement } from '../../services/dhcp/placement';
 import { addressingHere, pairHere } from '../../site/facts/host-addresses';
 import { startXcatd } from '../../site/local-services';
 import {
-  Finding,
   isActiveHere,
   type RemovalContext,
   type RemovalStep,
-  type Running,
   type SetupContext,
   type Step,
+  type StepIo,
+  StepPlan,
 } from '../../steps/step';
 import { attachedSet } from '../../xcat/attached';
 import { cfglocFile } from '../../xcat/cfgloc';
-import { type Addressing, type Pair, singleHostAddressing } from '../../xcat/references/addressing';
+import { type Addressing, type PairNetwork, singleHostAddressing } from '../../xcat/references/addressing';
 import {
-  bootPlaces,
-  exchangeInFiles,
+  bootFilePaths,
   findBootFiles,
   type ReplacedWords,
+  replaceServersInFiles,
   restoreInFiles,
   wordsToReplace,
 } from '../../xcat/references/boot-files';
@@ -37,7 +37,7 @@ import { missingNetworks } from '../../xcat/references/extra-networks';
 import type { TableRows } from '../../xcat/references/rows';
 import { runningNodeCommands } from '../../xcat/references/running-nodes';
 import { oneHostAdvice, oneHostSettings } from '../../xcat/references/single-host-settings';
-import type { WrongAttribute } from '../../xcat/tables';
+import type { AttributeChange } from '../../xcat/tables';
 import { checkOldTables, restoreOldTables } from '../compat/old-tables';
 import { needsActivation } from './activation';
 import { useLocalhost } from './database';
@@ -55,7 +55,7 @@ const maxRounds = 5;
 interface References {
   readonly addressing: Addressing;
   readonly tables: TableRows;
-  readonly changes: readonly WrongAttribute[];
+  readonly changes: readonly AttributeChange[];
   readonly files: readonly string[];
   /** The paths that move with the management node. */
   readonly shared: readonly string[];
@@ -65,7 +65,7 @@ interface References {
 
 /** What each attempt has changed on a running pair. The first node changes only its copy of the data, and notes nothing. */
 interface AttributesMemo {
-  readonly attempts: readonly { readonly changes: readonly WrongAttribute[]; readonly words: ReplacedWords }[];
+  readonly attempts: readonly { readonly changes: readonly AttributeChange[]; readonly words: ReplacedWords }[];
 }
 
 /** Makes xCAT's tables and boot files name virtual addresses: on the first node's copy, and later on the active node. */
@@ -77,22 +77,22 @@ export const attributes: Step<AttributesMemo> = {
   async check(context) {
     const { ip } = context.address;
     if (context.mode === 'join' && !(isActiveHere(context) && attachedSet()))
-      return Finding.unneeded('they are in the shared data');
+      return StepPlan.unneeded('they are in the shared data');
     if (context.journal.isDone('attributes') || (context.mode === 'create' && !needsActivation(context)))
-      return Finding.done('set by an earlier run');
+      return StepPlan.done('set by an earlier run');
     const canAsk = context.mode === 'join' || context.inventory !== undefined;
     const found = canAsk ? await hostReferences(context).catch(messageOf) : 'xcatd does not answer';
     if (typeof found === 'string') {
       // Where this node's own xCAT does not answer, the one on the copy will.
       const blind = `if needed: chdef -t site master=${ip} nameservers=${ip}, and the same for other tables and boot files`;
-      return context.mode === 'create' ? Finding.todo(blind) : Finding.unneeded(`they cannot be read now: ${found}`);
+      return context.mode === 'create' ? StepPlan.todo(blind) : StepPlan.unneeded(`they cannot be read now: ${found}`);
     }
     const changes = [...changesIn(context), ...found.changes];
     const commands = context.mode === 'join' && affectsConserver(changes) ? ['makeconservercf'] : [];
     const plan = [...planOf(found), ...commands];
     const notes = found.oneHost?.map((setting) => `not changed: ${setting}`) ?? [];
-    if (plan.length > 0) return Finding.todo(...plan, ...notes);
-    return Finding.done([`all are set to ${ip}`, ...notes].join('; '));
+    if (plan.length > 0) return StepPlan.todo(...plan, ...notes);
+    return StepPlan.done([`all are set to ${ip}`, ...notes].join('; '));
   },
 
   async run(work) {
@@ -138,7 +138,7 @@ export const attributes: Step<AttributesMemo> = {
 };
 
 /** What this run has set out to change, also before it was interrupted. */
-function changesIn(context: SetupContext): WrongAttribute[] {
+function changesIn(context: SetupContext): AttributeChange[] {
   return attemptsIn(context).flatMap(({ changes }) => changes);
 }
 
@@ -164,11 +164,11 @@ async function hostReferences(context: SetupContext): Promise<References> {
 async function referencesIn(
   tables: TableRows,
   addressing: Addressing,
-  ofDhcp: WrongAttribute[],
+  ofDhcp: AttributeChange[],
   { attachments, manifest }: SetupContext | RemovalContext,
 ): Promise<References> {
   const shared = [...new Set([...attachments.map(({ path }) => path), ...(manifest?.paths ?? [])])];
-  const files = await findBootFiles(bootPlaces(tables, shared), addressing.exchange, Deadline.in(lookMs));
+  const files = await findBootFiles(bootFilePaths(tables, shared), addressing.exchange, Deadline.in(lookMs));
   return { addressing, tables, changes: corrections(tables, addressing, ofDhcp), files, shared };
 }
 
@@ -186,7 +186,7 @@ function planOf(found: References): string[] {
  * Corrects what `find` returns, and asks again if somebody has edited one of those attributes meanwhile. Returns its first answer. The site
  * table changes last, so that a resumed run prints the commands for running nodes again.
  */
-async function correct(find: () => Promise<References>, work: Running): Promise<References> {
+async function correct(find: () => Promise<References>, work: StepIo): Promise<References> {
   const first = await find();
   const commands = nodeCommands(first);
   if (commands.length > 0) {
@@ -195,7 +195,7 @@ async function correct(find: () => Promise<References>, work: Running): Promise<
     work.say('repeat that for nodes outside the group all, and remount what has changed in /etc/fstab');
   }
   for (let round = 1, found = first; ; round++, found = await find()) {
-    await exchangeInFiles(found.files, found.addressing.exchange, work);
+    await replaceServersInFiles(found.files, found.addressing.exchange, work);
     // As lines that stay: they are the record of the former values.
     const [edited] = await applyChanges(found.changes, { progress: work.say, stop: work.stop });
     if (edited === undefined) return first;
@@ -209,7 +209,7 @@ async function correct(find: () => Promise<References>, work: Running): Promise<
 /** None unless a node can have been given an address that is replaced. */
 function nodeCommands({ addressing: { exchange }, tables, changes, files, shared }: References): string[] {
   const nodes = tables.nodelist?.flatMap(({ node }) => node ?? []) ?? [];
-  const wasGiven = ({ attribute, found }: WrongAttribute) => attribute !== 'conserver' && found.split(',').some(isOld);
+  const wasGiven = ({ attribute, found }: AttributeChange) => attribute !== 'conserver' && found.split(',').some(isOld);
   const isOld = (server: string) => exchange.has(server.toLowerCase());
   const isNeeded = nodes.length > 0 && (files.length > 0 || changes.some(wasGiven));
   return isNeeded ? runningNodeCommands(exchange, nodes, shared) : [];
@@ -226,7 +226,7 @@ function unsharedExports({ changes, shared, addressing }: References): string[] 
 }
 
 /** Whether conserver may send consoles to a single host. goconserver on a management node serves all, whatever the table says. */
-function affectsConserver(changes: readonly WrongAttribute[]): boolean {
+function affectsConserver(changes: readonly AttributeChange[]): boolean {
   return (
     changes.some(({ table }) => table === 'nodehm') && conserver.units().some((unit) => unitProcesses(unit).length > 0)
   );
@@ -234,8 +234,8 @@ function affectsConserver(changes: readonly WrongAttribute[]): boolean {
 
 /** Never throws: the tables are right, whatever the command does. */
 async function updateConsoles(
-  changes: readonly WrongAttribute[],
-  { progress, warn }: Pick<Running, 'progress' | 'warn'>,
+  changes: readonly AttributeChange[],
+  { progress, warn }: Pick<StepIo, 'progress' | 'warn'>,
 ): Promise<void> {
   if (!affectsConserver(changes)) return;
   await sleep(cacheMs);
@@ -246,20 +246,20 @@ async function updateConsoles(
 }
 
 /** Makes xCAT use this node's own data and addresses again, wherever a virtual address was set. */
-export const ownXcat: RemovalStep = {
+export const readdressXcat: RemovalStep = {
   id: 'own-xcat',
   title: ({ node, ip }) => `xCAT uses the address of ${node} instead of ${ip}`,
 
   async check(context) {
     if (!context.takesData) return checkOldTables(context);
     const addressing = await ownAddressing(context, {});
-    if (addressing === undefined) return Finding.impossible(noOwnAddress(context));
+    if (addressing === undefined) return StepPlan.impossible(noOwnAddress(context));
     const { database } = context;
     const reached = [
       `grant xCAT access to ${database} at localhost instead of ${context.ip}`,
       `${cfglocFile}: host=localhost`,
     ];
-    return Finding.todo(
+    return StepPlan.todo(
       ...(database === 'sqlite' ? [] : reached),
       'start xcatd',
       `site.master, the servers in other tables and the boot files: ${addressing.master}`,
@@ -300,7 +300,7 @@ export async function ownAddressing(context: RemovalContext, tables: TableRows):
   return singleHostAddressing(await pairHere(virtualAddresses(context), tables, Deadline.in(lookMs)));
 }
 
-function virtualAddresses({ ip, extraVips, journal }: RemovalContext): Pair['virtual'] {
+function virtualAddresses({ ip, extraVips, journal }: RemovalContext): PairNetwork['virtual'] {
   return [{ ip, hostname: journal.options.hostname }, ...extraVips];
 }
 

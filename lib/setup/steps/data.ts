@@ -16,45 +16,45 @@ import {
   notAttached,
   ownDiskSize,
 } from '../../host/storage/attachment';
-import { bytesText, freeRoom, type TreeSize, treeSize } from '../../host/storage/directory';
+import { bytesText, freeSpace, type TreeSize, treeSize } from '../../host/storage/directory';
 import { fileSystemAdvice, fileSystemProblem, mountOf, readMounts } from '../../host/storage/mounts';
 import { pseudoMountsBelow } from '../../host/storage/submounts';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { roleStateDirectory } from '../../role-state/role-state';
-import { knownDirectories } from '../../services/service-data';
+import { sharedServiceDirectories } from '../../services/service-data';
 import { readOwner } from '../../shared-data/owner';
 import { reserveDirectory } from '../../shared-data/reserve';
-import { ownersCommand, ownersIn } from '../../site/facts/node-differences';
+import { ownersCommand, parseOwners } from '../../site/facts/node-differences';
 import { inventoryText } from '../../site/facts/own-xcat';
 import { runningServices, stopServices } from '../../site/local-services';
-import { knownProgress, readCopyProgress, writeCopyProgress } from '../../site/removal-progress';
+import { readCopyProgress, savedProgress, writeCopyProgress } from '../../site/removal-progress';
 import {
-  copyAhead,
   copyFile,
   copyTree,
-  endOrphanCopies,
-  flagsFor,
+  existsOnStorage,
   flushStorage,
-  incomingPlace,
+  incomingDirectory,
   isFile,
+  killOrphanCopies,
   leftOutText,
   makeParents,
   mirrorTree,
   mountsPlan,
   moveTree,
+  preCopy,
   removeEmptyParents,
   removeIncoming,
   removeRecord,
-  treeThere,
+  rsyncFlagsFor,
 } from '../../steps/copy';
 import {
-  Finding,
   type RemovalContext,
   type RemovalStep,
   type SetupContext,
   type Step,
-  type Work,
+  StepPlan,
+  type StepRun,
 } from '../../steps/step';
 import { attachmentsOf, standardPaths, xcatdUnit } from '../../xcat/layout';
 import {
@@ -67,7 +67,7 @@ import {
   writeOrigin,
 } from '../../xcat/manifest';
 import { stopTestedServer, testStoppedServer } from '../database-preflight';
-import { roomAfterFormat } from '../drbd';
+import { spaceAfterFormat } from '../drbd';
 import { runningSiteUnits, stopUnits } from './units';
 
 const smallMs = 15_000;
@@ -103,29 +103,29 @@ export const data: Step<DataMemo> = {
       const obstacles = attachments.flatMap(
         (attachment) => obstacleAt(attachment, context.registeredAttach ?? context.attach) ?? [],
       );
-      if (obstacles.length > 0) return Finding.impossible(...obstacles);
-      return Finding.done(`data set ${manifest.set}${joined && `, joined by ${joined}`}`);
+      if (obstacles.length > 0) return StepPlan.impossible(...obstacles);
+      return StepPlan.done(`data set ${manifest.set}${joined && `, joined by ${joined}`}`);
     }
     if (journal.isDone('data')) return checkCopy(context);
     const found = [
       unusableProblem(context),
       ...attachments.map((attachment) => attachProblem(attachment, context.attach)),
       ownerProblem(context),
-      await strangeData(context),
+      await foreignDataProblem(context),
     ];
     const problems = found.filter((problem) => problem !== undefined);
-    if (problems.length > 0) return Finding.impossible(...problems);
+    if (problems.length > 0) return StepPlan.impossible(...problems);
     const size = await localSize(attachments);
-    const shortage = await roomProblem(context, size);
-    if (shortage) return Finding.impossible(shortage);
-    const flags = flagsFor(directory).map((flag) => (flag.includes(' ') ? `'${flag}'` : flag));
-    return Finding.todo(
+    const shortage = await spaceProblem(context, size);
+    if (shortage) return StepPlan.impossible(shortage);
+    const flags = rsyncFlagsFor(directory).map((flag) => (flag.includes(' ') ? `'${flag}'` : flag));
+    return StepPlan.todo(
       `use the xCAT data of ${node}: ${inventoryText(context.inventory)}`,
       `stop xCAT's services`,
       ...(await runningSiteUnits(context)).toReversed().map((unit) => `systemctl stop ${unit}`),
       ...attachments.map(
         ({ path, source }) =>
-          `rsync ${flags.join(' ')} ${operands(path, source)} (via ${incomingPlace(directory, node)})`,
+          `rsync ${flags.join(' ')} ${operands(path, source)} (via ${incomingDirectory(directory, node)})`,
       ),
       ...attachments.flatMap(({ path }) => mountsPlan(path)),
       `${bytesText(size.bytes)} in ${size.inodes} files; write ${directory}/.xcatha/manifest.json`,
@@ -135,7 +135,7 @@ export const data: Step<DataMemo> = {
   async run(work) {
     const { context, note, progress, stop } = work;
     const { directory, node, attachments, hold } = context;
-    const incoming = incomingPlace(directory, node);
+    const incoming = incomingDirectory(directory, node);
     const running = [...runningServices(context.database), ...(await runningSiteUnits(context))];
     const memo: DataMemo = work.memo ?? {
       directory,
@@ -149,12 +149,12 @@ export const data: Step<DataMemo> = {
       progress(`starting ${testedUnit} to test access to it`);
       await note({ ...memo, testedUnit });
     });
-    await endOrphanCopies(directory);
+    await killOrphanCopies(directory);
     await hold.take();
     // The bulk of it, while xCAT still serves: what changes meanwhile is copied again.
     const large = ['/install', ...(await largePaths(context.shares))];
     for (const path of memo.moved.length === 0 ? large : []) {
-      await copyAhead(path, incoming, {
+      await preCopy(path, incoming, {
         progress: (text) => progress(`pre-copying ${path}: ${text}`),
         stop,
       });
@@ -168,7 +168,7 @@ export const data: Step<DataMemo> = {
     const moved: string[] = [...memo.moved];
     for (const { path, source } of attachments) {
       hold.require();
-      if (await treeThere(directory, source)) continue;
+      if (await existsOnStorage(directory, source)) continue;
       moved.push(path);
       await note({ ...memo, moved });
       await makeParents(path, directory);
@@ -191,26 +191,26 @@ export const data: Step<DataMemo> = {
    */
   async undo({ memo, progress, warn }) {
     const { directory, node, running, moved } = memo;
-    const incoming = incomingPlace(directory, node);
+    const incoming = incomingDirectory(directory, node);
     const busy = attachmentsOf(directory, moved).find((attachment) => attachmentState(attachment) === 'attached');
     if (busy) throw new Error(`${busy.path} is still attached to the shared directory`);
-    await endOrphanCopies(directory);
+    await killOrphanCopies(directory);
     await resumeLoggers(Deadline.in(smallMs));
     if (memo.testedUnit !== undefined) await stopTestedServer(memo.testedUnit);
     for (const unit of running) {
       progress(`starting ${unit}`);
       await startUnit(unit, Deadline.in(120_000)).catch((error: unknown) => warn(messageOf(error)));
     }
-    if (!(await isOurs(memo))) return;
+    if (!(await isOwnData(memo))) return;
     await removeRecord(manifestPath(directory));
     await removeRecord(originPath(directory));
     await removeRecord(reserveDirectory(directory));
     for (const path of [...moved].reverse()) {
       const source = `${directory}${path}`;
-      if (await treeThere(directory, source)) await moveTree(source, join(incoming, path));
+      if (await existsOnStorage(directory, source)) await moveTree(source, join(incoming, path));
       await removeEmptyParents(path, directory);
     }
-    if (memo.isOnDrbd || !(await treeThere(directory, incoming))) return;
+    if (memo.isOnDrbd || !(await existsOnStorage(directory, incoming))) return;
     warn(`the copied data is kept in ${incoming} for the next attempt; remove it if you do not plan one`);
   },
 };
@@ -221,11 +221,11 @@ function operands(from: string, to: string): string {
 }
 
 /** Where this node's own xCAT runs again, as after a reboot, what it is told is not in the copy. A restore does not use its tables. */
-function checkCopy({ node, attachments, options }: SetupContext): Finding {
+function checkCopy({ node, attachments, options }: SetupContext): StepPlan {
   const runsOnOwnData = unitProcesses(xcatdUnit).length > 0 && notAttached(attachments).length > 0;
-  if (!runsOnOwnData || options.restore) return Finding.done('copied by an earlier run');
+  if (!runsOnOwnData || options.restore) return StepPlan.done('copied by an earlier run');
   const advice = 'run xcatha-setup rollback, then start again';
-  return Finding.impossible(`xCAT has been started on ${node} since its data was copied: ${advice}`);
+  return StepPlan.impossible(`xCAT has been started on ${node} since its data was copied: ${advice}`);
 }
 
 export function manifestOf({ set, database, versions, attachments }: SetupContext): Manifest {
@@ -234,30 +234,30 @@ export function manifestOf({ set, database, versions, attachments }: SetupContex
 }
 
 /** For nodes that join. The database's own files are given to its account by each start. */
-async function originOf({ context, stop }: Work<DataMemo>): Promise<Origin> {
+async function originOf({ context, stop }: StepRun<DataMemo>): Promise<Origin> {
   const { node, inventory } = context;
   const [program = '', ...args] = ownersCommand([...standardPaths('sqlite'), ...context.shares]);
   const { stdout } = await run(program, args, { timeoutMs: walkMs, stop });
   // xCAT says it when it runs on the copy.
   const interfaces = { dhcp: '', networks: [] };
-  return { node, ...(inventory && { nodes: inventory.nodes }), owners: ownersIn(stdout), interfaces };
+  return { node, ...(inventory && { nodes: inventory.nodes }), owners: parseOwners(stdout), interfaces };
 }
 
 /** Whether this node has made the data that is there: a set-up on another node at the same time may have been first. */
-export async function isOurs({ directory, node, moved }: Omit<DataMemo, 'running'>): Promise<boolean> {
+export async function isOwnData({ directory, node, moved }: Omit<DataMemo, 'running'>): Promise<boolean> {
   const owner = await readOwner(directory, Deadline.in(smallMs));
   return owner ? owner.node === node : moved.length > 0;
 }
 
 async function copyAll(
-  { context, progress, stop }: Work<DataMemo>,
+  { context, progress, stop }: StepRun<DataMemo>,
   memo: DataMemo,
   large: readonly string[],
 ): Promise<void> {
   const { directory, node, attachments, hold, options } = context;
-  const incoming = incomingPlace(directory, node);
+  const incoming = incomingDirectory(directory, node);
   for (const [index, { path }] of attachments.entries()) {
-    if (memo.moved.includes(path) && (await treeThere(directory, `${directory}${path}`))) continue;
+    if (memo.moved.includes(path) && (await existsOnStorage(directory, `${directory}${path}`))) continue;
     hold.require();
     const where = `${path} (${index + 1} of ${attachments.length})`;
     // xCAT may have worked on a copy that was taken back, and its tables often keep their size. /install is large, and has none.
@@ -300,20 +300,22 @@ function ownerProblem({ owner, node, directory }: SetupContext): string | undefi
 }
 
 /** Data in the places of ours that no manifest vouches for and this set-up has not put there. */
-async function strangeData({ directory, attachments, journal }: SetupContext): Promise<string | undefined> {
+async function foreignDataProblem({ directory, attachments, journal }: SetupContext): Promise<string | undefined> {
   const moved = (journal.entry('data')?.memo as DataMemo | undefined)?.moved ?? [];
   const taken: string[] = [];
   const live: Attachment[] = [];
   for (const attachment of attachments) {
     const { path, source } = attachment;
-    if (moved.includes(path) || !(await treeThere(directory, source))) continue;
+    if (moved.includes(path) || !(await existsOnStorage(directory, source))) continue;
     taken.push(source);
     if (attachmentState(attachment) === 'attached') live.push(attachment);
   }
   const isFormer = (await readCopiedBack(directory, Deadline.in(smallMs)).catch(() => undefined)) !== undefined;
   // What DNS and DHCP had there would cover what this node's have now.
   if (isFormer)
-    taken.push(...(await knownDirectories(directory, Deadline.in(smallMs))).map((path) => `${directory}${path}`));
+    taken.push(
+      ...(await sharedServiceDirectories(directory, Deadline.in(smallMs))).map((path) => `${directory}${path}`),
+    );
   if (taken.length === 0) return undefined;
   if (live.length > 0) {
     const leads = live.map(({ path, source }) => `${path} points to ${source}`).join(', ');
@@ -326,17 +328,17 @@ async function strangeData({ directory, attachments, journal }: SetupContext): P
   return `${taken.join(', ')}: already exists, but was not created by xcatha-setup (no .xcatha/manifest.json): move it away, or give an empty directory`;
 }
 
-const nothing: TreeSize = { bytes: 0, inodes: 0 };
+const zeroSize: TreeSize = { bytes: 0, inodes: 0 };
 
 /** The size of the data to copy. Where a link has replaced a path, its local original is beside it. */
 export async function localSize(attachments: readonly Attachment[]): Promise<TreeSize> {
   const deadline = Deadline.in(walkMs);
-  let { bytes, inodes } = nothing;
+  let { bytes, inodes } = zeroSize;
   for (const { path } of attachments) {
     const aside = () => treeSize(asidePath(path), deadline);
     const size = await treeSize(path, deadline)
       .catch(aside)
-      .catch(() => nothing);
+      .catch(() => zeroSize);
     bytes += size.bytes;
     inodes += size.inodes;
   }
@@ -347,17 +349,17 @@ export async function localSize(attachments: readonly Attachment[]): Promise<Tre
 const largeBytes = 256 * 1024 * 1024;
 
 export async function largePaths(paths: readonly string[]): Promise<string[]> {
-  const sizes = await Promise.all(paths.map((path) => treeSize(path, Deadline.in(walkMs)).catch(() => nothing)));
+  const sizes = await Promise.all(paths.map((path) => treeSize(path, Deadline.in(walkMs)).catch(() => zeroSize)));
   return paths.filter((_path, index) => (sizes[index]?.bytes ?? 0) >= largeBytes);
 }
 
-export async function roomProblem(
+export async function spaceProblem(
   { directory, node, drbd }: SetupContext,
   size: TreeSize,
 ): Promise<string | undefined> {
   const deadline = Deadline.in(walkMs);
-  const free = drbd?.needsFormat ? roomAfterFormat(drbd) : await freeRoom(directory, deadline);
-  const there = await treeSize(incomingPlace(directory, node), deadline).catch(() => nothing);
+  const free = drbd?.needsFormat ? spaceAfterFormat(drbd) : await freeSpace(directory, deadline);
+  const there = await treeSize(incomingDirectory(directory, node), deadline).catch(() => zeroSize);
   const needed = size.bytes + Math.ceil(size.bytes / 20) + reserveBytes - there.bytes;
   if (free.bytes < needed) {
     return `${directory} has ${bytesText(free.bytes)} free, xCAT's data needs ${bytesText(needed)}: free some space or use a larger file system`;
@@ -369,8 +371,8 @@ export async function roomProblem(
 }
 
 /** Where a path's copy grows until it is complete, and where the old local directory waits from then on. */
-const growing = (path: string) => `${path}.xcatha-incoming`;
-const former = (path: string) => `${path}.xcatha-before`;
+const stagingPath = (path: string) => `${path}.xcatha-incoming`;
+const formerPath = (path: string) => `${path}.xcatha-before`;
 
 /** Copies the data from the shared directory back to this node's own disk. What is on either is kept. */
 export const copyBack: RemovalStep = {
@@ -379,27 +381,27 @@ export const copyBack: RemovalStep = {
 
   async check(context) {
     const { takesData, manifest, directory, attachments, set } = context;
-    if (context.withoutStorage) return Finding.unneeded('it is given up (--without-storage)');
-    if (context.isElsewhere) return Finding.unneeded('it was copied back to the last active node');
-    if (!manifest && knownProgress(set)) return Finding.done('all data has been copied');
-    if (!manifest && context.journal.pastMemo('drbd')) return Finding.unneeded('the DRBD disk is not mounted here');
+    if (context.withoutStorage) return StepPlan.unneeded('it is given up (--without-storage)');
+    if (context.isElsewhere) return StepPlan.unneeded('it was copied back to the last active node');
+    if (!manifest && savedProgress(set)) return StepPlan.done('all data has been copied');
+    if (!manifest && context.journal.pastMemo('drbd')) return StepPlan.unneeded('the DRBD disk is not mounted here');
     if (!manifest) {
       const doubt =
         'if it is just not mounted, mount it and start again, or xCAT will use its tables from before the set-up';
-      return Finding.unneeded(`${directory} no longer holds this node's data set; ${doubt}`);
+      return StepPlan.unneeded(`${directory} no longer holds this node's data set; ${doubt}`);
     }
-    if (!takesData) return Finding.unneeded('it is copied back to the last active node');
+    if (!takesData) return StepPlan.unneeded('it is copied back to the last active node');
     const left = pathsLeft(context);
-    if (left.length === 0) return Finding.done('all data has been copied');
-    const room = await localRoomProblem(context, left);
-    if (room) return Finding.impossible(room);
-    return Finding.todo(
+    if (left.length === 0) return StepPlan.done('all data has been copied');
+    const room = await localSpaceProblem(context, left);
+    if (room) return StepPlan.impossible(room);
+    return StepPlan.todo(
       ...attachments
         .filter(({ path }) => left.includes(path))
         .map(({ path, source }) => {
           const now = hasOwnFileSystem({ path, source })
-            ? `replaced files are saved in ${join(path, keptIn(path, set))}`
-            : `the current ${isFile(source) ? 'file' : 'directory'} is renamed to ${former(path)}`;
+            ? `replaced files are saved in ${join(path, replacedFilesDirectory(path, set))}`
+            : `the current ${isFile(source) ? 'file' : 'directory'} is renamed to ${formerPath(path)}`;
           return `rsync ${operands(source, path)} (${now})`;
         }),
       ...attachments.flatMap(({ path, source }) =>
@@ -425,36 +427,36 @@ export const copyBack: RemovalStep = {
       const copying = { progress: (text: string) => progress(`${path}: ${text}`), stop };
       if (hasOwnFileSystem({ path, source })) {
         // It cannot be renamed, and has the copy that the set-up took.
-        await mirrorTree(source, path, { ...copying, keepIn: keptIn(path, set) });
+        await mirrorTree(source, path, { ...copying, keepIn: replacedFilesDirectory(path, set) });
         await flushStorage(path);
         copied = await writeCopyProgress({ ...copied, paths: [...copied.paths, path] });
         continue;
       }
       if (copied.placing !== path) {
-        mkdirSync(isFile(source) ? dirname(path) : growing(path), { recursive: true });
-        if (isFile(source)) await copyFile(source, dirname(path), basename(growing(path)), copying);
-        else await mirrorTree(source, growing(path), copying);
-        await flushStorage(growing(path));
+        mkdirSync(isFile(source) ? dirname(path) : stagingPath(path), { recursive: true });
+        if (isFile(source)) await copyFile(source, dirname(path), basename(stagingPath(path)), copying);
+        else await mirrorTree(source, stagingPath(path), copying);
+        await flushStorage(stagingPath(path));
         hold.require();
         copied = await writeCopyProgress({ ...copied, placing: path });
       }
-      takePlace(path);
+      swapIntoPlace(path);
       const { placing: _placed, ...rest } = copied;
       copied = await writeCopyProgress({ ...rest, paths: [...copied.paths, path] });
     }
-    await reopenLogs([...copied.paths, ...copied.paths.map(former)], Deadline.in(smallMs));
+    await reopenLogs([...copied.paths, ...copied.paths.map(formerPath)], Deadline.in(smallMs));
   },
 };
 
 /** Where a file system of its own keeps what the copy replaces there: the same place when a killed run goes on, and another one next time. */
-function keptIn(path: string, set: string): string {
-  return `${basename(former(path))}-${set.slice(0, 8)}`;
+function replacedFilesDirectory(path: string, set: string): string {
+  return `${basename(formerPath(path))}-${set.slice(0, 8)}`;
 }
 
 /** Two atomic renames; after a run that was killed between them the path is absent. */
-function takePlace(path: string): void {
-  if (existsSync(path) && existsSync(growing(path))) renameSync(path, freeName(former(path)));
-  if (!existsSync(path)) renameSync(growing(path), path);
+function swapIntoPlace(path: string): void {
+  if (existsSync(path) && existsSync(stagingPath(path))) renameSync(path, freeName(formerPath(path)));
+  if (!existsSync(path)) renameSync(stagingPath(path), path);
   syncDirectory(dirname(path));
 }
 
@@ -463,7 +465,10 @@ function pathsLeft({ attachments, set, claim }: RemovalContext): string[] {
   return attachments.map(({ path }) => path).filter((path) => !paths.includes(path));
 }
 
-async function localRoomProblem({ attachments }: RemovalContext, left: readonly string[]): Promise<string | undefined> {
+async function localSpaceProblem(
+  { attachments }: RemovalContext,
+  left: readonly string[],
+): Promise<string | undefined> {
   const deadline = Deadline.in(walkMs);
   const toCopy = attachments.filter(({ path }) => left.includes(path));
   /** What is still to be written to each file system. */
@@ -471,11 +476,11 @@ async function localRoomProblem({ attachments }: RemovalContext, left: readonly 
   for (const { path, source } of toCopy.filter((one) => !hasOwnFileSystem(one))) {
     const disk = mountOf(readMounts(), dirname(path))?.device;
     // A run that was killed has copied a part of it.
-    const there = await treeSize(growing(path), deadline).catch(() => nothing);
+    const there = await treeSize(stagingPath(path), deadline).catch(() => zeroSize);
     const rest = Math.max(0, (await treeSize(source, deadline)).bytes - there.bytes);
     const sum = (needed.get(disk) ?? reserveBytes) + rest;
     needed.set(disk, sum);
-    const { bytes } = await freeRoom(dirname(path), deadline);
+    const { bytes } = await freeSpace(dirname(path), deadline);
     if (bytes < sum) {
       return `${dirname(path)} has ${bytesText(bytes)} free, xCAT's data needs ${bytesText(sum)}: free some space`;
     }

@@ -1,5 +1,5 @@
 import { rmSync } from 'node:fs';
-import type { Provision, ServerBefore, WantedDatabase } from '../../database/provision';
+import type { OriginalServerState, Provision, WantedDatabase } from '../../database/provision';
 import { provisionFor } from '../../database/provisions';
 import { readTables } from '../../database/sqlite-migration';
 import { discardUnfinished, replaceFile, writeDurably } from '../../host/files/atomic-file';
@@ -7,10 +7,17 @@ import { readLocalFile } from '../../host/files/local-file';
 import { Deadline } from '../../ocf/deadline';
 import { databaseClients } from '../../site/facts/database';
 import { startXcatd, stopXcatd } from '../../site/local-services';
-import { Finding, isActiveHere, type RemovalContext, type SetupContext, type Step, type Work } from '../../steps/step';
+import {
+  isActiveHere,
+  type RemovalContext,
+  type SetupContext,
+  type Step,
+  StepPlan,
+  type StepRun,
+} from '../../steps/step';
 import { cfglocFile, type DatabaseLocation, parseCfgloc, parseConnection, withHost } from '../../xcat/cfgloc';
 import type { DatabaseEngine } from '../../xcat/layout';
-import { makeTables, tableNames } from '../../xcat/tables';
+import { createTables, tableNames } from '../../xcat/tables';
 import { databaseProblem, outsideFilesProblem } from '../database-preflight';
 import { needsActivation } from './activation';
 
@@ -21,7 +28,7 @@ const duration = 'about half a minute, twice that on a busy host';
 
 /** What the step notes for a removal. */
 interface DatabaseMemo {
-  readonly server: ServerBefore;
+  readonly server: OriginalServerState;
   /** The set-up has made the database, its account and their access rules. */
   readonly created?: boolean;
   /** Only where xCAT was on the server already: the hosts from which its account had access before. */
@@ -41,25 +48,25 @@ export const database: Step<DatabaseMemo> = {
   async check(context) {
     if (context.mode === 'join') {
       const outside = context.isNew ? await outsideFilesProblem(context) : undefined;
-      return outside === undefined ? checkAccess(context) : Finding.impossible(outside);
+      return outside === undefined ? checkAccess(context) : StepPlan.impossible(outside);
     }
-    if (context.journal.isDone('database') || !needsActivation(context)) return Finding.done('done by an earlier run');
+    if (context.journal.isDone('database') || !needsActivation(context)) return StepPlan.done('done by an earlier run');
     const refusal = context.journal.entry('database') ? undefined : await databaseProblem(context);
-    if (refusal !== undefined) return Finding.impossible(refusal);
+    if (refusal !== undefined) return StepPlan.impossible(refusal);
     const clients = await clientAddresses();
     if (context.engine !== context.database) {
-      return Finding.todo(
+      return StepPlan.todo(
         ...provisionOf(context).plan(wantedOf(context, clients)),
         'create the tables; systemctl stop xcatd; copy the rows from SQLite and verify the row counts',
         `update ${cfglocFile}; systemctl start xcatd`,
         `takes ${duration}`,
       );
     }
-    if (context.database === 'sqlite') return Finding.done('/etc/xcat/*.sqlite');
+    if (context.database === 'sqlite') return StepPlan.done('/etc/xcat/*.sqlite');
     const { ip } = context.address;
     const isReached = locationNow().host === ip && (await withoutAccess(context, clients)).length === 0;
-    if (isReached) return Finding.done(`${cfglocFile} has host=${ip}`);
-    return Finding.todo(
+    if (isReached) return StepPlan.done(`${cfglocFile} has host=${ip}`);
+    return StepPlan.todo(
       `make ${context.database} listen on ${ip}, and grant xCAT access from ${[ip, ...clients].join(', ')}`,
       `${cfglocFile}: host=${ip}; restart xcatd`,
     );
@@ -74,15 +81,15 @@ export const database: Step<DatabaseMemo> = {
     await note(known);
     // Of a run that was killed: the tables have moved when cfgloc says so, which is written last.
     const isThere = locationNow().engine === context.database;
-    await putCfgloc(await (isThere ? leadToAddress : moveTables)(work, known, deadline));
+    await putCfgloc(await (isThere ? listenOnVip : migrateTables)(work, known, deadline));
     progress('starting xcatd');
     await startXcatd(context.database);
   },
 };
 
 /** Makes tables in the server, and fills them from those of SQLite. Returns cfgloc's line for it. */
-async function moveTables(
-  { context, note, progress, stop }: Work<DatabaseMemo>,
+async function migrateTables(
+  { context, note, progress, stop }: StepRun<DatabaseMemo>,
   known: DatabaseMemo,
   deadline: Deadline,
 ): Promise<string> {
@@ -99,7 +106,7 @@ async function moveTables(
   await note({ ...known, created: true });
   await provision.open(wanted, known.server, deadline);
   await provision.create(wanted, deadline);
-  await makeTables(names, provision.location(wanted), deadline, stop);
+  await createTables(names, provision.location(wanted), deadline, stop);
   progress(`writing the tables into ${context.database}`);
   // From here on nothing changes in the old tables.
   await stopXcatd();
@@ -108,8 +115,8 @@ async function moveTables(
 }
 
 /** Makes the server that xCAT is on listen at the virtual address. Returns what cfgloc says then. */
-async function leadToAddress(
-  { context, note, progress }: Work<DatabaseMemo>,
+async function listenOnVip(
+  { context, note, progress }: StepRun<DatabaseMemo>,
   known: DatabaseMemo,
   deadline: Deadline,
 ): Promise<string> {
@@ -166,11 +173,11 @@ async function clientAddresses(): Promise<string[]> {
 }
 
 /** On the running management node: clients that were added since the set-up, such as new service nodes, get access now. */
-async function checkAccess(context: SetupContext): Promise<Finding> {
-  if (context.database === 'sqlite' || !isActiveHere(context)) return Finding.unneeded('they are in the shared data');
+async function checkAccess(context: SetupContext): Promise<StepPlan> {
+  if (context.database === 'sqlite' || !isActiveHere(context)) return StepPlan.unneeded('they are in the shared data');
   const missing = await withoutAccess(context, await clientAddresses());
-  if (missing.length === 0) return Finding.done('all nodes and service nodes have access');
-  return Finding.todo(`grant xCAT access to ${context.database} from ${missing.join(', ')}`);
+  if (missing.length === 0) return StepPlan.done('all nodes and service nodes have access');
+  return StepPlan.todo(`grant xCAT access to ${context.database} from ${missing.join(', ')}`);
 }
 
 /** Access stays even if the rest of this run fails: it is not rolled back. */

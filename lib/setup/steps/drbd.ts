@@ -2,9 +2,9 @@ import { mkdirSync } from 'node:fs';
 import { claimDrbd, drbdObjects, dropDrbdRecord, unregisterDrbd, updateDrbdRecord } from '../../cluster/change/drbd';
 import { drbdCloneId, drbdId } from '../../cluster/configuration/drbd';
 import { filesystemId } from '../../cluster/configuration/model';
-import { type FileSystemRequest, mountCommand, mountWords } from '../../cluster/configuration/storage';
+import { type FileSystemRequest, mountArguments, mountCommand } from '../../cluster/configuration/storage';
 import { readDrbdRecord } from '../../cluster/state/drbd-record';
-import { attachAlone, demote, drbdadm, ownState, takeDown } from '../../host/drbd/control';
+import { attachDisconnected, demote, drbdadm, localDrbdState, takeDown } from '../../host/drbd/control';
 import { createMetadata, deviceUuidOf, eraseMetadata, readDeviceUuid } from '../../host/drbd/metadata';
 import {
   type DrbdHost,
@@ -29,7 +29,7 @@ import { queryCib, runToolOk } from '../../pacemaker/access';
 import { findResource } from '../../pacemaker/cib';
 import { findingText } from '../../site/finding';
 import { Journal } from '../../site/journal';
-import { type DiskContext, Finding, type RemovalStep, type Step, type Work } from '../../steps/step';
+import { type DiskContext, type RemovalStep, type Step, StepPlan, type StepRun } from '../../steps/step';
 import { type DrbdMemo, type DrbdSetup, examineDisk, isMounted } from '../drbd';
 import { askActiveNode } from '../relay/active-node';
 import { leaveSharedDirectory } from './join';
@@ -46,7 +46,7 @@ const stopMs = 600_000;
 const diskMs = 3600_000;
 const label = 'xcatha';
 
-type DrbdWork = Work<DrbdMemo, DiskContext>;
+type DrbdWork = StepRun<DrbdMemo, DiskContext>;
 
 function setupOf({ drbd: setup }: DiskContext): DrbdSetup {
   if (!setup) throw new Error('--drbd was not given');
@@ -64,16 +64,16 @@ export const drbd: Step<DrbdMemo, DiskContext> = {
     const { directory, journal, node } = context;
     const setup = setupOf(context);
     const { part, record, disk, filesystem, isBlank, isConfigured, isRegistered, changesPeer, needsFormat } = setup;
-    const state = await ownState();
+    const state = await localDrbdState();
     // Whether a registered resource is up is for Pacemaker to decide.
     const isUp = state ? hasData(state) : isRegistered;
     const isUsable = part === 'member' ? isUp : isMounted(filesystem, directory);
     if (isUsable && isConfigured && !isBlank && !changesPeer && journal.entry('drbd')?.state !== 'begun') {
       const condition = state?.disk === 'Inconsistent' ? 'being synchronised' : (state?.disk ?? 'stopped');
-      return Finding.done(`${filesystem.device} on ${disk.path} is ${condition}`);
+      return StepPlan.done(`${filesystem.device} on ${disk.path} is ${condition}`);
     }
     const ends = record.hosts.map(({ ip }) => ip).join(' and ');
-    return Finding.todo(
+    return StepPlan.todo(
       ...(needsFormat ? [`record in the cluster that ${node} is the first node`] : []),
       ...(isConfigured
         ? []
@@ -94,12 +94,12 @@ export const drbd: Step<DrbdMemo, DiskContext> = {
     const { part, record, major, filesystem, isBlank, isRegistered, needsFormat } = setupOf(context);
     const memo = await prepareDisk(work);
     if (part === 'first') {
-      if (needsFormat || (await ownState())?.disk !== 'UpToDate') await attachAlone(major);
+      if (needsFormat || (await localDrbdState())?.disk !== 'UpToDate') await attachDisconnected(major);
       await drbdadm('primary', '--force');
     } else {
       await announceHost(work);
       await drbdadm('adjust');
-      if (part === 'second' || isBlank || !hasData(await ownState())) await awaitPeer(work);
+      if (part === 'second' || isBlank || !hasData(await localDrbdState())) await awaitPeer(work);
     }
     if (needsFormat) {
       progress(`making the ${record.fstype} file system`);
@@ -113,7 +113,7 @@ export const drbd: Step<DrbdMemo, DiskContext> = {
 
   /** Only a disk that this run found blank is erased, and only while all that is on it is a copy. */
   async undo({ memo: { set, part, directory, minor, major, blankDisk }, warn }) {
-    if (part === 'member' || (await isInClusterHands(set)))
+    if (part === 'member' || (await isManagedByCluster(set)))
       return warn('the disk stays in the DRBD resource: it may hold the current data by now');
     await unmount(minor, directory);
     const isOurs = isFileOfSet(readLocalFile(resourceFile), set);
@@ -153,12 +153,12 @@ function ownResourceText(context: DiskContext): string {
   const fits = isFileOfSet(activeFile, record.set) && activeFile?.includes(fenceHandlers(major)[0]);
   const text = readLocalFile(resourceFile) ?? (fits ? activeFile : undefined);
   if (!text) return resourceText(record.set, record, disk.path, major);
-  const { survivor, peer } = placesOf(context);
+  const { survivor, peer } = survivorAndPeer(context);
   return withDisk(changesPeer ? withPeer(text, survivor, peer) : text, disk.path);
 }
 
 /** The other node, and this one. */
-function placesOf(context: DiskContext): { readonly survivor: string; readonly peer: DrbdHost } {
+function survivorAndPeer(context: DiskContext): { readonly survivor: string; readonly peer: DrbdHost } {
   const { hosts } = setupOf(context).record;
   const [peer, other] = (hosts[0]?.node === context.node ? hosts : hosts.toReversed()) as [DrbdHost, DrbdHost];
   return { survivor: other.node, peer };
@@ -169,7 +169,7 @@ async function announceHost({ context, progress }: DrbdWork): Promise<void> {
   const { record, changesPeer } = setupOf(context);
   if (!changesPeer) return;
   progress('waiting for the active node');
-  await askActiveNode(context.node, 'replicate', placesOf(context));
+  await askActiveNode(context.node, 'replicate', survivorAndPeer(context));
   await updateDrbdRecord(record);
 }
 
@@ -183,7 +183,7 @@ function hasData(state: DrbdState | undefined): boolean {
 async function awaitPeer({ context, progress, say, stop }: DrbdWork): Promise<void> {
   const { record, isRegistered } = setupOf(context);
   const other = record.hosts.find(({ node }) => node !== context.node);
-  const peer = async () => (await ownState())?.peers.find(({ disk }) => disk === 'UpToDate');
+  const peer = async () => (await localDrbdState())?.peers.find(({ disk }) => disk === 'UpToDate');
   progress(`connecting to ${other?.node}`);
   await waitUntil(async () => stop.aborted || (await peer()) !== undefined, Deadline.in(connectMs), 1000);
   if (!(await peer())) {
@@ -192,7 +192,7 @@ async function awaitPeer({ context, progress, say, stop }: DrbdWork): Promise<vo
       `DRBD has no connection to up-to-date data on ${other?.node} (${other?.ip}): open TCP port ${record.port} on both nodes; ${there}; dmesg has DRBD's messages`,
     );
   }
-  if ((await ownState())?.disk === 'UpToDate') return;
+  if ((await localDrbdState())?.disk === 'UpToDate') return;
   say(`${context.node} cannot take over until its disk is synchronised; xcatha-setup status shows the progress`);
 }
 
@@ -214,7 +214,7 @@ async function mount(filesystem: FileSystemRequest, directory: string): Promise<
   if (isMounted(filesystem, directory)) return;
   await drbdadm('primary');
   mkdirSync(directory, { recursive: true, mode: 0o755 });
-  await runOk('mount', mountWords(filesystem, directory), { timeoutMs: diskMs });
+  await runOk('mount', mountArguments(filesystem, directory), { timeoutMs: diskMs });
 }
 
 async function unmount(minor: number, directory: string): Promise<void> {
@@ -222,7 +222,7 @@ async function unmount(minor: number, directory: string): Promise<void> {
 }
 
 /** @throws Failure `cluster-down`: without the cluster nobody can tell. */
-async function isInClusterHands(set: string): Promise<boolean> {
+async function isManagedByCluster(set: string): Promise<boolean> {
   const cib = await queryCib();
   return readDrbdRecord(cib)?.set === set && findResource(cib, drbdCloneId) !== undefined;
 }
@@ -248,7 +248,7 @@ export const releaseDrbd: Step<{
 
   async check(context) {
     const connect = setupOf(context).part === 'first' ? [`drbdadm adjust ${drbdResource}`] : [];
-    return Finding.todo(`umount ${context.directory}`, `drbdadm secondary ${drbdResource}`, ...connect);
+    return StepPlan.todo(`umount ${context.directory}`, `drbdadm secondary ${drbdResource}`, ...connect);
   },
 
   async run({ context, note }) {
@@ -264,7 +264,7 @@ export const releaseDrbd: Step<{
 
   /** The earlier steps are rolled back on the shared directory too. */
   async undo({ memo: { set, filesystem, directory }, warn }) {
-    if (await isInClusterHands(set)) return;
+    if (await isManagedByCluster(set)) return;
     await mount(filesystem, directory).catch((error: unknown) => warn(`${directory}: ${messageOf(error)}`));
   },
 };
@@ -283,14 +283,14 @@ export const removeDrbd: RemovalStep = {
     const objects = readDrbdRecord(cib)?.set === set ? drbdObjects(cib) : [];
     const isReachable = takesData || withoutStorage || mountAt(readMounts(), directory) !== undefined;
     if (objects.length > 0 && !isReachable) {
-      return Finding.impossible(
+      return StepPlan.impossible(
         `the cluster still has ${filesystemId}: finish xcatha-setup remove on the node that has ${directory} mounted first; start ${filesystemId} if it is stopped`,
       );
     }
-    if (!isReachable && (await ownState())?.peers.some(({ role }) => role === 'Primary'))
-      return Finding.impossible('the other node has the DRBD disk in use: let xcatha-setup finish there first');
+    if (!isReachable && (await localDrbdState())?.peers.some(({ role }) => role === 'Primary'))
+      return StepPlan.impossible('the other node has the DRBD disk in use: let xcatha-setup finish there first');
     const ids = objects.map(({ attributes }) => attributes.id).join(', ');
-    return Finding.todo(
+    return StepPlan.todo(
       ...(objects.length > 0 ? [`stop ${drbdCloneId}`, `delete ${ids}`] : []),
       `drbdadm down ${drbdResource}; remove ${resourceFile}`,
     );
@@ -299,7 +299,7 @@ export const removeDrbd: RemovalStep = {
   async run({ context, progress, say }) {
     const { set, directory, journal } = context;
     await leaveSharedDirectory(context);
-    if (await isInClusterHands(set)) {
+    if (await isManagedByCluster(set)) {
       progress(`stopping ${drbdCloneId}`);
       await unregisterDrbd(Deadline.in(stopMs));
     }

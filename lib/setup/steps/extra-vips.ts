@@ -7,11 +7,11 @@ import { Deadline } from '../../ocf/deadline';
 import { savedCib } from '../../pacemaker/access';
 import { findResource } from '../../pacemaker/cib';
 import { listText } from '../../site/finding';
-import { type ExtraVip, Finding, isActiveHere, type SetupContext, type Step } from '../../steps/step';
+import { type ExtraVip, isActiveHere, type SetupContext, type Step, StepPlan } from '../../steps/step';
 import { attachedSet } from '../../xcat/attached';
 import { make, type Row, readSite, readTable } from '../../xcat/client';
 import { missingNetworks } from '../../xcat/references/extra-networks';
-import type { Exchange } from '../../xcat/references/replace-servers';
+import type { ServerReplacements } from '../../xcat/references/replace-servers';
 import { recordedExtraVips, stopExtraVips } from '../extra-vips';
 import { needsActivation } from './activation';
 import { notJoined, outdatedText } from './register';
@@ -42,20 +42,20 @@ export const extraVips: Step<Memo> = {
   title: () => 'further virtual addresses are added',
 
   async check(context) {
-    if (context.extraVips.length === 0) return Finding.unneeded('none is given');
+    if (context.extraVips.length === 0) return StepPlan.unneeded('none is given');
     const added = newAddresses(context);
     const conflicts = (await Promise.all(added.map(conflictOf))).filter((one) => one !== undefined);
-    if (conflicts.length > 0) return Finding.impossible(...conflicts);
-    if (!needsActivation(context) && !isActiveHere(context)) return Finding.unneeded('the cluster starts them');
+    if (conflicts.length > 0) return StepPlan.impossible(...conflicts);
+    if (!needsActivation(context) && !isActiveHere(context)) return StepPlan.unneeded('the cluster starts them');
     const obstacle = context.registered && added.length > 0 ? registrationObstacle(context) : undefined;
-    if (obstacle) return Finding.impossible(`--extra-vip cannot be added yet: ${obstacle}`);
+    if (obstacle) return StepPlan.impossible(`--extra-vip cannot be added yet: ${obstacle}`);
     // Where this node's own xCAT does not answer, the one on the copy will.
     const networks = await networksToAdd(context, Deadline.in(lookMs)).catch(() => []);
     const plan = [
       ...added.map(({ ip }) => agentCommand(extraVipDefinition(extraVipId(ip)), 'start')),
       ...networks.map(definitionCommand).map((words) => words.join(' ')),
     ];
-    return plan.length > 0 ? Finding.todo(...plan) : Finding.done('they are managed by the cluster');
+    return plan.length > 0 ? StepPlan.todo(...plan) : StepPlan.done('they are managed by the cluster');
   },
 
   async run({ context, memo, note, progress }) {
@@ -97,7 +97,7 @@ export const extraVips: Step<Memo> = {
 };
 
 /** Addresses that are new to the pair, on a node where xCAT does not run. */
-export function unenteredWarning(context: SetupContext): string[] {
+export function notInTablesWarning(context: SetupContext): string[] {
   if (context.mode === 'create' || isActiveHere(context)) return [];
   const recorded = context.registered ? [] : recordedExtraVips(context.records);
   const unentered = newAddresses(context).filter(({ ip }) => !recorded.some((one) => one.ip === ip));
@@ -135,7 +135,7 @@ function definitionCommand({ netname = '', ...attributes }: Row): string[] {
 }
 
 /** For each of the addresses, the first one of this host in its network. */
-function ownAddressesFor(addresses: readonly HeldAddress[], held: readonly HeldAddress[]): Exchange {
+function ownAddressesFor(addresses: readonly HeldAddress[], held: readonly HeldAddress[]): ServerReplacements {
   return new Map(
     addresses.flatMap(({ ip, prefix }) => {
       const own = held.find((other) => sameNetwork(other.ip, ip, prefix));

@@ -1,14 +1,14 @@
 import { isDeepStrictEqual } from 'node:util';
 import { dropPropertySet, pendingSetupId } from '../../cluster/property-set';
-import { forgetKeptFiles } from '../../host/files/original-files';
+import { discardOriginalFiles } from '../../host/files/original-files';
 import { isTriggerActive, startTrigger, stopTrigger } from '../../host/programs/units';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
-import { clusterVouches } from '../../pacemaker/fencing/node-state';
+import { clusterGuarantees } from '../../pacemaker/fencing/node-state';
 import { compareTimer, stopComparing } from '../../readiness/comparison/refresh';
 import { forgetSet } from '../../site/removal-progress';
-import { moveTree, removeRecord, treeThere } from '../../steps/copy';
-import { Finding, type RemovalContext, type RemovalStep, type SetupContext, type Step } from '../../steps/step';
+import { existsOnStorage, moveTree, removeRecord } from '../../steps/copy';
+import { type RemovalContext, type RemovalStep, type SetupContext, type Step, StepPlan } from '../../steps/step';
 import {
   copiedBackPath,
   localSet,
@@ -48,8 +48,8 @@ export const join: Step<JoinMemo> = {
     // A node of a former cluster can neither be at work nor be fenced; the first start watches whether it still lives.
     const isKnown = owner !== undefined && clusterNodes.includes(owner.node);
     const owned = mode === 'join' && !registered && isKnown && owner.state === 'held' && owner.node !== node;
-    if (owned && !(await clusterVouches(owner.node, 'dead', Deadline.in(limitMs)))) {
-      return Finding.impossible(
+    if (owned && !(await clusterGuarantees(owner.node, 'dead', Deadline.in(limitMs)))) {
+      return StepPlan.impossible(
         `xcatha-setup is still running on ${owner.node}, or was killed there: let it finish there first; if that host is lost, try again when the cluster has fenced it`,
       );
     }
@@ -59,8 +59,8 @@ export const join: Step<JoinMemo> = {
     const areActive = await Promise.all(timers.map((timer) => isTriggerActive(timer, Deadline.in(limitMs))));
     const stopped = timers.filter((_timer, index) => !areActive[index]);
     if (isEntered && stopped.length === 0)
-      return Finding.done(`${nodeRecordPath(context.directory, node)} is up to date`);
-    return Finding.todo(
+      return StepPlan.done(`${nodeRecordPath(context.directory, node)} is up to date`);
+    return StepPlan.todo(
       ...(isEntered ? [] : [`write ${nodeRecordPath(context.directory, node)} and /var/lib/xcatha/set.json`]),
       ...stopped.map((timer) => `systemctl start ${timer}`),
     );
@@ -120,7 +120,7 @@ export async function leaveSharedDirectory(context: RemovalContext): Promise<boo
   const { directory, node, manifest, takesData, hold } = context;
   if (context.withoutStorage) return false;
   await removeRecord(nodeRecordPath(directory, node));
-  const ends = takesData && manifest !== undefined && (await treeThere(directory, manifestPath(directory)));
+  const ends = takesData && manifest !== undefined && (await existsOnStorage(directory, manifestPath(directory)));
   if (ends) await moveTree(manifestPath(directory), copiedBackPath(directory));
   if (takesData) await hold.release();
   return ends;
@@ -132,8 +132,8 @@ export const leave: RemovalStep = {
   title: ({ node, set }) => `${node} has left data set ${set}`,
 
   async check({ directory, node, withoutStorage }) {
-    if (localSet() === undefined) return Finding.done('this node belongs to no data set');
-    return Finding.todo(
+    if (localSet() === undefined) return StepPlan.done('this node belongs to no data set');
+    return StepPlan.todo(
       `remove ${withoutStorage ? '' : `${nodeRecordPath(directory, node)} and `}/var/lib/xcatha/set.json`,
     );
   },
@@ -144,7 +144,7 @@ export const leave: RemovalStep = {
       say(`${directory} still has its copy of the data: delete it once you have verified xCAT on this node`);
     await dropPropertySet(pendingSetupId, context.set);
     await stopTimers();
-    forgetKeptFiles();
+    discardOriginalFiles();
     await forgetSet();
     // Last: a removal that is killed here has nothing left to do, and a new set-up begins without it.
     journal.remove();

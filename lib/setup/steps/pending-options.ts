@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { createPropertySet, deletePropertySet, pendingSetupId, readPropertySet } from '../../cluster/property-set';
 import { messageOf } from '../../ocf/failure';
 import { queryCib } from '../../pacemaker/access';
-import { Finding, type SetupContext, type Step } from '../../steps/step';
+import { type SetupContext, type Step, StepPlan } from '../../steps/step';
 import { pendingValues } from '../pending-options';
 import { notJoined } from './register';
 
@@ -18,7 +18,7 @@ export const pendingOptions: Step<{ readonly before: Values | undefined }> = {
   async check(context) {
     const where = `the property set ${pendingSetupId}`;
     const isStored = isDeepStrictEqual(await storedValues(), valuesOf(context));
-    return isStored ? Finding.done(where) : Finding.todo(`write ${where}, without secrets`);
+    return isStored ? StepPlan.done(where) : StepPlan.todo(`write ${where}, without secrets`);
   },
 
   async run({ context, memo, note }) {

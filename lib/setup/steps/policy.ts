@@ -2,14 +2,14 @@ import { staticHostname } from '../../host/names/static-hostname';
 import { Deadline } from '../../ocf/deadline';
 import { roleStateIn } from '../../role-state/role-state';
 import { dropRootKeys, saveRootKeys } from '../../role-state/root-keys';
-import { dropNames, saveFirstNames } from '../../role-state/saved-hosts';
-import { dropSavedSite, saveFirstSite } from '../../role-state/saved-site';
-import { noteFirstOwners } from '../../services/service-data';
+import { dropHostsEntries, saveInitialHostsEntries } from '../../role-state/saved-hosts';
+import { dropSavedSite, saveInitialSite } from '../../role-state/saved-site';
+import { recordInitialOwners } from '../../services/service-data';
 import { namedInterfaces } from '../../site/facts/node-differences';
-import { Finding, isActiveHere, type SetupContext, type Step } from '../../steps/step';
+import { isActiveHere, type SetupContext, type Step, StepPlan } from '../../steps/step';
 import { readSite, readTable } from '../../xcat/client';
 import { readOrigin, writeOrigin } from '../../xcat/manifest';
-import { addTrust, missingTrust, untrusted } from '../../xcat/tables';
+import { addTrust, missingTrust, untrustedNames } from '../../xcat/tables';
 
 const limitMs = 120_000;
 
@@ -21,10 +21,10 @@ export const policy: Step<{ readonly directory: string }> = {
 
   async check(context) {
     if (context.mode === 'join')
-      return isActiveHere(context) ? trustHere(context) : Finding.unneeded('it is in the shared data');
-    if (context.journal.isDone('policy')) return Finding.done('trusted by an earlier run');
+      return isActiveHere(context) ? trustHere(context) : StepPlan.unneeded('it is in the shared data');
+    if (context.journal.isDone('policy')) return StepPlan.done('trusted by an earlier run');
     const names = namesOf(context);
-    return Finding.todo(
+    return StepPlan.todo(
       ...names.map((name) => `chdef -t policy -o 1.x name=${name} rule=trusted, if missing`),
       "save /etc/hosts entries and root's ssh key for the other nodes",
     );
@@ -44,9 +44,9 @@ export const policy: Step<{ readonly directory: string }> = {
     // For the first management node, which need not be this node.
     const roleState = roleStateIn(directory, deadline);
     const site = await readSite(deadline);
-    await saveFirstSite(site, roleState);
-    await noteFirstOwners(roleState);
-    await saveFirstNames(site, roleState, context.options.restore === undefined);
+    await saveInitialSite(site, roleState);
+    await recordInitialOwners(roleState);
+    await saveInitialHostsEntries(site, roleState, context.options.restore === undefined);
     await saveRootKeys(roleState);
   },
 
@@ -54,13 +54,13 @@ export const policy: Step<{ readonly directory: string }> = {
   async undo({ memo: { directory } }) {
     const roleState = roleStateIn(directory, Deadline.in(limitMs));
     await dropSavedSite(roleState);
-    await dropNames(roleState);
+    await dropHostsEntries(roleState);
     await dropRootKeys(roleState);
   },
 };
 
 /** On the running management node: whether nodes that were added later are trusted too. */
-async function trustHere(context: SetupContext): Promise<Finding> {
+async function trustHere(context: SetupContext): Promise<StepPlan> {
   const names = namesOf(context);
   const deadline = Deadline.in(limitMs);
   // Where xcatd does not answer, check and status report it.
@@ -68,8 +68,8 @@ async function trustHere(context: SetupContext): Promise<Finding> {
     (rows) => missingTrust(rows, names),
     () => [],
   );
-  if (missing.length === 0) return Finding.unneeded('it is in the shared data');
-  return Finding.todo(
+  if (missing.length === 0) return StepPlan.unneeded('it is in the shared data');
+  return StepPlan.todo(
     ...missing.map(({ priority, name }) => `chdef -t policy -o ${priority} name=${name} rule=trusted`),
   );
 }
@@ -81,7 +81,7 @@ export async function trustNames(names: readonly string[], progress?: (text: str
     progress?.(`${rule.priority}: ${rule.name} is trusted`);
     await addTrust(rule, deadline);
   }
-  const left = untrusted(await readTable('policy', deadline), names);
+  const left = untrustedNames(await readTable('policy', deadline), names);
   if (left.length > 0) throw new Error(`xCAT has no policy rule for ${left.join(', ')} although chdef succeeded`);
 }
 

@@ -6,7 +6,7 @@ import { messageOf } from '../../ocf/failure';
 import { clusterAtRest, queryCib, runToolOk } from '../../pacemaker/access';
 import type { Cib } from '../../pacemaker/cib';
 import { siteUnitFacts } from '../../site/facts/site-units';
-import { Finding, isNewHost, type SetupContext, type Step, type Work } from '../../steps/step';
+import { isNewHost, type SetupContext, type Step, StepPlan, type StepRun } from '../../steps/step';
 
 const lookMs = 60_000;
 const probeMs = 120_000;
@@ -20,8 +20,8 @@ export const probes: Step = {
 
   async check(context) {
     const ids = await outdated(context, await queryCib());
-    if (ids.length === 0) return Finding.done('none has found a resource "not installed"');
-    return Finding.todo(`crm_resource --refresh --node ${context.node}, for ${ids.join(', ')}`);
+    if (ids.length === 0) return StepPlan.done('none has found a resource "not installed"');
+    return StepPlan.todo(`crm_resource --refresh --node ${context.node}, for ${ids.join(', ')}`);
   },
 
   /** The node is set up by now, so a failure is only a warning. */
@@ -30,7 +30,7 @@ export const probes: Step = {
   },
 };
 
-async function refresh({ context, progress, stop }: Work): Promise<void> {
+async function refresh({ context, progress, stop }: StepRun): Promise<void> {
   const { node } = context;
   const ids = await outdated(context, await queryCib());
   // Without --force, each member would refresh its whole group.

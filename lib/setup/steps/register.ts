@@ -10,10 +10,10 @@ import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { queryCib } from '../../pacemaker/access';
 import { type ServiceName, serviceNames } from '../../services/catalogue';
-import { askedServices } from '../../services/selection';
+import { requestedServices } from '../../services/selection';
 import { listOf } from '../../site/options';
-import { knownProgress, writeCopyProgress } from '../../site/removal-progress';
-import { Finding, type RemovalStep, type SetupContext, type Step } from '../../steps/step';
+import { savedProgress, writeCopyProgress } from '../../site/removal-progress';
+import { type RemovalStep, type SetupContext, type Step, StepPlan } from '../../steps/step';
 import { addToManifest } from '../../xcat/manifest';
 import { addressesToRegister } from '../extra-vips';
 
@@ -42,18 +42,18 @@ export const register: Step<RegisterMemo> = {
   async check(context) {
     const missing = notJoined(context);
     if (missing.length > 0) {
-      return Finding.unneeded(`registration waits for: ${missing.join(', ')}; run xcatha-setup there`);
+      return StepPlan.unneeded(`registration waits for: ${missing.join(', ')}; run xcatha-setup there`);
     }
     const outdated = outdatedText(context);
-    if (outdated !== undefined) return Finding.unneeded(outdated);
+    if (outdated !== undefined) return StepPlan.unneeded(outdated);
     try {
       const access = { deadline: Deadline.in(limitMs) };
       const changes = [...(await planRegistration(requestOf(context), access)).changes];
       if (readPropertySet(await queryCib(access), pendingSetupId))
         changes.push(`delete the property set ${pendingSetupId}`);
-      return changes.length === 0 ? Finding.done('the configuration needs no change') : Finding.todo(...changes);
+      return changes.length === 0 ? StepPlan.done('the configuration needs no change') : StepPlan.todo(...changes);
     } catch (error) {
-      return Finding.impossible(messageOf(error));
+      return StepPlan.impossible(messageOf(error));
     }
   },
 
@@ -139,24 +139,24 @@ export const removeGroup: RemovalStep = {
   title: () => 'the group g-xcat is stopped and removed from the cluster',
 
   async check({ replacedBy }) {
-    if (replacedBy !== undefined) return Finding.unneeded(`the group, if it exists, uses data set ${replacedBy}`);
+    if (replacedBy !== undefined) return StepPlan.unneeded(`the group, if it exists, uses data set ${replacedBy}`);
     const cib = await queryCib({ deadline: Deadline.in(lookMs) });
     const problem = foreignResourcesProblem(cib);
-    if (problem !== undefined) return Finding.impossible(problem);
+    if (problem !== undefined) return StepPlan.impossible(problem);
     const objects = ownedObjects(cib);
-    if (objects.length === 0) return Finding.done('the cluster has no group g-xcat');
-    return Finding.todo('stop g-xcat', `delete ${objects.map(({ attributes }) => attributes.id).join(', ')}`);
+    if (objects.length === 0) return StepPlan.done('the cluster has no group g-xcat');
+    return StepPlan.todo('stop g-xcat', `delete ${objects.map(({ attributes }) => attributes.id).join(', ')}`);
   },
 
   async run({ context, progress, say }) {
     if (context.takesData) {
       const { set, directory, linked } = context;
       const cib = await queryCib({ deadline: Deadline.in(lookMs) });
-      const services = servicesTold(registeredParameters(cib));
+      const services = configuredServices(registeredParameters(cib));
       const units = registeredUnits(cib).map(({ name }) => name);
       // Before the cluster forgets them.
       await addToManifest(directory, linked, Deadline.in(lookMs));
-      await writeCopyProgress(knownProgress(set) ?? { set, paths: [], services, units });
+      await writeCopyProgress(savedProgress(set) ?? { set, paths: [], services, units });
     }
     progress('stopping g-xcat');
     const { removed, backup } = await unregister({ stopBy: Deadline.in(stopMs) });
@@ -165,11 +165,13 @@ export const removeGroup: RemovalStep = {
 };
 
 /** The services that the two resources were configured to run; all services where the resources are gone already. */
-function servicesTold(parameters: ReturnType<typeof registeredParameters>): readonly ServiceName[] {
+function configuredServices(parameters: ReturnType<typeof registeredParameters>): readonly ServiceName[] {
   if (parameters === undefined) return serviceNames;
   const told = [xcatServices, network].flatMap(({ name }) => {
     const own = parameters[name];
-    return own ? askedServices({ services: listOf(own.services ?? ''), except: listOf(own.except ?? '') }).names : [];
+    return own
+      ? requestedServices({ services: listOf(own.services ?? ''), except: listOf(own.except ?? '') }).names
+      : [];
   });
   return [...new Set(told)];
 }

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { deleteObjectsOfFormerNodes, objectsOfFormerNodes } from '../../cluster/change/former-nodes';
 import { messageOf } from '../../ocf/failure';
 import { queryCib, runToolOk } from '../../pacemaker/access';
-import { Finding, isActiveHere, isNewHost, type Step } from '../../steps/step';
+import { isActiveHere, isNewHost, type Step, StepPlan } from '../../steps/step';
 import { nodeRecordPath } from '../../xcat/manifest';
 import { forgetNodes } from '../node-records';
 import { askActiveNode } from '../relay/active-node';
@@ -19,10 +19,10 @@ export const admission: Step = {
 
   async check({ node, records, ownAddresses, activeOn, database }) {
     const former = records.find((record) => record.node === node);
-    if (isDeepStrictEqual(former?.addresses, ownAddresses)) return Finding.done('they know its name and addresses');
-    if (activeOn === undefined) return Finding.unneeded('once the management node runs, run xcatha-setup there');
+    if (isDeepStrictEqual(former?.addresses, ownAddresses)) return StepPlan.done('they know its name and addresses');
+    if (activeOn === undefined) return StepPlan.unneeded('once the management node runs, run xcatha-setup there');
     const access = database === 'sqlite' ? '' : `, and grant it access to ${database}`;
-    return Finding.todo(`have ${activeOn} add ${node} to the policy table${access}`);
+    return StepPlan.todo(`have ${activeOn} add ${node} to the policy table${access}`);
   },
 
   async run({ context: { node, activeOn, database, address }, progress, warn }) {
@@ -43,7 +43,7 @@ export const formerNodes: Step = {
 
   async check({ departed, unlisted, directory }) {
     const ids = objectsOfFormerNodes(await queryCib(), departed).map(({ attributes }) => attributes.id);
-    return Finding.todo(
+    return StepPlan.todo(
       ...unlisted.map((node) => `crm_node --force --remove ${node}`),
       ...(ids.length > 0 ? [`delete from the cluster: ${ids.join(', ')}`] : []),
       ...departed.map((node) => `remove ${nodeRecordPath(directory, node)}`),

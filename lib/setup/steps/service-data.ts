@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { endOfLinks } from '../../host/files/atomic-file';
+import { resolveLinks } from '../../host/files/atomic-file';
 import { changedStatements } from '../../host/files/changed-statements';
 import { type ConfigFiles, writeConfigFiles } from '../../host/files/config-files';
 import { freeName, isBelow } from '../../host/files/paths';
@@ -16,8 +16,8 @@ import { type ConsoleServer, isConsoleServer, saveConsoleServer } from '../../se
 import { chooseDhcp, dhcpUnits } from '../../services/dhcp/dhcpd';
 import { correctDnsConfiguration, dnsCorrections } from '../../services/dns/addresses';
 import { updateOwnRecords } from '../../services/dns/own-records';
-import type { Chosen } from '../../services/selection';
-import { dropNotes, keepFormer, noteMade, placesOf } from '../../services/service-data';
+import type { ServiceInstance } from '../../services/selection';
+import { backUpConfiguration, dropDataRecords, recordGenerated, serviceAttachments } from '../../services/service-data';
 import {
   readdressedFiles,
   readdressUnit,
@@ -26,11 +26,11 @@ import {
 } from '../../services/site-configuration';
 import { addressingHere } from '../../site/facts/host-addresses';
 import { readOwnTable } from '../../site/facts/site-table';
-import { makeParents, moveTree, removeEmptyParents, removeRecord, treeThere } from '../../steps/copy';
-import { Finding, isActiveHere, type Running, type SetupContext, type Step, type Work } from '../../steps/step';
+import { existsOnStorage, makeParents, moveTree, removeEmptyParents, removeRecord } from '../../steps/copy';
+import { isActiveHere, type SetupContext, type Step, type StepIo, StepPlan, type StepRun } from '../../steps/step';
 import { attachedSet } from '../../xcat/attached';
-import { type Site, siteOf, unknownSite } from '../../xcat/client';
-import type { Exchange } from '../../xcat/references/replace-servers';
+import { type SiteTable, siteOf, unknownSite } from '../../xcat/client';
+import type { ServerReplacements } from '../../xcat/references/replace-servers';
 import { needsActivation } from './activation';
 import type { DataMemo } from './data';
 
@@ -56,14 +56,14 @@ export const serviceData: Step<Memo> = {
     if (context.mode === 'join')
       return isActiveHere(context) && attachedSet()
         ? checkRunning(context)
-        : Finding.unneeded('it is in the shared data');
+        : StepPlan.unneeded('it is in the shared data');
     if (context.journal.isDone('service-data') || !needsActivation(context))
-      return Finding.done('copied by an earlier run');
+      return StepPlan.done('copied by an earlier run');
     const site = await ownSite();
     const exchange = await exchangeFor(context, site);
     const kept = siteConfigurations(site).filter((one) => isKept(one, site));
     const movesDns = site.master !== context.address.ip && kept.some(({ service }) => service.name === 'named');
-    return Finding.todo(
+    return StepPlan.todo(
       ...kept.map(
         ({ service }) => `keep the configuration of ${service.units[0]}: ${pathsOf(service, context).join(', ')}`,
       ),
@@ -93,12 +93,12 @@ export const serviceData: Step<Memo> = {
   },
 
   async undo({ memo }) {
-    await dropNotes(roleStateIn(memo.directory, Deadline.in(limitMs)));
+    await dropDataRecords(roleStateIn(memo.directory, Deadline.in(limitMs)));
     await removeCopies(memo);
   },
 };
 
-function readdressPlan(configuration: SiteConfiguration, exchange: Exchange): string[] {
+function readdressPlan(configuration: SiteConfiguration, exchange: ServerReplacements): string[] {
   return [...readdressedFiles(configuration, exchange)].map(
     ([path, text]) =>
       `replace the host's address in ${path}: ${changedStatements(configuration.files.get(path) ?? '', text)}`,
@@ -114,22 +114,22 @@ function dnsNotes({ address, node }: SetupContext): string[] {
 }
 
 /** Where this node's xCAT does not answer, the plan assumes its defaults. */
-function ownSite(): Promise<Site> {
+function ownSite(): Promise<SiteTable> {
   return readOwnTable('site', Deadline.in(limitMs)).then(siteOf, () => unknownSite);
 }
 
-async function exchangeFor(context: SetupContext, { domain = '' }: Site): Promise<Exchange> {
+async function exchangeFor(context: SetupContext, { domain = '' }: SiteTable): Promise<ServerReplacements> {
   const { address, hostname, extraVips, nodes = context.clusterNodes, records, clusterAddresses } = context;
   const hosts = { virtual: [{ ...address, hostname }, ...extraVips] as const, nodes, records, clusterAddresses };
   return (await addressingHere(hosts, { site: [{ key: 'domain', value: domain }] }, Deadline.in(limitMs))).exchange;
 }
 
-function isKept(configuration: SiteConfiguration, site: Site): boolean {
+function isKept(configuration: SiteConfiguration, site: SiteTable): boolean {
   return whyNotKept(configuration, site) === undefined;
 }
 
-function whyNotKept({ service: { name, units }, state }: SiteConfiguration, site: Site): string | undefined {
-  const elsewhere = catalogue[name].elsewhere?.(site);
+function whyNotKept({ service: { name, units }, state }: SiteConfiguration, site: SiteTable): string | undefined {
+  const elsewhere = catalogue[name].externalReason?.(site);
   if (elsewhere) return `${elsewhere}, so the cluster does not run ${units[0]}`;
   const [chosen] = name === 'dhcpd' ? dhcpUnits(chooseDhcp(site.dhcpBackend).backend) : units;
   if (chosen !== units[0]) return `site.dhcpbackend selects ${chosen}`;
@@ -137,30 +137,35 @@ function whyNotKept({ service: { name, units }, state }: SiteConfiguration, site
   return `it serves ${name === 'named' ? 'no zone for site.domain' : 'no network of this host'}: xCAT will generate a new one`;
 }
 
-function pathsOf(service: Chosen, { directory }: SetupContext): string[] {
+function pathsOf(service: ServiceInstance, { directory }: SetupContext): string[] {
   const files = catalogue[service.name].data?.files ?? [];
-  return [...placesOf([service], directory).map(({ path }) => path), ...files.filter(existsSync)];
+  return [...serviceAttachments([service], directory).map(({ path }) => path), ...files.filter(existsSync)];
 }
 
-async function copyAll(site: Site, exchange: Exchange, roleState: RoleState, work: Work<Memo>): Promise<void> {
+async function copyAll(
+  site: SiteTable,
+  exchange: ServerReplacements,
+  roleState: RoleState,
+  work: StepRun<Memo>,
+): Promise<void> {
   const { directory, attachments } = work.context;
   const all = siteConfigurations(site).filter(({ state }) => state !== 'unused');
   const kept = all.filter((one) => isKept(one, site));
   const services = kept.map(({ service }) => service);
-  const places = placesOf(services, directory);
+  const places = serviceAttachments(services, directory);
   await copyDirectories(places, roleState.deadline, work);
   for (const one of kept) {
     await writeConfigFiles(inCopies(readdressedFiles(one, exchange), [...places, ...attachments]));
-    await noteMade(one.service, roleState, (text) => one.readdress(text, exchange));
+    await recordGenerated(one.service, roleState, (text) => one.readdress(text, exchange));
   }
   await saveConsoleServer(roleState, consoleServerAmong(services, work.context));
   for (const { service } of all.filter((one) => !kept.includes(one))) {
-    const copy = await keepFormer(service, placesOf([service], directory), roleState);
+    const copy = await backUpConfiguration(service, serviceAttachments([service], directory), roleState);
     work.say(`the former configuration of ${service.units[0]} is kept in ${copy}`);
   }
 }
 
-async function copyDirectories(places: readonly Attachment[], deadline: Deadline, work: Work<Memo>): Promise<void> {
+async function copyDirectories(places: readonly Attachment[], deadline: Deadline, work: StepRun<Memo>): Promise<void> {
   const {
     context: { directory },
     memo,
@@ -170,7 +175,7 @@ async function copyDirectories(places: readonly Attachment[], deadline: Deadline
   if (memo) await removeCopies(memo);
   // So that an undo deletes nothing but this step's copies.
   for (const { source } of places)
-    if (await treeThere(directory, source)) await moveTree(source, freeName(`${source}.xcatha-before`));
+    if (await existsOnStorage(directory, source)) await moveTree(source, freeName(`${source}.xcatha-before`));
   await note({ directory, copies: places.map(({ source }) => source) });
   for (const place of places) {
     progress(`copying ${place.path}`);
@@ -183,7 +188,7 @@ async function copyDirectories(places: readonly Attachment[], deadline: Deadline
 function inCopies(files: ConfigFiles, places: readonly Attachment[]): ConfigFiles {
   const copies = new Map<string, string>();
   for (const [file, text] of files) {
-    const real = endOfLinks(file);
+    const real = resolveLinks(file);
     for (const { path, source } of places) {
       if (isBelow(real, [source])) copies.set(real, text);
       else if (isBelow(real, [path])) copies.set(source + real.slice(path.length), text);
@@ -193,7 +198,10 @@ function inCopies(files: ConfigFiles, places: readonly Attachment[]): ConfigFile
 }
 
 /** Where both have a configuration: the one that ran before the set-up, else goconserver. */
-function consoleServerAmong(services: readonly Chosen[], { journal }: SetupContext): ConsoleServer | undefined {
+function consoleServerAmong(
+  services: readonly ServiceInstance[],
+  { journal }: SetupContext,
+): ConsoleServer | undefined {
   const ran = (journal.entry('data')?.memo as DataMemo | undefined)?.running ?? [];
   const servers = services.flatMap(({ name, units }) => (isConsoleServer(name) ? [{ name, units }] : []));
   return (servers.find(({ units }) => units.some((unit) => ran.includes(unit))) ?? servers.at(-1))?.name;
@@ -207,11 +215,11 @@ async function removeCopies({ directory, copies }: Memo): Promise<void> {
   }
 }
 
-function runningConfigurations(site: Site): SiteConfiguration[] {
+function runningConfigurations(site: SiteTable): SiteConfiguration[] {
   return siteConfigurations(site).filter(({ service }) => unitProcesses(service.units[0] ?? '').length > 0);
 }
 
-async function checkRunning(context: SetupContext): Promise<Finding> {
+async function checkRunning(context: SetupContext): Promise<StepPlan> {
   const deadline = Deadline.in(limitMs);
   const site = await readSavedSite(roleStateIn(context.directory, deadline));
   const exchange = await exchangeFor(context, site);
@@ -229,11 +237,15 @@ async function checkRunning(context: SetupContext): Promise<Finding> {
     (hasNewAddress || (await dnsCorrections(site, deadline)).size > 0)
   )
     plan.push('have named listen on the virtual addresses, send from them, and know their names');
-  return plan.length > 0 ? Finding.todo(...plan) : Finding.done('it names no single host');
+  return plan.length > 0 ? StepPlan.todo(...plan) : StepPlan.done('it names no single host');
 }
 
 /** Replaces servers in the configuration of the running services, and fits DNS to the virtual addresses that this node has now. */
-export async function readdressRunning(site: Site, exchange: Exchange, warn: Running['warn']): Promise<void> {
+export async function readdressRunning(
+  site: SiteTable,
+  exchange: ServerReplacements,
+  warn: StepIo['warn'],
+): Promise<void> {
   const deadline = Deadline.in(limitMs);
   for (const { service } of runningConfigurations(site)) {
     const [unit = ''] = service.units;

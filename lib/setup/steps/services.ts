@@ -1,10 +1,10 @@
 import { databaseFor } from '../../database/engines';
 import {
-  areFilesKept,
-  changedSinceKept,
-  forgetKeptFiles,
-  keepFiles,
-  restoreKeptFiles,
+  changedSinceSaved,
+  discardOriginalFiles,
+  hasOriginalFiles,
+  restoreOriginalFiles,
+  saveOriginalFiles,
 } from '../../host/files/original-files';
 import { listeningPorts } from '../../host/network/ports';
 import { cancelNotifications } from '../../host/nfs/lock-holders';
@@ -30,39 +30,39 @@ import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { type Log, noLog } from '../../ocf/log';
 import { roleStateIn } from '../../role-state/role-state';
-import { keepRootKeys } from '../../role-state/root-keys';
-import { keepNames } from '../../role-state/saved-hosts';
+import { makeRootKeysPermanent } from '../../role-state/root-keys';
+import { makeHostsEntriesPermanent } from '../../role-state/saved-hosts';
 import { readSavedSite } from '../../role-state/saved-site';
-import { catalogue, isIndependent, madeFiles, serviceNames, unitsOf } from '../../services/catalogue';
+import { catalogue, generatedFiles, isIndependent, serviceNames, unitsOf } from '../../services/catalogue';
 import { runningDhcp } from '../../services/dhcp/configuration';
 import { correctDnsConfiguration } from '../../services/dns/addresses';
 import { updateOwnRecords } from '../../services/dns/own-records';
 import {
   enabledExports,
-  keepExports,
+  makeExportsPermanent,
   restoreOwnExports,
-  saveFirstExports,
+  saveInitialExports,
   withdrawExports,
 } from '../../services/nfs/exports';
 import { stopServer } from '../../services/nfs/server';
 import { exportsBelongToRole, hasExportsMark, nfs, nfsRuns, reexport } from '../../services/nfs/service';
-import { keepTimeConfig } from '../../services/ntp/time-config';
-import { type Chosen, chooseServices, roleOwnedUnits, withChosenDhcp } from '../../services/selection';
+import { makeTimeConfigPermanent } from '../../services/ntp/time-config';
+import { chooseServices, roleOwnedUnits, type ServiceInstance, withChosenDhcp } from '../../services/selection';
 import { readdressUnit, siteConfigurations } from '../../services/site-configuration';
-import { isPlain, type PlainService, startService } from '../../services/start';
+import { isNonXcatd, type NonXcatdService, startService } from '../../services/start';
 import { bootUnits, idleUnits, runningServices, stopServices } from '../../site/local-services';
-import { knownProgress } from '../../site/removal-progress';
+import { savedProgress } from '../../site/removal-progress';
 import {
-  Finding,
   isActiveHere,
   isSuperseded,
   type RemovalContext,
   type RemovalStep,
-  type Running,
   type SetupContext,
   type Step,
+  type StepIo,
+  StepPlan,
 } from '../../steps/step';
-import { readSite, type Site } from '../../xcat/client';
+import { readSite, type SiteTable } from '../../xcat/client';
 import { attachmentsOf, xcatdUnit } from '../../xcat/layout';
 import { localSet } from '../../xcat/manifest';
 import { startedForOldSetup } from '../compat/old-tables';
@@ -75,7 +75,7 @@ const limitMs = 60_000;
 /** For one unit, and for all that is configured anew, when the set-up is removed: with 10,000 nodes xCAT needs most of an hour. */
 const unitMs = 120_000;
 const renewMs = 2 * 3600_000;
-const politeMs = 20_000;
+const gracefulStopMs = 20_000;
 
 /** What the step notes of the services as they were. */
 interface ServicesMemo {
@@ -102,16 +102,16 @@ export const services: Step<ServicesMemo> = {
 
   async check(context) {
     const problems = await managedUnitProblems(context);
-    if (problems.length > 0) return Finding.impossible(...problems);
+    if (problems.length > 0) return StepPlan.impossible(...problems);
     const running = runningHere(context);
     const enabled = await enabledAmong(bootUnits(context.database));
-    const keeps = isToKeep(context);
+    const keeps = needsConfigBackup(context);
     const isOutdated = hasOutdatedDropIns();
     const dhcp = await dhcpToRestart(context);
     const exported = exportsToWithdraw(context);
     if (running.length + enabled.length + exported.length === 0 && !keeps && !isOutdated && !dhcp)
-      return Finding.done(bootUnits(context.database).join(', '));
-    return Finding.todo(
+      return StepPlan.done(bootUnits(context.database).join(', '));
+    return StepPlan.todo(
       ...[...running].reverse().map((unit) => `systemctl stop ${unit}`),
       ...enabled.map((unit) => `systemctl disable ${unit}`),
       ...(keeps ? ["back up this node's DNS, DHCP and console configuration"] : []),
@@ -130,11 +130,11 @@ export const services: Step<ServicesMemo> = {
     const running = memo?.running ?? runningHere(context);
     const idle = memo?.idle ?? idleUnits();
     const owned = memo?.owned ?? ownedUnitsNow();
-    const keeps = memo?.keeps ?? isToKeep(context);
+    const keeps = memo?.keeps ?? needsConfigBackup(context);
     const noted = { enabled, running, idle, owned, keeps, withdraws };
     await note(noted);
     if (isExporting || (withdraws && !isActiveHere(context))) {
-      if (context.mode === 'create') await saveFirstExports(placesOf(context), roleState);
+      if (context.mode === 'create') await saveInitialExports(placesOf(context), roleState);
       await withdrawExports(placesOf(context));
       await applyExports();
       // Without the exports of --share paths, the NFS server may turn out to serve nothing else.
@@ -147,7 +147,7 @@ export const services: Step<ServicesMemo> = {
       });
       if (unused.length > 0) await stopServer(unused, Deadline.in(limitMs));
     }
-    if (keeps) await keepFiles(madeFiles(context.relayed?.site ?? (await readSavedSite(roleState))));
+    if (keeps) await saveOriginalFiles(generatedFiles(context.relayed?.site ?? (await readSavedSite(roleState))));
     if (!isActiveHere(context)) await stopServices(context.database, progress);
     // Now and at each boot: a reload of systemd would slow down a takeover.
     await takeOverUnits(roleOwnedUnits(), Deadline.in(limitMs));
@@ -165,8 +165,8 @@ export const services: Step<ServicesMemo> = {
     const added = ownedUnitsNow().filter((unit) => !owned.includes(unit));
     await releaseUnits(added, Deadline.in(limitMs));
     if (keeps) {
-      await restoreKeptFiles();
-      forgetKeptFiles();
+      await restoreOriginalFiles();
+      discardOriginalFiles();
     }
     await enableAtBoot(enabled, Deadline.in(limitMs));
     for (const unit of running) await startUnit(unit, Deadline.in(limitMs));
@@ -200,8 +200,8 @@ async function dhcpToRestart(context: SetupContext): Promise<string | undefined>
 }
 
 /** Before the node can be the management node: later, these files are what xCAT's commands have made of them. */
-function isToKeep({ set }: SetupContext): boolean {
-  return !areFilesKept() && localSet() !== set;
+function needsConfigBackup({ set }: SetupContext): boolean {
+  return !hasOriginalFiles() && localSet() !== set;
 }
 
 /** What runs here and is neither the cluster's nor stopped by the step "data". */
@@ -219,22 +219,22 @@ async function enabledAmong(units: readonly string[]): Promise<string[]> {
  * Restores the configuration of DNS, DHCP and consoles from before the set-up: a name server that starts at boot would otherwise
  * serve old zones. The node that gets the data keeps the configuration that xCAT has made.
  */
-export const ownFiles: RemovalStep = {
+export const restoreLocalConfig: RemovalStep = {
   id: 'own-files',
   title: ({ node }) => `DNS, DHCP and consoles of ${node} are configured as before the set-up`,
 
   async check({ takesData }) {
-    if (takesData) return Finding.unneeded('xCAT stays on this node and keeps its configuration');
+    if (takesData) return StepPlan.unneeded('xCAT stays on this node and keeps its configuration');
     const exports = hasExportsMark() ? ["this node's own NFS exports"] : [];
-    if (!areFilesKept() && exports.length === 0) return Finding.unneeded('the set-up made no backup of them');
-    const changed = [...changedSinceKept(), ...exports];
+    if (!hasOriginalFiles() && exports.length === 0) return StepPlan.unneeded('the set-up made no backup of them');
+    const changed = [...changedSinceSaved(), ...exports];
     return changed.length === 0
-      ? Finding.done('no file has changed since the set-up')
-      : Finding.todo(...changed.map((path) => `restore ${path}`));
+      ? StepPlan.done('no file has changed since the set-up')
+      : StepPlan.todo(...changed.map((path) => `restore ${path}`));
   },
 
   async run() {
-    await restoreKeptFiles();
+    await restoreOriginalFiles();
     await restoreExports();
   },
 };
@@ -243,13 +243,13 @@ export const ownFiles: RemovalStep = {
  * Where the data goes, xCAT goes on: names and root's ssh key stay, and what ran as the management node runs on and starts at
  * boot. DNS, DHCP and consoles keep their configuration, with this node's addresses. What fails is reported: xCAT works here all the same.
  */
-export const ownServices: RemovalStep = {
+export const keepServicesRunning: RemovalStep = {
   id: 'own-services',
   title: ({ node }) => `DNS, DHCP and consoles use the address of ${node}`,
 
   async check({ takesData }) {
-    if (!takesData) return Finding.unneeded('xCAT does not stay on this node');
-    return Finding.todo(
+    if (!takesData) return StepPlan.unneeded('xCAT does not stay on this node');
+    return StepPlan.todo(
       'keep the /etc/hosts entries and the root ssh key that compute nodes accept',
       'keep the configuration, zones and leases of DNS, DHCP and consoles, and replace the virtual addresses in them',
       'start the services in use, and enable them at boot',
@@ -264,30 +264,33 @@ export const ownServices: RemovalStep = {
     const tryOrWarn = (what: string, done: Promise<unknown>) =>
       done.catch((error: unknown) => warn(`${what}: ${messageOf(error)}`));
     const keepKeys = async () => {
-      for (const path of await keepRootKeys(roleState, log))
+      for (const path of await makeRootKeysPermanent(roleState, log))
         say(`root's ssh key is the one that compute nodes accept; this node's previous key is saved as ${path}`);
     };
     await tryOrWarn("root's ssh key", keepKeys());
     const keepTime = async () => {
-      for (const path of await keepTimeConfig(roleState, log))
+      for (const path of await makeTimeConfigPermanent(roleState, log))
         say(`the time service keeps the configuration of makentp; this node's previous one is saved as ${path}`);
     };
     await tryOrWarn('the configuration of makentp', keepTime());
-    await tryOrWarn('NFS exports', keepExports(placesOf(context), roleState).then(restoreExports).then(applyExports));
+    await tryOrWarn(
+      'NFS exports',
+      makeExportsPermanent(placesOf(context), roleState).then(restoreExports).then(applyExports),
+    );
     const site = await readSite(deadline);
     const keepHosts = async () => {
-      const copy = await keepNames(site, roleState);
+      const copy = await makeHostsEntriesPermanent(site, roleState);
       if (copy)
         say(`/etc/hosts no longer has the lines of removed or changed nodes; the previous file is saved as ${copy}`);
     };
     await tryOrWarn('names in /etc/hosts', keepHosts());
-    const told = knownProgress(context.set)?.services;
+    const told = savedProgress(context.set)?.services;
     const asked = { names: (told ?? serviceNames).filter(isIndependent), areRequired: false };
     const chosen = await chooseServices(asked, roleState, deadline);
-    for (const service of withChosenDhcp(chosen, site, log).filter(isPlain)) {
+    for (const service of withChosenDhcp(chosen, site, log).filter(isNonXcatd)) {
       if (told === undefined && !ranBefore(service, context)) continue;
       progress(`starting ${service.name}`);
-      await tryOrWarn(`${service.name} may not be fully configured`, goOn(service, site, work, deadline));
+      await tryOrWarn(`${service.name} may not be fully configured`, startStandalone(service, site, work, deadline));
     }
   },
 };
@@ -296,14 +299,14 @@ export const ownServices: RemovalStep = {
  * Restores the services of this node: those that started at boot do so again, those that ran are started, others are stopped. Those that
  * would compete with the host that keeps xCAT stay off.
  */
-export const ownUnits: RemovalStep = {
+export const restoreUnits: RemovalStep = {
   id: 'own-units',
   title: ({ node }) => `the services of ${node} start at boot as before the set-up`,
 
   async check(context) {
     const { enabled, running, idle, withheld } = unitsToRestore(context);
     const lingering = idle.filter(runs);
-    if ([enabled, running, lingering, withheld].flat().length === 0) return Finding.unneeded('none to restore');
+    if ([enabled, running, lingering, withheld].flat().length === 0) return StepPlan.unneeded('none to restore');
     const atBoot = await enabledAmong(enabled);
     const commands = [
       ...enabled.filter((unit) => !atBoot.includes(unit)).map((unit) => `systemctl enable ${unit}`),
@@ -311,8 +314,8 @@ export const ownUnits: RemovalStep = {
       ...lingering.map((unit) => `systemctl stop ${unit}`),
       ...withheld.map((unit) => `leave ${unit} stopped and disabled: ${whyWithheld(context)}`),
     ];
-    if (commands.length > 0) return Finding.todo(...commands);
-    return Finding.done([...new Set([...enabled, ...running])].join(', '));
+    if (commands.length > 0) return StepPlan.todo(...commands);
+    return StepPlan.done([...new Set([...enabled, ...running])].join(', '));
   },
 
   async run({ context, warn }) {
@@ -320,7 +323,7 @@ export const ownUnits: RemovalStep = {
     await enableAtBoot(enabled, Deadline.in(unitMs));
     const told = (error: Error) => warn(error.message);
     for (const unit of running) if (!runs(unit)) await startUnit(unit, Deadline.in(unitMs)).catch(told);
-    for (const unit of idle) if (runs(unit)) await stopUnit(unit, Deadline.in(unitMs), politeMs).catch(told);
+    for (const unit of idle) if (runs(unit)) await stopUnit(unit, Deadline.in(unitMs), gracefulStopMs).catch(told);
     if (withheld.length > 0) warn(`left stopped and disabled, because ${whyWithheld(context)}: ${withheld.join(', ')}`);
     if (isSuperseded(context) && runs(xcatdUnit))
       warn(
@@ -358,13 +361,13 @@ export function unitsBefore(context: RemovalContext): Required<Omit<ServicesMemo
   for (const unit of startedForOldSetup(context)) running.delete(unit);
   const enabled = new Set(services?.enabled);
   // xCAT stays on this node, with a database server that may never have started at boot here.
-  if (takesData && (enabled.has(xcatdUnit) || knownProgress(set)?.services !== undefined)) {
+  if (takesData && (enabled.has(xcatdUnit) || savedProgress(set)?.services !== undefined)) {
     const servers = databaseFor(context.database).bootUnits();
     // Of several installed versions, the one that xCAT uses.
     for (const unit of [...(servers.length > 1 ? servers.filter(runs) : servers), xcatdUnit]) enabled.add(unit);
   }
   // The site's own units start last. Where the data goes, they go on as they did in the cluster.
-  const kept = takesData ? (knownProgress(set)?.units ?? []) : [];
+  const kept = takesData ? (savedProgress(set)?.units ?? []) : [];
   const atBoot = kept.filter((unit) => !wasSocketActivated(unit, journal));
   for (const site of [{ enabled: atBoot, running: kept }, ...journal.pastMemos<UnitsMemo>('units')]) {
     for (const unit of site.enabled) enabled.add(unit);
@@ -374,16 +377,18 @@ export function unitsBefore(context: RemovalContext): Required<Omit<ServicesMemo
 }
 
 /** Where there never was a management node, what had a configuration of xCAT's before gets it back; the rest runs as it did. */
-function ranBefore({ name, units }: Chosen, context: RemovalContext): boolean {
+function ranBefore({ name, units }: ServiceInstance, context: RemovalContext): boolean {
   const { enabled, running } = unitsBefore(context);
-  return catalogue[name].making !== undefined && units.some((unit) => enabled.includes(unit) || running.includes(unit));
+  return (
+    catalogue[name].generator !== undefined && units.some((unit) => enabled.includes(unit) || running.includes(unit))
+  );
 }
 
 /** A service runs under this node's own address from now on, also without the cluster, which had settings of its own for some. */
-async function goOn(
-  service: PlainService,
-  site: Site,
-  work: Running & { readonly context: RemovalContext },
+async function startStandalone(
+  service: NonXcatdService,
+  site: SiteTable,
+  work: StepIo & { readonly context: RemovalContext },
   deadline: Deadline,
 ): Promise<void> {
   const { context, say, warn } = work;

@@ -14,22 +14,22 @@ import { queryCib } from '../../pacemaker/access';
 import { running as startedServices } from '../../services/running';
 import { attachAnother } from '../../shared-data/start';
 import {
-  copyAhead,
-  endOrphanCopies,
+  existsOnStorage,
   flushStorage,
-  incomingPlace,
+  incomingDirectory,
+  killOrphanCopies,
   makeParents,
   moveTree,
+  preCopy,
   removeIncoming,
-  treeThere,
 } from '../../steps/copy';
-import { Finding, type SetupContext, type Step, type Work } from '../../steps/step';
+import { type SetupContext, type Step, StepPlan, type StepRun } from '../../steps/step';
 import { attachedBy } from '../../xcat/attached';
 import { recordsDirectory, shareAttachments } from '../../xcat/layout';
 import { addToManifest, readManifest } from '../../xcat/manifest';
 import { attachWithLateChanges } from '../late-changes';
 import { shareProblems } from '../share-preflight';
-import { largePaths, localSize, roomProblem } from './data';
+import { largePaths, localSize, spaceProblem } from './data';
 import { runningSiteUnits, startUnits, stopUnits } from './units';
 
 const limitMs = 60_000;
@@ -61,34 +61,34 @@ export const shares: Step<SharesMemo> = {
   async check(context) {
     const { directory, node, newShares, manifest, journal } = context;
     const problems = await shareProblems(context);
-    if (problems.length > 0) return Finding.impossible(...problems);
+    if (problems.length > 0) return StepPlan.impossible(...problems);
     if (!manifest) {
       return journal.isDone('data')
-        ? Finding.done("copied together with xCAT's data")
-        : Finding.todo("copy them together with xCAT's data");
+        ? StepPlan.done("copied together with xCAT's data")
+        : StepPlan.todo("copy them together with xCAT's data");
     }
     const memo = journal.entry('shares')?.memo as SharesMemo | undefined;
     if (newShares.length === 0) {
       return memo && !journal.isDone('shares')
-        ? Finding.todo('start what an interrupted run has stopped')
-        : Finding.done('shared already');
+        ? StepPlan.todo('start what an interrupted run has stopped')
+        : StepPlan.done('shared already');
     }
     if (attachedBy(shareddata.name)?.since === undefined) {
-      return Finding.impossible(
+      return StepPlan.impossible(
         `${shareddata.name} is not started on ${node}, or was started by an earlier release: wait for it, or restart it`,
       );
     }
     const local = localAmong(directory, newShares);
     for (const { path, source } of local) {
-      if (memo?.moved.includes(path) || !(await treeThere(directory, source))) continue;
-      return Finding.impossible(`${source} already exists, and may differ from ${path}: move it away`);
+      if (memo?.moved.includes(path) || !(await existsOnStorage(directory, source))) continue;
+      return StepPlan.impossible(`${source} already exists, and may differ from ${path}: move it away`);
     }
     const size = await localSize(local);
-    const shortage = await roomProblem(context, size);
-    if (shortage) return Finding.impossible(shortage);
+    const shortage = await spaceProblem(context, size);
+    if (shortage) return StepPlan.impossible(shortage);
     const { units, resources } = await toPause(context, local);
     const paused = [...units, ...resources].join(', ');
-    return Finding.todo(
+    return StepPlan.todo(
       ...(paused ? [`stop ${paused} for the last copy, and start again afterwards`] : []),
       ...local.map(({ path, source }) => `copy ${path} of ${node} to ${source}, and mount that over it`),
       `${bytesText(size.bytes)} in ${size.inodes} files; set ${shareddata.name} shares=${context.shares.join(',')}`,
@@ -101,10 +101,10 @@ export const shares: Step<SharesMemo> = {
     if (!manifest) return;
     if (work.memo) await finish(work.memo, warn);
     const local = localAmong(directory, context.newShares);
-    const incoming = incomingPlace(directory, node);
+    const incoming = incomingDirectory(directory, node);
     const large = await largePaths(local.map(({ path }) => path));
     for (const path of large) {
-      await copyAhead(path, incoming, { progress: (text) => progress(`pre-copying ${path}: ${text}`), stop });
+      await preCopy(path, incoming, { progress: (text) => progress(`pre-copying ${path}: ${text}`), stop });
     }
     const memo: SharesMemo = { directory, node, moved: context.newShares, ...(await toPause(context, local)) };
     await note(memo);
@@ -163,14 +163,14 @@ async function pause(
 }
 
 /** Copies a path for the last time, and attaches the copy. */
-async function switchOver(attachment: Attachment, isLarge: boolean, work: Work<SharesMemo>): Promise<void> {
+async function switchOver(attachment: Attachment, isLarge: boolean, work: StepRun<SharesMemo>): Promise<void> {
   const { context, progress, stop, warn } = work;
   const { directory, node, options } = context;
   const { path, source } = attachment;
-  const incoming = incomingPlace(directory, node);
+  const incoming = incomingDirectory(directory, node);
   const copiedAt = Date.now();
   const copying = { progress: (text: string) => progress(`copying ${path}: ${text}`), stop };
-  await copyAhead(path, incoming, copying, { checksum: options.checksum || !isLarge, isLast: true });
+  await preCopy(path, incoming, copying, { checksum: options.checksum || !isLarge, isLast: true });
   await makeParents(path, directory);
   await moveTree(join(incoming, path), source);
   await flushStorage(directory);
@@ -190,7 +190,7 @@ async function finish(
   warn: (text: string) => void,
 ): Promise<string[]> {
   try {
-    await endOrphanCopies(directory);
+    await killOrphanCopies(directory);
     const registered = wordsOf(registeredParameters(await queryCib())?.[shareddata.name]?.shares);
     const attached: string[] = [];
     for (const attachment of shareAttachments(directory, moved)) {
@@ -198,8 +198,8 @@ async function finish(
       if (attachmentState(attachment) === 'attached') {
         await attachAnother(shareddata.name, attachment, Deadline.in(limitMs));
         attached.push(path);
-      } else if (!(await isInUse(directory, path, registered)) && (await treeThere(directory, source))) {
-        await moveTree(source, join(incomingPlace(directory, node), path));
+      } else if (!(await isInUse(directory, path, registered)) && (await existsOnStorage(directory, source))) {
+        await moveTree(source, join(incomingDirectory(directory, node), path));
       }
     }
     await addToManifest(directory, attached, Deadline.in(limitMs));

@@ -16,7 +16,7 @@ import {
   sshState,
   uninstallSsh,
 } from '../../services/ssh';
-import { Finding, isActiveHere, type RemovalStep, type SetupContext, type Step } from '../../steps/step';
+import { isActiveHere, type RemovalStep, type SetupContext, type Step, StepPlan } from '../../steps/step';
 
 const limitMs = 60_000;
 
@@ -38,16 +38,16 @@ export const ssh: Step<SshMemo> = {
 
   async check(context) {
     const { state } = await sshState(Deadline.in(limitMs));
-    if (state === 'no-sshd') return Finding.unneeded('sshd does not run on this node');
-    if (state === 'masked') return Finding.unneeded(`${sshSocket} is masked`);
+    if (state === 'no-sshd') return StepPlan.unneeded('sshd does not run on this node');
+    if (state === 'masked') return StepPlan.unneeded(`${sshSocket} is masked`);
     if (state === 'no-nft')
-      return Finding.unneeded('nft is not installed: install nftables, then run the set-up again');
+      return StepPlan.unneeded('nft is not installed: install nftables, then run the set-up again');
     const saved = await keysOfSet(context);
     if (!saved && context.activeOn !== undefined && !isActiveHere(context))
-      return Finding.unneeded(`no keys are saved: run the set-up on the active node ${context.activeOn}, then here`);
+      return StepPlan.unneeded(`no keys are saved: run the set-up on the active node ${context.activeOn}, then here`);
     if (saved && state === 'serving' && isDeepStrictEqual(installedSshFiles(), sshFiles(saved, addressesOf(context))))
-      return Finding.done(`${sshSocket} listens`);
-    return Finding.todo(
+      return StepPlan.done(`${sshSocket} listens`);
+    return StepPlan.todo(
       ...(saved ? [] : ["save this node's ssh host keys for the other nodes"]),
       `copy the saved host keys to ${sshDirectory}`,
       `systemctl enable --now ${sshSocket}`,
@@ -89,8 +89,8 @@ export const removeSsh: RemovalStep = {
   title: ({ node }) => `${node} has only its own ssh host keys`,
 
   async check() {
-    if (!existsSync(sshDirectory)) return Finding.unneeded('the set-up installed no others');
-    return Finding.todo(`systemctl disable --now ${sshSocket}`, `remove ${sshDirectory}`);
+    if (!existsSync(sshDirectory)) return StepPlan.unneeded('the set-up installed no others');
+    return StepPlan.todo(`systemctl disable --now ${sshSocket}`, `remove ${sshDirectory}`);
   },
 
   async run({ context: { takesData, manifest, directory } }) {

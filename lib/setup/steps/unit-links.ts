@@ -4,13 +4,13 @@ import { restoreLinks } from '../../host/programs/unit-links';
 import { unitName } from '../../host/programs/units';
 import { Deadline } from '../../ocf/deadline';
 import { Journal } from '../../site/journal';
-import { Finding, isSuperseded, type RemovalStep } from '../../steps/step';
+import { isSuperseded, type RemovalStep, StepPlan } from '../../steps/step';
 import { startUnits, type UnitsMemo } from './units';
 
 const reloadMs = 60_000;
 
 /** Restores the links and sockets of the site's units. The step "own-units" then starts the services. */
-export const ownUnitLinks: RemovalStep = {
+export const restoreUnitLinks: RemovalStep = {
   id: 'unit-links',
   title: () => "the links and sockets of the site's units are as before the set-up",
   applies: () => {
@@ -24,7 +24,7 @@ export const ownUnitLinks: RemovalStep = {
       ...ties.map(({ socket, service }) => `remove the drop-ins that tie ${socket} to ${service}`),
       ...(isSuperseded(context) ? [] : links.map(({ path }) => `restore ${path}`)),
     ];
-    return plan.length > 0 ? Finding.todo(...plan) : Finding.unneeded('another host keeps xCAT');
+    return plan.length > 0 ? StepPlan.todo(...plan) : StepPlan.unneeded('another host keeps xCAT');
   },
 
   async run({ context, warn }) {

@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
 import { reloadUnits } from '../../host/programs/owned-units';
-import { isTied, type Tie, tieSocket, untieSocket } from '../../host/programs/tied-sockets';
-import { type Link, restoreLinks } from '../../host/programs/unit-links';
+import { isTied, type SocketTie, tieSocket, untieSocket } from '../../host/programs/tied-sockets';
+import { restoreLinks, type Symlink } from '../../host/programs/unit-links';
 import { readLocalUnits, type Starters, startersOf } from '../../host/programs/unit-starters';
 import {
   disableUnits,
@@ -17,11 +17,11 @@ import { messageOf } from '../../ocf/failure';
 import { starterFacts } from '../../site/facts/unit-starters';
 import { findingText, listText } from '../../site/finding';
 import { foreignStarters, managedUnitStarters } from '../../site/rules/unit-starters';
-import { Finding, isActiveHere, type SetupContext, type Step } from '../../steps/step';
+import { isActiveHere, type SetupContext, type Step, StepPlan } from '../../steps/step';
 
 const lookMs = 60_000;
 /** systemd's own default limit for a start or stop is 90 s. */
-const politeMs = 100_000;
+const gracefulStopMs = 100_000;
 const unitMs = 120_000;
 
 /** The site's units and their sockets as they were before a run. Services are named without their suffix. */
@@ -32,8 +32,8 @@ export interface UnitsMemo {
   /** Those of them that the step "data" has stopped, and that its undo starts. Earlier releases noted none of these three. */
   readonly stoppedForCopy?: readonly string[];
   /** The links that were removed. */
-  readonly links?: readonly Link[];
-  readonly ties?: readonly Tie[];
+  readonly links?: readonly Symlink[];
+  readonly ties?: readonly SocketTie[];
 }
 
 /**
@@ -48,10 +48,10 @@ export const units: Step<UnitsMemo> = {
 
   async check(context) {
     // systemd may still know links that the interrupted run has removed.
-    if (context.journal.entry('units')?.state === 'begun') return Finding.todo('finish disabling them');
+    if (context.journal.entry('units')?.state === 'begun') return StepPlan.todo('finish disabling them');
     const { starters, running } = await survey(context);
     const problems = starters.flatMap(foreignStarters).map((finding) => findingText(finding));
-    if (problems.length > 0) return Finding.impossible(...problems);
+    if (problems.length > 0) return StepPlan.impossible(...problems);
     // On the first node, the step "data" stops them.
     const isStoppedHere = context.manifest || context.journal.isDone('data');
     const toStop = isActiveHere(context) ? [] : running;
@@ -61,7 +61,7 @@ export const units: Step<UnitsMemo> = {
     ];
     const stopped = [...toStop, ...stoppedForCopy(context)];
     if (plan.length === 0 && stopped.length > 0) plan.push(`leave ${listText(stopped)} stopped`);
-    return plan.length > 0 ? Finding.todo(...plan) : Finding.done('nothing else starts them');
+    return plan.length > 0 ? StepPlan.todo(...plan) : StepPlan.done('nothing else starts them');
   },
 
   async run({ context, memo, note, progress }) {
@@ -111,7 +111,7 @@ async function survey(context: Pick<SetupContext, 'units'>): Promise<{ starters:
   return { starters, running };
 }
 
-function tiesOf({ name, sockets }: Starters): Tie[] {
+function tiesOf({ name, sockets }: Starters): SocketTie[] {
   return sockets.map((socket) => ({ socket, service: unitName(name) }));
 }
 
@@ -157,7 +157,7 @@ export async function runningSiteUnits(context: Pick<SetupContext, 'units'>): Pr
 export async function stopUnits(names: readonly string[], progress: (text: string) => void): Promise<void> {
   for (const unit of names.toReversed()) {
     progress(`stopping ${unit}`);
-    await stopUnit(unit, Deadline.in(unitMs), politeMs);
+    await stopUnit(unit, Deadline.in(unitMs), gracefulStopMs);
   }
 }
 

@@ -4,7 +4,7 @@ import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { type ClusterAccess, queryCib, thisNode } from '../../pacemaker/access';
 import { type Cib, clusterNodes } from '../../pacemaker/cib';
-import { type Fact, required } from '../fact';
+import { type Fact, requiredValue } from '../fact';
 import { type Replication, replicationFacts } from './replication';
 
 /** The cluster, as this node sees it. */
@@ -37,7 +37,7 @@ export async function installedRelease(deadline: Deadline): Promise<string | und
 
 /** The cluster, for a command that needs one. @throws Failure as queryCluster. */
 export function requiredCluster(answer: Fact<Cluster | undefined>): Cluster {
-  const cluster = required(answer);
+  const cluster = requiredValue(answer);
   if (cluster) return cluster;
   throw new Failure('missing-program', 'cibadmin is not installed on this node');
 }

@@ -30,7 +30,7 @@ export async function comparisonFacts(
 ): Promise<Comparison> {
   if (!cluster) throw new NotApplicable('the nodes report through the cluster, which does not answer');
   const timerRuns = await isTriggerActive(compareTimer, deadline);
-  const patience = deadline.keeping(10_000).within(answerMs);
+  const patience = deadline.reserving(10_000).within(answerMs);
   let own = await ownReport({ scope }, deadline);
   for (;;) {
     const others = await otherReports(cluster, deadline);

@@ -2,7 +2,7 @@ import { databaseFor, serverKinds } from '../../database/engines';
 import { filesOutside } from '../../database/outside-files';
 import type { FileLocation } from '../../database/provision';
 import { provisionFor } from '../../database/provisions';
-import { ask, riskySettings } from '../../database/server-kind';
+import { querySiteTable, riskySettings } from '../../database/server-kind';
 import { addressesOf } from '../../host/names/resolver';
 import type { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
@@ -43,7 +43,7 @@ export async function databaseAnswer(
     return { problem: typeof problem === 'string' ? problem : problem?.reason, denied: false, risks: [] };
   }
   const connection = parseConnection((await cfglocText(directory, deadline)) ?? '');
-  const answer = await ask(serverKinds[engine], connection, context);
+  const answer = await querySiteTable(serverKinds[engine], connection, context);
   if (!answer.ok) return { problem: answer.text, denied: answer.id === 'db-access', risks: [] };
   const risks = await riskySettings(serverKinds[engine], connection, context);
   return { problem: undefined, denied: false, risks };

@@ -5,12 +5,12 @@ import type { Deadline } from '../../ocf/deadline';
 import { type Cib, primitives, valuesOf } from '../../pacemaker/cib';
 import { corosyncNodes } from '../../pacemaker/corosync';
 import type { NodeRecord } from '../../xcat/manifest';
-import { type Addressing, type Pair, pairAddressing } from '../../xcat/references/addressing';
+import { type Addressing, type PairNetwork, pairAddressing } from '../../xcat/references/addressing';
 import { enabledRows, type TableRows } from '../../xcat/references/rows';
 
 /** The hosts of the management node, as the cluster and the shared directory know them. */
 export interface Hosts {
-  readonly virtual: Pair['virtual'];
+  readonly virtual: PairNetwork['virtual'];
   /** The cluster nodes that may run it. */
   readonly nodes: readonly string[];
   readonly records: readonly NodeRecord[];
@@ -25,7 +25,11 @@ export function clusterAddresses(cib: Cib): string[] {
 }
 
 /** This host's addresses and /etc/hosts, as they are now. Throws system errors. */
-export async function pairHere(virtual: Pair['virtual'], tables: TableRows, deadline: Deadline): Promise<Pair> {
+export async function pairHere(
+  virtual: PairNetwork['virtual'],
+  tables: TableRows,
+  deadline: Deadline,
+): Promise<PairNetwork> {
   const domain = enabledRows(tables, 'site').find(({ key }) => key === 'domain')?.value;
   return { virtual, held: await heldAddresses(deadline), hosts: readHosts(), domain };
 }

@@ -8,7 +8,7 @@ import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
 import { currentHostname, isHostnameFixed } from '../../host/names/hostname';
 import { readHosts } from '../../host/names/hosts-file';
-import { isInPlace, lossText, misreadHosts, nameSettings } from '../../host/names/name-service';
+import { hostsEncodingProblem, isInPlace, missingSettingText, nameSettings } from '../../host/names/name-service';
 import type { HeldAddress } from '../../host/network/addresses';
 import { otherHostAnswering } from '../../host/network/neighbours';
 import { listeningPorts } from '../../host/network/ports';
@@ -19,10 +19,10 @@ import {
   type Attachment,
   attachmentState,
   checkAttachable,
-  keptNewer,
+  keptNewerDirectories,
   strayMountTexts,
 } from '../../host/storage/attachment';
-import { freeRoom } from '../../host/storage/directory';
+import { freeSpace } from '../../host/storage/directory';
 import type { Deadline } from '../../ocf/deadline';
 import { attempt, messageOf } from '../../ocf/failure';
 import { corosyncConf, hasQuorumDevice } from '../../pacemaker/corosync';
@@ -30,7 +30,7 @@ import { catalogue } from '../../services/catalogue';
 import { serviceProblem } from '../../services/health';
 import { roleIsExported } from '../../services/nfs/service';
 import { running } from '../../services/running';
-import { standingAttachments } from '../../xcat/attached';
+import { currentAttachments } from '../../xcat/attached';
 import type { DatabaseEngine } from '../../xcat/layout';
 import { bootUnits } from '../local-services';
 import type { Settings } from './settings';
@@ -93,7 +93,7 @@ export function localRoom(deadline: Deadline) {
   const places = ['/run', '/tmp', existsSync(ownDirectory) ? ownDirectory : '/var/lib', '/var/log', '/etc'];
   return Promise.all(
     places.map(async (path): Promise<LocalRoom> => {
-      const { bytes, inodes } = await freeRoom(path, deadline);
+      const { bytes, inodes } = await freeSpace(path, deadline);
       return {
         path,
         freeBytes: bytes,
@@ -116,7 +116,7 @@ const setsXcatPath =
   /^(?!\s*#).*(\/etc\/profile|PATH\s*=.*(xcat|XCATROOT)|sh +(-\w*l|--login)|\b(su|runuser) +-l? )|^#!.* -l/m;
 
 /** Local files that back xCAT up on a schedule. Without xCAT's PATH, dumpxCATdb dumps nothing. Throws system errors. */
-export function dumpFiles(): string[] {
+export function backupJobFiles(): string[] {
   const environment = readLocalFile('/etc/environment') ?? '';
   return filesIn(schedulePlaces).filter((file) => {
     const text = readLocalFile(file) ?? '';
@@ -172,8 +172,8 @@ export function pathFacts({ attachments, attach }: Settings) {
       obstacle = messageOf(error);
     }
     const { path } = attachment;
-    const mounts = strayMountTexts(standingAttachments().find((one) => one.path === path) ?? attachment);
-    return { ...attachment, state: attachmentState(attachment), newer: keptNewer(path), obstacle, mounts };
+    const mounts = strayMountTexts(currentAttachments().find((one) => one.path === path) ?? attachment);
+    return { ...attachment, state: attachmentState(attachment), newer: keptNewerDirectories(path), obstacle, mounts };
   });
 }
 
@@ -194,7 +194,7 @@ export async function otherHolder(
  * node alone. Throws system errors.
  */
 export function nameFacts(settings: Settings | undefined, addresses: readonly HeldAddress[] = []) {
-  const misread = misreadHosts();
+  const misread = hostsEncodingProblem();
   const names = {
     hosts: readHosts(),
     hostname: currentHostname(),
@@ -205,7 +205,7 @@ export function nameFacts(settings: Settings | undefined, addresses: readonly He
   const { ip, hostname, setHostname, setNameserver } = settings;
   const nic = addresses.find((address) => address.ip === ip)?.nic ?? settings.nic ?? '';
   const wanted = nameSettings({ ip, nic }, setHostname ? hostname : undefined, setNameserver);
-  return { ...names, lost: wanted.filter((setting) => !isInPlace(setting)).map(lossText) };
+  return { ...names, lost: wanted.filter((setting) => !isInPlace(setting)).map(missingSettingText) };
 }
 
 /** The services that the agent xcat-services has started on this node, each with what is wrong with it by what /proc shows. */

@@ -1,6 +1,6 @@
 import { sameNetwork } from '../../host/network/ip-address';
 import { literalPattern, pseudoPathsIn } from '../../host/storage/submounts';
-import { nicOf, type Part, partsOf } from '../../services/dhcp/interfaces';
+import { type InterfaceEntry, nicOf, parseInterfaceEntries } from '../../services/dhcp/interfaces';
 import type { Row } from '../../xcat/client';
 import type { FileOwners, NamedInterfaces, NodeRecord, OwnAddress } from '../../xcat/manifest';
 import { hostNaming } from '../../xcat/references/host-naming';
@@ -30,7 +30,7 @@ export function ownersCommand(paths: readonly string[], depth?: number): string[
 }
 
 /** What that command has printed. */
-export function ownersIn(printed: string): FileOwners {
+export function parseOwners(printed: string): FileOwners {
   const pairs = [...new Set(printed.split('\n'))].flatMap((line) => {
     const [, user, group] = /^(\d+) (\d+)$/.exec(line) ?? [];
     return user === undefined ? [] : [{ user: Number(user), group: Number(group) }];
@@ -73,7 +73,7 @@ export function accountDifferences(
         return `${nameOn(one) ?? 'nobody'} on ${one.node}${own === undefined ? '' : ` (${name} is ${own} there)`}`;
       });
       const isTaken = wrong.some((one) => nameOn(one) !== undefined);
-      const wanted = isTaken ? freeNumber(number, taken) : number;
+      const wanted = isTaken ? freeId(number, taken) : number;
       taken.add(wanted);
       const commands = (isTaken ? nodes : wrong).map((one) => {
         const own = numberOn(one);
@@ -89,7 +89,7 @@ export function accountDifferences(
 }
 
 /** A number of the same kind, for the system or for people. */
-function freeNumber(like: number, taken: ReadonlySet<number>): number {
+function freeId(like: number, taken: ReadonlySet<number>): number {
   const isSystems = like < 1000;
   let number = isSystems ? 998 : like;
   while (taken.has(number)) number += isSystems ? -1 : 1;
@@ -122,25 +122,25 @@ export function interfaceDifferences(
   ip = '',
 ): Difference[] {
   const { isVirtual, isHost } = hostNaming({}, [{ ip, hostname }], new Map());
-  const isFor = ({ whose }: Part, host: AddressesOfNode) =>
+  const isFor = ({ whose }: InterfaceEntry, host: AddressesOfNode) =>
     whose === undefined || isVirtual(whose) || isHost(host, whose);
   const ofNetworks = [{ whose: undefined, names: networks }];
   const differences = [
     dhcp === ''
-      ? lackingInterfaces('networks.mgtifname', 'dhcpinterfaces', ofNetworks, nodes, isFor)
-      : lackingInterfaces('site.dhcpinterfaces', 'dhcpinterfaces', partsOf(dhcp), nodes, isFor),
-    lackingInterfaces('site.dnsinterfaces', 'dnsinterfaces', partsOf(dns), nodes, isFor),
+      ? missingInterfaces('networks.mgtifname', 'dhcpinterfaces', ofNetworks, nodes, isFor)
+      : missingInterfaces('site.dhcpinterfaces', 'dhcpinterfaces', parseInterfaceEntries(dhcp), nodes, isFor),
+    missingInterfaces('site.dnsinterfaces', 'dnsinterfaces', parseInterfaceEntries(dns), nodes, isFor),
   ];
   return differences.filter((one) => one !== undefined);
 }
 
 /** `where` names the interfaces of `parts`; `attribute` of the site can name others for each node. */
-function lackingInterfaces(
+function missingInterfaces(
   where: string,
   attribute: string,
-  parts: readonly Part[],
+  parts: readonly InterfaceEntry[],
   nodes: readonly AddressesOfNode[],
-  isFor: (part: Part, host: AddressesOfNode) => boolean,
+  isFor: (part: InterfaceEntry, host: AddressesOfNode) => boolean,
 ): Difference | undefined {
   const namesFor = (host: AddressesOfNode) => {
     const own = parts.filter((part) => isFor(part, host));
@@ -149,7 +149,7 @@ function lackingInterfaces(
   };
   const lacking = nodes.flatMap(({ node, addresses }) =>
     namesFor({ node, addresses })
-      .filter((name) => !isRemote(name) && name !== 'lo' && !has(addresses, name))
+      .filter((name) => !isRemote(name) && name !== 'lo' && !hasInterface(addresses, name))
       .map((name) => ({ node, name: nicOf(name) })),
   );
   if (lacking.length === 0) return undefined;
@@ -157,7 +157,7 @@ function lackingInterfaces(
   const value = [
     ...nodes.map(({ node, addresses }) => {
       const names = namesFor({ node, addresses }).map((name) =>
-        has(addresses, name) ? name : counterpart(name, addresses, nodes),
+        hasInterface(addresses, name) ? name : counterpart(name, addresses, nodes),
       );
       return `${node}|${names.join(',')}`;
     }),
@@ -170,7 +170,7 @@ function lackingInterfaces(
   };
 }
 
-function has(addresses: readonly OwnAddress[], name: string): boolean {
+function hasInterface(addresses: readonly OwnAddress[], name: string): boolean {
   return addresses.some(({ nic }) => nic === nicOf(name));
 }
 

@@ -22,7 +22,7 @@ export interface Inventory {
 const tables = ['nodelist', 'hosts', 'mac', 'nodehm', 'noderes', 'networks', 'osimage', 'site'];
 
 /** A set-up does not hang on an xcatd that does, ms. */
-const lookMs = 30_000;
+const queryLimitMs = 30_000;
 
 /** What this node's own xCAT holds; undefined where it does not say, as a server's tables without xcatd. Changes nothing. */
 export async function inventoryHere(
@@ -33,7 +33,7 @@ export async function inventoryHere(
   if (!runs && engine !== 'sqlite') return undefined;
   // Without a daemon each look takes seconds, so one has to do.
   const [asked, read] = runs ? [tables, readTable] : [tables.slice(0, 1), readTableFile];
-  const limit = deadline.within(lookMs);
+  const limit = deadline.within(queryLimitMs);
   try {
     const found = await Promise.all(asked.map(async (table) => [table, await read(table, limit)] as const));
     const rows = Object.fromEntries(found.flatMap(([table, { length }]) => (length > 0 ? [[table, length]] : [])));

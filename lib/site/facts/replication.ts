@@ -7,7 +7,7 @@ import { isInstalled } from '../../host/programs/run';
 import { isEnabledAtBoot } from '../../host/programs/units';
 import type { Deadline } from '../../ocf/deadline';
 import { type Cib, valuesOf } from '../../pacemaker/cib';
-import { type Fact, fact, seen } from '../fact';
+import { type Fact, fact, valueIfKnown } from '../fact';
 
 /** A DRBD resource that the group depends on. */
 export interface Replication {
@@ -26,7 +26,7 @@ export async function replicationFacts(cib: Cib, deadline: Deadline): Promise<Re
 
 /** The resources that constraints put below the group, or if there are none, those whose devices are mounted for it. */
 export function replicationsOf(cib: Cib, states: Fact<readonly DrbdState[]>): Replication[] {
-  const up = seen(states) ?? [];
+  const up = valueIfKnown(states) ?? [];
   const clones = drbdClones(cib);
   const needed = storagePrimitives(cib);
   const constrained = clones.filter(({ primitive }) => needed.includes(primitive)).map(({ resource }) => resource);

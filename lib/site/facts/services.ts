@@ -13,12 +13,12 @@ import type { Cib } from '../../pacemaker/cib';
 import { dhcpUnits, wantedDhcp } from '../../services/dhcp/dhcpd';
 import { kea } from '../../services/dhcp/kea';
 import { hasFlushHook } from '../../services/flush-hook';
-import { hasExportsMark, nfs, rolePlaces } from '../../services/nfs/service';
+import { hasExportsMark, nfs, rolePaths } from '../../services/nfs/service';
 import { packageOf } from '../../services/packages';
 import { installedServices, missingServices } from '../../services/required-services';
 import { roleServices, serviceResources } from '../../services/role-services';
 import { isStarting, running } from '../../services/running';
-import { askedServices, type Expected } from '../../services/selection';
+import { type RequiredService, requestedServices } from '../../services/selection';
 import { xcatdTitles } from '../../services/xcatd';
 import { cachingFileSystems, flushUnit } from '../../shared-data/flush';
 import { isEnabled, siteOf } from '../../xcat/client';
@@ -29,9 +29,9 @@ import { readOwnTable } from './site-table';
 
 export interface RoleServiceFacts {
   /** The services that the management node runs, on whichever node. */
-  readonly running: readonly Expected[];
+  readonly running: readonly RequiredService[];
   /** Those that it runs, or was to start here, and that this node has not installed. */
-  readonly missing: readonly Expected[];
+  readonly missing: readonly RequiredService[];
 }
 
 /** Undefined where the group is not registered, or nothing tells its services. `directory`: the shared one, if this node can read it. */
@@ -105,7 +105,7 @@ function runsNamed(cib: Cib | undefined): boolean {
   if (!parameters) return true;
   return serviceResources.some((id) => {
     const { services, except } = parameters[id] ?? {};
-    const { names } = askedServices({ services: wordsOf(services), except: wordsOf(except) });
+    const { names } = requestedServices({ services: wordsOf(services), except: wordsOf(except) });
     return id in parameters && names.includes('named');
   });
 }
@@ -123,7 +123,7 @@ export interface NfsFacts {
 
 /** Undefined where the management node exports nothing, as far as this node knows. Throws system errors. */
 export function nfsFacts(attachments: readonly Attachment[]): NfsFacts | undefined {
-  const places = [...rolePlaces(), ...attachments.flatMap(({ path, source }) => [path, source])];
+  const places = [...rolePaths(), ...attachments.flatMap(({ path, source }) => [path, source])];
   const paths = [...new Set(configuredExports().map(({ path }) => path))];
   const shared = paths.filter((path) => isBelow(path, places));
   if (nfs.units().length === 0 || (shared.length === 0 && !hasExportsMark())) return undefined;

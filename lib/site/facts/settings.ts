@@ -9,7 +9,7 @@ import type { VirtualAddress } from '../../host/network/virtual-address';
 import type { AttachMode, Attachment } from '../../host/storage/attachment';
 import { wordsOf } from '../../ocf/parameters';
 import type { Cib } from '../../pacemaker/cib';
-import { standingAttachments } from '../../xcat/attached';
+import { currentAttachments } from '../../xcat/attached';
 import { configuredAttachments, type DatabaseEngine, standardPaths } from '../../xcat/layout';
 import { Journal } from '../journal';
 import type { Request } from '../request';
@@ -31,7 +31,7 @@ export interface Settings {
 }
 
 /** The settings that this node knows of: the registered group's, which an administrator may have changed, else those of its own set-up. */
-export function settingsKnown(cib: Cib | undefined): Settings | undefined {
+export function configuredSettings(cib: Cib | undefined): Settings | undefined {
   const registered = cib && registeredParameters(cib);
   if (registered) return { ...settingsOf(registered), extraVips: registeredExtraVips(cib) };
   try {
@@ -58,7 +58,7 @@ function settingsOf(parameters: ReturnType<typeof parametersFor>): Omit<Settings
   const links = valueAt(shareddata, 'links');
   const nic = valueAt(vip, 'nic');
   const netmask = valueAt(vip, 'cidr_netmask');
-  const standing = standingAttachments();
+  const standing = currentAttachments();
   return {
     directory,
     ip: valueAt(vip, 'ip') ?? '',

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { directoryFacts, freeRoom } from '../../host/storage/directory';
+import { directoryFacts, freeSpace } from '../../host/storage/directory';
 import { leaseSeconds, nfsVersion, returnedDelegations } from '../../host/storage/nfs-statistics';
 import { nfs4MountOf, onStorage, programOnStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
@@ -18,7 +18,7 @@ import {
   storageLimitMs,
 } from '../../xcat/manifest';
 import { NotApplicable } from '../fact';
-import { ownersCommand, ownersIn } from './node-differences';
+import { ownersCommand, parseOwners } from './node-differences';
 
 /** What is on the shared directory. */
 export type StorageFacts = Awaited<ReturnType<typeof storageFacts>>;
@@ -32,7 +32,7 @@ export async function storageFacts(directory: string, deadline: Deadline) {
   await onStorage(directory, { op: 'kinds', paths: [directory] }, deadline, storageLimitMs);
   const facts = await directoryFacts(directory, deadline);
   const isThere = facts.kind === 'directory';
-  const free = isThere ? await freeRoom(directory, deadline) : { bytes: 0, inodes: undefined };
+  const free = isThere ? await freeSpace(directory, deadline) : { bytes: 0, inodes: undefined };
   const found = isThere ? await readAnyManifest(directory, deadline) : undefined;
   const { unfinishedOn } = found ?? {};
   const manifest = unfinishedOn === undefined ? found : undefined;
@@ -63,7 +63,7 @@ async function nodeRecords(directory: string, deadline: Deadline): Promise<NodeR
 
 /** How far below each path, and for how long, s, is looked for owners that came after the data was taken. */
 const depth = 3;
-const lookSeconds = '3';
+const scanSeconds = '3';
 
 /**
  * Whose files are there, by number: as noted when the data was taken, and what a short look shows of later ones. `from`: the node that
@@ -78,8 +78,8 @@ export async function fileOwners(
   const shares = manifest?.paths.filter((path) => !standardPaths(manifest.database).includes(path)) ?? [];
   const paths = [...shares, ...standardPaths('sqlite')].map((path) => join(directory, path));
   // It ends by itself: one that is late would be taken for storage that hangs.
-  const words = ['/usr/bin/timeout', lookSeconds, ...ownersCommand(paths, depth)];
-  const seen = ownersIn((await programOnStorage(directory, words, deadline, storageLimitMs)).stdout);
+  const words = ['/usr/bin/timeout', scanSeconds, ...ownersCommand(paths, depth)];
+  const seen = parseOwners((await programOnStorage(directory, words, deadline, storageLimitMs)).stdout);
   const both = (kind: keyof FileOwners) => [...new Set([...(origin?.owners[kind] ?? []), ...seen[kind]])];
   return { from: origin?.node, users: both('users'), groups: both('groups') };
 }

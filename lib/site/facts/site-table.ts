@@ -3,16 +3,16 @@ import { unitProcesses } from '../../host/programs/unit-processes';
 import type { Deadline } from '../../ocf/deadline';
 import { roleStateIn } from '../../role-state/role-state';
 import { readSavedSite } from '../../role-state/saved-site';
-import { type Row, readTable, readTableFile, type Site, siteOf } from '../../xcat/client';
+import { type Row, readTable, readTableFile, type SiteTable, siteOf } from '../../xcat/client';
 import { xcatdUnit } from '../../xcat/layout';
 import { engineHere } from './own-xcat';
 
 /** A set-up does not hang on an xcatd that does, ms. */
-const lookMs = 30_000;
+const queryLimitMs = 30_000;
 
 /** A table of the xCAT on this node, through xcatd or without it. @throws Error where its database is stopped; Failure as readTable. */
 export async function readOwnTable(table: string, deadline: Deadline): Promise<Row[]> {
-  const limit = deadline.within(lookMs);
+  const limit = deadline.within(queryLimitMs);
   if (unitProcesses(xcatdUnit).length > 0) return readTable(table, limit);
   const engine = engineHere();
   if (engine === 'sqlite' || (engine !== 'other' && databaseFor(engine).runningUnits().length > 0))
@@ -21,7 +21,7 @@ export async function readOwnTable(table: string, deadline: Deadline): Promise<R
 }
 
 /** The settings of the site table: as saved on the shared `directory`, or without one, those of this node's xCAT. @throws as above. */
-export async function siteSettings(directory: string | undefined, deadline: Deadline): Promise<Site> {
+export async function siteSettings(directory: string | undefined, deadline: Deadline): Promise<SiteTable> {
   return directory === undefined
     ? siteOf(await readOwnTable('site', deadline))
     : readSavedSite(roleStateIn(directory, deadline));

@@ -13,14 +13,14 @@ import { readServerTables } from '../../xcat/references/corrections';
  * undefined, on this node's own disk. Either way by a child: a link that a crash left may lead to dead storage.
  * @throws Failure `storage-*`.
  */
-async function textOf(directory: string | undefined, path: string, deadline: Deadline): Promise<string | null> {
+async function readXcatFile(directory: string | undefined, path: string, deadline: Deadline): Promise<string | null> {
   const request = { op: 'read', path: directory === undefined ? path : join(directory, path) } as const;
   return (await onStorage(directory ?? configurationDirectory, request, deadline, storageLimitMs)).text;
 }
 
 /** The text of cfgloc, with its password: never for a fact. @throws Failure `storage-*`. */
 export function cfglocText(directory: string | undefined, deadline: Deadline): Promise<string | null> {
-  return textOf(directory, cfglocFile, deadline);
+  return readXcatFile(directory, cfglocFile, deadline);
 }
 
 /** The tables that name the management node, as xcatd gives them. @throws Error where it does not run here; Failure as readTable. */
@@ -57,7 +57,7 @@ export async function certificateFacts(
   const certificateFiles = [join(configDirectory, 'cert/server-cert.pem'), authority, '/root/.xcat/client-cred.pem'];
   const found: { readonly file: string; readonly certificate: X509Certificate }[] = [];
   for (const file of certificateFiles) {
-    const text = await textOf(directory, file, deadline);
+    const text = await readXcatFile(directory, file, deadline);
     const pem = /-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/.exec(text ?? '')?.[0];
     if (pem) found.push({ file, certificate: new X509Certificate(pem) });
   }

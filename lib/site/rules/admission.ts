@@ -56,7 +56,7 @@ export function crashProblem(attached: readonly string[], directory: string, clu
 }
 
 /** Whether this node, which belongs to the data set `own`, and the shared directory belong together. */
-export function setProblem(
+export function dataSetProblem(
   directory: string,
   manifest: Manifest | undefined,
   cluster: Cluster,
@@ -132,7 +132,7 @@ export function maskWarning(
 }
 
 /** Why the virtual address cannot be put on an interface, given the addresses that this node holds. */
-export function placeProblem(
+export function vipPlacementProblem(
   ip: string,
   nic: string,
   netmask: string | undefined,

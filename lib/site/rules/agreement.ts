@@ -10,7 +10,7 @@ import { type Finding, problem, warning } from '../finding';
 import type { Request } from '../request';
 
 /** The options that may be left out on a node because an earlier node was given them. */
-export interface Settled {
+export interface InheritedOptions {
   readonly hostname: string;
   readonly attach: AttachMode;
   readonly after: string | undefined;
@@ -21,7 +21,7 @@ export interface Settled {
 }
 
 /** Works out what was left out. @throws Error when the virtual address has no name. */
-export function settle(options: Request, records: readonly NodeRecord[], hosts = ''): Settled {
+export function inheritOptions(options: Request, records: readonly NodeRecord[], hosts = ''): InheritedOptions {
   const first = records[0];
   const recorded = first?.filesystem && withDevicePath(first.filesystem);
   return {
@@ -43,7 +43,11 @@ function widestNodes(records: readonly NodeRecord[]): readonly string[] | undefi
 }
 
 /** A record as it counts now: nodes that the cluster has lost are no longer waited for, and need not be named. A `successor` takes their place. */
-export function withoutLost(record: NodeRecord, clusterNodes: readonly string[], successor?: string): NodeRecord {
+export function withoutRemovedNodes(
+  record: NodeRecord,
+  clusterNodes: readonly string[],
+  successor?: string,
+): NodeRecord {
   if (!record.nodes) return record;
   const nodes = record.nodes.flatMap((name) => (clusterNodes.includes(name) ? name : (successor ?? [])));
   return { ...record, nodes: [...new Set(nodes)] };
@@ -64,7 +68,7 @@ export function nodesProblem(
   }
   const narrower = records.find((record) => nodes && !record.nodes?.every((name) => nodes.includes(name)));
   if (!narrower) return undefined;
-  const there = said(narrower.nodes?.join(','));
+  const there = optionText(narrower.nodes?.join(','));
   return problem(
     `--nodes is ${given} here and was ${there} on ${narrower.node}`,
     'nodes can be added, but not removed',
@@ -112,7 +116,7 @@ export function hostnameProblem(
 /** Options that differ from those of other nodes, although the cluster has one value for all. */
 export function disagreements(
   options: Request,
-  settled: Settled,
+  settled: InheritedOptions,
   prefix: number,
   records: readonly NodeRecord[],
 ): Finding[] {
@@ -128,7 +132,7 @@ export function disagreements(
   return compared.flatMap(([flag, here, there]) => {
     const other = records.find((record) => there(record) !== here);
     if (!other) return [];
-    const both = `${said(here)} here and was ${said(there(other))} on ${other.node}`;
+    const both = `${optionText(here)} here and was ${optionText(there(other))} on ${other.node}`;
     return [problem(`${flag} is ${both}`, `give the same on all nodes; ${toChange}`)];
   });
 }
@@ -140,7 +144,7 @@ function deviceText(filesystem: FileSystemRequest | undefined): string | undefin
   return filesystem && [withDevicePath(filesystem).device, filesystem.type, filesystem.options ?? ''].join(' ').trim();
 }
 
-function said(value: string | undefined): string {
+function optionText(value: string | undefined): string {
   return value ?? 'not given';
 }
 
@@ -212,7 +216,7 @@ export function clockProblems(records: readonly NodeRecord[], now: number): Find
 }
 
 /** The accounts that own shared files, and have other numbers on this node. */
-export function differenceWarnings(context: {
+export function accountWarnings(context: {
   origin: Origin | undefined;
   records: readonly NodeRecord[];
   node: string;

@@ -1,7 +1,7 @@
-import { known, NotApplicable } from '../fact';
+import { NotApplicable, valueOrSkip } from '../fact';
 import type { CertificateFacts } from '../facts/xcat';
-import { type Finding, ok, problem, together, warning } from '../finding';
-import { type Check, check, type Look, theSettings } from '../site';
+import { type Finding, mergeFindings, ok, problem, warning } from '../finding';
+import { type Check, check, type Facts, settingsOrSkip } from '../site';
 
 const dayMs = 24 * 3600 * 1000;
 /** xcatconfig also rewrites a policy rule. Service nodes have copies of the certificates, and goconserver reads them when it starts. */
@@ -13,11 +13,11 @@ const earlyDays = 30;
 /** What xcatd and its clients show each other. */
 export const certificateChecks: readonly Check[] = [
   check('certificates-there', 'xcatd and root have certificates from the same CA', (look) => {
-    const all = known(look.certificates);
+    const all = valueOrSkip(look.certificates);
     const missing = ['server-cert.pem', 'client-cred.pem'].filter(
       (name) => !all.some(({ file }) => file.endsWith(name)),
     );
-    return together(
+    return mergeFindings(
       missing.length === 0
         ? ok(all.map(({ file }) => file).join(', '))
         : problem(
@@ -28,7 +28,7 @@ export const certificateChecks: readonly Check[] = [
     );
   }),
   check('certificates-expiry', 'no certificate expires soon', (look) => {
-    const all = known(look.certificates);
+    const all = valueOrSkip(look.certificates);
     const left = (one: CertificateFacts) => (one.expires.getTime() - look.now.getTime()) / dayMs;
     const soon = all.filter((one) => left(one) < earlyDays);
     const dayOf = (one: CertificateFacts) => `${one.file} on ${one.expires.toISOString().slice(0, 10)}`;
@@ -38,8 +38,8 @@ export const certificateChecks: readonly Check[] = [
     return warning(`expires: ${soon.map(dayOf).join(', ')}`, advice);
   }),
   check('certificates-name', "xcatd's certificate is issued for the virtual name", (look) => {
-    const server = known(look.certificates).find(({ file }) => file.endsWith('/server-cert.pem'));
-    const { hostname } = theSettings(look);
+    const server = valueOrSkip(look.certificates).find(({ file }) => file.endsWith('/server-cert.pem'));
+    const { hostname } = settingsOrSkip(look);
     if (!server || hostname === undefined) throw new NotApplicable('there is no such certificate, or no virtual name');
     const short = hostname.split('.')[0] ?? hostname;
     if (server.names.some((name) => name.split('.')[0] === short)) return ok(server.names.join(', '));
@@ -51,8 +51,8 @@ export const certificateChecks: readonly Check[] = [
 ];
 
 /** Whether all certificates are signed by xCAT's authority. */
-export function authorityFinding(look: Look): Finding {
-  const all = known(look.certificates);
+export function authorityFinding(look: Facts): Finding {
+  const all = valueOrSkip(look.certificates);
   const authority = all.find(({ file }) => file.endsWith('/ca.pem'))?.file ?? '/etc/xcat/cert/ca.pem';
   if (all.every(({ trusted }) => trusted === undefined)) throw new NotApplicable(`${authority} is not there`);
   const strange = all.filter(({ trusted }) => trusted === false).map(({ file }) => file);

@@ -2,13 +2,13 @@ import { tuningProperties } from '../../cluster/configuration/model';
 import { remedy } from '../../cluster/remedy';
 import { optInCluster, registeredParameters } from '../../cluster/state/group';
 import { startAdvice } from '../../pacemaker/access';
-import { type Cib, clusterProperty, isBarred, primitives } from '../../pacemaker/cib';
+import { type Cib, clusterProperty, isBannedFrom, primitives } from '../../pacemaker/cib';
 import { corosyncNodes, missingNodeNames } from '../../pacemaker/corosync';
 import { isSameNode } from '../../pacemaker/fencing/devices';
-import { known, NotApplicable, seen } from '../fact';
+import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import type { Cluster } from '../facts/cluster';
-import { type Finding, listText, ok, problem, together, warning } from '../finding';
-import { type Check, check, theCluster } from '../site';
+import { type Finding, listText, mergeFindings, ok, problem, warning } from '../finding';
+import { type Check, check, clusterOrSkip } from '../site';
 import { failCountFinding, nodeFinding, probeFinding, quorumFinding } from './takeover-obstacles';
 import { startObstacles } from './unfinished-data';
 
@@ -23,16 +23,16 @@ export const clusterChecks: readonly Check[] = [
   }),
   // Also without an answer from the cluster: crm_mon of a release before 2.0.3 gives none that we can read.
   check('cluster-release', 'Pacemaker is 2.1.0 or later', (look) => {
-    const here = known(look.pacemakerRelease);
-    const ofDc = seen(look.cluster)?.situation.release;
+    const here = valueOrSkip(look.pacemakerRelease);
+    const ofDc = valueIfKnown(look.cluster)?.situation.release;
     const found = releaseFinding(here, ofDc);
     if (found) return found;
     if (here === undefined && ofDc === undefined) throw new NotApplicable('this node has no Pacemaker');
     return ok(`Pacemaker ${here ?? ofDc}`);
   }),
   check('cluster-at-boot', 'the cluster starts at boot', (look) => {
-    theCluster(look);
-    const units = known(look.clusterUnits);
+    clusterOrSkip(look);
+    const units = valueOrSkip(look.clusterUnits);
     const missing = units.flatMap(({ unit, enabled }) => (enabled ? [] : [unit]));
     if (missing.length === 0) return ok(`enabled: ${units.map(({ unit }) => unit).join(', ')}`);
     return warning(
@@ -41,12 +41,12 @@ export const clusterChecks: readonly Check[] = [
     );
   }),
   check('cluster-node-names', 'each node has a name in corosync.conf', (look) => {
-    const { clusterNodes } = theCluster(look);
+    const { clusterNodes } = clusterOrSkip(look);
     if (look.corosync === undefined) throw new NotApplicable('there is no corosync.conf on this node');
     return nodeNamesFinding(look.corosync) ?? ok(`nodelist: ${clusterNodes.join(', ')}`);
   }),
   check('cluster-nodes', 'all nodes are online, and may run resources', (look) => {
-    const { cib, situation, clusterNodes } = theCluster(look);
+    const { cib, situation, clusterNodes } = clusterOrSkip(look);
     const unlisted = unlistedNodes({ situation }, look.corosync ?? '');
     const stateOf = (name: string) =>
       unlisted.includes(name)
@@ -55,7 +55,7 @@ export const clusterChecks: readonly Check[] = [
             name,
             situation.nodes.find((one) => one.name === name),
           );
-    return together(
+    return mergeFindings(
       ...clusterNodes.map(
         (name) => stateOf(name) ?? probeFinding(cib, name) ?? failCountFinding(cib, name) ?? ok(name),
       ),
@@ -65,23 +65,23 @@ export const clusterChecks: readonly Check[] = [
     'cluster-survivor',
     'one node keeps quorum when the other is lost',
     (look) =>
-      quorumFinding(theCluster(look).cib, look.corosync ?? '') ??
-      quorumDeviceFinding(known(look.clusterUnits)) ??
+      quorumFinding(clusterOrSkip(look).cib, look.corosync ?? '') ??
+      quorumDeviceFinding(valueOrSkip(look.clusterUnits)) ??
       ok('by corosync.conf'),
   ),
   check('cluster-in-charge', 'the cluster has quorum, and may start and move the group', (look) =>
-    together(ok('quorate, and nothing is stopped or unmanaged'), ...startObstacles(theCluster(look), look)),
+    mergeFindings(ok('quorate, and nothing is stopped or unmanaged'), ...startObstacles(clusterOrSkip(look), look)),
   ),
   check('cluster-conflicts', 'no cluster property or resource keeps the group from being registered', (look) => {
-    const { cib, clusterNodes } = theCluster(look);
+    const { cib, clusterNodes } = clusterOrSkip(look);
     if (registeredParameters(cib)) return ok('it is registered');
-    return together(
+    return mergeFindings(
       ok('none'),
-      ...conflicts(cib, look.settings?.database ?? seen(look.cfgloc)?.engine ?? 'other', clusterNodes),
+      ...conflicts(cib, look.settings?.database ?? valueIfKnown(look.cfgloc)?.engine ?? 'other', clusterNodes),
     );
   }),
   check('cluster-tuning', 'optional cluster properties for a fast takeover', (look) => {
-    const { cib } = theCluster(look);
+    const { cib } = clusterOrSkip(look);
     const names = Object.keys(tuningProperties);
     // Pacemaker 3.0.2 has renamed stonith-max-attempts.
     const isSet = (name: string) =>
@@ -127,7 +127,7 @@ export function conflicts(cib: Cib, database: keyof typeof databaseTypes, nodes:
   if (optIn) return [{ severity: 'problem', ...optIn }];
   const types: readonly string[] = ['xcatd', ...databaseTypes[database]];
   return primitives(cib)
-    .filter((resource) => nodes.some((node) => !isBarred(cib, resource, node)))
+    .filter((resource) => nodes.some((node) => !isBannedFrom(cib, resource, node)))
     .filter(({ attributes: { type = '' } }) => types.includes(type.replace(/(@.*|-\d[\d.]*)?(\.service)?$/, '')))
     .map(({ attributes: { id = '', type } }) =>
       problem(

@@ -3,20 +3,20 @@ import { isBelow } from '../../host/files/paths';
 import { missingAdvice, missingLines } from '../../xcat/files/missing';
 import type { Manifest } from '../../xcat/manifest';
 import { groupedBy } from '../../xcat/references/change';
-import { type Fact, known, NotApplicable, seen } from '../fact';
+import { type Fact, NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import { type HostFiles, type OutsidePlace, withFiles } from '../facts/unshared-paths';
-import { type Finding, listText, ok, problem, together, warning } from '../finding';
+import { type Finding, listText, mergeFindings, ok, problem, warning } from '../finding';
 import {
   type Check,
   check,
+  type Facts,
   isActive,
   isCopiedBack,
   isMountedElsewhere,
-  type Look,
   requireActive,
   requireFinished,
-  theSettings,
-  theStorage,
+  settingsOrSkip,
+  storageOrSkip,
 } from '../site';
 import { lostStorageAdvice } from './removal';
 import { type SharedPlaces, sharePathProblem } from './shares';
@@ -24,19 +24,23 @@ import { type SharedPlaces, sharePathProblem } from './shares';
 /** xCAT's data: the right set, attached where it has to be and nowhere else. */
 export const dataChecks: readonly Check[] = [
   check('data-set', 'the shared directory holds the data set of this node, with all paths', (look) => {
-    if (look.localSet === undefined && isMountedElsewhere(look) && seen(look.cluster)?.situation.resources.length) {
+    if (
+      look.localSet === undefined &&
+      isMountedElsewhere(look) &&
+      valueIfKnown(look.cluster)?.situation.resources.length
+    ) {
       requireFinished(look);
       return problem('this node belongs to no data set, and the group may run on it', 'run xcatha-setup here');
     }
-    const { manifest } = theStorage(look);
-    const { directory } = theSettings(look);
+    const { manifest } = storageOrSkip(look);
+    const { directory } = settingsOrSkip(look);
     if (isCopiedBack(look)) {
       return problem(
         `a removal has copied the data set of this node from ${directory} back to another node`,
         'run xcatha-setup remove on this node, too',
       );
     }
-    if (manifest) return together(setFinding(look, manifest), contentFinding(look, manifest));
+    if (manifest) return mergeFindings(setFinding(look, manifest), contentFinding(look, manifest));
     requireFinished(look);
     return problem(
       `${directory} holds no data set (.xcatha/manifest.json)`,
@@ -49,8 +53,8 @@ export const dataChecks: readonly Check[] = [
     (look) => {
       const active = isActive(look);
       // A path that was never copied is reported by data-set.
-      const copied = seen(look.storage)?.manifest?.paths;
-      const paths = known(look.paths).filter(
+      const copied = valueIfKnown(look.storage)?.manifest?.paths;
+      const paths = valueOrSkip(look.paths).filter(
         ({ path, state }) => state === 'attached' || (copied?.includes(path) ?? true),
       );
       const wrong = paths.filter(({ state }) => (state === 'attached') !== active);
@@ -69,8 +73,8 @@ export const dataChecks: readonly Check[] = [
     },
   ),
   check('data-newer', 'no newer content is left outside the shared data', (look) => {
-    theSettings(look);
-    const newer = known(look.paths).flatMap((path) => path.newer);
+    settingsOrSkip(look);
+    const newer = valueOrSkip(look.paths).flatMap((path) => path.newer);
     if (newer.length === 0) return ok('no directory NAME.xcatha-newer');
     return warning(
       `${newer.join(', ')}: came into the place of a link to the shared data, and is not in it`,
@@ -78,8 +82,8 @@ export const dataChecks: readonly Check[] = [
     );
   }),
   check('data-mounts', 'nothing has been left mounted below the paths', (look) => {
-    theSettings(look);
-    const mounts = known(look.paths).flatMap((path) => path.mounts);
+    settingsOrSkip(look);
+    const mounts = valueOrSkip(look.paths).flatMap((path) => path.mounts);
     if (mounts.length === 0) return ok('no mounts below them');
     return warning(
       `mounted on this node only: ${mounts.join(', ')}`,
@@ -87,21 +91,21 @@ export const dataChecks: readonly Check[] = [
     );
   }),
   check('data-attachable', 'nothing keeps the paths from being attached here', (look) => {
-    theSettings(look);
-    const paths = known(look.paths);
+    settingsOrSkip(look);
+    const paths = valueOrSkip(look.paths);
     const obstacles = paths.flatMap(({ obstacle }) => obstacle ?? []);
     if (obstacles.length === 0) return ok(paths.map(({ path }) => path).join(', '));
     return problem(obstacles.join('; '), 'the management node cannot start on this node before it is gone');
   }),
   check('data-outside', "the paths in xCAT's tables and links in /install stay within the shared data", (look) => {
     requireActive(look);
-    if (!seen(look.tables)) throw new NotApplicable('the tables cannot be read, see xcatd-answers');
-    return outsideFinding(known(look.outside), theSettings(look)) ?? ok('nothing leads elsewhere');
+    if (!valueIfKnown(look.tables)) throw new NotApplicable('the tables cannot be read, see xcatd-answers');
+    return outsideFinding(valueOrSkip(look.outside), settingsOrSkip(look)) ?? ok('nothing leads elsewhere');
   }),
   check('data-missing', 'the files that images, tables and boot files name exist', (look) => {
     requireActive(look);
-    if (!seen(look.tables)) throw new NotApplicable('the tables cannot be read, see xcatd-answers');
-    const lines = missingLines(known(look.missingFiles));
+    if (!valueIfKnown(look.tables)) throw new NotApplicable('the tables cannot be read, see xcatd-answers');
+    const lines = missingLines(valueOrSkip(look.missingFiles));
     return lines.length === 0 ? ok('none is missing') : warning(lines.join('; '), missingAdvice);
   }),
 ];
@@ -121,9 +125,9 @@ export function unsharedFindings({ outside, hostFiles, hostCredentials }: Unshar
     return [warning(`${what}: ${outside.why}`, later)];
   }
   const stays = (path: string) => !isBelow(path, shared.shares);
-  const places = withFiles(outside.known, seen(hostFiles)?.named ?? []).filter(({ path }) => stays(path));
-  const synced = seen(hostFiles)?.synced.filter(stays) ?? [];
-  const credentials = seen(hostCredentials)?.filter(stays) ?? [];
+  const places = withFiles(outside.known, valueIfKnown(hostFiles)?.named ?? []).filter(({ path }) => stays(path));
+  const synced = valueIfKnown(hostFiles)?.synced.filter(stays) ?? [];
+  const credentials = valueIfKnown(hostCredentials)?.filter(stays) ?? [];
   return [
     outsideFinding(places, shared),
     synced.length > 0 &&
@@ -173,8 +177,8 @@ export function outsideFinding(
 }
 
 /** Whether this node belongs to the set that is there. */
-function setFinding(look: Look, { set }: Manifest): Finding {
-  const found = `${theSettings(look).directory} holds data set ${set}`;
+function setFinding(look: Facts, { set }: Manifest): Finding {
+  const found = `${settingsOrSkip(look).directory} holds data set ${set}`;
   if (look.localSet === set) return ok(set);
   if (look.localSet !== undefined) {
     return problem(
@@ -182,7 +186,7 @@ function setFinding(look: Look, { set }: Manifest): Finding {
       'mount the right storage; if the data was replaced on purpose, run xcatha-setup remove here, then the set-up',
     );
   }
-  if (!seen(look.cluster)?.situation.resources.length)
+  if (!valueIfKnown(look.cluster)?.situation.resources.length)
     return warning(`${found}, this node belongs to none`, 'run xcatha-setup here');
   return problem(
     `${found}, this node belongs to none, and the group may run on it`,
@@ -191,8 +195,8 @@ function setFinding(look: Look, { set }: Manifest): Finding {
 }
 
 /** Whether the set has what the group attaches. */
-function contentFinding(look: Look, manifest: Manifest): Finding {
-  const { attachments, database } = theSettings(look);
+function contentFinding(look: Facts, manifest: Manifest): Finding {
+  const { attachments, database } = settingsOrSkip(look);
   if (manifest.database !== database) {
     return problem(`it is a ${manifest.database} set, the group says ${database}`, 'correct the parameter database');
   }

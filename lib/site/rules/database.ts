@@ -1,8 +1,8 @@
 import { locationsText } from '../../database/outside-files';
 import { sameIp } from '../../host/network/ip-address';
-import { known, NotApplicable, seen } from '../fact';
-import { ok, problem, together, warning } from '../finding';
-import { type Check, check, registeredCluster, requireActive, requireFinished, theSettings } from '../site';
+import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
+import { mergeFindings, ok, problem, warning } from '../finding';
+import { type Check, check, registeredCluster, requireActive, requireFinished, settingsOrSkip } from '../site';
 
 const dayMs = 24 * 3600_000;
 /** A weekly backup is not overdue yet. */
@@ -11,8 +11,8 @@ const overdueDays = 8;
 /** xCAT's database. */
 export const databaseChecks: readonly Check[] = [
   check('database-cfgloc', 'cfgloc names the database that the group runs, at the virtual address', (look) => {
-    const { database, ip } = theSettings(look);
-    const { engine, word, host, flaw } = known(look.cfgloc);
+    const { database, ip } = settingsOrSkip(look);
+    const { engine, word, host, flaw } = valueOrSkip(look.cfgloc);
     if (flaw !== undefined) return problem(flaw, 'xcat-db refuses to start until that is corrected');
     if (engine !== database) requireFinished(look);
     const wrongEngine = problem(
@@ -23,19 +23,19 @@ export const databaseChecks: readonly Check[] = [
       `/etc/xcat/cfgloc names the host ${host}, not ${ip}`,
       'after a move xCAT would look for it on the other node',
     );
-    return together(
+    return mergeFindings(
       engine === database ? ok(word) : wrongEngine,
       host === undefined || sameIp(host, ip) ? ok(host ?? '') : wrongHost,
     );
   }),
   check('database-answers', "xCAT's tables can be read from this node", (look) => {
-    const { database } = theSettings(look);
+    const { database } = settingsOrSkip(look);
     if (look.role !== 'active') {
       if (database === 'sqlite') throw new NotApplicable('SQLite is read on the management node alone');
       if (registeredCluster(look).situation.activeNode === undefined)
         throw new NotApplicable('there is no management node now');
     }
-    const { problem: why, denied } = known(look.databaseAnswer);
+    const { problem: why, denied } = valueOrSkip(look.databaseAnswer);
     if (why === undefined)
       return ok(look.role === 'active' ? 'the table site was read' : 'the table site was read at the virtual address');
     if (denied) {
@@ -48,9 +48,9 @@ export const databaseChecks: readonly Check[] = [
     return (look.role === 'active' ? problem : warning)(why, advice);
   }),
   check('database-clients', 'all nodes and service nodes have access to the database', (look) => {
-    if (theSettings(look).database === 'sqlite') throw new NotApplicable('SQLite has no server');
+    if (settingsOrSkip(look).database === 'sqlite') throw new NotApplicable('SQLite has no server');
     requireActive(look);
-    const out = known(look.withoutAccess);
+    const out = valueOrSkip(look.withoutAccess);
     if (out.length === 0) return ok('all of them have');
     const advice = 'run xcatha-setup here again: it gives them access';
     const found = out.map(({ name, addresses }) => `${name} (${addresses.join(', ')})`).join(', ');
@@ -58,15 +58,15 @@ export const databaseChecks: readonly Check[] = [
     return (canMove ? warning : problem)(`no access: ${found}`, advice);
   }),
   check('database-durable', 'committed transactions survive a power cut', (look) => {
-    if (theSettings(look).database === 'sqlite') throw new NotApplicable('SQLite has no settings for it');
-    const { problem: why, risks } = known(look.databaseAnswer);
+    if (settingsOrSkip(look).database === 'sqlite') throw new NotApplicable('SQLite has no settings for it');
+    const { problem: why, risks } = valueOrSkip(look.databaseAnswer);
     if (why !== undefined) throw new NotApplicable('it does not answer, see database-answers');
     if (risks.length === 0) return ok('no setting that risks data');
     const advice = 'what was written last is lost with the power: set it back to the default of the server';
     return warning(risks.slice(0, 3).join(', '), advice);
   }),
   check('database-files', 'all files of the database move with the management node', (look) => {
-    const outside = known(look.databaseFilesOutside);
+    const outside = valueOrSkip(look.databaseFilesOutside);
     if (outside.length === 0) return ok('none is outside the shared data');
     return problem(
       `not in the shared data: ${locationsText(outside)}`,
@@ -74,23 +74,23 @@ export const databaseChecks: readonly Check[] = [
     );
   }),
   check('database-version', 'the version of the database server fits the data', (look) => {
-    if (theSettings(look).database === 'sqlite') throw new NotApplicable('SQLite has no server');
-    const why = known(look.databaseMisfit);
-    const version = seen(look.versions)?.databaseVersion;
+    if (settingsOrSkip(look).database === 'sqlite') throw new NotApplicable('SQLite has no server');
+    const why = valueOrSkip(look.databaseMisfit);
+    const version = valueIfKnown(look.versions)?.databaseVersion;
     return why === undefined
       ? ok(version === undefined ? 'its version fits' : `version ${version}`)
       : problem(why, 'install the same version on both nodes');
   }),
   check('database-dump', 'the management node is backed up on a schedule', (look) => {
     if (look.role === 'plain') throw new NotApplicable('this node is not set up');
-    const files = known(look.dumps);
+    const files = valueOrSkip(look.dumps);
     if (files.length === 0) {
       return warning(
         "no cron file or timer of this node calls xcatha-setup backup, or dumpxCATdb with xCAT's commands in PATH",
         'shared storage does not replace a backup: add this line to a file in /etc/cron.d on both nodes: 0 3 * * * root /usr/sbin/xcatha-setup backup DIR --keep 14 >/dev/null',
       );
     }
-    const last = seen(look.lastBackup);
+    const last = valueIfKnown(look.lastBackup);
     if (!last) return ok(files.join(', '));
     const evidence = `${files.join(', ')}; the last backup is ${last.path} on ${last.node}`;
     const days = Math.floor((look.now.getTime() - Date.parse(last.created)) / dayMs);

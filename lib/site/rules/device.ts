@@ -4,17 +4,17 @@ import { filesystemResources } from '../../cluster/state/storage';
 import { shellWord } from '../../host/programs/shell-word';
 import { type Cib, findResource, valuesOf, type XmlElement } from '../../pacemaker/cib';
 import { NotApplicable } from '../fact';
-import { type Finding, ok, problem, together } from '../finding';
-import { type Check, check, registeredCluster, theSettings } from '../site';
+import { type Finding, mergeFindings, ok, problem } from '../finding';
+import { type Check, check, registeredCluster, settingsOrSkip } from '../site';
 
 /** A resource with a tag for its device runs as long as the mount that was made by hand lasts, and never starts again. */
 export const deviceCheck: Check = check(
   'group-device',
   'the Filesystem resource names its device by a path',
   (look) => {
-    const resources = filesystemResources(registeredCluster(look).cib, theSettings(look).directory);
+    const resources = filesystemResources(registeredCluster(look).cib, settingsOrSkip(look).directory);
     if (resources.length === 0) throw new NotApplicable('the cluster does not mount the directory');
-    return together(...resources.map(deviceFinding));
+    return mergeFindings(...resources.map(deviceFinding));
   },
 );
 

@@ -1,31 +1,31 @@
 import { wrongGateways, wrongInterfaces } from '../../services/dhcp/attributes';
 import { commandText } from '../../xcat/references/change';
 import { enabledRows } from '../../xcat/references/rows';
-import { holds, type WrongAttribute } from '../../xcat/tables';
-import { known, NotApplicable, seen } from '../fact';
-import { type Finding, ok, together, warning } from '../finding';
-import { type Look, requireActive } from '../site';
+import { type AttributeChange, networkContains } from '../../xcat/tables';
+import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
+import { type Finding, mergeFindings, ok, warning } from '../finding';
+import { type Facts, requireActive } from '../site';
 
 const setUpAgain = 'run xcatha-setup on this node again';
 
 /** What DHCP tells its clients about the management node. */
-export function dhcpFinding(look: Look): Finding {
+export function dhcpFinding(look: Facts): Finding {
   requireActive(look);
-  const dhcp = known(look.dhcp);
+  const dhcp = valueOrSkip(look.dhcp);
   if (!dhcp) throw new NotApplicable('no DHCP server runs on this node');
   const advice = `after a failover, clients would depend on this host until their leases end: ${setUpAgain}`;
   const findings = [...dhcp.faults.map((fault) => warning(fault, advice)), ...networkFindings(look)];
-  return findings.length === 0 ? ok(dhcp.unit) : together(...findings);
+  return findings.length === 0 ? ok(dhcp.unit) : mergeFindings(...findings);
 }
 
-function networkFindings(look: Look): Finding[] {
-  const tables = seen(look.tables);
-  const placement = seen(look.placement);
+function networkFindings(look: Facts): Finding[] {
+  const tables = valueIfKnown(look.tables);
+  const placement = valueIfKnown(look.placement);
   if (!tables || !placement) return [];
   const withoutAddress = enabledRows(tables, 'networks').flatMap((row) => {
-    const own = placement.hosts[0].addresses.find(({ ip }) => holds(row, ip));
+    const own = placement.hosts[0].addresses.find(({ ip }) => networkContains(row, ip));
     const isOurs = row.dynamicrange && [undefined, '', own?.ip, placement.virtual[0].ip].includes(row.dhcpserver);
-    if (!own || !isOurs || placement.virtual.some(({ ip }) => holds(row, ip))) return [];
+    if (!own || !isOurs || placement.virtual.some(({ ip }) => networkContains(row, ip))) return [];
     return warning(
       `network ${row.netname} has a dynamic range and no virtual address, so its clients are sent to ${own.ip}`,
       `${setUpAgain} with --extra-vip ADDRESS,${own.nic}`,
@@ -41,9 +41,11 @@ function networkFindings(look: Look): Finding[] {
 }
 
 /** Interfaces that makedhcp, makedns or xcatprobe would not find. `reported`: attributes to leave out, such as site.dnsinterfaces. */
-export function interfaceFindings(look: Look, reported: readonly (string | undefined)[]): Finding[] {
-  const placement = known(look.placement);
-  const found = placement ? wrongInterfaces(known(look.tables), placement, seen(look.addressing)?.resolved) : [];
+export function interfaceFindings(look: Facts, reported: readonly (string | undefined)[]): Finding[] {
+  const placement = valueOrSkip(look.placement);
+  const found = placement
+    ? wrongInterfaces(valueOrSkip(look.tables), placement, valueIfKnown(look.addressing)?.resolved)
+    : [];
   return found
     .filter(({ attribute }) => !reported.includes(`site.${attribute}`))
     .map((wrong) => {
@@ -59,7 +61,7 @@ export function interfaceFindings(look: Look, reported: readonly (string | undef
     });
 }
 
-function command(wrong: WrongAttribute): string {
+function command(wrong: AttributeChange): string {
   return `${commandText(wrong)}, or ${setUpAgain}`;
 }
 

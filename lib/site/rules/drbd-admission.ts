@@ -93,7 +93,7 @@ export interface NewHost {
  * The two nodes once a new host has taken the place of the one of its name, or of the one that has left the cluster. It keeps that one's
  * address if it has it, and else takes its own in the network of the other node. Unchanged where no place is free.
  */
-export function hostsWith(
+export function withReplacementHost(
   hosts: DrbdLayout['hosts'],
   { node, given, held, ofCorosync }: NewHost,
   clusterNodes: readonly string[],
@@ -133,10 +133,10 @@ export function signatureProblem(
 }
 
 /** Less than any xCAT and its file system need. */
-const leastBytes = 128 * 1024 * 1024;
+const minimumBytes = 128 * 1024 * 1024;
 
 export function sizeProblem(given: string, { bytes }: BlockDevice, record?: DrbdRecord): Finding | undefined {
-  if (bytes >= (record?.bytes ?? leastBytes)) return undefined;
+  if (bytes >= (record?.bytes ?? minimumBytes)) return undefined;
   if (!record) return problem(`--drbd ${given} has only ${bytesText(bytes)}`, 'give a larger device');
   return problem(
     `--drbd ${given} has ${bytes} bytes, and the disk of ${record.first} has ${record.bytes}`,

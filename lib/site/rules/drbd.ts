@@ -1,14 +1,14 @@
 import { remedy } from '../../cluster/remedy';
 import { storagePrimitives } from '../../cluster/state/dependencies';
-import { type DrbdClone, missingPromotionBonds, unmonitoredRoles } from '../../cluster/state/drbd';
+import { type DrbdClone, missingPromotionConstraints, unmonitoredRoles } from '../../cluster/state/drbd';
 import { isClusterFileSystem } from '../../host/storage/mounts';
 import { valuesOf } from '../../pacemaker/cib';
-import { known, NotApplicable, seen } from '../fact';
+import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import type { Cluster } from '../facts/cluster';
 import type { DrbdSettings, Replication } from '../facts/replication';
-import { type Finding, listText, ok, problem, together, warning } from '../finding';
-import { type Check, check, type Look, registeredCluster } from '../site';
-import { copyFinding, holders, replicationReport, replicationText } from './replication';
+import { type Finding, listText, mergeFindings, ok, problem, warning } from '../finding';
+import { type Check, check, type Facts, registeredCluster } from '../site';
+import { copyFinding, replicaNodes, replicationReport, replicationText } from './replication';
 
 /** DRBD below the shared directory, whoever has configured it. */
 export const drbdChecks: readonly Check[] = [
@@ -16,14 +16,14 @@ export const drbdChecks: readonly Check[] = [
     const cluster = replicatedCluster(look);
     const { activeNode } = cluster.situation;
     const states = cluster.replications.map((one) => ok(replicationText(replicationReport(cluster, one))));
-    const finding = together(...states, ...holders(cluster).map((node) => copyFinding(cluster, node)));
-    const isStuck = holders(cluster).every((node) => node === activeNode || copyFinding(cluster, node));
+    const finding = mergeFindings(...states, ...replicaNodes(cluster).map((node) => copyFinding(cluster, node)));
+    const isStuck = replicaNodes(cluster).every((node) => node === activeNode || copyFinding(cluster, node));
     if (finding.severity !== 'problem' || activeNode === undefined || !isStuck) return finding;
     return { ...finding, evidence: `the management node cannot fail over: ${finding.evidence}` };
   }),
   check('drbd-settings', 'DRBD is configured so that a failover loses no write', (look) => {
     const cluster = replicatedCluster(look);
-    const findings = known(look.drbdSettings).flatMap((settings) => {
+    const findings = valueOrSkip(look.drbdSettings).flatMap((settings) => {
       const replication = cluster.replications.find(({ resource }) => resource === settings.resource);
       return [
         ...dataFindings(settings, cluster),
@@ -31,11 +31,11 @@ export const drbdChecks: readonly Check[] = [
         ...(replication?.clone ? cloneFindings(settings, cluster, replication.clone) : []),
       ];
     });
-    return together(ok('protocol C, with fencing'), ...findings);
+    return mergeFindings(ok('protocol C, with fencing'), ...findings);
   }),
 ];
 
-function replicatedCluster(look: Look): Cluster {
+function replicatedCluster(look: Facts): Cluster {
   const cluster = registeredCluster(look);
   if (cluster.replications.length > 0) return cluster;
   throw new NotApplicable('the group does not depend on DRBD');
@@ -85,7 +85,7 @@ function dataFindings(settings: DrbdSettings, { cib }: Cluster): Finding[] {
 function fencingFindings(settings: DrbdSettings, cluster: Cluster, replication: Replication | undefined): Finding[] {
   const { resource, options, version } = settings;
   const policies = options.fencing ?? ['dont-care'];
-  const peers = (replication && seen(replication.state)?.peers.length) ?? 0;
+  const peers = (replication && valueIfKnown(replication.state)?.peers.length) ?? 0;
   // With a third node, DRBD 9's quorum does the same job.
   if (policies.includes('dont-care') && peers > 1 && options.quorum?.some((quorum) => quorum !== 'off')) return [];
   const isNine = version?.startsWith('9');
@@ -123,7 +123,7 @@ function fencingFindings(settings: DrbdSettings, cluster: Cluster, replication: 
 
 function cloneFindings({ startsAtBoot }: DrbdSettings, { cib }: Cluster, clone: DrbdClone): Finding[] {
   const unmonitored = unmonitoredRoles(clone);
-  const unbound = missingPromotionBonds(cib, clone);
+  const unbound = missingPromotionConstraints(cib, clone);
   const findings: Finding[] = [];
   if (startsAtBoot) {
     findings.push(

@@ -6,9 +6,9 @@ import { type HeldAddress, placesText } from '../../host/network/addresses';
 import { familyOf, hostPartProblem, sameNetwork } from '../../host/network/ip-address';
 import type { VirtualAddress } from '../../host/network/virtual-address';
 import type { NodeRecord } from '../../xcat/manifest';
-import { known, seen } from '../fact';
-import { type Finding, ok, problem, together } from '../finding';
-import { type Check, check, isActive, type Look, theSettings } from '../site';
+import { valueIfKnown, valueOrSkip } from '../fact';
+import { type Finding, mergeFindings, ok, problem } from '../finding';
+import { type Check, check, type Facts, isActive, settingsOrSkip } from '../site';
 import { isColocated } from './registration';
 import { bootAddressFinding } from './vip';
 
@@ -80,17 +80,17 @@ export const extraVipsCheck: Check = check(
   'extra-vips',
   'further virtual addresses follow the management node, and this node can carry them',
   (look) => {
-    const { extraVips } = theSettings(look);
+    const { extraVips } = settingsOrSkip(look);
     if (extraVips.length === 0) return ok('none is configured');
-    return together(...extraVips.map((address) => addressFinding(address, look)), ...colocationFindings(look));
+    return mergeFindings(...extraVips.map((address) => addressFinding(address, look)), ...colocationFindings(look));
   },
 );
 
-function addressFinding(address: VirtualAddress, look: Look): Finding {
+function addressFinding(address: VirtualAddress, look: Facts): Finding {
   const { ip, nic, prefix } = address;
-  const held = known(look.addresses);
+  const held = valueOrSkip(look.addresses);
   const places = held.filter((other) => other.ip === ip);
-  const { link, bootFiles = [] } = known(look.extraVips).find((one) => one.ip === ip) ?? {};
+  const { link, bootFiles = [] } = valueOrSkip(look.extraVips).find((one) => one.ip === ip) ?? {};
   const obstacle = interfaceFinding(address, link) ?? bootAddressFinding(ip, bootFiles);
   if (obstacle) return obstacle;
   if ((nic === undefined || prefix === undefined) && !ownAddressBeside(address, held))
@@ -103,8 +103,8 @@ function addressFinding(address: VirtualAddress, look: Look): Finding {
   return problem(placesText(places), 'only the active node may have it: remove it here with ip address delete');
 }
 
-function colocationFindings(look: Look): Finding[] {
-  const cib = seen(look.cluster)?.cib;
+function colocationFindings(look: Facts): Finding[] {
+  const cib = valueIfKnown(look.cluster)?.cib;
   const loose = cib ? registeredExtraVips(cib).filter(({ id }) => isExtraVipId(id) && !isColocated(cib, id)) : [];
   return loose.map(({ id }) =>
     problem(`${id} is not colocated with ${vip.name}, so it may run on the passive node`, 'run xcatha-setup again'),

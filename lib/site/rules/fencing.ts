@@ -2,7 +2,7 @@ import { canHarm, missingHeadStart, withNewArbiter } from '../../cluster/configu
 import { pingId } from '../../cluster/configuration/model';
 import { fencingGap, spentArbiters, unusedDevices } from '../../cluster/fencing/gaps';
 import { arbitratedDevices, isArbitrated } from '../../cluster/fencing/plan';
-import { joined, type Remedy, remedy } from '../../cluster/remedy';
+import { joinRemedies, type Remedy, remedy } from '../../cluster/remedy';
 import { failedText } from '../../cluster/state/situation';
 import { type Cib, fencingState, findResource, valuesOf } from '../../pacemaker/cib';
 import { hasQuorumDevice } from '../../pacemaker/corosync';
@@ -10,9 +10,9 @@ import { arbiterId, type Device, hostsOf, isArbiterId, isSbd, watchdogId } from 
 import { longestDelayMs, missingParameters, secondsText } from '../../pacemaker/fencing/timing';
 import { deviceOf, type Fencing, hasArbiter, levelsFor, readFencing } from '../../pacemaker/fencing/topology';
 import { localTimeOf } from '../../pacemaker/time';
-import { NotApplicable, seen } from '../fact';
-import { type Finding, listText, ok, problem, together, warning } from '../finding';
-import { type Check, check, type Look, theCluster } from '../site';
+import { NotApplicable, valueIfKnown } from '../fact';
+import { type Finding, listText, mergeFindings, ok, problem, warning } from '../finding';
+import { type Check, check, clusterOrSkip, type Facts } from '../site';
 import { startupFinding } from './takeover-obstacles';
 
 const risk = 'a node that is cut off may still write to the shared data';
@@ -20,14 +20,14 @@ const risk = 'a node that is cut off may still write to the shared data';
 /** Fencing: the only guarantee that two nodes never write the same data. */
 export const fencingChecks: readonly Check[] = [
   check('fencing-enabled', 'fencing is turned on', (look) => {
-    const { cib } = theCluster(look);
+    const { cib } = clusterOrSkip(look);
     const { enabled, offBy } = fencingState(cib);
     if (!enabled) return problem(`${offBy}=false`, remedy`${risk}: ${{ setProperty: { name: offBy, value: 'true' } }}`);
     return startupFinding(cib) ?? ok(`${offBy} is not false`);
   }),
   check('fencing-devices', 'each node has a fencing device', (look) => {
-    const { clusterNodes } = theCluster(look);
-    const fencing = theFencing(look);
+    const { clusterNodes } = clusterOrSkip(look);
+    const fencing = fencingOrSkip(look);
     const devices = actingDevices(fencing).map(({ id }) => id);
     const gaps = clusterNodes.flatMap((node) => fencingGap(fencing, node, look.corosync ?? '') ?? []);
     if (!fencing.devices.some(({ kind, isEnabled }) => isEnabled && kind !== 'arbiter')) {
@@ -36,7 +36,7 @@ export const fencingChecks: readonly Check[] = [
         remedy`${risk}: configure one for each node (${{ createDevice: 'any' }})`,
       );
     }
-    return together(
+    return mergeFindings(
       ok(devices.join(', ') || 'each node has a watchdog that ends it by itself (SBD without a disk)'),
       ...gaps.map((gap) =>
         problem(gap.evidence, remedy`a takeover from that node is blocked or unsafe: ${gap.remedy}`),
@@ -44,8 +44,8 @@ export const fencingChecks: readonly Check[] = [
     );
   }),
   check('fencing-levels', 'behind fence-xcatha, every device is still used, with its own timeouts', (look) => {
-    const fencing = theFencing(look);
-    const nodes = theCluster(look).clusterNodes.filter((node) => levelsFor(fencing, node).some(isArbitrated));
+    const fencing = fencingOrSkip(look);
+    const nodes = clusterOrSkip(look).clusterNodes.filter((node) => levelsFor(fencing, node).some(isArbitrated));
     if (nodes.length === 0) throw new NotApplicable(`no fencing level has ${arbiterId}`);
     const unused = nodes.flatMap((node) =>
       unusedDevices(fencing, node).map((device) =>
@@ -74,10 +74,15 @@ export const fencingChecks: readonly Check[] = [
           ]
         : [];
     });
-    return together(ok(listText(nodes.map((node) => orderText(fencing, node)))), ...skipped, ...unused, ...unadapted);
+    return mergeFindings(
+      ok(listText(nodes.map((node) => orderText(fencing, node)))),
+      ...skipped,
+      ...unused,
+      ...unadapted,
+    );
   }),
   check('fencing-placement', 'no fencing device runs on the only node that it fences', (look) => {
-    const devices = actingDevices(theFencing(look));
+    const devices = actingDevices(fencingOrSkip(look));
     if (devices.length === 0) throw new NotApplicable('there is no fencing device');
     // A node needs a device that provides unfencing to unfence itself.
     const own = devices
@@ -91,15 +96,15 @@ export const fencingChecks: readonly Check[] = [
     if (own.length === 0) return ok('each is kept off the node that it fences');
     return warning(
       `may run on the node that it fences: ${listText(own.map(({ id }) => id))}`,
-      remedy`ban it there, so that the other node monitors it: ${joined(
+      remedy`ban it there, so that the other node monitors it: ${joinRemedies(
         own.map(({ id, host }) => ({ ban: { resource: id, node: host } })),
         ' and ',
       )}`,
     );
   }),
   check('fencing-tie', 'an isolated node does not fence the healthy one', (look) => {
-    const cluster = theCluster(look);
-    const fencing = theFencing(look);
+    const cluster = clusterOrSkip(look);
+    const fencing = fencingOrSkip(look);
     if (actingDevices(fencing).length === 0 || !fencingState(cluster.cib).enabled)
       throw new NotApplicable('there is no fencing');
     if (cluster.clusterNodes.length !== 2) throw new NotApplicable('quorum decides who may fence');
@@ -112,11 +117,11 @@ export const fencingChecks: readonly Check[] = [
     });
     return warning(
       'when the two nodes lose each other, each may fence the other at once',
-      remedy`an active node that has lost its network may fence the healthy node: ${joined(commands, ', then ')}`,
+      remedy`an active node that has lost its network may fence the healthy node: ${joinRemedies(commands, ', then ')}`,
     );
   }),
   check('fencing-failures', 'no fencing device and no fencing action has failed', (look) => {
-    const { cib, situation } = theCluster(look);
+    const { cib, situation } = clusterOrSkip(look);
     const watched = fencingState(cib).enabled ? readFencing(cib).devices.filter(({ isEnabled }) => isEnabled) : [];
     const failed = situation.failures.filter(({ resource }) => watched.some(({ id }) => id === resource));
     // An older failure that a success followed is history.
@@ -126,7 +131,7 @@ export const fencingChecks: readonly Check[] = [
     const bad = latest.filter(({ status }) => status !== 'success');
     const forget =
       'check the device of that node, unless the network was gone (fence-xcatha refuses then; the log says so); after the repair: stonith_admin --cleanup --history NODE';
-    return together(
+    return mergeFindings(
       ok(latest.map(({ target, action, at }) => `${target}: ${action} ${localTimeOf(at)}`).join('; ') || 'none'),
       ...failed.map((one) =>
         problem(failedText(one), remedy`repair the device or its network, then ${{ cleanup: one.resource }}`),
@@ -136,8 +141,8 @@ export const fencingChecks: readonly Check[] = [
   }),
 ];
 
-function theFencing(look: Look): Fencing {
-  return readFencing(theCluster(look).cib, seen(look.fenceTraits));
+function fencingOrSkip(look: Facts): Fencing {
+  return readFencing(clusterOrSkip(look).cib, valueIfKnown(look.fenceTraits));
 }
 
 /** The enabled devices that another node operates. */

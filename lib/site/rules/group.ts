@@ -6,38 +6,38 @@ import {
   services,
   shareddata,
 } from '../../cluster/configuration/resources';
-import { joined, remedy } from '../../cluster/remedy';
+import { joinRemedies, remedy } from '../../cluster/remedy';
 import { bans, moveConstraints, registeredParameters } from '../../cluster/state/group';
 import { filesystemsOf } from '../../cluster/state/storage';
 import { wordsOf } from '../../ocf/parameters';
 import { type Cib, childrenOf, findConstraint, findResource } from '../../pacemaker/cib';
 import type { ServiceName } from '../../services/catalogue';
-import { askedServices } from '../../services/selection';
-import { known, NotApplicable, seen } from '../fact';
-import { type Finding, listText, ok, problem, together, warning } from '../finding';
+import { requestedServices } from '../../services/selection';
+import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
+import { type Finding, listText, mergeFindings, ok, problem, warning } from '../finding';
 import {
   type Check,
   check,
+  clusterOrSkip,
+  type Facts,
   isCopiedBack,
-  type Look,
   registeredCluster,
-  theCluster,
-  theSettings,
-  theStorage,
+  settingsOrSkip,
+  storageOrSkip,
 } from '../site';
 import { deviceCheck } from './device';
 import { singleNodeWarning } from './nodes';
-import { missingBonds, operationProblems, orderOf } from './registration';
+import { missingConstraints, operationProblems, orderOf } from './registration';
 
 const resourceNames = resourceDefinitions.map(({ name }) => name);
 
 /** The group as it is configured. */
 export const groupChecks: readonly Check[] = [
   check('group-registered', 'the group is registered', (look) => {
-    const { cib } = theCluster(look);
+    const { cib } = clusterOrSkip(look);
     if (registeredParameters(cib)) return ok(`${groupId}: ${membersOf(cib).join(', ')}`);
     if (look.localSet === undefined) throw new NotApplicable('this node is not set up');
-    if (known(look.removing)) throw new NotApplicable('a removal has begun on this node');
+    if (valueOrSkip(look.removing)) throw new NotApplicable('a removal has begun on this node');
     if (isCopiedBack(look)) throw new NotApplicable('a removal has copied the data back to another node');
     return problem(
       `this node is set up, and the cluster has no group ${groupId}`,
@@ -58,7 +58,7 @@ export const groupChecks: readonly Check[] = [
       const evidence = `${services.name} runs them, as xcatha registered it before`;
       return warning(evidence, `they wait for the database and xcatd, and are restarted with them: ${again}`);
     }
-    const missing = missingBonds(cib, network.name, shareddata.name);
+    const missing = missingConstraints(cib, network.name, shareddata.name);
     if (missing.length > 0) {
       return problem(
         `${missing.join(' and ')} of ${network.name} and ${shareddata.name}`,
@@ -83,7 +83,7 @@ export const groupChecks: readonly Check[] = [
     });
   }),
   check('group-timeouts', 'timeouts and monitors are as the agents recommend', (look) => {
-    const problems = operationProblems(registeredCluster(look).cib, seen(look.storage)?.type === 'nfs4');
+    const problems = operationProblems(registeredCluster(look).cib, valueIfKnown(look.storage)?.type === 'nfs4');
     if (!problems[0]) return ok('timeouts and monitors as advised');
     return warning(
       problems.map(({ resource, fault }) => `${resource} ${fault}`).join('; '),
@@ -92,14 +92,14 @@ export const groupChecks: readonly Check[] = [
   }),
   check('group-storage', 'the group follows the resource that mounts its directory', (look) => {
     const { cib } = registeredCluster(look);
-    const { directory } = theSettings(look);
-    const told = seen(look.storage)
+    const { directory } = settingsOrSkip(look);
+    const told = valueIfKnown(look.storage)
       ?.records.find((record) => record.after !== undefined)
       ?.after?.replace(/:promoted$/, '');
     const mounted = filesystemsOf(cib, directory);
     if (told === undefined && mounted.length === 0) throw new NotApplicable('the cluster does not mount the directory');
     if (mounted.some((ids) => ids.includes(groupId))) return ok('the resource is in the group');
-    const missing = missingBonds(cib, groupId);
+    const missing = missingConstraints(cib, groupId);
     if (missing.length === 0) return ok(`after and with ${orderOf(cib, groupId)?.attributes.first}`);
     return problem(
       `${missing.join(' and ')} of ${groupId} and ${told ?? mounted[0]?.[0]}`,
@@ -109,11 +109,11 @@ export const groupChecks: readonly Check[] = [
   deviceCheck,
   check('group-nodes', 'the group may run on the nodes that are set up, at least two, and on no other', (look) => {
     const { cib, clusterNodes } = registeredCluster(look);
-    const joined = theStorage(look).records.map(({ node }) => node);
+    const joined = storageOrSkip(look).records.map(({ node }) => node);
     const allowed = clusterNodes.filter((node) => !findConstraint(cib, `${locationPrefix}${node}`));
     const strange = allowed.filter((node) => !joined.includes(node));
     const { banned, left } = bansOf(look);
-    return together(
+    return mergeFindings(
       left.length < 2 && strange.length + banned.length === 0 ? singleNodeWarning(left) : ok(listText(left)),
       strange.length === 0
         ? ok('')
@@ -121,7 +121,7 @@ export const groupChecks: readonly Check[] = [
             `may run on ${listText(strange)}, where xcatha-setup has not run`,
             'xcatd would come up there on tables of its own: run xcatha-setup there, or keep the group off with --nodes',
           ),
-      banned.length === 0 ? ok('') : keptOffFinding(look),
+      banned.length === 0 ? ok('') : bannedNodesFinding(look),
     );
   }),
   check('group-constraints', 'no cli-ban or cli-prefer is left over', (look) => {
@@ -131,7 +131,7 @@ export const groupChecks: readonly Check[] = [
     const effect = left.some(({ way }) => way === 'to')
       ? 'moves back to that node as soon as it can, a second outage after each failure there'
       : 'cannot fail over to that node';
-    const clear = joined(
+    const clear = joinRemedies(
       [...new Set(left.map(({ resource }) => resource))].map((id) => ({ clear: id })),
       ', ',
     );
@@ -141,15 +141,15 @@ export const groupChecks: readonly Check[] = [
 ];
 
 /** The constraints that keep the group off a node that is set up, and the set-up nodes that are left. */
-function bansOf(look: Look) {
+function bansOf(look: Facts) {
   const { cib, clusterNodes } = registeredCluster(look);
-  const joined = theStorage(look).records.map(({ node }) => node);
+  const joined = storageOrSkip(look).records.map(({ node }) => node);
   const banned = bans(cib).filter(({ node }) => joined.includes(node));
   const left = clusterNodes.filter((node) => joined.includes(node) && !banned.some((ban) => ban.node === node));
   return { banned, left };
 }
 
-export function keptOffFinding(look: Look): Finding {
+export function bannedNodesFinding(look: Facts): Finding {
   const { banned, left } = bansOf(look);
   if (banned.length === 0) return ok('no such constraint');
   const own = banned.filter(({ id }) => id.startsWith(locationPrefix)).map(({ node }) => node);
@@ -166,7 +166,7 @@ function servicesOfBoth(cib: Cib): ServiceName[] {
   const given = registeredParameters(cib) ?? {};
   const [own = [], others = []] = [services, network].map(({ name }) => {
     const { services: asked, except } = given[name] ?? {};
-    return askedServices({ services: wordsOf(asked), except: wordsOf(except) }).names;
+    return requestedServices({ services: wordsOf(asked), except: wordsOf(except) }).names;
   });
   return own.filter((name) => others.includes(name));
 }

@@ -1,9 +1,9 @@
 import { type SelinuxState, selinuxConfig } from '../../host/selinux';
 import { bytesText } from '../../host/storage/directory';
-import { known, NotApplicable } from '../fact';
+import { NotApplicable, valueOrSkip } from '../fact';
 import { databaseTool, requiredTools, type Tool, usefulTools } from '../facts/tools';
-import { type Finding, listText, ok, problem, together, warning } from '../finding';
-import { type Check, check, type Look, theSettings } from '../site';
+import { type Finding, listText, mergeFindings, ok, problem, warning } from '../finding';
+import { type Check, check, type Facts, settingsOrSkip } from '../site';
 
 /** systemd reads no changed units with less free in /run (its RELOAD_DISK_SPACE_MIN), and every start changes some. */
 const runBytes = 16 * 1024 * 1024;
@@ -11,17 +11,17 @@ const lowBytes = 64 * 1024 * 1024;
 const lowInodes = 500;
 
 /** Runs of xcatha-setup on this node. */
-export type OwnRuns = Pick<Look, 'atWork' | 'unfinished' | 'removing'>;
+export type OwnRuns = Pick<Facts, 'atWork' | 'unfinished' | 'removing'>;
 
 /** A run of xcatha-setup that is at work on this node, or that was interrupted. Throws where that cannot be seen. */
 export function unfinishedRun({ atWork, unfinished, removing }: OwnRuns): Finding | undefined {
   if (atWork !== undefined) {
     return warning(`xcatha-setup is at work on this node (process ${atWork})`, 'wait for it, then check again');
   }
-  if (known(removing)) {
+  if (valueOrSkip(removing)) {
     return problem('a removal on this node was interrupted', 'run xcatha-setup remove again');
   }
-  if (!known(unfinished)) return undefined;
+  if (!valueOrSkip(unfinished)) return undefined;
   const advice = 'run it again to continue, or undo it: xcatha-setup rollback';
   return problem('a run of xcatha-setup on this node was interrupted', advice);
 }
@@ -44,15 +44,15 @@ export const hostChecks: readonly Check[] = [
         ),
   ),
   check('tools-installed', 'the programs that xcatha calls are installed', (look) => {
-    const installed = known(look.tools);
-    return together(
+    const installed = valueOrSkip(look.tools);
+    return mergeFindings(
       toolFinding(installed, requiredTools, true),
       toolFinding(installed, usefulTools, false),
       ...(look.settings ? [databaseToolFinding(look)] : []),
     );
   }),
   check('time-service', 'a time service runs', ({ time }) => {
-    const { service } = known(time);
+    const { service } = valueOrSkip(time);
     if (service !== undefined) return ok(`unit ${service} runs`);
     return warning(
       'no time service runs (chrony, ntp, systemd-timesyncd)',
@@ -60,13 +60,13 @@ export const hostChecks: readonly Check[] = [
     );
   }),
   check('time-synchronised', 'the clock is synchronised', ({ time }) => {
-    const { synchronised } = known(time);
+    const { synchronised } = valueOrSkip(time);
     if (synchronised === undefined) throw new NotApplicable('timedatectl does not say whether the clock is kept');
     if (synchronised) return ok('NTPSynchronized=yes');
     return warning('the kernel says that the clock is not synchronised', 'check the time service: chronyc tracking');
   }),
   check('room-here', 'the file systems of this node have free space', ({ room }) => {
-    const places = known(room);
+    const places = valueOrSkip(room);
     const text = ({ path, freeBytes }: (typeof places)[number]) => `${path} has ${bytesText(freeBytes)} free`;
     const readOnly = places.filter(({ isReadOnly }) => isReadOnly).map(({ path }) => path);
     if (readOnly.length > 0)
@@ -98,9 +98,9 @@ export const hostChecks: readonly Check[] = [
   ),
 ];
 
-export function databaseToolFinding(look: Look): Finding {
-  const { database } = theSettings(look);
-  return toolFinding(known(look.tools), [databaseTool(database)], database !== 'sqlite');
+export function databaseToolFinding(look: Facts): Finding {
+  const { database } = settingsOrSkip(look);
+  return toolFinding(valueOrSkip(look.tools), [databaseTool(database)], database !== 'sqlite');
 }
 
 /** Judges some of the tools; where an agent needs them, a missing one is a problem. */
@@ -118,7 +118,7 @@ export function toolFinding(
 }
 
 export const selinuxCheck: Check = check('selinux', 'SELinux is disabled or permissive', (look) => {
-  const state = known(look.selinux);
+  const state = valueOrSkip(look.selinux);
   const finding = selinuxFinding(state) ?? ok('it is not enforcing, now or after a reboot');
   // On the active node the services are seen to work. On a passive one they may not start.
   return state.isEnforcing && look.role === 'passive' ? { ...finding, severity: 'problem' } : finding;
@@ -139,7 +139,7 @@ const bootFindings = {
 export function selinuxFinding(state: SelinuxState | undefined): Finding | undefined {
   const { isEnforcing, atBoot } = state ?? {};
   if (!isEnforcing && atBoot === undefined) return undefined;
-  return together(
+  return mergeFindings(
     isEnforcing
       ? warning('SELinux is enforcing, which can deny the services their shared files', 'setenforce 0')
       : undefined,

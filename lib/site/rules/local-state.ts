@@ -1,10 +1,10 @@
 import type { Digests, Values } from '../../readiness/comparison/measure';
 import { compareTimer } from '../../readiness/comparison/refresh';
 import { areComparable, type NodeReport, type Report } from '../../readiness/comparison/report';
-import { known, NotApplicable } from '../fact';
+import { NotApplicable, valueOrSkip } from '../fact';
 import { staleSeconds } from '../facts/comparison';
-import { ageText, type Finding, ok, together, warning } from '../finding';
-import { type Check, check, type Look, requireFinished, theCluster } from '../site';
+import { ageText, type Finding, mergeFindings, ok, warning } from '../finding';
+import { type Check, check, clusterOrSkip, type Facts, requireFinished } from '../site';
 
 /** How many differences a finding names. */
 const namedLimit = 8;
@@ -13,7 +13,7 @@ const namedLimit = 8;
 export const localStateChecks: readonly Check[] = [
   check('nodes-reporting', 'this node reports its local files to the other nodes', (look) => {
     requireFinished(look);
-    if (known(look.comparison).timerRuns) return ok(`${compareTimer} runs`);
+    if (valueOrSkip(look.comparison).timerRuns) return ok(`${compareTimer} runs`);
     return warning(`${compareTimer} does not run`, 'run xcatha-setup again on this node');
   }),
   check('nodes-synclists', 'the sources of the synclists are the same on all nodes', (look) =>
@@ -44,7 +44,7 @@ export const localStateChecks: readonly Check[] = [
     compareWithEach(look, (own, other) => {
       const texts = differing(own.forwarding, other.forwarding).map(
         (name) =>
-          `${name} is ${own.forwarding[name]} on ${theCluster(look).node} and ${other.forwarding[name]} on ${other.node}`,
+          `${name} is ${own.forwarding[name]} on ${clusterOrSkip(look).node} and ${other.forwarding[name]} on ${other.node}`,
       );
       if (texts.length === 0) return ok(`the same on ${other.node}`);
       const advice = 'compute nodes that route through the management node need it on every node';
@@ -53,7 +53,7 @@ export const localStateChecks: readonly Check[] = [
   ),
 ];
 
-function compareFiles(look: Look, kind: keyof Digests, label: (name: string) => string, advice: string): Finding {
+function compareFiles(look: Facts, kind: keyof Digests, label: (name: string) => string, advice: string): Finding {
   return compareWithEach(look, (own, other) => {
     if (own.version === 0 && kind !== 'plugins')
       throw new NotApplicable("the active node has not read xCAT's tables yet");
@@ -61,7 +61,7 @@ function compareFiles(look: Look, kind: keyof Digests, label: (name: string) => 
     const here = own.digests[other.key]?.[kind] ?? {};
     const there = other.digests[own.key]?.[kind] ?? {};
     const texts = differing(here, there).map((name) => {
-      if (!(name in here)) return `${label(name)} is missing on ${theCluster(look).node}`;
+      if (!(name in here)) return `${label(name)} is missing on ${clusterOrSkip(look).node}`;
       return `${label(name)} ${name in there ? 'differs' : 'is missing'} on ${other.node}`;
     });
     if (texts.length === 0) return ok(`${Object.keys(here).length} compared with ${other.node}`);
@@ -71,8 +71,8 @@ function compareFiles(look: Look, kind: keyof Digests, label: (name: string) => 
 }
 
 /** Adds the age of the other node's report to each finding. A stale report is no proof that the nodes agree. */
-function compareWithEach(look: Look, compare: (own: Report, other: NodeReport) => Finding): Finding {
-  const { own, others } = known(look.comparison);
+function compareWithEach(look: Facts, compare: (own: Report, other: NodeReport) => Finding): Finding {
+  const { own, others } = valueOrSkip(look.comparison);
   if (others.length === 0)
     throw new NotApplicable('no other node has reported: it is offline, or not set up by this release');
   const findings = others.map((other): Finding => {
@@ -82,7 +82,7 @@ function compareWithEach(look: Look, compare: (own: Report, other: NodeReport) =
     if (age < staleSeconds || finding.severity === 'warning') return { ...finding, evidence };
     return { severity: 'unknown', evidence, remedy: `run xcatha-setup check on ${other.node}` };
   });
-  return together(...findings);
+  return mergeFindings(...findings);
 }
 
 function differing(here: Values, there: Values): string[] {

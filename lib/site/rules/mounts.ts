@@ -69,7 +69,7 @@ function deviceProblem(device: string, { source, mountPoint, device: mounted }: 
 }
 
 /** What to do before the set-up of the next node; undefined where both may have it mounted. */
-export function handOver(filesystem: FileSystemRequest, directory: string): string | undefined {
+export function remountAdvice(filesystem: FileSystemRequest, directory: string): string | undefined {
   if (isNfs(filesystem.type)) return undefined;
   return `before that, umount ${directory} here, and there ${mountCommand(filesystem, directory)}`;
 }

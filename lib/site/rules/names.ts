@@ -1,9 +1,9 @@
 import { remedy } from '../../cluster/remedy';
 import { addressesOfName, namesOfAddress } from '../../host/names/name-service';
 import { sameIp } from '../../host/network/ip-address';
-import { known, NotApplicable, seen } from '../fact';
+import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import { ok, problem, warning } from '../finding';
-import { type Check, check, requireActive, theSettings } from '../site';
+import { type Check, check, requireActive, settingsOrSkip } from '../site';
 import { hostnameProblem } from './agreement';
 
 /** Host names, and how they are resolved. */
@@ -12,13 +12,13 @@ export const nameChecks: readonly Check[] = [
     'names-resolution',
     'the virtual name resolves to the virtual address, and the resolver is configured',
     (look) => {
-      const { ip, hostname } = theSettings(look);
-      const { hosts, lost, misread } = known(look.names);
+      const { ip, hostname } = settingsOrSkip(look);
+      const { hosts, lost, misread } = valueOrSkip(look.names);
       const name = hostname ?? namesOfAddress(hosts, ip)[0];
       if (name === undefined) {
         return problem(`/etc/hosts has no name for ${ip}, and hostname is not set`, 'add the entry on both nodes');
       }
-      const wrong = hostnameProblem(name, ip, seen(look.cluster)?.clusterNodes ?? [], hosts);
+      const wrong = hostnameProblem(name, ip, valueIfKnown(look.cluster)?.clusterNodes ?? [], hosts);
       if (wrong) return wrong;
       if (misread !== undefined) {
         return warning(`/etc/hosts ${misread}, so the resolver misses entries`, 'save it as plain text with LF');
@@ -26,7 +26,7 @@ export const nameChecks: readonly Check[] = [
       if (lost.length > 0) {
         requireActive(look);
         const restart = remedy`${{ restart: 'xcat-vip' }} fixes it, but restarts the whole group`;
-        const advice = seen(look.resolverObstacle) ? 'see names-resolver' : restart;
+        const advice = valueIfKnown(look.resolverObstacle) ? 'see names-resolver' : restart;
         return warning(lost.join('; '), advice);
       }
       const isThere = addressesOfName(hosts, name).some((address) => sameIp(address, ip));
@@ -35,8 +35,8 @@ export const nameChecks: readonly Check[] = [
     },
   ),
   check('hostname', 'the active node has the virtual host name, the passive node its own', (look) => {
-    const { hostname: virtual, setHostname } = theSettings(look);
-    const { hostname, isFixed } = known(look.names);
+    const { hostname: virtual, setHostname } = settingsOrSkip(look);
+    const { hostname, isFixed } = valueOrSkip(look.names);
     if (!setHostname || virtual === undefined) throw new NotApplicable('the host name is not managed');
     if (isFixed) throw new NotApplicable('the host name stays, since DRBD or LVM needs it');
     const hasVirtualName = hostname.toLowerCase().split('.')[0] === virtual.toLowerCase().split('.')[0];

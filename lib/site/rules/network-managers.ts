@@ -1,10 +1,10 @@
 import { dirname } from 'node:path';
 import { remedy } from '../../cluster/remedy';
 import { shellWord } from '../../host/programs/shell-word';
-import { known, NotApplicable, seen } from '../fact';
+import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import type { ResolverObstacle } from '../facts/network-managers';
-import { type Finding, ok, together, warning } from '../finding';
-import { type Check, check, isActive, theSettings } from '../site';
+import { type Finding, mergeFindings, ok, warning } from '../finding';
+import { type Check, check, isActive, settingsOrSkip } from '../site';
 
 // Programs that configure the host's network, and would undo what xcat-vip sets.
 
@@ -12,8 +12,8 @@ export const networkdCheck: Check = check(
   'vip-kept',
   'systemd-networkd does not remove the virtual addresses',
   (look) => {
-    theSettings(look);
-    const links = known(look.networkdLinks);
+    settingsOrSkip(look);
+    const links = valueOrSkip(look.networkdLinks);
     if (links.length === 0) throw new NotApplicable('systemd-networkd does not manage their interfaces');
     const findings = links.map(({ nic, keeps, dropIn, setting }) => {
       if (keeps) return ok(`${nic} has KeepConfiguration`);
@@ -23,21 +23,21 @@ export const networkdCheck: Check = check(
         `the next start of xcat-vip sets it; to set it now: mkdir -p ${shellWord(dirname(dropIn))} && printf '[Network]\\n${setting}\\n' > ${shellWord(dropIn)}`,
       );
     });
-    return together(...findings);
+    return mergeFindings(...findings);
   },
 );
 
-const giveUp = remedy`${{ setParameter: { resource: 'xcat-vip', name: 'set_nameserver', value: 'false' } }}, which restarts the group`;
+const disableNameserver = remedy`${{ setParameter: { resource: 'xcat-vip', name: 'set_nameserver', value: 'false' } }}, which restarts the group`;
 
 export const resolverCheck: Check = check(
   'names-resolver',
   'the virtual address can be the first name server',
   (look) => {
-    const { ip, setNameserver } = theSettings(look);
+    const { ip, setNameserver } = settingsOrSkip(look);
     if (!setNameserver) throw new NotApplicable('set_nameserver is false');
-    if (seen(look.externalDns))
-      return warning(`site.externaldns is set, so the cluster runs no name server at ${ip}`, giveUp);
-    return resolverFinding(ip, known(look.resolverObstacle)) ?? ok('no other program overwrites it');
+    if (valueIfKnown(look.externalDns))
+      return warning(`site.externaldns is set, so the cluster runs no name server at ${ip}`, disableNameserver);
+    return resolverFinding(ip, valueOrSkip(look.resolverObstacle)) ?? ok('no other program overwrites it');
   },
 );
 
@@ -64,6 +64,6 @@ export function resolverFinding(ip: string, obstacle: ResolverObstacle | undefin
   const advice = keeperAdvice[obstacle.keeper]?.(ip) ?? `make it list ${ip} first`;
   return warning(
     `/etc/resolv.conf is managed by ${obstacle.keeper} and does not begin with nameserver ${ip}, so xcat-vip is degraded on this node`,
-    remedy`${advice}; or ${giveUp}`,
+    remedy`${advice}; or ${disableNameserver}`,
   );
 }

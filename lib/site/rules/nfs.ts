@@ -1,14 +1,14 @@
 import { isNfs } from '../../host/storage/mounts';
-import { known, NotApplicable, seen } from '../fact';
-import { listText, ok, together, warning } from '../finding';
-import { check, isActive, theSettings } from '../site';
+import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
+import { listText, mergeFindings, ok, warning } from '../finding';
+import { check, isActive, settingsOrSkip } from '../site';
 
 /** What keeps NFS clients from working on through a failover. docs/guide/nfs.md explains each. */
 export const nfsCheck = check('exports-failover', 'NFS clients keep their mounts and locks at a failover', (look) => {
-  const { attach } = theSettings(look);
-  const facts = known(look.nfs);
+  const { attach } = settingsOrSkip(look);
+  const facts = valueOrSkip(look.nfs);
   if (!facts) throw new NotApplicable('no path of the shared data is exported');
-  if (seen(look.roleServices)?.running.some(({ name }) => name === 'nfs') === false)
+  if (valueIfKnown(look.roleServices)?.running.some(({ name }) => name === 'nfs') === false)
     throw new NotApplicable('the cluster does not run the NFS server');
   const { shared, own, missing, isTracked } = facts;
   const active = isActive(look);
@@ -25,7 +25,7 @@ export const nfsCheck = check('exports-failover', 'NFS clients keep their mounts
     missing.includes('nft') && warning('without nft, clients get errors during a failover', 'install nftables'),
     missing.includes('nfsdcld') &&
       warning('without nfsdcld, NFSv4 clients lose their locks', 'install or unmask nfsdcld.service'),
-    isNfs(seen(look.storage)?.type) &&
+    isNfs(valueIfKnown(look.storage)?.type) &&
       warning(
         'the shared directory is itself on NFS, and Linux keeps no locks on what it exports again',
         'let clients mount from that NFS server directly',
@@ -41,7 +41,7 @@ export const nfsCheck = check('exports-failover', 'NFS clients keep their mounts
         'mount the two with different NFS versions, or share those paths too (--share)',
       ),
   ];
-  return together(
+  return mergeFindings(
     ok(active ? listText(shared) : 'the active node has the exports'),
     ...warnings.filter((one) => one !== false),
   );

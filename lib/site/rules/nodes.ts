@@ -3,11 +3,11 @@ import { addressesOfName } from '../../host/names/name-service';
 import { sameNetwork } from '../../host/network/ip-address';
 import { corosyncNodes } from '../../pacemaker/corosync';
 import type { NodeRecord } from '../../xcat/manifest';
-import { known, NotApplicable, seen } from '../fact';
+import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import { accountDifferences, type Difference, interfaceDifferences, namedInterfaces } from '../facts/node-differences';
 import type { Versions } from '../facts/versions';
-import { type Finding, listText, ok, problem, together, warning } from '../finding';
-import { type Check, check, type Look, requireActive, theCluster, theSettings, theStorage } from '../site';
+import { type Finding, listText, mergeFindings, ok, problem, warning } from '../finding';
+import { type Check, check, clusterOrSkip, type Facts, requireActive, settingsOrSkip, storageOrSkip } from '../site';
 import { versionProblems } from './agreement';
 import { interfaceFindings } from './dhcp';
 
@@ -18,7 +18,7 @@ export const nodeChecks: readonly Check[] = [
     'the nodes were set up for this data, and for the address, name and directory of the group',
     (look) => {
       // How the data is attached may be changed later, and each start follows the group.
-      const { ip, hostname, directory, database } = theSettings(look);
+      const { ip, hostname, directory, database } = settingsOrSkip(look);
       const wanted = { ip, hostname, directory, database };
       const keys = Object.keys(wanted) as (keyof typeof wanted)[];
       const findings = recordsOf(look).flatMap((record) => [
@@ -32,15 +32,15 @@ export const nodeChecks: readonly Check[] = [
             ),
           ),
       ]);
-      return together(ok(`${ip} ${hostname ?? ''}`), ...findings);
+      return mergeFindings(ok(`${ip} ${hostname ?? ''}`), ...findings);
     },
   ),
   check('nodes-versions', 'the nodes have the same xCAT, distribution and database server', (look) =>
     versionFinding(look),
   ),
   check('nodes-subnet', "the nodes' own addresses lie in the network of the virtual address", (look) => {
-    const { ip, nic } = theSettings(look);
-    const held = known(look.addresses).filter((address) => address.ip !== ip);
+    const { ip, nic } = settingsOrSkip(look);
+    const held = valueOrSkip(look.addresses).filter((address) => address.ip !== ip);
     const own = held.filter((address) => nic === undefined || address.nic === nic);
     const fitting = own.find((address) => sameNetwork(address.ip, ip, address.prefix));
     if (fitting) return ok(`${fitting.ip}/${fitting.prefix} on ${fitting.nic}`);
@@ -51,8 +51,8 @@ export const nodeChecks: readonly Check[] = [
     );
   }),
   check('nodes-resolve', 'the names of all nodes are in /etc/hosts', (look) => {
-    const { clusterNodes } = theCluster(look);
-    const { hosts } = known(look.names);
+    const { clusterNodes } = clusterOrSkip(look);
+    const { hosts } = valueOrSkip(look.names);
     // Debian's installer gives a host the address 127.0.1.1, at which no other one reaches it.
     const isReached = (address: string) => !sameNetwork(address, '127.0.0.1', 8);
     const missing = clusterNodes.filter((name) => !addressesOfName(hosts, name).some(isReached));
@@ -68,9 +68,11 @@ export const nodeChecks: readonly Check[] = [
     );
   }),
   check('nodes-accounts', 'the owners of shared files have the same UIDs and GIDs on all nodes', (look) => {
-    const { directory } = theSettings(look);
-    const nodes = ofAllNodes(look, ({ accounts }) => accounts && { accounts }, { accounts: known(look.accounts) });
-    const owners = known(look.owners);
+    const { directory } = settingsOrSkip(look);
+    const nodes = valuesOfAllNodes(look, ({ accounts }) => accounts && { accounts }, {
+      accounts: valueOrSkip(look.accounts),
+    });
+    const owners = valueOrSkip(look.owners);
     nodes.sort((one, other) => Number(other.node === owners.from) - Number(one.node === owners.from));
     const different = accountDifferences(owners, nodes, directory);
     if (different.length === 0) return ok(`${owners.users.length + owners.groups.length} beside root`);
@@ -82,10 +84,10 @@ export const nodeChecks: readonly Check[] = [
   }),
   check('nodes-interfaces', "the interfaces that xCAT's tables name exist on all nodes", (look) => {
     requireActive(look);
-    const { ip, hostname } = theSettings(look);
-    const { site, networks } = known(look.tables);
-    const own = known(look.addresses).filter((address) => address.ip !== ip);
-    const nodes = ofAllNodes(look, ({ addresses }) => addresses && { addresses }, { addresses: own });
+    const { ip, hostname } = settingsOrSkip(look);
+    const { site, networks } = valueOrSkip(look.tables);
+    const own = valueOrSkip(look.addresses).filter((address) => address.ip !== ip);
+    const nodes = valuesOfAllNodes(look, ({ addresses }) => addresses && { addresses }, { addresses: own });
     const named = namedInterfaces(site, networks);
     const different = interfaceDifferences(named, nodes, hostname, ip);
     const sources = different.map(({ source }) => source);
@@ -94,27 +96,27 @@ export const nodeChecks: readonly Check[] = [
     if (different.length + rest.length === 0) return ok(named.dhcp || named.networks.join(', ') || 'none is named');
     // Of the networks' interfaces only Kea makes use.
     const judge = ({ source }: Difference) => (source === 'networks.mgtifname' ? warning : problem);
-    return together(...different.map((one) => judge(one)(one.text, one.advice)), ...rest);
+    return mergeFindings(...different.map((one) => judge(one)(one.text, one.advice)), ...rest);
   }),
 ];
 
 /** Whether a node was set up for the data set that is on the shared directory. */
-function setFinding(look: Look, { node, set }: NodeRecord): Finding {
-  if (set === theStorage(look).manifest?.set) return ok('');
+function setFinding(look: Facts, { node, set }: NodeRecord): Finding {
+  if (set === storageOrSkip(look).manifest?.set) return ok('');
   return problem(
     `${node} was set up for ${set}`,
     'its start refuses this data (wrong-set): run xcatha-setup there again',
   );
 }
 
-export function setsFinding(look: Look): Finding {
+export function setsFinding(look: Facts): Finding {
   const findings = recordsOf(look).map((record) => setFinding(look, record));
-  return together(ok(theStorage(look).manifest?.set ?? ''), ...findings);
+  return mergeFindings(ok(storageOrSkip(look).manifest?.set ?? ''), ...findings);
 }
 
 /** Whether at least two nodes are set up. */
-export function joinedFinding(look: Look): Finding {
-  const joined = theCluster(look).clusterNodes.filter((name) => recordsOf(look).some(({ node }) => node === name));
+export function joinedFinding(look: Facts): Finding {
+  const joined = clusterOrSkip(look).clusterNodes.filter((name) => recordsOf(look).some(({ node }) => node === name));
   return joined.length > 1 ? ok(listText(joined)) : singleNodeWarning(joined);
 }
 
@@ -126,12 +128,12 @@ export function singleNodeWarning(joined: readonly string[]): Finding {
 }
 
 /** Compares the versions of this node with those of the others: all of them, or `only` one. */
-export function versionFinding(look: Look, only?: keyof Versions): Finding {
-  const node = seen(look.cluster)?.node;
+export function versionFinding(look: Facts, only?: keyof Versions): Finding {
+  const node = valueIfKnown(look.cluster)?.node;
   const records = recordsOf(look);
   // The record of this node may be outdated.
   const own = records.find((record) => record.node === node);
-  const here: Versions | undefined = own ? { ...own, ...seen(look.versions) } : seen(look.versions);
+  const here: Versions | undefined = own ? { ...own, ...valueIfKnown(look.versions) } : valueIfKnown(look.versions);
   if (!here) throw new NotApplicable('this node has not recorded its versions');
   const others = records.filter((record) => record.node !== node);
   if (only && [here, ...others].every((one) => one[only] === undefined))
@@ -141,20 +143,20 @@ export function versionFinding(look: Look, only?: keyof Versions): Finding {
     .flatMap((other) => versionProblems(here, compared(other), other.node))
     .map((one) => problem(one.evidence, remedy`${one.remedy ?? ''}, then run xcatha-setup again on each`));
   const versions = only ? [here[only]] : [here.xcatVersion, here.distribution, here.databaseVersion];
-  return together(ok(versions.filter(Boolean).join(', ')), ...wrong);
+  return mergeFindings(ok(versions.filter(Boolean).join(', ')), ...wrong);
 }
 
 /** The records of those nodes that the cluster still has. */
-function recordsOf(look: Look): readonly NodeRecord[] {
-  const clusterNodes = seen(look.cluster)?.clusterNodes;
-  const records = theStorage(look).records.filter(({ node }) => clusterNodes?.includes(node) ?? true);
+function recordsOf(look: Facts): readonly NodeRecord[] {
+  const clusterNodes = valueIfKnown(look.cluster)?.clusterNodes;
+  const records = storageOrSkip(look).records.filter(({ node }) => clusterNodes?.includes(node) ?? true);
   if (records.length === 0) throw new NotApplicable('no node has left its record on the shared directory');
   return records;
 }
 
 /** What the other nodes recorded when they joined, and how it is on this one now, by name. @throws NotApplicable where no other has. */
-function ofAllNodes<T extends object>(look: Look, said: (record: NodeRecord) => T | undefined, here: T) {
-  const { node } = theCluster(look);
+function valuesOfAllNodes<T extends object>(look: Facts, said: (record: NodeRecord) => T | undefined, here: T) {
+  const { node } = clusterOrSkip(look);
   const others = recordsOf(look).flatMap((record) => {
     const facts = record.node === node ? undefined : said(record);
     return facts ? [{ ...facts, node: record.node }] : [];

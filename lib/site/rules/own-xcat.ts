@@ -10,7 +10,7 @@ import { type Finding, problem } from '../finding';
 // Whether the xCAT that a node has before the set-up can become the shared one, or be given up.
 
 /** How to tell whether a host is this node. `hosts`: the text of /etc/hosts. */
-interface Here {
+interface LocalHost {
   readonly held: readonly HeldAddress[];
   readonly hosts: string;
 }
@@ -50,7 +50,7 @@ export function engineProblem(
   database: DatabaseEngine,
   ip: string,
   text: string | null,
-  here: Here,
+  here: LocalHost,
 ): Finding | undefined {
   const { engine, word, host, flaw } = parseCfgloc(text);
   if (flaw !== undefined) return problem(flaw, 'correct the file first');
@@ -60,8 +60,8 @@ export function engineProblem(
       `give its name with --database, or move xCAT to ${database} first`,
     );
   }
-  if (engine === 'sqlite' || host === ip || isUsual(text ?? '', database, here)) return undefined;
-  const elsewhere = host && elsewhereProblem(host, here);
+  if (engine === 'sqlite' || host === ip || isStandardLocalDatabase(text ?? '', database, here)) return undefined;
+  const elsewhere = host && remoteDatabaseProblem(host, here);
   if (elsewhere) return elsewhere;
   return problem(
     `xCAT reaches its database at ${host} (${cfglocFile}), not at ${ip}`,
@@ -70,7 +70,7 @@ export function engineProblem(
 }
 
 /** Why a database cannot go with the management node: no server of this node has it. */
-export function elsewhereProblem(host: string, here: Here): Finding | undefined {
+export function remoteDatabaseProblem(host: string, here: LocalHost): Finding | undefined {
   const isUnknown = !isIPv4(host) && addressesOfName(here.hosts, host).length === 0;
   if (isUnknown || isHere(host, here)) return undefined;
   return problem(
@@ -79,13 +79,13 @@ export function elsewhereProblem(host: string, here: Here): Finding | undefined 
   );
 }
 
-function isHere(host: string, { held, hosts }: Here): boolean {
+function isHere(host: string, { held, hosts }: LocalHost): boolean {
   const known = [host.toLowerCase(), ...addressesOfName(hosts, host)];
   return known.some((one) => one === 'localhost' || one.startsWith('127.') || held.some(({ ip }) => ip === one));
 }
 
 /** A server on this node, with the names that pgsqlsetup and mysqlsetup give. */
-function isUsual(cfgloc: string, engine: DatabaseEngine, here: Here): boolean {
+function isStandardLocalDatabase(cfgloc: string, engine: DatabaseEngine, here: LocalHost): boolean {
   const { host, user, database } = parseConnection(cfgloc);
   return isHere(host, here) && user === provisionFor(engine)?.account && database === databaseName;
 }

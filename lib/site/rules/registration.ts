@@ -7,7 +7,7 @@ import {
   descendants,
   findResource,
   isFalse,
-  settingsOf,
+  nvpairsOf,
   type XmlElement,
 } from '../../pacemaker/cib';
 import { durationMs } from '../../pacemaker/time';
@@ -37,7 +37,7 @@ export function operationProblems(
       const isMonitor = action.name === 'monitor';
       if (!isMonitor && action.name !== 'start' && action.name !== 'stop') return [];
       const what = isMonitor ? `monitor of depth ${action.depth ?? 0}` : action.name;
-      const own = operations.filter((operation) => isThe(operation, action));
+      const own = operations.filter((operation) => isOperationFor(operation, action));
       if (isMonitor && own.length === 0) return [{ resource: name, fault: `has no ${what}` }];
       const timeouts = own.length === 0 ? [usual] : own.map(({ attributes }) => attributes.timeout ?? usual);
       const needsLess = name === shareddata.name && action.name === 'start' && !isOnNfs4;
@@ -50,25 +50,25 @@ export function operationProblems(
   });
 }
 
-function isThe(operation: XmlElement, { name, depth = 0 }: AdvertisedAction): boolean {
+function isOperationFor(operation: XmlElement, { name, depth = 0 }: AdvertisedAction): boolean {
   if (operation.attributes.name !== name) return false;
-  const level = settingsOf(operation, 'instance_attributes').find((pair) => pair.attributes.name === 'OCF_CHECK_LEVEL');
+  const level = nvpairsOf(operation, 'instance_attributes').find((pair) => pair.attributes.name === 'OCF_CHECK_LEVEL');
   return name !== 'monitor' || Number(level?.attributes.value ?? 0) === depth;
 }
 
-const always = /^\+?INFINITY$/;
+const mandatoryScore = /^\+?INFINITY$/;
 
 /** The mandatory order that lets a resource start after another one: `needed`, or whichever there is. */
 export function orderOf(cib: Cib, resource: string, needed?: string): XmlElement | undefined {
   return constraints(cib).find(({ name, attributes }) => {
     const { first, kind = 'Mandatory', score = 'INFINITY' } = attributes;
-    const isMandatory = kind === 'Mandatory' && always.test(score);
+    const isMandatory = kind === 'Mandatory' && mandatoryScore.test(score);
     return name === 'rsc_order' && attributes.then === resource && first === (needed ?? first) && isMandatory;
   });
 }
 
 /** What should bind a resource to the one that it needs, and does not. */
-export function missingBonds(cib: Cib, resource: string, needed?: string): string[] {
+export function missingConstraints(cib: Cib, resource: string, needed?: string): string[] {
   const isTogether = isColocated(cib, resource, needed);
   return [...(orderOf(cib, resource, needed) ? [] : ['no order']), ...(isTogether ? [] : ['no colocation'])];
 }
@@ -76,6 +76,6 @@ export function missingBonds(cib: Cib, resource: string, needed?: string): strin
 /** Whether a resource must run where another one does: `needed`, or whichever there is. */
 export function isColocated(cib: Cib, resource: string, needed?: string): boolean {
   return constraints(cib).some(({ name, attributes: { rsc, 'with-rsc': other, score = '' } }) => {
-    return name === 'rsc_colocation' && rsc === resource && other === (needed ?? other) && always.test(score);
+    return name === 'rsc_colocation' && rsc === resource && other === (needed ?? other) && mandatoryScore.test(score);
   });
 }

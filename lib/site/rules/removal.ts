@@ -3,7 +3,7 @@ import { remedy } from '../../cluster/remedy';
 import { type Finding, problem } from '../finding';
 
 /** What decides whether a removal may begin on this node. */
-export interface Place {
+export interface RemovalState {
   readonly node: string;
   readonly directory: string;
   /** The data set that this node belongs to, and the one that the shared directory holds. */
@@ -24,7 +24,7 @@ export interface Place {
  * Whether another set has replaced this node's: this one was copied back to a node, or the management node, which runs elsewhere,
  * uses the other one. Then there is nothing to copy back here, and the group belongs to the other set.
  */
-export function isReplaced(place: Omit<Place, 'directory'>): boolean {
+export function isReplaced(place: Omit<RemovalState, 'directory'>): boolean {
   const { node, set, found, registered, active } = place;
   if (found === undefined || found === set || place.copyingBack) return false;
   const runsOnIt = active !== undefined && active !== node && active === place.lastOwner;
@@ -44,7 +44,7 @@ export function abandonProblem(active: string | undefined): Finding | undefined 
 }
 
 /** Why a removal cannot begin here; undefined when it can. */
-export function removalProblem(place: Place): Finding | undefined {
+export function removalProblem(place: RemovalState): Finding | undefined {
   const { node, directory, set, found, registered, copyingBack, active, lastOwner } = place;
   if (isReplaced(place)) return undefined;
   if (found !== undefined && found !== set) {

@@ -4,17 +4,17 @@ import { bans } from '../../cluster/state/group';
 import type { ResourceStatus } from '../../cluster/state/situation';
 import { type DrbdPeer, isInSync } from '../../host/drbd/state';
 import { isDisabled } from '../../pacemaker/cib';
-import { seen } from '../fact';
+import { valueIfKnown } from '../fact';
 import type { Cluster } from '../facts/cluster';
 import type { Replication } from '../facts/replication';
-import { type Finding, listText, problem, together } from '../finding';
+import { type Finding, listText, mergeFindings, problem } from '../finding';
 
 // Whether a node's DRBD copy may serve. DRBD and Pacemaker enforce that; these rules only explain it, and never advise against them.
 
 export const drbdGuide = 'docs/guide/drbd.md';
 
 /** A node's copy, as this node sees it. */
-export interface Copy {
+export interface DrbdCopy {
   readonly node: string;
   /** Undefined where it cannot be seen from here. */
   readonly role: string | undefined;
@@ -25,7 +25,7 @@ export interface Copy {
 
 /** A resource as `status` and `check` show it. */
 export function replicationReport(cluster: Cluster, replication: Replication) {
-  const state = seen(replication.state);
+  const state = valueIfKnown(replication.state);
   const link = linkTo(cluster, replication, cluster.node);
   return {
     resource: replication.resource,
@@ -34,7 +34,7 @@ export function replicationReport(cluster: Cluster, replication: Replication) {
     inSync: state !== undefined && link !== undefined && isInSync(state, link),
     percent: link?.percent,
     suspended: state?.suspended,
-    copies: holders(cluster).map((node) => copyOn(cluster, replication, node)),
+    copies: replicaNodes(cluster).map((node) => copyOn(cluster, replication, node)),
   };
 }
 
@@ -54,7 +54,7 @@ export function replicationText(report: ReturnType<typeof replicationReport>): s
 }
 
 /** The nodes that need a copy. */
-export function holders({ cib, clusterNodes }: Cluster): string[] {
+export function replicaNodes({ cib, clusterNodes }: Cluster): string[] {
   return clusterNodes.filter((name) => !bans(cib).some(({ node }) => node === name));
 }
 
@@ -66,7 +66,7 @@ export function isAvailable({ situation }: Cluster, node: string): boolean {
 /** What is wrong with the copies on a node. For a passive node, that is why it cannot take over. */
 export function copyFinding(cluster: Cluster, node: string): Finding | undefined {
   const findings = cluster.replications.flatMap((replication) => judgeCopy(cluster, replication, node) ?? []);
-  return findings.length > 0 ? together(...findings) : undefined;
+  return findings.length > 0 ? mergeFindings(...findings) : undefined;
 }
 
 /** Why no node serves, if that is because this one has survived with old data. */
@@ -80,7 +80,7 @@ export function outdatedSurvivor(cluster: Cluster): Finding | undefined {
 }
 
 function isAlone(cluster: Cluster): boolean {
-  return holders(cluster).every((node) => node === cluster.node || !isAvailable(cluster, node));
+  return replicaNodes(cluster).every((node) => node === cluster.node || !isAvailable(cluster, node));
 }
 
 function judgeCopy(cluster: Cluster, replication: Replication, node: string): Finding | undefined {
@@ -147,7 +147,7 @@ function linkFinding({ node }: Cluster, resource: string, link: DrbdPeer | undef
   );
 }
 
-function diskFinding(resource: string, { node, disk }: Copy, link: DrbdPeer | undefined): Finding | undefined {
+function diskFinding(resource: string, { node, disk }: DrbdCopy, link: DrbdPeer | undefined): Finding | undefined {
   if (disk === undefined || disk === 'UpToDate') return undefined;
   if (link?.percent !== undefined) {
     const isPaused = link.replication.startsWith('Paused');
@@ -171,7 +171,7 @@ function diskFinding(resource: string, { node, disk }: Copy, link: DrbdPeer | un
 }
 
 /** Why Pacemaker would not promote a copy that is connected and up to date. */
-function promotionFinding(cluster: Cluster, clone: DrbdClone, { node, fencedBy }: Copy): Finding | undefined {
+function promotionFinding(cluster: Cluster, clone: DrbdClone, { node, fencedBy }: DrbdCopy): Finding | undefined {
   if (fencedBy !== undefined) {
     return problem(
       `${node} is up to date again, but still banned by DRBD's constraint ${fencedBy}`,
@@ -192,7 +192,7 @@ function promotionFinding(cluster: Cluster, clone: DrbdClone, { node, fencedBy }
 function survivorFinding(cluster: Cluster, replication: Replication): Finding | undefined {
   const { node, disk, fencedBy } = copyOn(cluster, replication, cluster.node);
   if (disk === undefined || (disk === 'UpToDate' && fencedBy === undefined)) return undefined;
-  const others = listText(holders(cluster).filter((name) => name !== node));
+  const others = listText(replicaNodes(cluster).filter((name) => name !== node));
   const reasons: Record<string, string> = {
     UpToDate: `was fenced (${fencedBy}) when ${others} went on without it`,
     Consistent: `may be outdated, which only a connection to ${others} can rule out`,
@@ -214,7 +214,7 @@ function instances({ situation }: Cluster, { primitive }: DrbdClone): ResourceSt
 function writers(cluster: Cluster, { clone, state }: Replication): string[] {
   const { resources, nodes } = cluster.situation;
   const promoted = clone ? instances(cluster, clone).filter(({ role }) => isPromoted(role)) : resources;
-  const here = seen(state)?.role === 'Primary' ? [cluster.node] : [];
+  const here = valueIfKnown(state)?.role === 'Primary' ? [cluster.node] : [];
   return [...here, ...promoted.flatMap((one) => one.nodes)].filter(
     (node) => !nodes.some(({ name, unclean }) => name === node && unclean),
   );
@@ -222,17 +222,18 @@ function writers(cluster: Cluster, { clone, state }: Replication): string[] {
 
 /** The connection between this node and `node`; for this node itself, that to the other one of the pair. */
 function linkTo(cluster: Cluster, { state }: Replication, node: string): DrbdPeer | undefined {
-  const peers = seen(state)?.peers ?? [];
-  const wanted = node === cluster.node ? holders(cluster) : [node];
+  const peers = valueIfKnown(state)?.peers ?? [];
+  const wanted = node === cluster.node ? replicaNodes(cluster) : [node];
   // DRBD has host names, which the cluster may have with or without their domain.
   const short = (name: string): string | undefined => name.toLowerCase().split('.')[0];
   const named = peers.find(({ name }) => name !== undefined && wanted.some((one) => short(one) === short(name)));
   return named ?? (peers.length === 1 ? peers[0] : undefined);
 }
 
-function copyOn(cluster: Cluster, replication: Replication, node: string): Copy {
+function copyOn(cluster: Cluster, replication: Replication, node: string): DrbdCopy {
   const link = linkTo(cluster, replication, node);
-  const view = node === cluster.node ? seen(replication.state) : link?.connection === 'Connected' ? link : undefined;
+  const view =
+    node === cluster.node ? valueIfKnown(replication.state) : link?.connection === 'Connected' ? link : undefined;
   const fencedBy = replication.clone && fenceConstraint(cluster.cib, replication.clone, node);
   return { node, role: view?.role, disk: view?.disk, fencedBy };
 }

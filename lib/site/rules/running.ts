@@ -1,13 +1,13 @@
 import { remedy } from '../../cluster/remedy';
 import { type DegradedResult, deferredResults } from '../../cluster/state/deferred-results';
 import { storageIds } from '../../cluster/state/dependencies';
-import { failCounts, isOver, operations } from '../../cluster/state/history';
+import { failCounts, isFailureOutdated, operations } from '../../cluster/state/history';
 import { type FailedAction, failedText, isStarted } from '../../cluster/state/situation';
 import { ReturnCode } from '../../ocf/return-codes';
 import { NotApplicable } from '../fact';
 import type { Cluster } from '../facts/cluster';
 import { ok, problem, warning } from '../finding';
-import { type Check, check, isGroupInTransition, registeredCluster, theStorage } from '../site';
+import { type Check, check, isGroupInTransition, registeredCluster, storageOrSkip } from '../site';
 import { outdatedSurvivor } from './replication';
 import { cleanupWithStorage } from './takeover-obstacles';
 
@@ -26,7 +26,7 @@ export function groupFailures(cluster: Cluster) {
   const own = failures.filter(({ resource }) => neededIds(cluster).includes(resource));
   const isDegraded = ({ code }: FailedAction) => code === ReturnCode.degraded;
   const said: DegradedResult[] = [
-    ...own.filter((one) => isDegraded(one) && !isOver(one, history)),
+    ...own.filter((one) => isDegraded(one) && !isFailureOutdated(one, history)),
     ...deferredResults(cib),
   ];
   return {
@@ -93,7 +93,7 @@ export const runningChecks: readonly Check[] = [
     const cluster = registeredCluster(look);
     const { situation } = cluster;
     if (isGroupInTransition(cluster)) throw new NotApplicable('the group is starting or stopping');
-    const { owner } = theStorage(look);
+    const { owner } = storageOrSkip(look);
     const data = situation.resources.find(({ id }) => id === 'xcat-shareddata');
     const [node] = data?.nodes ?? [];
     if (node === undefined) {

@@ -1,9 +1,9 @@
 import { flushHookFile } from '../../services/flush-hook';
 import { packagesText } from '../../services/required-services';
 import { flushUnit } from '../../shared-data/flush';
-import { known, NotApplicable } from '../fact';
-import { type Finding, listText, ok, problem, together, warning } from '../finding';
-import { type Check, check, isActive, theSettings, theStorage } from '../site';
+import { NotApplicable, valueOrSkip } from '../fact';
+import { type Finding, listText, mergeFindings, ok, problem, warning } from '../finding';
+import { type Check, check, isActive, settingsOrSkip, storageOrSkip } from '../site';
 import { dhcpFinding, keaDdnsFinding } from './dhcp';
 import { nfsCheck } from './nfs';
 import { siteUnitsCheck } from './site-units';
@@ -13,21 +13,21 @@ import { managedUnitStarters } from './unit-starters';
 export const serviceChecks: readonly Check[] = [
   check('services-at-boot', 'no managed service starts at boot', (look) => {
     if (look.role === 'plain') throw new NotApplicable('this node is not set up');
-    const units = known(look.units);
+    const units = valueOrSkip(look.units);
     const enabled = units.filter((unit) => unit.enabled).map(({ unit }) => unit);
-    return together(
+    return mergeFindings(
       enabled.length === 0
         ? ok(units.map(({ unit }) => unit).join(', '))
         : problem(
             `enabled at boot: ${listText(enabled)}`,
             `often by an upgrade; they would run beside the management node: systemctl disable ${enabled.join(' ')}`,
           ),
-      ...known(look.starters).managed.flatMap(managedUnitStarters),
+      ...valueOrSkip(look.starters).managed.flatMap(managedUnitStarters),
     );
   }),
   check('services-running', 'the managed services run on the active node only', (look) => {
     if (!isActive(look)) {
-      const units = known(look.units);
+      const units = valueOrSkip(look.units);
       const running = units.filter((unit) => unit.running).map(({ unit }) => unit);
       if (running.length === 0) return ok(`stopped: ${units.map(({ unit }) => unit).join(', ')}`);
       return problem(
@@ -35,15 +35,15 @@ export const serviceChecks: readonly Check[] = [
         `xcatd works here on tables of its own, DHCP and DNS answer wrongly: systemctl stop ${running.join(' ')}`,
       );
     }
-    const services = known(look.services);
+    const services = valueOrSkip(look.services);
     if (services.length === 0) throw new NotApplicable('the agent xcat-services has started none yet');
     const wrong = services.flatMap(({ problem: why }) => why ?? []);
     if (wrong.length === 0) return ok(services.map(({ name }) => name).join(', '));
     return problem(wrong.join('; '), 'docs/exit-reasons.md, xcat-services; systemctl status of the unit');
   }),
   check('services-installed', 'this node has the package of each service that the management node runs', (look) => {
-    theSettings(look);
-    const services = known(look.roleServices);
+    settingsOrSkip(look);
+    const services = valueOrSkip(look.roleServices);
     if (!services) throw new NotApplicable('the management node has not reported its services');
     if (services.missing.length === 0) return ok([...new Set(services.running.map(({ name }) => name))].join(', '));
     return problem(
@@ -52,9 +52,9 @@ export const serviceChecks: readonly Check[] = [
     );
   }),
   check('services-flush', 'recent writes survive a power cut', (look) => {
-    const flushing = known(look.flushing);
+    const flushing = valueOrSkip(look.flushing);
     if (!flushing) throw new NotApplicable('the cluster does not run xcatd on this node');
-    return together(
+    return mergeFindings(
       flushing.commands
         ? ok('xcatd flushes before it answers')
         : warning(
@@ -74,19 +74,19 @@ export const serviceChecks: readonly Check[] = [
   check(
     'dhcp-ddns',
     "Kea's DDNS server is installed if xCAT needs it",
-    (look) => keaDdnsFinding(known(look.missingKeaDdns)) ?? ok('it is installed'),
+    (look) => keaDdnsFinding(valueOrSkip(look.missingKeaDdns)) ?? ok('it is installed'),
   ),
   check(
     'services-named',
     'BIND does not run as named-chroot or under another unit than named',
-    (look) => namedVariantFinding(known(look.namedVariants)) ?? ok('no such unit runs or starts at boot'),
+    (look) => namedVariantFinding(valueOrSkip(look.namedVariants)) ?? ok('no such unit runs or starts at boot'),
   ),
   check('exports-fsid', 'NFS exports of the shared data have a file system id', (look) => {
-    theSettings(look);
-    const without = known(look.exportsWithoutFsid);
+    settingsOrSkip(look);
+    const without = valueOrSkip(look.exportsWithoutFsid);
     if (without === undefined) throw new NotApplicable('/etc/exports names no path of the shared data');
     if (without.length === 0) return ok('each has fsid=');
-    const { type } = theStorage(look);
+    const { type } = storageOrSkip(look);
     return exportsFinding(without, type) ?? ok(`${type} has an id that is the same on both nodes`);
   }),
   nfsCheck,

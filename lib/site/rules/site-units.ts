@@ -9,12 +9,12 @@ import type { Starters } from '../../host/programs/unit-starters';
 import { type Cib, primitives } from '../../pacemaker/cib';
 import { catalogue, serviceNames, unitsOf } from '../../services/catalogue';
 import type { DatabaseEngine } from '../../xcat/layout';
-import { known, NotApplicable } from '../fact';
+import { NotApplicable, valueOrSkip } from '../fact';
 import type { Cluster } from '../facts/cluster';
 import type { LocalUnit } from '../facts/site-units';
-import { type Finding, listText, ok, problem, together, warning } from '../finding';
-import { type Check, check, isActive, registeredCluster, theSettings } from '../site';
-import { missingBonds } from './registration';
+import { type Finding, listText, mergeFindings, ok, problem, warning } from '../finding';
+import { type Check, check, isActive, registeredCluster, settingsOrSkip } from '../site';
+import { missingConstraints } from './registration';
 import { foreignStarters } from './unit-starters';
 
 // The site's own services, which run with the management node (--unit).
@@ -79,8 +79,8 @@ function starterFindings(starters: Starters, isActiveNode: boolean): Finding[] {
 
 function constraintFinding(cib: Cib, { id }: UnitState): Finding | undefined {
   const missing = [
-    ...missingBonds(cib, id, groupId).filter((bond) => bond === 'no order'),
-    ...missingBonds(cib, id, vip.name).filter((bond) => bond === 'no colocation'),
+    ...missingConstraints(cib, id, groupId).filter((bond) => bond === 'no order'),
+    ...missingConstraints(cib, id, vip.name).filter((bond) => bond === 'no colocation'),
   ];
   if (missing.length === 0) return undefined;
   return problem(
@@ -93,14 +93,14 @@ export const siteUnitsCheck: Check = check(
   'site-units',
   "the site's own units run with the management node only",
   (look) => {
-    theSettings(look);
+    settingsOrSkip(look);
     const cluster = registeredCluster(look);
     const states = unitStates(cluster.cib, cluster.situation);
     if (states.length === 0) throw new NotApplicable('none was given with --unit');
     const isActiveNode = isActive(look);
-    return together(
-      ...known(look.siteUnits).map((unit) => localFinding(unit, isActiveNode)),
-      ...known(look.starters).site.flatMap((starters) => starterFindings(starters, isActiveNode)),
+    return mergeFindings(
+      ...valueOrSkip(look.siteUnits).map((unit) => localFinding(unit, isActiveNode)),
+      ...valueOrSkip(look.starters).site.flatMap((starters) => starterFindings(starters, isActiveNode)),
       ...states.map((state) => constraintFinding(cluster.cib, state)),
       ...unitFindings(cluster),
     );

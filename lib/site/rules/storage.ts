@@ -1,50 +1,50 @@
 import type { AttachMode } from '../../host/storage/attachment';
 import { type DirectoryFacts, isOpenToAll } from '../../host/storage/directory';
 import { fileSystemAdvice, fileSystemProblem } from '../../host/storage/mounts';
-import { known, NotApplicable } from '../fact';
-import { type Finding, ok, problem, together, warning } from '../finding';
-import { type Check, check, type Look, theSettings, theStorage } from '../site';
+import { NotApplicable, valueOrSkip } from '../fact';
+import { type Finding, mergeFindings, ok, problem, warning } from '../finding';
+import { type Check, check, type Facts, settingsOrSkip, storageOrSkip } from '../site';
 
 const mib = 1024 * 1024;
 /** Less than this and xCAT, its database or a monitor's probe will soon not be able to write. */
-const littleBytes = 1024 * mib;
-const noBytes = 64 * mib;
-const littleInodes = 10_000;
+const lowBytes = 1024 * mib;
+const criticalBytes = 64 * mib;
+const lowInodes = 10_000;
 
 /** The shared directory itself. */
 export const storageChecks: readonly Check[] = [
   check('storage-answers', 'the shared directory exists and responds', (look) => {
-    const { directory, attach } = theSettings(look);
+    const { directory, attach } = settingsOrSkip(look);
     if (!('known' in look.storage)) {
       const { why, failure } = look.storage;
       const upgrade =
         'upgrade xcatha on this node to the release of the other one; if they are the same, restore the file from a backup';
       return problem(why, failure?.id === 'bad-manifest' ? upgrade : 'check the storage and its network');
     }
-    const storage = theStorage(look);
+    const storage = storageOrSkip(look);
     return directoryFinding(directory, storage) ?? symlinkFinding(directory, storage, attach) ?? ok(directory);
   }),
   check('storage-access', 'root can write to it, and the web server and tftp can read through it', (look) =>
-    together(...accessFindings(theSettings(look).directory, there(look))),
+    mergeFindings(...accessFindings(settingsOrSkip(look).directory, directoryOrSkip(look))),
   ),
   check('storage-room', 'it has free space', (look) => {
-    const { freeBytes, freeInodes } = there(look);
+    const { freeBytes, freeInodes } = directoryOrSkip(look);
     const inodes = freeInodes === undefined ? '' : `, ${freeInodes} files`;
     const evidence = `${Math.floor(freeBytes / mib)} MiB${inodes} free`;
     const advice =
       'free some space, or enlarge it: on a full disk xCAT saves nothing, and takeovers use up the reserve';
-    if (freeBytes < noBytes || freeInodes === 0) return problem(evidence, advice);
-    const isLittle = freeBytes < littleBytes || (freeInodes !== undefined && freeInodes < littleInodes);
+    if (freeBytes < criticalBytes || freeInodes === 0) return problem(evidence, advice);
+    const isLittle = freeBytes < lowBytes || (freeInodes !== undefined && freeInodes < lowInodes);
     return isLittle ? warning(evidence, advice) : ok(evidence);
   }),
   check('storage-type', 'its file system suits xCAT and a database', (look) => {
-    const { type } = there(look);
-    const found = fileSystemProblem(type, theSettings(look).database);
+    const { type } = directoryOrSkip(look);
+    const found = fileSystemProblem(type, settingsOrSkip(look).database);
     if (!found) return ok(type);
     return (found.grade === 'unusable' ? problem : warning)(found.problem, fileSystemAdvice);
   }),
   check('storage-delegations', 'its NFSv4 server grants no delegations', (look) => {
-    const { server, version, leaseSeconds, areGranted } = known(look.delegations);
+    const { server, version, leaseSeconds, areGranted } = valueOrSkip(look.delegations);
     if (!areGranted) return ok(`${server} granted none on a file that was just read`);
     const otherwise =
       version === '4.0' ? "; or mount with vers=4.1 or later, so that at least xcatha's own files get none" : '';
@@ -54,16 +54,16 @@ export const storageChecks: readonly Check[] = [
     );
   }),
   check('storage-shared', 'it is storage that the other node can see', (look) => {
-    const { ownFileSystem, manifest, type } = there(look);
+    const { ownFileSystem, manifest, type } = directoryOrSkip(look);
     if (ownFileSystem === undefined) return ok(`a ${type} file system of its own`);
-    const { directory } = theSettings(look);
+    const { directory } = settingsOrSkip(look);
     const advice = 'is the shared storage mounted? The other node does not see what is written there now';
     return (manifest ? warning : problem)(`${directory} is on ${ownFileSystem}`, advice);
   }),
 ];
 
-function there(look: Look) {
-  const storage = theStorage(look);
+function directoryOrSkip(look: Facts) {
+  const storage = storageOrSkip(look);
   if (storage.kind !== 'directory') throw new NotApplicable('the shared directory is not there');
   return storage;
 }

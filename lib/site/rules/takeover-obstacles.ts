@@ -1,7 +1,7 @@
 import { isExtraVipId } from '../../cluster/configuration/extra-vips';
 import { cleanupOf, forResources, groupId } from '../../cluster/configuration/model';
 import { groupResources } from '../../cluster/configuration/resources';
-import { joined, type Remedy, remedy } from '../../cluster/remedy';
+import { joinRemedies, type Remedy, remedy } from '../../cluster/remedy';
 import { storageAndParents, storageIds } from '../../cluster/state/dependencies';
 import { bans, stoppedOnPurpose } from '../../cluster/state/group';
 import { failCounts } from '../../cluster/state/history';
@@ -10,7 +10,7 @@ import type { NodeStatus, ResourceStatus, Situation } from '../../cluster/state/
 import { type Cib, clusterProperty, findResource, isFalse, valuesOf } from '../../pacemaker/cib';
 import { corosyncConf, keepsQuorumAlone } from '../../pacemaker/corosync';
 import type { Cluster } from '../facts/cluster';
-import { type Finding, listText, problem, together, warning } from '../finding';
+import { type Finding, listText, mergeFindings, problem, warning } from '../finding';
 import { copyFinding } from './replication';
 
 // What the cluster can do with the group. xcatha-failover refuses by these rules, `check` and `status` show them.
@@ -98,7 +98,7 @@ export function nodeFinding(name: string, node: NodeStatus | undefined): Finding
 }
 
 /** Why a node cannot become the active node: its state, a constraint, a probe, a fail count, or its DRBD copy. */
-export function unfitness(cluster: Cluster, name: string): Finding | undefined {
+export function takeoverObstacle(cluster: Cluster, name: string): Finding | undefined {
   const { cib, situation } = cluster;
   const state = nodeFinding(
     name,
@@ -138,7 +138,10 @@ export function failCountFinding(cib: Cib, name: string): Finding | undefined {
 export function cleanupWithStorage(cib: Cib, ids: readonly string[]): Remedy {
   const storage = storageIds(cib).filter((id) => ids.includes(id));
   const own = ids.filter((id) => !storage.includes(id));
-  return joined([...storage.map((cleanup) => ({ cleanup })), ...(own.length > 0 ? [cleanupOf(own)] : [])], ' and ');
+  return joinRemedies(
+    [...storage.map((cleanup) => ({ cleanup })), ...(own.length > 0 ? [cleanupOf(own)] : [])],
+    ' and ',
+  );
 }
 
 function isInGroup(resource: string): boolean {
@@ -159,7 +162,7 @@ export function successors(cluster: Cluster, node: string): { readonly fit: read
   const others = cluster.clusterNodes.filter((name) => name !== node);
   const alone = problem('the cluster has only this node', 'add a second one');
   return {
-    fit: others.filter((name) => !unfitness(cluster, name)),
-    why: others.length === 0 ? alone : together(...others.map((name) => unfitness(cluster, name))),
+    fit: others.filter((name) => !takeoverObstacle(cluster, name)),
+    why: others.length === 0 ? alone : mergeFindings(...others.map((name) => takeoverObstacle(cluster, name))),
   };
 }

@@ -1,21 +1,21 @@
 import { remedy } from '../../cluster/remedy';
 import { stoppedOnPurpose } from '../../cluster/state/group';
-import { seen } from '../fact';
+import { valueIfKnown } from '../fact';
 import type { Cluster } from '../facts/cluster';
 import { type Finding, problem } from '../finding';
-import { isMountedElsewhere, type Look } from '../site';
+import { type Facts, isMountedElsewhere } from '../site';
 import { groupObstacles } from './takeover-obstacles';
 
 // A restore stops the group, and only the restore may start it again.
 
-export type DataLook = Pick<Look, 'cluster' | 'role' | 'settings' | 'storage' | 'unfinished'>;
+export type DataFacts = Pick<Facts, 'cluster' | 'role' | 'settings' | 'storage' | 'unfinished'>;
 
 /** A data set that cannot start, because its set-up or restore has not finished. */
-export function unfinishedData(cluster: Cluster, look: DataLook): Finding | undefined {
-  const storage = seen(look.storage);
+export function unfinishedData(cluster: Cluster, look: DataFacts): Finding | undefined {
+  const storage = valueIfKnown(look.storage);
   if (storage?.manifest) return undefined;
   const isStopped = stoppedOnPurpose(cluster.cib).length > 0;
-  const node = storage?.unfinishedOn ?? (isStopped && seen(look.unfinished) ? cluster.node : undefined);
+  const node = storage?.unfinishedOn ?? (isStopped && valueIfKnown(look.unfinished) ? cluster.node : undefined);
   if (node === undefined) return undefined;
   return problem(
     `the set-up or restore on ${node} has not finished the data set, so the cluster cannot start it`,
@@ -24,15 +24,15 @@ export function unfinishedData(cluster: Cluster, look: DataLook): Finding | unde
 }
 
 /** The same as groupObstacles, without the advice to start a group that has no complete data. */
-export function startObstacles(cluster: Cluster, look: DataLook): Finding[] {
+export function startObstacles(cluster: Cluster, look: DataFacts): Finding[] {
   const unfinished = unfinishedData(cluster, look);
   const obstacles = groupObstacles(cluster);
   if (unfinished) return [...obstacles.filter(({ id }) => id !== 'group-stopped'), unfinished];
-  if (seen(look.storage)?.manifest) return obstacles;
+  if (valueIfKnown(look.storage)?.manifest) return obstacles;
   // A restore on another node has no manifest at first, and this node may not see the storage at all.
   const wayOn =
     'if a restore was interrupted on another node, continue it there, or undo it with xcatha-setup rollback';
-  const isEmpty = seen(look.storage) !== undefined && !isMountedElsewhere(look);
+  const isEmpty = valueIfKnown(look.storage) !== undefined && !isMountedElsewhere(look);
   return obstacles.map((obstacle) => {
     if (obstacle.id !== 'group-stopped') return obstacle;
     const otherwise = isEmpty ? 'mount the storage, or run xcatha-setup restore' : (obstacle.remedy ?? '');

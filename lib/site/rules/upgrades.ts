@@ -1,6 +1,6 @@
-import { known, NotApplicable } from '../fact';
+import { NotApplicable, valueOrSkip } from '../fact';
 import { listText, ok, warning } from '../finding';
-import { type Check, check, requireActive, theSettings } from '../site';
+import { type Check, check, requireActive, settingsOrSkip } from '../site';
 
 const reinstallCommands = {
   debian: 'apt-get install --reinstall',
@@ -15,7 +15,7 @@ const shownFiles = 3;
 export const upgradeChecks: readonly Check[] = [
   check('upgrade-files', "the files in /install and /tftpboot are not older than xCAT's packages", (look) => {
     requireActive(look);
-    const { family, total, outdated } = known(look.packagedFiles);
+    const { family, total, outdated } = valueOrSkip(look.packagedFiles);
     if (outdated.length === 0) return ok(`${total} files are current, or were edited later`);
     const packages = [...new Set(outdated.map((file) => file.package))];
     const shown = outdated.slice(0, shownFiles).map(({ path }) => path);
@@ -26,9 +26,9 @@ export const upgradeChecks: readonly Check[] = [
     );
   }),
   check('upgrade-database', "MariaDB's system tables have the version of the server", (look) => {
-    if (theSettings(look).database !== 'mariadb') throw new NotApplicable('the database is not MariaDB');
+    if (settingsOrSkip(look).database !== 'mariadb') throw new NotApplicable('the database is not MariaDB');
     requireActive(look);
-    const pending = known(look.mariadbUpgrade);
+    const pending = valueOrSkip(look.mariadbUpgrade);
     if (!pending) return ok('mariadb-upgrade is not needed');
     return warning(
       `the server is MariaDB ${pending.server}, and its data is still that of ${pending.data}`,
@@ -36,7 +36,7 @@ export const upgradeChecks: readonly Check[] = [
     );
   }),
   check('upgrade-unattended', 'unattended upgrades leave the cluster and the database server alone', (look) => {
-    const packages = known(look.unattended);
+    const packages = valueOrSkip(look.unattended);
     if (packages.length === 0) return ok('unattended-upgrades is off, or excludes them');
     const entries = packages.map((name) => `"${name}";`).join(' ');
     return {

@@ -1,15 +1,15 @@
 import { placesText } from '../../host/network/addresses';
 import { sameIp } from '../../host/network/ip-address';
 import { sshSocket } from '../../services/ssh';
-import { known, NotApplicable } from '../fact';
+import { NotApplicable, valueOrSkip } from '../fact';
 import { type Finding, listText, ok, problem, warning } from '../finding';
-import { type Check, check, isActive, requireFinished, theSettings } from '../site';
+import { type Check, check, isActive, requireFinished, settingsOrSkip } from '../site';
 
 /** The virtual address: on the management node alone, and put there by the cluster. */
 export const networkChecks: readonly Check[] = [
   check('vip-held', 'only the active node has the address, on the right interface', (look) => {
-    const { ip, nic, prefix } = theSettings(look);
-    const places = known(look.addresses).filter((address) => sameIp(address.ip, ip));
+    const { ip, nic, prefix } = settingsOrSkip(look);
+    const places = valueOrSkip(look.addresses).filter((address) => sameIp(address.ip, ip));
     const [place] = places;
     if (!isActive(look)) {
       if (!place) return ok(`${ip} is on no interface`);
@@ -24,8 +24,8 @@ export const networkChecks: readonly Check[] = [
     return problem(`${placesText(places)}, ${expected}`, 'remove it where it does not belong: ip address delete');
   }),
   check('vip-unique', 'no other host answers for the address', (look) => {
-    const { ip, nic } = theSettings(look);
-    const other = known(look.otherHolder);
+    const { ip, nic } = settingsOrSkip(look);
+    const other = valueOrSkip(look.otherHolder);
     if (other !== undefined) {
       const who = other === 'unknown' ? 'another host' : `the host with hardware address ${other}`;
       return problem(`${who} answers for ${ip}`, 'find it (the switch knows its port) and remove the address there');
@@ -34,8 +34,8 @@ export const networkChecks: readonly Check[] = [
     return ok('no answer from another host');
   }),
   check('vip-at-boot', 'no file of this node brings the address up at boot', (look) => {
-    const { ip } = theSettings(look);
-    return bootAddressFinding(ip, known(look.persistent)) ?? ok(`no file names ${ip}`);
+    const { ip } = settingsOrSkip(look);
+    return bootAddressFinding(ip, valueOrSkip(look.persistent)) ?? ok(`no file names ${ip}`);
   }),
 ];
 
@@ -51,9 +51,9 @@ export const sshCheck: Check = check(
   'vip-ssh',
   'ssh to the virtual address gets the same host key on every node',
   (look) => {
-    const settings = theSettings(look);
+    const settings = settingsOrSkip(look);
     requireFinished(look);
-    const ssh = known(look.ssh);
+    const ssh = valueOrSkip(look.ssh);
     if (ssh.state === 'no-sshd') throw new NotApplicable('sshd does not run on this node');
     if (ssh.state === 'masked') throw new NotApplicable(`${sshSocket} is masked`);
     const addresses = [settings, ...settings.extraVips].map(({ ip }) => ip);

@@ -4,11 +4,11 @@ import { engineOf } from '../../xcat/cfgloc';
 import { commandText } from '../../xcat/references/change';
 import { corrections, uncorrectable } from '../../xcat/references/corrections';
 import { oneHostAdvice, oneHostSettings } from '../../xcat/references/single-host-settings';
-import { untrusted, type WrongAttribute } from '../../xcat/tables';
-import { known, NotApplicable, seen } from '../fact';
+import { type AttributeChange, untrustedNames } from '../../xcat/tables';
+import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import type { Tables } from '../facts/xcat';
-import { type Finding, listText, ok, problem, together, warning } from '../finding';
-import { type Check, check, type Look, requireActive, theSettings } from '../site';
+import { type Finding, listText, mergeFindings, ok, problem, warning } from '../finding';
+import { type Check, check, type Facts, requireActive, settingsOrSkip } from '../site';
 
 /** Of a table with thousands of nodes only the first ones are named. */
 const shownRows = 5;
@@ -27,7 +27,7 @@ export const xcatChecks: readonly Check[] = [
     if (!('known' in look.xcatd))
       return problem(look.xcatd.why, 'docs/exit-reasons.md, xcat-services; crm_mon -1rf says what the cluster does');
     const { engine, host } = look.xcatd.known;
-    const { database } = theSettings(look);
+    const { database } = settingsOrSkip(look);
     if (engineOf(engine) === database) return ok(`${engine}${host ? ` at ${host}` : ''}`);
     return problem(
       `xcatd works on ${engine}, the group says ${database}`,
@@ -35,17 +35,17 @@ export const xcatChecks: readonly Check[] = [
     );
   }),
   check('tables-address', "xCAT's tables name the virtual address, and no address of one node alone", (look) =>
-    together(attributesFinding(look), uncorrectableFinding(look), oneHostFinding(look)),
+    mergeFindings(attributesFinding(look), uncorrectableFinding(look), oneHostFinding(look)),
   ),
   check('boot-files', 'no boot or installation file names a single host', (look) => {
     requireActive(look);
-    if (!seen(look.tables)) throw new NotApplicable('the tables cannot be read, see xcatd-answers');
-    const files = known(look.bootFiles);
+    if (!valueIfKnown(look.tables)) throw new NotApplicable('the tables cannot be read, see xcatd-answers');
+    const files = valueOrSkip(look.bootFiles);
     if (files.length === 0) return ok('none does');
     return warning(`after a failover, nodes cannot boot from ${firstFew(files)}`, setUpAgain);
   }),
   check('site-domain', 'site.domain is set', (look) => {
-    const domain = theTables(look).site.find(({ key }) => key === 'domain')?.value;
+    const domain = tablesOrSkip(look).site.find(({ key }) => key === 'domain')?.value;
     if (domain) return ok(domain);
     return warning(
       'site.domain is not set',
@@ -53,12 +53,12 @@ export const xcatChecks: readonly Check[] = [
     );
   }),
   check('policy-trust', 'both nodes and the management node are trusted', (look) => {
-    const { hostname } = theSettings(look);
+    const { hostname } = settingsOrSkip(look);
     const names = [
-      ...(seen(look.cluster)?.clusterNodes ?? []),
+      ...(valueIfKnown(look.cluster)?.clusterNodes ?? []),
       ...(hostname ? [hostname.split('.')[0] ?? hostname] : []),
     ];
-    const missing = untrusted(theTables(look).policy, names);
+    const missing = untrustedNames(tablesOrSkip(look).policy, names);
     if (missing.length === 0) return ok(names.join(', '));
     return warning(
       `no policy rule trusts ${listText(missing)}`,
@@ -68,19 +68,19 @@ export const xcatChecks: readonly Check[] = [
 ];
 
 /** Judges the attributes that have to name a virtual address: all of them and whether an xcatmaster is missing, or `only` some. */
-export function attributesFinding(look: Look, only?: (wrong: WrongAttribute) => boolean): Finding {
-  const { ip } = theSettings(look);
-  const all = corrections(theTables(look), known(look.addressing));
+export function attributesFinding(look: Facts, only?: (wrong: AttributeChange) => boolean): Finding {
+  const { ip } = settingsOrSkip(look);
+  const all = corrections(tablesOrSkip(look), valueOrSkip(look.addressing));
   const wrong = only ? all.filter((one) => only(one) && (one.table !== 'noderes' || one.found !== '')) : all;
   if (wrong.length === 0) return ok(`${ip}, where xCAT needs it`);
-  const isNeeded = ({ table, attribute }: WrongAttribute) =>
+  const isNeeded = ({ table, attribute }: AttributeChange) =>
     table === 'site' || (table === 'networks' && attribute === 'tftpserver');
   const byHand = wrong.length > shownRows ? '' : `; for the tables alone: ${wrong.map(commandText).join('; ')}`;
   return (wrong.some(isNeeded) ? problem : warning)(firstFew(wrong.map(wrongText)), `${setUpAgain}${byHand}`);
 }
 
-function uncorrectableFinding(look: Look): Finding | undefined {
-  const found = uncorrectable(theTables(look), known(look.addressing));
+function uncorrectableFinding(look: Facts): Finding | undefined {
+  const found = uncorrectable(tablesOrSkip(look), valueOrSkip(look.addressing));
   if (found.length === 0) return undefined;
   return warning(
     `${firstFew(found)}, in a network without a virtual address`,
@@ -88,9 +88,9 @@ function uncorrectableFinding(look: Look): Finding | undefined {
   );
 }
 
-function oneHostFinding(look: Look): Finding | undefined {
-  const placement = seen(look.placement);
-  const found = placement ? oneHostSettings(theTables(look), placement, known(look.addressing).resolved) : [];
+function oneHostFinding(look: Facts): Finding | undefined {
+  const placement = valueIfKnown(look.placement);
+  const found = placement ? oneHostSettings(tablesOrSkip(look), placement, valueOrSkip(look.addressing).resolved) : [];
   return found.length === 0 ? undefined : warning(firstFew(found), oneHostAdvice);
 }
 
@@ -100,19 +100,19 @@ function firstFew(items: readonly string[]): string {
 }
 
 /** The same for one attribute of the site table; where it is right, the evidence is its value. */
-export function siteFinding(look: Look, name: string): Finding {
+export function siteFinding(look: Facts, name: string): Finding {
   const finding = attributesFinding(look, ({ table, attribute }) => table === 'site' && attribute === name);
   if (finding.severity !== 'ok') return finding;
-  return ok(theTables(look).site.find(({ key }) => key === name)?.value || 'not set');
+  return ok(tablesOrSkip(look).site.find(({ key }) => key === name)?.value || 'not set');
 }
 
 /** The tables, on the management node. @throws NotApplicable elsewhere, Error where xcatd does not give them. */
-function theTables(look: Look): Tables {
+function tablesOrSkip(look: Facts): Tables {
   requireActive(look);
-  return known(look.tables);
+  return valueOrSkip(look.tables);
 }
 
-function wrongText({ table, object, attribute, found, wanted }: WrongAttribute): string {
+function wrongText({ table, object, attribute, found, wanted }: AttributeChange): string {
   const where = table === 'site' ? 'site' : `${table} ${object}`;
   const kind = attribute === 'master' && !isIPv4(found) ? ', which is no address' : '';
   return `${where}: ${attribute} is ${redact(found) || 'empty'}${kind}, expected ${redact(wanted)}`;

@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
 import { dirname, extname, join, resolve } from 'node:path';
-import { matches, realPath } from '../../host/files/path-lookup';
+import { expandGlob, realPath } from '../../host/files/path-lookup';
 import { decodeText, readSmallFile, textLines } from '../../host/files/text-file';
 import { attempt, messageOf } from '../../ocf/failure';
 import type { Row } from '../client';
@@ -53,7 +53,7 @@ export function namedFiles(
       namedBy: `${isSynclist ? 'source' : 'include'} in ${path}`,
     } as const;
     for (const name of names.map((one) => resolve(base, one))) {
-      const found = matches(name, skipped);
+      const found = expandGlob(name, skipped);
       const isPattern = found[0] !== name;
       for (const match of found.filter((one) => !isPattern || isSynclist || isFile(one, skipped)))
         add({ ...named, path: match, isRequired: file.isRequired && !isPattern }, base);
@@ -61,7 +61,7 @@ export function namedFiles(
   };
 
   const defaults = ['install', 'netboot']
-    .flatMap((method) => matches(join(install, 'custom', method, '*/*'), skipped))
+    .flatMap((method) => expandGlob(join(install, 'custom', method, '*/*'), skipped))
     .map(
       (path): NamedFile => ({ path, namedBy: path, kind: defaultKinds[extname(path)] ?? 'plain', isRequired: false }),
     );

@@ -27,19 +27,19 @@ export interface NamedFile {
   readonly environment?: string;
 }
 
-interface Column {
+interface PathColumn {
   readonly kind?: FileKind;
   readonly isOptional?: true;
   /** The paths in a value, if it is more than a list of them. Relative ones are below the install directory. */
   readonly parse?: (value: string) => string[];
 }
 
-const optional: Column = { isOptional: true };
-const list: Column = { kind: 'list' };
-const template: Column = { kind: 'template' };
+const optional: PathColumn = { isOptional: true };
+const list: PathColumn = { kind: 'list' };
+const template: PathColumn = { kind: 'template' };
 
 /** `script argument,script`. A prescript may be limited to an action: `install:script|netboot:script`. */
-function scriptsIn(directory: string): Column {
+function scriptsIn(directory: string): PathColumn {
   const entries = (value: string) =>
     value.startsWith('|') ? [] : value.split(directory === 'prescripts' ? /[,|]/ : ',');
   const script = (entry: string) => /^\s*(?:[^\s:]+:)?([\w./+@-]+)(?:\s|$)/.exec(entry)?.[1] ?? [];
@@ -54,13 +54,13 @@ function scriptsIn(directory: string): Column {
 const postscripts = { postscripts: scriptsIn('postscripts'), postbootscripts: scriptsIn('postscripts') };
 const withArguments = (value: string) => pathsIn('', value).map((command) => command.replace(/\s.*/s, ''));
 /** `SERVER:/PATH`, up to the first directory with a variable. */
-const exported: Column = {
+const exported: PathColumn = {
   isOptional: true,
   parse: (value) => /(?<=^|:\/?)(\/[^/$#|:]+(?=\/|$))+/.exec(value)?.slice(0, 1) ?? [],
 };
 
 /** By table, the columns with paths; of the site table, the keys. copycds sets otherpkgdir and rootimgdir without creating them. */
-const columns: Readonly<Record<string, Readonly<Record<string, Column>>>> = {
+const columns: Readonly<Record<string, Readonly<Record<string, PathColumn>>>> = {
   site: { namedincludes: {}, iscsidir: optional, masterimgdir: optional },
   linuximage: {
     ...{ template, partitionfile: template, pkglist: list, otherpkglist: list, exlist: list },

@@ -3,8 +3,8 @@ import { parseHostsLine } from '../../host/names/hosts-file';
 import { namesOfAddress } from '../../host/names/name-service';
 import { isIPv4, sameNetwork } from '../../host/network/ip-address';
 import { type VirtualAddress, virtualAddressIn } from '../../host/network/virtual-address';
-import type { Resolved } from './host-naming';
-import type { Exchange } from './replace-servers';
+import type { ResolvedNames } from './host-naming';
+import type { ServerReplacements } from './replace-servers';
 
 interface Network {
   /** This host's own address in it. */
@@ -19,16 +19,16 @@ export interface Addressing {
   /** The further virtual addresses; after a removal they are `retired`. */
   readonly extraVips: readonly string[];
   readonly retired: readonly string[];
-  readonly exchange: Exchange;
+  readonly exchange: ServerReplacements;
   /** Addresses and names of single hosts in networks without a virtual address: nothing can replace them. */
   readonly stranded: readonly string[];
   /** This host's networks, each with its virtual address if it has one. None after a removal: xCAT's default is right then. */
   readonly networks: readonly (Network & { readonly server: string | undefined })[];
-  readonly resolved: Resolved;
+  readonly resolved: ResolvedNames;
 }
 
 /** What is known of the pair, on one of its hosts. */
-export interface Pair {
+export interface PairNetwork {
   /** The virtual addresses, the main one first. */
   readonly virtual: readonly [VirtualAddress, ...VirtualAddress[]];
   /** The addresses that this host has now, without those of other cluster resources. */
@@ -40,7 +40,11 @@ export interface Pair {
 }
 
 /** For a pair: each address and name of its hosts is replaced by the virtual address in the same network. */
-export function pairAddressing(pair: Pair, hostNames: readonly string[], hostAddresses: readonly string[]): Addressing {
+export function pairAddressing(
+  pair: PairNetwork,
+  hostNames: readonly string[],
+  hostAddresses: readonly string[],
+): Addressing {
   const { virtual, hosts } = pair;
   const master = virtual[0].ip;
   const isOwn = (ip: string) => isIPv4(ip) && !ip.startsWith('127.') && !virtual.some((one) => one.ip === ip);
@@ -71,7 +75,7 @@ export function pairAddressing(pair: Pair, hostNames: readonly string[], hostAdd
  * For the host that keeps xCAT after a removal: each virtual address and its names are replaced by the host's address in the same network.
  * Undefined if it has none in the network of the main one.
  */
-export function singleHostAddressing(pair: Pair): Addressing | undefined {
+export function singleHostAddressing(pair: PairNetwork): Addressing | undefined {
   const { virtual, held } = pair;
   const own = held.filter(({ ip }) => isIPv4(ip) && !virtual.some((one) => one.ip === ip));
   const pairs = virtual.flatMap((address) => {
@@ -86,12 +90,12 @@ export function singleHostAddressing(pair: Pair): Addressing | undefined {
   return { master, extraVips: [], retired, exchange, stranded: [], networks: [], resolved: resolvedNames(pair.hosts) };
 }
 
-function namesOf({ ip, hostname }: VirtualAddress, pair: Pair): string[] {
+function namesOf({ ip, hostname }: VirtualAddress, pair: PairNetwork): string[] {
   return spellings([...namesOfAddress(pair.hosts, ip), ...(hostname ? [hostname] : [])], pair);
 }
 
 /** Each name as given, short, and in xCAT's domain. */
-function spellings(names: readonly string[], { domain }: Pair): string[] {
+function spellings(names: readonly string[], { domain }: PairNetwork): string[] {
   return names
     .filter((name) => /^\w[\w.-]*$/.test(name) && !/^localhost|^[\d.]+$/.test(name))
     .flatMap((name) => {
@@ -101,7 +105,7 @@ function spellings(names: readonly string[], { domain }: Pair): string[] {
 }
 
 /** `hosts`: the text of /etc/hosts. */
-export function resolvedNames(hosts: string): Resolved {
+export function resolvedNames(hosts: string): ResolvedNames {
   const lines = textLines(hosts.toLowerCase()).flatMap((line) => parseHostsLine(line) ?? []);
   const entries = lines.flatMap(({ address, names }) =>
     isIPv4(address) ? names.map((name) => [name, address] as const) : [],

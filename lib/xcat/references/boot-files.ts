@@ -7,7 +7,7 @@ import { isBelow } from '../../host/files/paths';
 import { failureText, run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
 import { groupedBy, type Progress } from './change';
-import { type Exchange, exchangeText, originalWords, restoreWords } from './replace-servers';
+import { originalWords, replaceServersInText, restoreWords, type ServerReplacements } from './replace-servers';
 import { enabledRows, type TableRows } from './rows';
 
 // The files that nodeset and mknb write are edited, not regenerated: nodeset would also reset a node's chain, or have it reinstall.
@@ -20,7 +20,7 @@ const tftpLink = /^([0-9A-F]{8}|yaboot\.conf.*)$/;
 const installPlaces = ['autoinst', 'mypostscripts'];
 
 /** Where boot files are, as far as that is below the `shared` paths. Throws system errors. */
-export function bootPlaces(tables: TableRows, shared: readonly string[]): string[] {
+export function bootFilePaths(tables: TableRows, shared: readonly string[]): string[] {
   const site = (name: string) => enabledRows(tables, 'site').find(({ key }) => key === name)?.value;
   const existing = (paths: readonly string[]) =>
     [...new Set(paths.map((path) => resolve('/', path)))].filter((path) => isBelow(path, shared) && existsSync(path));
@@ -41,7 +41,7 @@ export function bootPlaces(tables: TableRows, shared: readonly string[]): string
 /** The text files in `places` in which `exchange` replaces a server. @throws Error. */
 export async function findBootFiles(
   places: readonly string[],
-  exchange: Exchange,
+  exchange: ServerReplacements,
   deadline: Deadline,
 ): Promise<string[]> {
   if (places.length === 0 || exchange.size === 0) return [];
@@ -53,7 +53,7 @@ export async function findBootFiles(
     for (const line of lines) {
       const [path = '', text = ''] = line.split('\0');
       const isTemporary = path.endsWith('.xcatha-new');
-      if (!found.has(path) && !isTemporary && exchangeText(text, exchange) !== text) found.add(path);
+      if (!found.has(path) && !isTemporary && replaceServersInText(text, exchange) !== text) found.add(path);
     }
   };
   const options = ['--recursive', '--with-filename', '--null', '-I', '--devices=skip'];
@@ -69,7 +69,7 @@ export async function findBootFiles(
   // A host's file, under any of its names, may have nothing but the host's own address.
   return linkGroups([...found].sort()).flatMap((names) => {
     const text = names.some((name) => isOfHost(name, exchange)) ? read(names) : undefined;
-    return text !== undefined && exchangeText(text, exchange, true) === text ? [] : names;
+    return text !== undefined && replaceServersInText(text, exchange, true) === text ? [] : names;
   });
 }
 
@@ -80,7 +80,7 @@ export interface ReplacedWords {
 }
 
 /** Reads what exchangeInFiles would replace. Throws system errors. */
-export function wordsToReplace(paths: readonly string[], exchange: Exchange): ReplacedWords {
+export function wordsToReplace(paths: readonly string[], exchange: ServerReplacements): ReplacedWords {
   const addresses = [...new Set(exchange.values())];
   const files: Record<string, string[]> = {};
   for (const names of linkGroups(paths)) {
@@ -93,7 +93,11 @@ export function wordsToReplace(paths: readonly string[], exchange: Exchange): Re
 }
 
 /** Throws system errors. */
-export function exchangeInFiles(paths: readonly string[], exchange: Exchange, work: Progress): Promise<void> {
+export function replaceServersInFiles(
+  paths: readonly string[],
+  exchange: ServerReplacements,
+  work: Progress,
+): Promise<void> {
   return edit(paths, (text, names) => exchanged(text, names, exchange), work);
 }
 
@@ -103,8 +107,8 @@ export async function restoreInFiles({ addresses, files }: ReplacedWords, work: 
     await edit(paths, (text) => restoreWords(text, words.split(' '), addresses), work);
 }
 
-function exchanged(text: string, names: readonly string[], exchange: Exchange): string {
-  return exchangeText(
+function exchanged(text: string, names: readonly string[], exchange: ServerReplacements): string {
+  return replaceServersInText(
     text,
     exchange,
     names.some((name) => isOfHost(name, exchange)),
@@ -112,7 +116,7 @@ function exchanged(text: string, names: readonly string[], exchange: Exchange): 
 }
 
 /** Whether a file is that of one of the hosts, defined as a node: mn2, mn2.uefi, mypostscript.mn2, mn2/user-data. */
-function isOfHost(path: string, exchange: Exchange): boolean {
+function isOfHost(path: string, exchange: ServerReplacements): boolean {
   return [...basename(path).split('.'), basename(dirname(path))].some((part) => exchange.has(part.toLowerCase()));
 }
 

@@ -4,9 +4,9 @@ import { Failure } from '../../ocf/failure';
 import { readCfgloc } from '../cfgloc';
 import { xcat } from '../client';
 import { configurationDirectory } from '../layout';
-import type { WrongAttribute } from '../tables';
+import type { AttributeChange } from '../tables';
 import { cellOf } from './rows';
-import { keyOf } from './schema';
+import { keyColumnOf } from './schema';
 
 // None of xCAT's commands changes a cell only if it still has a given value (docs/xcat.md, section 6). Like chtab, this program writes to
 // the database itself, through the drivers that xCAT uses.
@@ -69,7 +69,7 @@ const program = String.raw`
  */
 export async function updateCells(
   table: string,
-  changes: readonly WrongAttribute[],
+  changes: readonly AttributeChange[],
   deadline: Deadline,
   stop?: AbortSignal,
 ): Promise<void> {
@@ -77,7 +77,7 @@ export async function updateCells(
   // On standard input, because the location has the password.
   const input = [location, ...changes.flatMap((change) => [...cellOf(change), change.found, change.wanted])].join('\0');
   const options = { deadline, timeoutMs: deadline.remaining(), input, stop };
-  const result = await xcat('perl', ['-e', program, table, keyOf(table)], options);
+  const result = await xcat('perl', ['-e', program, table, keyColumnOf(table)], options);
   stop?.throwIfAborted();
   if (result.code !== 0) throw new Failure('xcat-change', `cannot change table ${table}: ${failureCause(result)}`);
 }

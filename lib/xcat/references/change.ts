@@ -3,7 +3,7 @@ import { shellWord } from '../../host/programs/shell-word';
 import { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { readTable } from '../client';
-import { changeCommand, type WrongAttribute } from '../tables';
+import { type AttributeChange, changeCommand } from '../tables';
 import { updateCells } from './cells';
 import { cellOf, rowsByKey } from './rows';
 
@@ -20,21 +20,21 @@ export interface Progress {
  * somebody else has changed the attribute since it was read. @throws Failure `xcat-change`, `xcat-table`, `storage-*`.
  */
 export async function applyChanges(
-  changes: readonly WrongAttribute[],
+  changes: readonly AttributeChange[],
   { progress, stop }: Progress,
   deadline = Deadline.in(limitMs),
-): Promise<WrongAttribute[]> {
-  const overtaken: WrongAttribute[][] = [];
+): Promise<AttributeChange[]> {
+  const overtaken: AttributeChange[][] = [];
   for (const [table, ofTable] of [...groupedBy(changes, (change) => change.table)].reverse()) {
     for (const line of changeLines(ofTable)) progress(line);
     await updateCells(table, ofTable, deadline, stop);
     const rows = rowsByKey({ [table]: await readTable(table, deadline) }, table);
-    const valueNow = (change: WrongAttribute) => {
+    const valueNow = (change: AttributeChange) => {
       const [row, column] = cellOf(change);
       return rows.get(row)?.[column] ?? '';
     };
     const left = ofTable.filter((change) => valueNow(change) !== change.wanted);
-    const isDeleted = ({ object }: WrongAttribute) => table === 'networks' && !rows.has(object);
+    const isDeleted = ({ object }: AttributeChange) => table === 'networks' && !rows.has(object);
     const failed = left.filter((change) => valueNow(change) === change.found && !isDeleted(change));
     if (failed.length > 0) throw new Failure('xcat-change', `xcatd does not show ${changeLines(failed).join('; ')}`);
     overtaken.push(left);
@@ -43,22 +43,22 @@ export async function applyChanges(
 }
 
 /** Reverses changes, except where the attribute has yet another value now. @throws as applyChanges. */
-export async function undoChanges(changes: readonly WrongAttribute[], work: Progress): Promise<void> {
+export async function undoChanges(changes: readonly AttributeChange[], work: Progress): Promise<void> {
   const reversed = changes.map((change) => ({ ...change, found: change.wanted, wanted: change.found }));
   await applyChanges(reversed.reverse(), work);
 }
 
 /** A change as a command for an administrator. */
-export function commandText(change: WrongAttribute): string {
+export function commandText(change: AttributeChange): string {
   return redact(changeCommand(change).map(shellWord).join(' '));
 }
 
-function changeText(change: WrongAttribute): string {
+function changeText(change: AttributeChange): string {
   return `${commandText(change)} (now ${redact(change.found) || 'empty'})`;
 }
 
 /** Changes for a plan: the first few of each column, and the number of the others. */
-export function changeLines(changes: readonly WrongAttribute[]): string[] {
+export function changeLines(changes: readonly AttributeChange[]): string[] {
   const shown = 5;
   return [...groupedBy(changes, ({ table, attribute }) => `${table}.${attribute}`)].flatMap(([column, all]) => [
     ...all.slice(0, shown).map(changeText),

@@ -1,9 +1,9 @@
 import { redact } from '../../host/programs/redact';
 import type { Deadline } from '../../ocf/deadline';
 import { isEnabled, type Row, readTable } from '../client';
-import { missingMaster, type WrongAttribute, wrongServers, wrongSiteAttributes, wrongTftpServers } from '../tables';
+import { type AttributeChange, missingMaster, wrongServers, wrongSiteAttributes, wrongTftpServers } from '../tables';
 import type { Addressing } from './addressing';
-import { missingServers, nodesOf, strandedNodes } from './defaults';
+import { missingServerAttributes, nodesOf, strandedNodes } from './defaults';
 import { extraNetworkServers } from './extra-networks';
 import { cellOf, exchangedAttributes, rowsByKey, type TableRows, withChanges } from './rows';
 import { serverTables } from './schema';
@@ -27,11 +27,15 @@ export async function readServerTables(deadline: Deadline): Promise<TableRows> {
  * The attributes that must change so that compute nodes use only the addresses of `addressing`. The site table comes first. `first`: changes
  * that the rules start from.
  */
-export function corrections(tables: TableRows, addressing: Addressing, first: WrongAttribute[] = []): WrongAttribute[] {
+export function corrections(
+  tables: TableRows,
+  addressing: Addressing,
+  first: AttributeChange[] = [],
+): AttributeChange[] {
   const { master, exchange, stranded } = addressing;
   const single = [...exchange.keys(), ...stranded];
   // Each rule sees what those before it have changed.
-  const rules: ((now: TableRows) => WrongAttribute[])[] = [
+  const rules: ((now: TableRows) => AttributeChange[])[] = [
     () => first,
     (now) => exchangedAttributes(now, exchange),
     ({ site = [], noderes = [], networks = [] }) => [
@@ -41,9 +45,9 @@ export function corrections(tables: TableRows, addressing: Addressing, first: Wr
     ],
     (now) => extraNetworkServers(now, addressing),
     (now) => masterOfAll(now, addressing),
-    (now) => missingServers(now, addressing),
+    (now) => missingServerAttributes(now, addressing),
   ];
-  const changes = new Map<string, WrongAttribute>();
+  const changes = new Map<string, AttributeChange>();
   let now = tables;
   for (const rule of rules) {
     const found = rule(now);
@@ -61,7 +65,7 @@ export function corrections(tables: TableRows, addressing: Addressing, first: Wr
     .sort((one, other) => serverTables.indexOf(one.table) - serverTables.indexOf(other.table));
 }
 
-function masterOfAll(tables: TableRows, addressing: Addressing): WrongAttribute[] {
+function masterOfAll(tables: TableRows, addressing: Addressing): AttributeChange[] {
   const { networks = [], noderes = [], hosts = [] } = tables;
   const own = addressing.networks.map(({ ip }) => ip);
   const addresses = nodesOf(tables, addressing).flatMap(({ ip }) => (ip ? [{ ip }] : []));

@@ -1,6 +1,6 @@
 import { isIPv4, sameNetwork } from '../../host/network/ip-address';
 import { isEnabled } from '../client';
-import type { WrongAttribute } from '../tables';
+import type { AttributeChange } from '../tables';
 import type { Addressing } from './addressing';
 import { enabledRows, type TableRows } from './rows';
 
@@ -50,7 +50,7 @@ const defaults: Readonly<Record<string, (node: Node) => boolean>> = {
  * Gives such nodes the virtual address of their network. An xcatmaster goes to the node's largest group that it suits entirely, so that
  * new nodes inherit it.
  */
-export function missingServers(tables: TableRows, addressing: Addressing): WrongAttribute[] {
+export function missingServerAttributes(tables: TableRows, addressing: Addressing): AttributeChange[] {
   const nodes = nodesOf(tables, addressing);
   if (!nodes.some(usesDefault)) return [];
   const servers = new Map(nodes.map((node) => [node, networkOf(node, addressing)?.server]));
@@ -64,7 +64,7 @@ export function missingServers(tables: TableRows, addressing: Addressing): Wrong
   }
   for (const row of tables.noderes ?? []) if (!isEnabled(row)) groups.delete(row.node ?? '');
   const size = (group: string) => groups.get(group)?.size ?? 0;
-  const changes = new Map<string, WrongAttribute>();
+  const changes = new Map<string, AttributeChange>();
   for (const [node, wanted] of servers) {
     for (const [attribute, isDefault] of Object.entries(defaults)) {
       if (wanted === undefined || !isDefault(node)) continue;

@@ -1,7 +1,7 @@
 import { dottedMask, isIPv4, networkAddress, prefixLength, sameNetwork } from '../../host/network/ip-address';
 import type { VirtualAddress } from '../../host/network/virtual-address';
 import type { Row } from '../client';
-import type { WrongAttribute } from '../tables';
+import type { AttributeChange } from '../tables';
 import type { Addressing } from './addressing';
 import { enabledRows, type TableRows } from './rows';
 
@@ -24,13 +24,13 @@ export function missingNetworks(networks: readonly Row[], addresses: readonly Vi
   return missing;
 }
 
-const facing = '<xcatmaster>';
+const xcatmasterKeyword = '<xcatmaster>';
 
 /**
  * Enters each further address as the tftpserver of its network, unless that is another host. Without nameservers of its own, the network
  * would get the main address from the site table, which its nodes may not reach. IPv6 gets none: makedhcp writes an invalid statement for them.
  */
-export function extraNetworkServers(tables: TableRows, { master, extraVips, retired }: Addressing): WrongAttribute[] {
+export function extraNetworkServers(tables: TableRows, { master, extraVips, retired }: Addressing): AttributeChange[] {
   const siteServers = enabledRows(tables, 'site').find(({ key }) => key === 'nameservers')?.value ?? '';
   const inherited = siteServers.split(',').map((server) => server.trim());
   return enabledRows(tables, 'networks').flatMap((row) => {
@@ -38,12 +38,12 @@ export function extraNetworkServers(tables: TableRows, { master, extraVips, reti
     const change = (attribute: string, wanted: string) => [
       { table: 'networks', object, attribute, found: row[attribute] ?? '', wanted },
     ];
-    if (retired.includes(tftpserver)) return change('tftpserver', facing);
+    if (retired.includes(tftpserver)) return change('tftpserver', xcatmasterKeyword);
     const ip = isInNetwork(row, master) ? undefined : extraVips.find((one) => isInNetwork(row, one));
     if (ip === undefined) return [];
     const servers = inherited.map((server) => (server === master ? ip : server)).join(',');
     return [
-      ...(tftpserver === '' || tftpserver === facing ? change('tftpserver', ip) : []),
+      ...(tftpserver === '' || tftpserver === xcatmasterKeyword ? change('tftpserver', ip) : []),
       ...(!nameservers && isIPv4(ip) && inherited.includes(master) ? change('nameservers', servers) : []),
     ];
   });

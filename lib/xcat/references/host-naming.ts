@@ -21,7 +21,7 @@ export interface PairAddresses {
 }
 
 /** The IPv4 addresses in /etc/hosts, by lower-case name. */
-export type Resolved = ReadonlyMap<string, string>;
+export type ResolvedNames = ReadonlyMap<string, string>;
 
 /** Whom a name or address in a table stands for. */
 export interface HostNaming {
@@ -32,7 +32,7 @@ export interface HostNaming {
   readonly includesHost: (host: Host, name: string) => boolean;
 }
 
-export function hostNaming(tables: TableRows, virtual: readonly VirtualAddress[], resolved: Resolved): HostNaming {
+export function hostNaming(tables: TableRows, virtual: readonly VirtualAddress[], resolved: ResolvedNames): HostNaming {
   const addressOf = (name: string) => resolved.get(name.toLowerCase()) ?? name;
   const isVirtual = (name: string) =>
     virtual.some(({ ip, hostname = ip }) => addressOf(name) === ip || shortName(name) === shortName(hostname));

@@ -1,7 +1,7 @@
 import { isIPv4 } from '../../host/network/ip-address';
 
 /** Addresses and lower-case host names that must not be used as a server, each with the address that replaces it. */
-export type Exchange = ReadonlyMap<string, string>;
+export type ServerReplacements = ReadonlyMap<string, string>;
 
 /** A whole address or host name: 10.0.0.1 is not part of 10.0.0.11, nor mn1 of mn1-bmc. */
 const word = /\w(?:[\w-]|\.(?=\w))*/g;
@@ -14,7 +14,7 @@ const beforeServer =
 const contextLength = 200;
 
 /** Replaces servers in a comma-separated list. */
-export function exchangeList(list: string, exchange: Exchange, keepsDuplicates = false): string {
+export function replaceServersInList(list: string, exchange: ServerReplacements, keepsDuplicates = false): string {
   const servers = list.split(',').map((server) => server.trim());
   if (!servers.some((server) => exchange.has(server.toLowerCase()))) return list;
   const exchanged = servers.map((server) => exchange.get(server.toLowerCase()) ?? server);
@@ -26,7 +26,7 @@ export function exchangeList(list: string, exchange: Exchange, keepsDuplicates =
  * ssh key, so it is replaced only where a server is expected. So is an address in a text that describes one of the hosts (`isOfHost`),
  * which keeps its own address.
  */
-export function exchangeText(text: string, exchange: Exchange, isOfHost = false): string {
+export function replaceServersInText(text: string, exchange: ServerReplacements, isOfHost = false): string {
   return text.replace(word, (found: string, at: number) => {
     const replacement = exchange.get(found.toLowerCase());
     if (replacement === undefined) return found;

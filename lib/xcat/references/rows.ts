@@ -1,7 +1,7 @@
 import type { Row } from '../client';
-import type { WrongAttribute } from '../tables';
-import { type Exchange, exchangeList, exchangeText } from './replace-servers';
-import { type Columns, columns, keyOf, siteColumns } from './schema';
+import type { AttributeChange } from '../tables';
+import { replaceServersInList, replaceServersInText, type ServerReplacements } from './replace-servers';
+import { keyColumnOf, type ServerColumns, serverColumns, siteColumns } from './schema';
 
 /** Rows by the name of their table. */
 export type TableRows = Readonly<Partial<Record<string, readonly Row[]>>>;
@@ -12,11 +12,11 @@ export function enabledRows(tables: TableRows, table: string): Row[] {
 }
 
 /** The values in which `exchange` replaces a server. */
-export function exchangedAttributes(tables: TableRows, exchange: Exchange): WrongAttribute[] {
+export function exchangedAttributes(tables: TableRows, exchange: ServerReplacements): AttributeChange[] {
   const site = Object.fromEntries(enabledRows(tables, 'site').map(({ key = '', value = '' }) => [key, value]));
   return [
     ...exchangedInRow('site', '', site, siteColumns, exchange),
-    ...Object.entries(columns).flatMap(([table, { key, ...places }]) =>
+    ...Object.entries(serverColumns).flatMap(([table, { key, ...places }]) =>
       enabledRows(tables, table).flatMap((row) => exchangedInRow(table, row[key] ?? '', row, places, exchange)),
     ),
   ];
@@ -26,16 +26,16 @@ function exchangedInRow(
   table: string,
   object: string,
   row: Row,
-  { lists = [], texts = [] }: Omit<Columns, 'key'>,
-  exchange: Exchange,
-): WrongAttribute[] {
+  { lists = [], texts = [] }: Omit<ServerColumns, 'key'>,
+  exchange: ServerReplacements,
+): AttributeChange[] {
   return [...lists, ...texts].flatMap((attribute) => {
     const found = row[attribute];
     if (!found || isExpression(found)) return [];
     const wanted = lists.includes(attribute)
       ? // monserver is a pair: the server as the management node knows it, and as the node does.
-        exchangeList(found, exchange, attribute === 'monserver')
-      : exchangeText(found, exchange, exchange.has(object.toLowerCase()));
+        replaceServersInList(found, exchange, attribute === 'monserver')
+      : replaceServersInText(found, exchange, exchange.has(object.toLowerCase()));
     return wanted === found ? [] : [{ table, object, attribute, found, wanted }];
   });
 }
@@ -46,10 +46,10 @@ function isExpression(value: string): boolean {
 }
 
 /** The tables as they are after these changes. */
-export function withChanges(tables: TableRows, changes: readonly WrongAttribute[]): TableRows {
+export function withChanges(tables: TableRows, changes: readonly AttributeChange[]): TableRows {
   const changed = new Map<string, Map<string, Row>>();
   for (const change of changes) {
-    const key = keyOf(change.table);
+    const key = keyColumnOf(change.table);
     const rows = changed.get(change.table) ?? rowsByKey(tables, change.table);
     const [name, column] = cellOf(change);
     changed.set(change.table, rows.set(name, { [key]: name, ...rows.get(name), [column]: change.wanted }));
@@ -58,10 +58,10 @@ export function withChanges(tables: TableRows, changes: readonly WrongAttribute[
 }
 
 export function rowsByKey(tables: TableRows, table: string): Map<string, Row> {
-  return new Map(tables[table]?.map((row) => [row[keyOf(table)] ?? '', row]));
+  return new Map(tables[table]?.map((row) => [row[keyColumnOf(table)] ?? '', row]));
 }
 
 /** The key of an attribute's row, and its column. */
-export function cellOf({ table, object, attribute }: WrongAttribute): readonly [string, string] {
+export function cellOf({ table, object, attribute }: AttributeChange): readonly [string, string] {
   return table === 'site' ? [attribute, 'value'] : [object, attribute];
 }

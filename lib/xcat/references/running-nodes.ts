@@ -3,7 +3,7 @@ import { isBelow } from '../../host/files/paths';
 import { attempt } from '../../ocf/failure';
 import { databaseEngines, standardPaths } from '../layout';
 import { groupedBy } from './change';
-import type { Exchange } from './replace-servers';
+import type { ServerReplacements } from './replace-servers';
 
 /** Where xCAT's postscripts and installers leave the management node's address on a node. */
 const files = [
@@ -24,7 +24,11 @@ const files = [
  * The commands with which an administrator makes running nodes use the new addresses. `nodes`: all that are defined; the hosts among them
  * are left out. In /etc/fstab only mounts of the `shared` paths change, since other exports stay on their host.
  */
-export function runningNodeCommands(exchange: Exchange, nodes: readonly string[], shared: readonly string[]): string[] {
+export function runningNodeCommands(
+  exchange: ServerReplacements,
+  nodes: readonly string[],
+  shared: readonly string[],
+): string[] {
   const range = ['all', ...nodes.filter((node) => exchange.has(node.toLowerCase())).map((node) => `-${node}`)].join(
     ',',
   );

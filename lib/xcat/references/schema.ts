@@ -1,5 +1,5 @@
 /** The columns of a table that can name the management node as a server. */
-export interface Columns {
+export interface ServerColumns {
   /** The column that identifies a row. */
   readonly key: string;
   /** Those that hold a comma-separated list of servers. */
@@ -12,7 +12,7 @@ export interface Columns {
  * Not among them: what describes a physical host, the interfaces that are given per host (dhcp/attributes.ts), and what one-host.ts
  * reports. docs/addresses.md has the reasons.
  */
-export const columns: Readonly<Record<string, Columns>> = {
+export const serverColumns: Readonly<Record<string, ServerColumns>> = {
   site: { key: 'key' },
   networks: {
     key: 'netname',
@@ -57,8 +57,8 @@ export const siteColumns = {
 };
 
 /** The tables that can name the management node. */
-export const serverTables = Object.keys(columns);
+export const serverTables = Object.keys(serverColumns);
 
-export function keyOf(table: string): string {
-  return columns[table]?.key ?? 'node';
+export function keyColumnOf(table: string): string {
+  return serverColumns[table]?.key ?? 'node';
 }

@@ -1,6 +1,6 @@
 import { wordsOf } from '../../ocf/parameters';
 import type { PairAddresses } from './host-naming';
-import { hostNaming, type Resolved } from './host-naming';
+import { hostNaming, type ResolvedNames } from './host-naming';
 import { enabledRows, type TableRows } from './rows';
 
 // Settings that name a physical host, and that no virtual address can replace: they grant access to a machine, or rely on a service that
@@ -16,7 +16,7 @@ const hostServices = ['ftpserver', 'ldapserver', 'proxydhcp', 'ipforward'];
 export function oneHostSettings(
   tables: TableRows,
   { hosts, virtual, hostname }: PairAddresses,
-  resolved: Resolved,
+  resolved: ResolvedNames,
 ): string[] {
   const { includesHost } = hostNaming(tables, [{ ...virtual[0], hostname }, ...virtual.slice(1)], resolved);
   return settings(tables).flatMap(([setting, names]) => {

@@ -1,5 +1,5 @@
 import { type Test, test } from 'tap';
-import { agent, reasonAgainst, type View } from '../../../agents/fence_xcatha';
+import { agent, type ClusterView, reasonAgainst } from '../../../agents/fence_xcatha';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { fenceMetadata, runFenceAgent } from '../../../lib/ocf/fence-agent';
 import { noLog } from '../../../lib/ocf/log';
@@ -7,16 +7,16 @@ import { parameterProblem } from '../../../lib/ocf/parameters';
 import { fakeClock } from '../fake-clock';
 
 /** A healthy node that has lost one which was not the management node, but for what is said otherwise. */
-const lost: View = {
-  isDoomed: async () => false,
+const lost: ClusterView = {
+  isFencingPending: async () => false,
   isMember: async () => false,
-  whyCutOff: async () => undefined,
+  whyIsolated: async () => undefined,
   isServedElsewhere: async () => false,
 };
 const patience = { network: 30_000, rejoin: 20_000, tie: 10_000 };
 
 /** What speaks against fencing, and how long that took on a fake clock, ms. */
-async function judge(t: Test, view: Partial<View>): Promise<[reason: string | undefined, ms: number]> {
+async function judge(t: Test, view: Partial<ClusterView>): Promise<[reason: string | undefined, ms: number]> {
   const clock = fakeClock(t);
   const reason = await reasonAgainst({ ...lost, ...view }, patience, Deadline.in(120_000), noLog);
   return [reason, clock.now()];
@@ -34,21 +34,21 @@ test('a node that has crashed is fenced at once', async (t) => {
 });
 
 test('one that is still there has failed to stop something: it is fenced at once, also from a node without network', async (t) => {
-  const [reason, ms] = await judge(t, { isMember: async () => true, whyCutOff: async () => 'no link' });
+  const [reason, ms] = await judge(t, { isMember: async () => true, whyIsolated: async () => 'no link' });
   t.equal(reason, undefined);
   t.equal(ms, 0, 'it waits for nothing');
 });
 
 test('a node that is cut off waits for the network, and then for the other one', async (t) => {
-  const [reason, ms] = await judge(t, { whyCutOff: async () => 'no link' });
+  const [reason, ms] = await judge(t, { whyIsolated: async () => 'no link' });
   t.equal(reason, 'no link');
   t.equal(ms, patience.network);
   const back = await judge(t, {
-    whyCutOff: inTurn<string | undefined>('no link', undefined),
+    whyIsolated: inTurn<string | undefined>('no link', undefined),
     isMember: inTurn(false, true),
   });
   t.equal(back[0], 'it has joined the cluster again');
-  const dead = await judge(t, { whyCutOff: inTurn<string | undefined>('no link', undefined) });
+  const dead = await judge(t, { whyIsolated: inTurn<string | undefined>('no link', undefined) });
   t.equal(dead[0], undefined, 'who does not come back with the network is fenced');
 });
 
@@ -61,7 +61,7 @@ test('a management node that lives has a head start', async (t) => {
 });
 
 test('a node that is alone and to be fenced lets the other one fence first', async (t) => {
-  const [reason, ms] = await judge(t, { isDoomed: async () => true });
+  const [reason, ms] = await judge(t, { isFencingPending: async () => true });
   t.equal(reason, undefined, 'if nobody has, the other one is dead');
   t.equal(ms, 2 * patience.tie);
 });

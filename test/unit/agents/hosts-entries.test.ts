@@ -1,9 +1,14 @@
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { Deadline } from '../../../lib/ocf/deadline';
-import { dropRoleLines, noteNodes } from '../../../lib/role-state/hosts-entries';
+import { dropRoleLines, recordNodes } from '../../../lib/role-state/hosts-entries';
 import { roleStateIn } from '../../../lib/role-state/role-state';
-import { keepNames, restoreNames, saveFirstNames, saveNames } from '../../../lib/role-state/saved-hosts';
+import {
+  makeHostsEntriesPermanent,
+  restoreHostsEntries,
+  saveHostsEntries,
+  saveInitialHostsEntries,
+} from '../../../lib/role-state/saved-hosts';
 import { unknownSite } from '../../../lib/xcat/client';
 import {
   type Interface,
@@ -46,8 +51,8 @@ async function pair(t: Test, left: string, right = base) {
   const host = machine(t, { files: { '/etc/hosts': left, '/etc/hostname': 'left\n' }, programs });
   const roleState = roleStateIn('/shared', Deadline.in(600_000));
   let active: keyof typeof disks = 'left';
-  const start = () => restoreNames(site, 'auto', false, roleState, roleState.deadline);
-  const save = () => saveNames(site, roleState);
+  const start = () => restoreHostsEntries(site, 'auto', false, roleState, roleState.deadline);
+  const save = () => saveHostsEntries(site, roleState);
   const stop = async () => dropRoleLines(await save());
   /** After a power cut there is only what was saved before, and the clean-up at boot. */
   const move = async (end: 'stop' | 'power cut' = 'stop') => {
@@ -58,8 +63,8 @@ async function pair(t: Test, left: string, right = base) {
     edit(() => disks[active]);
     await start();
   };
-  const remove = () => stop().then(() => keepNames(site, roleState));
-  await saveFirstNames(site, roleState, true);
+  const remove = () => stop().then(() => makeHostsEntriesPermanent(site, roleState));
+  await saveInitialHostsEntries(site, roleState, true);
   await start();
   return { host, disks, nodes, roleState, start, save, stop, move, remove };
 }
@@ -193,7 +198,7 @@ for (const end of ['stop', 'power cut'] as const) {
   test(`${end}: what was written by hand and is not saved stays on its host`, async (t) => {
     const { move, save, disks } = await pair(t, withNodes(base, [cn1]));
     await move();
-    await noteNodes(['cn1', 'cn9']);
+    await recordNodes(['cn1', 'cn9']);
     const inBlock = '# cn1 is on loan\n10.0.0.80 my_printer\n';
     edit((text) => text.replace('# END', `${inBlock}# END`));
     appendFileSync('/etc/hosts', '127.0.0.1 cn9\n');
@@ -230,7 +235,7 @@ test('a repeated start that fails leaves nothing of the other host behind', asyn
   const { move, stop, host, roleState } = await pair(t, `${withNodes(base, [cn1])}10.0.0.9 nas\n`);
   await move();
   host.refuse('write /etc/hosts');
-  await t.rejects(restoreNames(site, 'always', true, roleState, roleState.deadline), /i\/o error/);
+  await t.rejects(restoreHostsEntries(site, 'always', true, roleState, roleState.deadline), /i\/o error/);
   host.refuse(undefined);
   await stop();
   t.equal(read(), base);
@@ -245,7 +250,7 @@ test('makehosts runs at the first start on tables from elsewhere', async (t) => 
   const { stop, start, roleState } = await pair(t, withNodes(base, [cn1]));
   await stop();
   await roleState.remove('hosts');
-  await saveFirstNames(site, roleState, false);
+  await saveInitialHostsEntries(site, roleState, false);
   await start();
   t.equal(read(), withNodes(base, [cn1, cn9]));
 });

@@ -8,7 +8,7 @@ import { configuredExports } from '../../../lib/host/exports';
 import { absentClient } from '../../../lib/host/nfs/client-records';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { nfsChangeSaver } from '../../../lib/services/nfs/saved-clients';
-import { tidyNfs } from '../../../lib/services/nfs/stop';
+import { cleanUpNfsAtBoot } from '../../../lib/services/nfs/stop';
 import { type Machine, machine, type Program } from './machine';
 
 const well = { code: 0, reason: '' };
@@ -205,7 +205,7 @@ test('after a crash the node exports no shared path, and announces its boot unde
   t.strictSame(await network('start'), well);
   write('/var/lib/nfs/sm/cn2', monitored('10.0.0.12', 'xcatmn'));
   t.strictSame(await mn1.run(vip, 'stop', address), well);
-  await tidyNfs(['/install'], Deadline.in(5000));
+  await cleanUpNfsAtBoot(['/install'], Deadline.in(5000));
   t.strictSame(exported(), []);
   t.equal(readFileSync('/var/lib/nfs/sm/cn2', 'utf8'), monitored('10.0.0.12', 'mn1'));
 });

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-shareddata';
-import { announceWrites, awaitOwnWrites } from '../../../lib/shared-data/flush-report';
+import { flushPendingWrites, publishFlushReport } from '../../../lib/shared-data/flush-report';
 import { type Machine, machine, type Program } from './machine';
 
 const manifest = { layout: 1, set: 'our-set', database: 'sqlite', xcatVersion: '2.17', paths: [] };
@@ -165,10 +165,10 @@ test('a stop that cannot release the record reports a flush only after one has s
   rmSync(record);
   t.match(await mn1.run(agent, 'stop', parameters), { code: 0 });
   t.ok(mn1.changes().includes('xcatha internal written /shared mn1'));
-  await announceWrites('/shared');
+  await publishFlushReport('/shared');
   t.strictSame(told, ['this-boot/0']);
 
-  await awaitOwnWrites('/shared', 'mn1');
+  await flushPendingWrites('/shared', 'mn1');
   const changes = mn1.changes();
   t.ok(changes.some(isWithdrawal), 'a fencing that has failed so far is no longer needed');
   t.strictSame(
@@ -226,7 +226,7 @@ test('nor after Pacemaker has been restarted there', async (t) => {
 
 test('nor one that has found another stale record at its stop', async (t) => {
   const putBack = () => writeFileSync(record, JSON.stringify(held));
-  t.match(await takeOverStale(t, await reportAfter(t, () => awaitOwnWrites('/shared', 'mn1'), putBack)), unfenced);
+  t.match(await takeOverStale(t, await reportAfter(t, () => flushPendingWrites('/shared', 'mn1'), putBack)), unfenced);
 });
 
 test('a clean stop proves nothing once the node has claimed the data again', async (t) => {

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
-import { sortPaths } from '../../../lib/backup/contents';
+import { pathsByArchive } from '../../../lib/backup/contents';
 import { deleteOldBackups, overlapOf } from '../../../lib/backup/destination';
 import { type BackupIndex, sealBackup } from '../../../lib/backup/format';
 import { openSource } from '../../../lib/backup/restore/source';
@@ -34,7 +34,7 @@ test('every path of a data set is in one archive, except for the data of a serve
   const shares = ['/srv/install', '/var/named/xcat', '/srv/zones', '/var/spool/slurm'];
   const site = { installDirectory: '/srv/install', zoneDirectories: ['/var/named/xcat', '/srv/zones'] };
   const paths = [...standardPaths('postgresql'), ...shares];
-  t.same(sortPaths({ database: 'postgresql', paths }, ['/var/named', '/var/lib/dhcp'], site), {
+  t.same(pathsByArchive({ database: 'postgresql', paths }, ['/var/named', '/var/lib/dhcp'], site), {
     'xcat.tar': ['/etc/xcat', '/root/.xcat', '/var/lib/dhcp'],
     'dns.tar': ['/srv/zones', '/var/named'],
     'shares.tar': ['/var/spool/slurm'],

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
-import { groups } from '../../../lib/check/inspect';
+import { checkGroups } from '../../../lib/check/inspect';
 import { sourceTree } from '../support';
 
 /** The rows of docs/checks.md: the group of the heading above, id, title, where, what else. */
@@ -18,7 +18,7 @@ function rows(): { group: string; id: string; title: string; where: string; othe
 }
 
 test('docs/checks.md has every check once, in its group and in its order, and says what it says itself', async (t) => {
-  const inCode = Object.entries(groups).flatMap(([group, [, checks]]) =>
+  const inCode = Object.entries(checkGroups).flatMap(([group, [, checks]]) =>
     checks.map(({ id, title }) => ({ group, id, title })),
   );
   t.same(
@@ -33,7 +33,7 @@ test('docs/checks.md has every check once, in its group and in its order, and sa
 });
 
 test('ids are words with hyphens, and unique', async (t) => {
-  const ids = Object.values(groups).flatMap(([, checks]) => checks.map(({ id }) => id));
+  const ids = Object.values(checkGroups).flatMap(([, checks]) => checks.map(({ id }) => id));
   t.equal(new Set(ids).size, ids.length);
   for (const id of ids) t.match(id, /^[a-z]+(-[a-z]+)*$/);
 });

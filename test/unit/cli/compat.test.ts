@@ -3,11 +3,11 @@ import { test } from 'tap';
 import { describeResults, resultsAsJson } from '../../../lib/cli/check';
 import { JsonReporter, planAsJson, runAsJson } from '../../../lib/cli/json';
 import { plan } from '../../../lib/setup/plan';
-import type { Prepared } from '../../../lib/setup/setup';
-import { known } from '../../../lib/site/fact';
+import type { PreparedSetup } from '../../../lib/setup/setup';
+import { valueOrSkip } from '../../../lib/site/fact';
 import { type Severity as State, severities as states } from '../../../lib/site/finding';
-import type { Look } from '../../../lib/site/site';
-import { Finding } from '../../../lib/steps/step';
+import type { Facts } from '../../../lib/site/site';
+import { StepPlan } from '../../../lib/steps/step';
 import type { NodeRecord } from '../../../lib/xcat/manifest';
 import {
   constraint,
@@ -36,7 +36,7 @@ interface Row {
 
 type Fault = Pick<Defect, 'look' | 'edits' | 'on'>;
 
-function rowsOf(look: Look): Row[] {
+function rowsOf(look: Facts): Row[] {
   return JSON.parse(resultsAsJson(checked(look), look));
 }
 
@@ -62,13 +62,13 @@ const network = (changes: Record<string, string>): Fault => ({
 const cfgloc = (engine: 'sqlite' | 'postgresql', host: string): Fault => ({
   look: () => ({ cfgloc: { known: { engine, host, word: engine } } }),
 });
-const attached = (good: Look) => ({
-  paths: { known: known(good.paths).map((path) => ({ ...path, state: 'attached' as const })) },
+const attached = (good: Facts) => ({
+  paths: { known: valueOrSkip(good.paths).map((path) => ({ ...path, state: 'attached' as const })) },
 });
-const untrusted = (good: Look) => ({
-  certificates: { known: known(good.certificates).map((one) => ({ ...one, trusted: false })) },
+const untrusted = (good: Facts) => ({
+  certificates: { known: valueOrSkip(good.certificates).map((one) => ({ ...one, trusted: false })) },
 });
-const withoutPaths = (good: Look) => storage({ manifest: { ...known(good.storage).manifest, paths: [] } })(good);
+const withoutPaths = (good: Facts) => storage({ manifest: { ...valueOrSkip(good.storage).manifest, paths: [] } })(good);
 const maintenanceMode = inMon('maintenance-mode="false"', 'maintenance-mode="true"');
 
 /** A fault, and all aliases that report it. */
@@ -232,10 +232,10 @@ test('aliases follow the checks in --json, keep their group, and stay out of the
   }
 });
 
-function prepared(directory: string): Prepared {
+function prepared(directory: string): PreparedSetup {
   const checked = plan.map((step) => ({
     step,
-    finding: step.id === 'vip' ? Finding.todo('start xcat-vip') : Finding.unneeded(`no ${step.id}`),
+    finding: step.id === 'vip' ? StepPlan.todo('start xcat-vip') : StepPlan.unneeded(`no ${step.id}`),
   }));
   return { context: sampleContext(join(directory, 'journal.json')), checked, warnings: [] };
 }

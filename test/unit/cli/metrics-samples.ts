@@ -1,4 +1,4 @@
-import { reportOf, type StatusFacts } from '../../../lib/check/status/report';
+import { buildStatusReport, type StatusFacts } from '../../../lib/check/status/report';
 import { statusAsMetrics } from '../../../lib/cli/metrics';
 import { emptyLog } from '../../../lib/cluster/state/log';
 import { drbdLook } from '../check/drbd-samples';
@@ -9,7 +9,7 @@ const reason = { id: 'services-installed', severity: 'problem', evidence: 'no bi
 /** The metrics of a pair on DRBD in several states, collected at second 1000. */
 export async function sampleMetrics() {
   const metrics = async (changes: Partial<StatusFacts>, pair = {}) => {
-    const report = reportOf({
+    const report = buildStatusReport({
       ...(await drbdLook(pair)),
       log: emptyLog,
       readiness: [ready],

@@ -1,10 +1,10 @@
 import { test } from 'tap';
-import { reportOf, type StatusReport, statusCode } from '../../../lib/check/status/report';
+import { buildStatusReport, type StatusReport, statusCode } from '../../../lib/check/status/report';
 import { describeStatus, statusAsJson } from '../../../lib/cli/status';
 import type { Terminal } from '../../../lib/cli/terminal';
 import { emptyLog } from '../../../lib/cluster/state/log';
-import { known } from '../../../lib/site/fact';
-import type { Look } from '../../../lib/site/site';
+import { valueOrSkip } from '../../../lib/site/fact';
+import type { Facts } from '../../../lib/site/site';
 import { clusterOf, type Edits, goodLook, recorded } from '../check/samples';
 import { parseSituation } from '../crm-mon';
 
@@ -13,12 +13,12 @@ const coloured: Terminal = { ...plain, interactive: true, colour: true };
 const now = new Date('2026-11-25T04:10:00Z');
 
 async function report(
-  changes: Partial<Look> = {},
+  changes: Partial<Facts> = {},
   edits: Edits = {},
   retrying?: string,
   leaseWaits: string[] = [],
 ): Promise<StatusReport> {
-  return reportOf({
+  return buildStatusReport({
     ...(await goodLook({}, edits)),
     ...changes,
     log: emptyLog,
@@ -32,7 +32,7 @@ async function report(
 const notesOf = (one: StatusReport) => JSON.parse(statusAsJson(one)).notes;
 
 /** The recorded cluster after mn2 was fenced: mn1 has the group. */
-async function fencedCluster(): Promise<Look['cluster']> {
+async function fencedCluster(): Promise<Facts['cluster']> {
   const cluster = await clusterOf();
   return { known: { ...cluster, node: 'mn1', situation: await parseSituation(recorded('crm_mon-fenced.xml')) } };
 }
@@ -75,7 +75,7 @@ test('a failure that "degraded" has overwritten in the CIB is shown from the log
     { ...result, code: 1, reason: '[service-down] xcatd' },
   ];
   const failuresWith = async (edits: Edits) =>
-    reportOf({
+    buildStatusReport({
       ...(await goodLook({}, edits)),
       log: { ...emptyLog, operations },
       retrying: { known: undefined },
@@ -183,7 +183,7 @@ test('storage that hangs, and an owner record that names another node', async (t
   const good = await goodLook();
   const storage = {
     known: { ...('known' in good.storage ? good.storage.known : {}), owner: { node: 'mn1', state: 'held' } },
-  } as Look['storage'];
+  } as Facts['storage'];
   t.match(
     describeStatus(await report({ storage }), plain, now),
     /held by mn1, although the cluster has the group on mn2/,
@@ -302,9 +302,9 @@ test('while a restore is unfinished, no node advises starting the group', async 
     cib: (text) => text.replace('<group id="g-xcat">', `<group id="g-xcat">${stoppedByHand}`),
     mon: (text) => text.replace(/(id="xcat-[^>]*) role="Started"([^>]*)>\s*<node [^>]*>/g, '$1 role="Stopped"$2>'),
   };
-  const empty = { ...known((await goodLook()).storage), manifest: undefined };
+  const empty = { ...valueOrSkip((await goodLook()).storage), manifest: undefined };
   const start = /resource (start|enable) g-xcat/;
-  const views: Readonly<Record<string, Partial<Look>>> = {
+  const views: Readonly<Record<string, Partial<Facts>>> = {
     'the restoring node': { storage: { known: empty }, unfinished: { known: true } },
     'the other node': { storage: { known: { ...empty, unfinishedOn: 'mn2' } } },
     'the other node, before there is a manifest': { storage: { known: empty } },

@@ -2,14 +2,14 @@ import { test } from 'tap';
 import { retriedResources } from '../../../lib/cluster/state/group';
 import { dueRetry } from '../../../lib/daemons/retry';
 import { parseClusterState } from '../../../lib/pacemaker/crm-mon';
-import { secondsOf } from '../../../lib/pacemaker/time';
+import { epochSecondsOf } from '../../../lib/pacemaker/time';
 import { recorded } from '../check/samples';
 import { cib } from '../cluster/sources';
 
 const ours = ['xcat-vip', 'xcat-shareddata', 'xcat-network', 'xcat-db', 'xcat-services'];
 /** Neither node had a link, so the start of xcat-vip failed on both. */
 const noLink = recorded('crm_mon-barred.xml');
-const failedAt = secondsOf('Thu Dec 17 22:20:19 2026');
+const failedAt = epochSecondsOf('Thu Dec 17 22:20:19 2026');
 
 function edited(text: string, what: string | RegExp, by: string) {
   const result = text.replace(what, by);

@@ -1,14 +1,24 @@
 import { join } from 'node:path';
 import { test } from 'tap';
 import { locationsInOptions, locationsInVariables } from '../../../lib/database/mariadb/locations';
-import { filesOutside, type Link, linksBelow, locationsText, selectOutside } from '../../../lib/database/outside-files';
+import {
+  type DatabaseLink,
+  filesOutside,
+  linksBelow,
+  locationsText,
+  selectOutside,
+} from '../../../lib/database/outside-files';
 import type { FileLocation } from '../../../lib/database/provision';
 import { Deadline } from '../../../lib/ocf/deadline';
 
 const data = '/var/lib/postgresql/15/main';
 const sharedPaths = ['/etc/xcat', '/var/lib/postgresql', '/var/lib/mysql'];
 
-function outside(locations: readonly FileLocation[], links: readonly Link[] = [], directory?: string): string[] {
+function outside(
+  locations: readonly FileLocation[],
+  links: readonly DatabaseLink[] = [],
+  directory?: string,
+): string[] {
   return selectOutside(locations, links, { sharedPaths, directory }).map(({ what, path }) => `${path} ${what}`);
 }
 

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { countingOf, fillingOf, lostRows } from '../../../lib/database/sqlite-migration';
+import { insertStatements, lostRows, rowCountQuery } from '../../../lib/database/sqlite-migration';
 
 const spelling = { name: (name: string) => `"${name}"`, text: (text: string) => `'${text.replaceAll("'", "''")}'` };
 
@@ -17,7 +17,7 @@ test('rows go into their tables together; what has no value is NULL where it may
   ];
   const columns = ['passwd.key|NO', 'passwd.username|NO', 'passwd.password|YES', 'zone.zonename|NO'].join('\n');
   t.equal(
-    fillingOf(tables, columns, spelling),
+    insertStatements(tables, columns, spelling),
     `BEGIN;
 INSERT INTO passwd ("key", "username", "password") VALUES
 ('system', 'root', 'o''clock'),
@@ -28,14 +28,14 @@ COMMIT`,
 
 test('a large table goes in several statements', async (t) => {
   const rows = Array.from({ length: 450 }, (_row, at) => [`cn${at}`]);
-  const text = fillingOf([{ name: 'mac', columns: ['node'], rows }], 'mac.node|NO', spelling);
+  const text = insertStatements([{ name: 'mac', columns: ['node'], rows }], 'mac.node|NO', spelling);
   t.equal(text.split('INSERT').length - 1, 3);
   t.equal(text.split("('cn").length - 1, 450);
 });
 
 test('tables that arrive with fewer rows, or not at all, are named', async (t) => {
   t.equal(
-    countingOf(['site', 'mac']),
+    rowCountQuery(['site', 'mac']),
     "SELECT CONCAT('site', '|', COUNT(*)) FROM site UNION ALL SELECT CONCAT('mac', '|', COUNT(*)) FROM mac",
   );
   const table = (name: string, rows: number) => ({ name, columns: ['node'], rows: Array(rows).fill(['cn1']) });

@@ -2,8 +2,8 @@ import { test } from 'tap';
 import { buildModel } from '../../../lib/cluster/configuration/model';
 import { render } from '../../../lib/cluster/configuration/render';
 import { registeredParameters } from '../../../lib/cluster/state/group';
-import { noteConstraint, sortedConstraints } from '../../../lib/failover/constraint';
-import { destinations, type Found, isAsWanted, opposingMoves } from '../../../lib/failover/failover-state';
+import { classifyMoves, noteConstraint } from '../../../lib/failover/constraint';
+import { destinations, type FailoverState, isAsWanted, opposingMoves } from '../../../lib/failover/failover-state';
 import { clusterNodes } from '../../../lib/pacemaker/cib';
 import { cib, expected, failureOf, sectionOf, templates, usual } from '../cluster/sources';
 import { parseSituation } from '../crm-mon';
@@ -19,7 +19,7 @@ interface Changes {
 const now = Date.UTC(2026, 10, 25, 12) / 1000;
 
 /** A cluster with the group on mn1 and both nodes online, as it is found on `node`. */
-async function situation(changes: Changes = {}): Promise<Found> {
+async function situation(changes: Changes = {}): Promise<FailoverState> {
   const { constraints = '', meta = '', status = (text) => text, node = 'mn1' } = changes;
   const resources = sectionOf(render(buildModel(usual), 'cib', templates), 'resources');
   const group = resources.replace(/(<meta_attributes id="g-xcat-meta_attributes">)/, `$1${meta}`);
@@ -35,7 +35,7 @@ async function situation(changes: Changes = {}): Promise<Found> {
     situation: await parseSituation(status(healthy)),
     replications: [],
     parameters: registeredParameters(read) ?? {},
-    ...sortedConstraints(read, now),
+    ...classifyMoves(read, now),
   };
 }
 
@@ -84,7 +84,7 @@ test('a group that an interrupted restore has stopped is not to be started', asy
   const found = await situation({ meta: '<nvpair id="r" name="target-role" value="Stopped"/>' });
   const refusal = (storage: object) => {
     const look = { cluster: { known: found }, role: 'passive', unfinished: { known: false } };
-    const data = { ...look, storage: { known: storage } } as unknown as Found['data'];
+    const data = { ...look, storage: { known: storage } } as unknown as FailoverState['data'];
     return failureFrom(() => destinations({ ...found, data }, 'activate'));
   };
   const { id, message } = await refusal({ unfinishedOn: 'mn2' });

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { disagreements, textProblems } from '../../../lib/failover/failover';
+import { conflictingOptions, givenOptionProblems } from '../../../lib/failover/failover';
 import { parametersOf } from '../../../lib/failover/without-pacemaker';
 import { record } from '../setup/samples';
 
@@ -16,22 +16,22 @@ test('what a node said of itself gives the parameters of all members', async (t)
 });
 
 test('the same in other words agrees, and so does what is left out', async (t) => {
-  t.same(disagreements({}, parameters), []);
+  t.same(conflictingOptions({}, parameters), []);
   const texts = { ip: '10.88.0.100', nic: 'eth0', netmask: '255.255.255.0', directory: '/shared/', database: 'sqlite' };
-  t.same(disagreements(texts, parameters), []);
-  t.same(disagreements({ nic: 'eth5' }, { ...parameters, 'xcat-vip': { ip: '10.88.0.100' } }), []);
+  t.same(conflictingOptions(texts, parameters), []);
+  t.same(conflictingOptions({ nic: 'eth5' }, { ...parameters, 'xcat-vip': { ip: '10.88.0.100' } }), []);
 });
 
 test('what differs from the set-up is told once', async (t) => {
-  t.same(disagreements({ ip: '10.88.0.9' }, parameters), [
+  t.same(conflictingOptions({ ip: '10.88.0.9' }, parameters), [
     '10.88.0.9 was given, but the management node has ip 10.88.0.100',
   ]);
-  t.same(disagreements({ database: 'postgresql' }, { 'xcat-db': {} }), [
+  t.same(conflictingOptions({ database: 'postgresql' }, { 'xcat-db': {} }), [
     'postgresql was given, but the management node has database sqlite',
   ]);
 });
 
 test('texts that cannot be right are told before anything is looked at', async (t) => {
-  t.same(textProblems({}), []);
-  t.match(textProblems({ ip: '1.2.3' }), [{ option: 'ip' }]);
+  t.same(givenOptionProblems({}), []);
+  t.match(givenOptionProblems({ ip: '1.2.3' }), [{ option: 'ip' }]);
 });

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
-import { inTurn, takeLock } from '../../../lib/host/lock';
+import { takeLock, withLockOrTimeout } from '../../../lib/host/lock';
 import { Deadline } from '../../../lib/ocf/deadline';
 
 test('a lock can be had once, and again when it was given back', async (t) => {
@@ -35,17 +35,17 @@ test('who works in turn waits for the one before, but not for ever', async (t) =
   const path = join(t.testdir(), 'lock');
   const order: string[] = [];
   const release = takeLock(path);
-  const second = inTurn(path, Deadline.in(10_000), async () => order.push('second'));
-  await inTurn(path, Deadline.in(50), async () => order.push('impatient'));
+  const second = withLockOrTimeout(path, Deadline.in(10_000), async () => order.push('second'));
+  await withLockOrTimeout(path, Deadline.in(50), async () => order.push('impatient'));
   order.push('first');
   release();
   await second;
   t.strictSame(order, ['impatient', 'first', 'second']);
   await t.rejects(
-    inTurn(path, Deadline.in(50), () => Promise.reject(new Error('work'))),
+    withLockOrTimeout(path, Deadline.in(50), () => Promise.reject(new Error('work'))),
     /work/,
   );
   writeFileSync(path, '');
-  await inTurn(join(path, 'lock'), Deadline.in(10_000), async () => order.push('without a lock'));
+  await withLockOrTimeout(join(path, 'lock'), Deadline.in(10_000), async () => order.push('without a lock'));
   t.equal(order.at(-1), 'without a lock', 'no lock can be made there');
 });

@@ -12,7 +12,7 @@ import { listenersAmong, listeningPorts, whoListens } from '../../../lib/host/ne
 import { commandLine, findProcesses, identify, stillRuns } from '../../../lib/host/programs/processes';
 import { bootId, forget, recall, remember } from '../../../lib/host/run-state';
 import { parseClusterState } from '../../../lib/pacemaker/crm-mon';
-import { vouches } from '../../../lib/pacemaker/fencing/node-state';
+import { stateGuarantees } from '../../../lib/pacemaker/fencing/node-state';
 import { waitUntil } from '../../lab/processes';
 
 test('a value is remembered until it is forgotten, for root alone to read', async (t) => {
@@ -160,19 +160,23 @@ function crmMon(fencing: string, online: string, unclean: string, root = 'pacema
 }
 
 test('the cluster vouches for the death of a node that is offline and fenced, and for no other', async (t) => {
-  t.equal(vouches(await crmMon('true', 'false', 'false'), 'mn2', 'dead'), true);
-  t.equal(vouches(await crmMon('true', 'false', 'false', 'crm_mon'), 'mn2', 'dead'), true, 'Pacemaker 3.0.2 on');
-  t.equal(vouches(await crmMon('true', 'true', 'false'), 'mn2', 'dead'), false, 'online');
-  t.equal(vouches(await crmMon('true', 'false', 'true'), 'mn2', 'dead'), false, 'still to be fenced');
-  t.equal(vouches(await crmMon('false', 'false', 'false'), 'mn2', 'dead'), false, 'no fencing');
-  t.equal(vouches(await crmMon('true', 'false', 'false'), 'mn3', 'dead'), false, 'not of this cluster');
-  t.equal(vouches(await parseClusterState('<pacemaker-result/>'), 'mn2', 'dead'), false);
+  t.equal(stateGuarantees(await crmMon('true', 'false', 'false'), 'mn2', 'dead'), true);
+  t.equal(
+    stateGuarantees(await crmMon('true', 'false', 'false', 'crm_mon'), 'mn2', 'dead'),
+    true,
+    'Pacemaker 3.0.2 on',
+  );
+  t.equal(stateGuarantees(await crmMon('true', 'true', 'false'), 'mn2', 'dead'), false, 'online');
+  t.equal(stateGuarantees(await crmMon('true', 'false', 'true'), 'mn2', 'dead'), false, 'still to be fenced');
+  t.equal(stateGuarantees(await crmMon('false', 'false', 'false'), 'mn2', 'dead'), false, 'no fencing');
+  t.equal(stateGuarantees(await crmMon('true', 'false', 'false'), 'mn3', 'dead'), false, 'not of this cluster');
+  t.equal(stateGuarantees(await parseClusterState('<pacemaker-result/>'), 'mn2', 'dead'), false);
 });
 
 test('that a node has nothing of what starts here it vouches for with fencing alone, and of its own nodes', async (t) => {
-  t.equal(vouches(await crmMon('true', 'true', 'false'), 'mn2', 'clear'), true, 'online');
-  t.equal(vouches(await crmMon('true', 'false', 'false'), 'mn2', 'clear'), true, 'dead');
-  t.equal(vouches(await crmMon('true', 'true', 'true'), 'mn2', 'clear'), false, 'still to be fenced');
-  t.equal(vouches(await crmMon('false', 'true', 'false'), 'mn2', 'clear'), false, 'no fencing');
-  t.equal(vouches(await crmMon('true', 'true', 'false'), 'mn3', 'clear'), false, 'not of this cluster');
+  t.equal(stateGuarantees(await crmMon('true', 'true', 'false'), 'mn2', 'clear'), true, 'online');
+  t.equal(stateGuarantees(await crmMon('true', 'false', 'false'), 'mn2', 'clear'), true, 'dead');
+  t.equal(stateGuarantees(await crmMon('true', 'true', 'true'), 'mn2', 'clear'), false, 'still to be fenced');
+  t.equal(stateGuarantees(await crmMon('false', 'true', 'false'), 'mn2', 'clear'), false, 'no fencing');
+  t.equal(stateGuarantees(await crmMon('true', 'true', 'false'), 'mn3', 'clear'), false, 'not of this cluster');
 });

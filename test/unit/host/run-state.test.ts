@@ -5,7 +5,7 @@ import { type Test, test } from 'tap';
 import { contentOf, scratchFile } from '../../../lib/host/files/scratch-file';
 import { readSecretLine, withSecretFile } from '../../../lib/host/files/secret-file';
 import { editNameFile } from '../../../lib/host/names/text-block';
-import { forget, ResourceMemory, remember, remembersLike } from '../../../lib/host/run-state';
+import { forget, ResourceMemory, remember, remembersWithPrefix } from '../../../lib/host/run-state';
 
 /** A number that no process has: above the kernel's highest. */
 const nobody = 5_000_000;
@@ -87,8 +87,8 @@ test('a scratch file has no name, also where one of that name was left', async (
   t.equal(contentOf(file), 'text');
   closeSync(file);
   t.strictSame(readdirSync(directory), ['value.json']);
-  t.ok(remembersLike('val'));
-  t.notOk(remembersLike('storage+'));
+  t.ok(remembersWithPrefix('val'));
+  t.notOk(remembersWithPrefix('storage+'));
 });
 
 test('a secret is read from a file for its owner alone, and nobody waits for a pipe', async (t) => {

@@ -46,8 +46,8 @@ test('a deadline divides the time that is left', async (t) => {
   t.equal(deadline.passed(), false);
   t.equal(deadline.limit(50), 50);
   t.equal(deadline.limit(5000), 1000);
-  t.equal(deadline.keeping(800).remaining(), 200);
-  t.equal(deadline.keeping(5000).passed(), true, 'more kept than there is: nothing is left for the step');
+  t.equal(deadline.reserving(800).remaining(), 200);
+  t.equal(deadline.reserving(5000).passed(), true, 'more kept than there is: nothing is left for the step');
   t.equal(deadline.within(100).remaining(), 100);
   t.equal(deadline.within(5000).remaining(), 1000);
 });

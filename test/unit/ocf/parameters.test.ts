@@ -1,11 +1,11 @@
 import { test } from 'tap';
 import {
-  knownParameters,
   type ParameterTable,
   parameterProblems,
   parameterTexts,
   parseDuration,
-  readTexts,
+  parseParameters,
+  parseValidParameters,
 } from '../../../lib/ocf/parameters';
 import { ReturnCode } from '../../../lib/ocf/return-codes';
 import { failureFrom } from '../support';
@@ -31,7 +31,7 @@ function environment(values: Record<string, string>): Record<string, string> {
 }
 
 test('values have the types of the table, and defaults where nothing is set', async (t) => {
-  t.strictSame(readTexts(table, { name: 'n' }), {
+  t.strictSame(parseParameters(table, { name: 'n' }), {
     name: 'n',
     kind: 'tall',
     eager: true,
@@ -39,7 +39,7 @@ test('values have the types of the table, and defaults where nothing is set', as
     pause: 3000,
   });
   const all = { name: 'n', kind: 'small', eager: 'no', tries: '0', pause: '200ms', paths: '/a, /b /c' };
-  t.strictSame(readTexts(table, all), {
+  t.strictSame(parseParameters(table, all), {
     name: 'n',
     kind: 'small',
     eager: false,
@@ -58,7 +58,7 @@ test('variables that are no parameter are passed over', async (t) => {
 });
 
 test('truth in every spelling that resource agents accept', async (t) => {
-  const eager = (text: string) => readTexts(table, { name: 'n', eager: text }).eager;
+  const eager = (text: string) => parseParameters(table, { name: 'n', eager: text }).eager;
   for (const text of ['yes', 'TRUE', '1', 'ja', 'On']) t.equal(eager(text), true, text);
   for (const text of ['no', 'False', '0', 'nein', 'OFF']) t.equal(eager(text), false, text);
 });
@@ -88,14 +88,14 @@ test('a text in a message is short and printable', async (t) => {
 });
 
 test("a bad parameter is the configuration's fault (6), and the first one is named", async (t) => {
-  const failure = await failureFrom(() => readTexts(table, { eager: 'x' }));
+  const failure = await failureFrom(() => parseParameters(table, { eager: 'x' }));
   t.equal(failure.code, ReturnCode.configured);
   t.equal(failure.id, 'bad-parameter');
   t.equal(failure.message, 'parameter name is required and not set');
 });
 
 test('stop gets what can be understood: a bad text counts as its default, a missing one is absent', async (t) => {
-  t.strictSame(knownParameters(table, { kind: 'Tall', tries: 'x', pause: '1s' }), {
+  t.strictSame(parseValidParameters(table, { kind: 'Tall', tries: 'x', pause: '1s' }), {
     kind: 'tall',
     eager: true,
     tries: 5,

@@ -3,7 +3,7 @@ import { deflateSync } from 'node:zlib';
 import { type Test, test } from 'tap';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { readReports } from '../../../lib/readiness/comparison/report';
-import { standbyQuestions } from '../../../lib/readiness/facts';
+import { readinessQuestions } from '../../../lib/readiness/facts';
 import { readVerdicts } from '../../../lib/readiness/messages';
 import { type Needs, readNeeds } from '../../../lib/readiness/needs';
 import { machine } from '../agents/machine';
@@ -51,7 +51,7 @@ test('ldd gets no program that another user may have put there', async (t) => {
   chmodSync('/tmp/program', 0o755);
   const named = { ...needs, services: [{ ...service, units: [], programs: ['/tmp/program'] }] };
   const exchanged = { activeNode: 'mn2', needs: named, blocked: [], clockAhead: 0 };
-  await standbyQuestions(exchanged, undefined as never, undefined as never, Deadline.in(60_000)).programFaults();
+  await readinessQuestions(exchanged, undefined as never, undefined as never, Deadline.in(60_000)).programFaults();
   t.strictSame(node.changes(), ['ldd /bin/true']);
 });
 

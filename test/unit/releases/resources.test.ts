@@ -1,12 +1,12 @@
 import { test } from 'tap';
-import { carryOver } from '../../../lib/cluster/change/reconcile';
+import { reconcile } from '../../../lib/cluster/change/reconcile';
 import { buildModel } from '../../../lib/cluster/configuration/model';
 import { render } from '../../../lib/cluster/configuration/render';
 import { resourceDefinitions } from '../../../lib/cluster/configuration/resources';
 import { registeredParameters } from '../../../lib/cluster/state/group';
 import { parameterProblems } from '../../../lib/ocf/parameters';
 import { type Cib, parseCib, primitives, valuesOf } from '../../../lib/pacemaker/cib';
-import { settingsKnown } from '../../../lib/site/facts/settings';
+import { configuredSettings } from '../../../lib/site/facts/settings';
 import { cibText, sectionOf, templates } from '../cluster/sources';
 import { recordOf, releases } from './recorded';
 
@@ -28,7 +28,7 @@ for (const release of releases) {
   for (const [file, model] of Object.entries(samples)) {
     test(`${release}, ${file}: the agents accept its parameters, and a new set-up keeps them`, async (t) => {
       const cib = await cibOf(recordOf(release, file));
-      t.match(settingsKnown(cib), { ...asked, database: file === 'resources.xml' ? 'sqlite' : 'postgresql' });
+      t.match(configuredSettings(cib), { ...asked, database: file === 'resources.xml' ? 'sqlite' : 'postgresql' });
       const registered = registeredParameters(cib) ?? {};
       const ours = primitives(cib).filter(({ attributes }) => attributes.provider === 'xcat');
       t.ok(ours.length >= 4);
@@ -39,7 +39,7 @@ for (const release of releases) {
         t.strictSame(parameterProblems(table, given), [], id);
         t.hasProps(table, Object.keys(given), `${id} knows them all`);
       }
-      const carried = carryOver(model(), cib);
+      const carried = reconcile(model(), cib);
       t.equal(carried.isNew, false);
       t.has(registeredParameters(await cibOf(render(carried.model, 'cib', templates))), registered);
     });

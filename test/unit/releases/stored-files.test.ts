@@ -4,8 +4,8 @@ import { agent as services } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
 import { agent as vip } from '../../../agents/xcat-vip';
 import { registeredParameters } from '../../../lib/cluster/state/group';
-import { tidyAfterCrash } from '../../../lib/daemons/boot-cleanup';
-import { changedSinceKept, restoreKeptFiles } from '../../../lib/host/files/original-files';
+import { cleanUpAfterCrash } from '../../../lib/daemons/boot-cleanup';
+import { changedSinceSaved, restoreOriginalFiles } from '../../../lib/host/files/original-files';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { noLog } from '../../../lib/ocf/log';
 import { parseCib } from '../../../lib/pacemaker/cib';
@@ -14,7 +14,7 @@ import { savedConsoleServer } from '../../../lib/services/consoles';
 import { rollBack } from '../../../lib/setup/setup';
 import { readOwner } from '../../../lib/shared-data/owner';
 import { Journal } from '../../../lib/site/journal';
-import { essenceOf, readOptions } from '../../../lib/site/options';
+import { optionsKey, readOptions } from '../../../lib/site/options';
 import { Refusal } from '../../../lib/site/refusal';
 import { attachmentsOf, standardPaths } from '../../../lib/xcat/layout';
 import { localSet, readManifest, readNodeRecord } from '../../../lib/xcat/manifest';
@@ -77,7 +77,7 @@ for (const release of releases) {
       attach: 'symlink',
     });
     t.match(journal, { node: 'mn1', mode: 'create', set: 'set-1', unfinished: false });
-    t.equal(journal && essenceOf(journal.options), essenceOf(options));
+    t.equal(journal && optionsKey(journal.options), optionsKey(options));
     const next = Journal.begin({ options, mode: 'join', node: 'mn1', set: 'set-1' }, journal);
     await next.note('services', { enabled: ['other'], running: [] });
     await next.complete();
@@ -87,8 +87,8 @@ for (const release of releases) {
 
   test(`${release}: the files that it kept are restored`, async (t) => {
     const node = leftBy(t, written, { '/etc/conserver.cf': 'changed', '/etc/dhcp/dhcpd.conf': 'added' });
-    t.strictSame(changedSinceKept(), ['/etc/conserver.cf', '/etc/dhcp/dhcpd.conf']);
-    await restoreKeptFiles();
+    t.strictSame(changedSinceSaved(), ['/etc/conserver.cf', '/etc/dhcp/dhcpd.conf']);
+    await restoreOriginalFiles();
     t.match(node.files(), { '/etc/conserver.cf': ownFiles['/etc/conserver.cf'], '/etc/dhcp/dhcpd.conf': undefined });
   });
 
@@ -104,7 +104,7 @@ for (const release of releases) {
 
   test(`${release}: so does the cleanup after a crash`, async (t) => {
     const node = leftBy(t, written, rebooted);
-    t.strictSame(await tidyAfterCrash(attachmentsOf('/shared', standardPaths('sqlite')), noLog), []);
+    t.strictSame(await cleanUpAfterCrash(attachmentsOf('/shared', standardPaths('sqlite')), noLog), []);
     t.strictSame(ownFilesOf(node), filesBefore);
   });
 

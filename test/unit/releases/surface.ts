@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { Command } from 'commander';
 import { inspect } from '../../../lib/check/inspect';
-import { reportOf } from '../../../lib/check/status/report';
+import { buildStatusReport } from '../../../lib/check/status/report';
 import { resultsAsJson } from '../../../lib/cli/check';
 import { settableOptions } from '../../../lib/cli/config-file';
 import { failoverCommand } from '../../../lib/cli/failover';
@@ -77,7 +77,7 @@ async function statusKeys(): Promise<string[]> {
   return jsonKeys(
     'status',
     statusAsJson(
-      reportOf({
+      buildStatusReport({
         ...look,
         log: emptyLog,
         retrying: { known: undefined },

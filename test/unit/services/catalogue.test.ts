@@ -4,8 +4,8 @@ import { test } from 'tap';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { catalogue, serviceNames } from '../../../lib/services/catalogue';
 import { timeConfigFiles } from '../../../lib/services/ntp/time-config';
-import { askedServices, exceptProblem, serviceListProblem, servicesProblem } from '../../../lib/services/selection';
-import { retryUnderWay, runService } from '../../../lib/services/with-retries';
+import { exceptProblem, requestedServices, serviceListProblem, servicesProblem } from '../../../lib/services/selection';
+import { retryUnderWay, runWithRetries } from '../../../lib/services/with-retries';
 import { attachmentsOf, recordsDirectory } from '../../../lib/xcat/layout';
 import { fakeClock } from '../fake-clock';
 import { recordingLog, sourceTree } from '../support';
@@ -23,7 +23,7 @@ test('a service that comes up at the third try has passed', async (t) => {
     if (++tries < 3) throw new Error('not yet');
     t.equal(retryUnderWay(), 'start named: try 2 of 5 failed: not yet', 'the status can tell it');
   };
-  await runService('start named', work, around);
+  await runWithRetries('start named', work, around);
   t.strictSame(around.log.lines, [
     'warning: start named: try 1 of 5 failed: not yet',
     'warning: start named: try 2 of 5 failed: not yet',
@@ -40,7 +40,7 @@ test('after the last try it has failed, with what that try said', async (t) => {
       throw new Error(`broken ${++tries}`);
     };
     const expected = Math.max(1, retries);
-    await t.rejects(runService('start named', work, around), { message: `broken ${expected}` });
+    await t.rejects(runWithRetries('start named', work, around), { message: `broken ${expected}` });
     t.equal(around.log.lines.at(-1), `error: start named [Failed]: broken ${expected}`);
     t.equal(tries, expected);
   }
@@ -54,7 +54,7 @@ test('no try is begun that there is no time for', async (t) => {
     tries++;
     throw new Error('broken');
   };
-  await t.rejects(runService('start named', work, around));
+  await t.rejects(runWithRetries('start named', work, around));
   t.equal(tries, 1);
   t.equal(clock.now(), 0, 'nor does it wait for one');
 });
@@ -62,7 +62,7 @@ test('no try is begun that there is no time for', async (t) => {
 test('which services are asked for', async (t) => {
   const read = (services: string, except = '') => {
     const words = (text: string) => text.split(' ').filter(Boolean);
-    const { names, areRequired } = askedServices({ services: words(services), except: words(except) });
+    const { names, areRequired } = requestedServices({ services: words(services), except: words(except) });
     return `${areRequired ? 'all of' : 'what there is of'} ${names.join(' ')}`;
   };
   t.equal(read(''), `what there is of ${serviceNames.join(' ')}`);

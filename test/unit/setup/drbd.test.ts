@@ -2,7 +2,7 @@ import { test } from 'tap';
 import { generate } from '../../../lib/cli/generate';
 import { drbdObjects } from '../../../lib/cluster/change/drbd';
 import { waitsForFencing } from '../../../lib/cluster/change/early-fencing';
-import { carryOver } from '../../../lib/cluster/change/reconcile';
+import { reconcile } from '../../../lib/cluster/change/reconcile';
 import { drbdFileSystem } from '../../../lib/cluster/configuration/drbd';
 import { buildModel } from '../../../lib/cluster/configuration/model';
 import { render } from '../../../lib/cluster/configuration/render';
@@ -136,15 +136,15 @@ test('generate puts the file system on the promoted instance, and keeps both off
 });
 
 test('registering again changes nothing, and keeps the monitors of both roles apart', async (t) => {
-  t.same(carryOver(model(), await registered()).changes, []);
+  t.same(reconcile(model(), await registered()).changes, []);
   const renamed = await registered((text) =>
     text.replace('id="drbd-xcat-monitor-15s" name="monitor" interval="15s"', 'id="mine" name="monitor" interval="7s"'),
   );
-  const { changes, model: merged } = carryOver(model(), renamed);
+  const { changes, model: merged } = reconcile(model(), renamed);
   t.same(changes, []);
   t.match(merged.drbd?.resource.operations[2], { id: 'mine', interval: '7s', role: 'Unpromoted' });
   const foreign = await cluster('<primitive id="drbd-xcat" class="ocf" provider="linbit" type="drbd"/>');
-  t.equal(await failureOf(() => carryOver(model(), foreign)), 'id-taken');
+  t.equal(await failureOf(() => reconcile(model(), foreign)), 'id-taken');
 });
 
 test("a removal deletes the ban of DRBD's fence handler too", async (t) => {

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { test } from 'tap';
 import { buildModel } from '../../../lib/cluster/configuration/model';
 import { render } from '../../../lib/cluster/configuration/render';
-import { addressesToRegister, placeExtraVips, type Surroundings } from '../../../lib/setup/extra-vips';
+import { addressesToRegister, type ExtraVipFacts, placeExtraVips } from '../../../lib/setup/extra-vips';
 import { missingNetworks } from '../../../lib/xcat/references/extra-networks';
 import { record } from '../check/samples';
 import { cib, sectionOf, templates, usual } from '../cluster/sources';
@@ -16,7 +16,7 @@ const own = [
 const links: Record<string, string> = { eth0: 'up', eth1: 'up', eth2: 'down' };
 const peer = record('mn2', { addresses: [{ nic: 'ens4', ip: '10.89.0.2', prefix: 24 }] });
 
-async function place(texts: readonly string[], changes: Partial<Surroundings> = {}) {
+async function place(texts: readonly string[], changes: Partial<ExtraVipFacts> = {}) {
   return placeExtraVips(texts, {
     main: { ip: '10.88.0.100', hostname: 'xcatmn' },
     cib: await cib(),

@@ -3,7 +3,7 @@ import { test } from 'tap';
 import { generate } from '../../../lib/cli/generate';
 import { setSelfCommand } from '../../../lib/host/programs/self';
 import { parseCib } from '../../../lib/pacemaker/cib';
-import { essenceOf, readOptions } from '../../../lib/site/options';
+import { optionsKey, readOptions } from '../../../lib/site/options';
 import { localPathProblem, mountPointProblem } from '../../../lib/site/rules/shares';
 import { unitRefusal } from '../../../lib/site/rules/site-units';
 import { extrasProblems } from '../../../lib/site/share-and-unit-options';
@@ -80,7 +80,7 @@ test('a path must be a plain local directory or file', async (t) => {
 });
 
 test('an interrupted run continues only with the same paths and units', async (t) => {
-  const essence = (more: object) => essenceOf(readOptions({ ...usual, ...more }));
+  const essence = (more: object) => optionsKey(readOptions({ ...usual, ...more }));
   t.equal(essence({ shares: ['/srv/a'], units: ['a'] }), `${essence({})} --share /srv/a --unit a`);
 });
 

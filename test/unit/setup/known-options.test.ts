@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { test } from 'tap';
 import { pendingSetupId, propertySetXml } from '../../../lib/cluster/property-set';
 import { parseCib } from '../../../lib/pacemaker/cib';
-import { completedBy, takenText } from '../../../lib/setup/known-options';
+import { completeOptionsFrom, takenText } from '../../../lib/setup/known-options';
 import { pendingValues } from '../../../lib/setup/pending-options';
-import { essenceOf, readOptions } from '../../../lib/site/options';
+import { optionsKey, readOptions } from '../../../lib/site/options';
 import { sourceTree } from '../support';
 import { record } from './samples';
 
@@ -39,19 +39,22 @@ const recorded = (release: string, name: string) =>
   readFileSync(join(sourceTree, 'test/unit/releases', release, name), 'utf8');
 
 test('without an earlier set-up nothing is taken, not even the interface', async (t) => {
-  t.strictSame(completedBy({ ip: usual.ip }, { cib: await cibWith(), held }), { texts: { ip: usual.ip }, taken: [] });
+  t.strictSame(completeOptionsFrom({ ip: usual.ip }, { cib: await cibWith(), held }), {
+    texts: { ip: usual.ip },
+    taken: [],
+  });
 });
 
 test('a registered group gives its options, and given ones win', async (t) => {
   const cib = await cibWith(group({ nic: 'eth0', hostname: 'xcatmn', cidr_netmask: '32' }, { database: 'mariadb' }));
-  t.same(completedBy({}, { cib, held }).taken.map(takenText), [
+  t.same(completeOptionsFrom({}, { cib, held }).taken.map(takenText), [
     "taken from the cluster's configuration: --shared-directory /shared --nic eth0 --vip 10.0.0.100 --hostname xcatmn --netmask 32 --database mariadb",
   ]);
-  t.match(completedBy({ database: 'sqlite', hostname: 'other' }, { cib, held }).texts, {
+  t.match(completeOptionsFrom({ database: 'sqlite', hostname: 'other' }, { cib, held }).texts, {
     database: 'sqlite',
     hostname: 'other',
   });
-  t.same(completedBy(usual, { cib: await cibWith(group()), held }).taken, [], 'defaults are not worth a line');
+  t.same(completeOptionsFrom(usual, { cib: await cibWith(group()), held }).taken, [], 'defaults are not worth a line');
 });
 
 test('a host whose interface has another name uses its own', async (t) => {
@@ -60,7 +63,7 @@ test('a host whose interface has another name uses its own', async (t) => {
       cib: await cibWith(group(vip)),
       held: [address('eth0', '192.0.2.1'), address('ens3', '10.0.0.3')],
     };
-    t.equal(takenText(completedBy({}, evidence).taken[1]), "taken from this node's addresses: --nic ens3");
+    t.equal(takenText(completeOptionsFrom({}, evidence).taken[1]), "taken from this node's addresses: --nic ens3");
   }
 });
 
@@ -70,25 +73,36 @@ test('what each release has registered and stored is enough', async (t) => {
     const expected = { ...usual, hostname: 'xcatmn' };
     const cib = await cibWith();
     const last = JSON.parse(files['/var/lib/xcatha/journal.json']).options;
-    t.match(readOptions(completedBy({}, { cib, last, held }).texts), expected, `${release}: the journal`);
+    t.match(readOptions(completeOptionsFrom({}, { cib, last, held }).texts), expected, `${release}: the journal`);
     const records = [JSON.parse(files['/shared/.xcatha/nodes/mn1.json'])];
-    t.match(readOptions(completedBy({ directory: '/shared/' }, { cib, records, held }).texts), expected, 'a record');
+    t.match(
+      readOptions(completeOptionsFrom({ directory: '/shared/' }, { cib, records, held }).texts),
+      expected,
+      'a record',
+    );
     const registered = await cibWith(recorded(release, 'resources.xml').replace(/<\?xml.*|<!--[\s\S]*?-->/g, ''));
-    t.match(readOptions(completedBy({}, { cib: registered, held }).texts), { ip: usual.ip }, 'the resources');
+    t.match(readOptions(completeOptionsFrom({}, { cib: registered, held }).texts), { ip: usual.ip }, 'the resources');
     const interrupted = JSON.parse(recorded(release, 'journal-interrupted.json')).options;
-    t.equal(essenceOf(readOptions(completedBy({}, { interrupted, held }).texts)), essenceOf(interrupted));
+    t.equal(optionsKey(readOptions(completeOptionsFrom({}, { interrupted, held }).texts)), optionsKey(interrupted));
   }
 });
 
 test('the second node gets the options of the first, and shows no parameter of a fencing device', async (t) => {
   const first = { database: 'postgresql', netmask: '32', nodes: 'mn1,mn2', fences, after: 'fs' };
   const cib = await cibWith('', pending({ ...first, databasePasswordFile: '/root/secret', yes: true }));
-  const { texts, taken } = completedBy({}, { cib, held });
+  const { texts, taken } = completeOptionsFrom({}, { cib, held });
   t.strictSame(texts, { ...usual, ...first });
   t.match(takenText(taken[0]), /--fence mn1=fence_ipmilan --fence mn2=fence_ipmilan$/);
-  t.notOk(completedBy({ fencing: false }, { cib, held }).texts.fences, 'nothing that contradicts a given option');
-  t.notOk(completedBy({ drbd: '/dev/sdb' }, { cib, held }).texts.after);
-  t.same(completedBy({ directory: '/other' }, { cib, records: [record], held }).taken, [], 'nor for another directory');
+  t.notOk(
+    completeOptionsFrom({ fencing: false }, { cib, held }).texts.fences,
+    'nothing that contradicts a given option',
+  );
+  t.notOk(completeOptionsFrom({ drbd: '/dev/sdb' }, { cib, held }).texts.after);
+  t.same(
+    completeOptionsFrom({ directory: '/other' }, { cib, records: [record], held }).taken,
+    [],
+    'nor for another directory',
+  );
 });
 
 test('a secret in the text of --fence does not reach the cluster early', async (t) => {
@@ -97,35 +111,38 @@ test('a secret in the text of --fence does not reach the cluster early', async (
 
 test('fencing stays as the cluster has it', async (t) => {
   const last = readOptions({ ...usual, fencing: false });
-  t.equal(readOptions(completedBy({}, { cib: await cibWith(group()), last, held }).texts).fencing, true);
+  t.equal(readOptions(completeOptionsFrom({}, { cib: await cibWith(group()), last, held }).texts).fencing, true);
   const off = '<cluster_property_set id="o"><nvpair name="stonith-enabled" value="false"/></cluster_property_set>';
   const cib = await cibWith(group(), off);
-  t.match(takenText(completedBy({}, { cib, held }).taken[0]), /--no-fencing$/);
-  t.equal(readOptions(completedBy({ fences }, { cib, held }).texts).fencing, true);
-  t.same(completedBy(usual, { cib: await cibWith('', off), held }).taken, [], 'a first node has to ask for it');
+  t.match(takenText(completeOptionsFrom({}, { cib, held }).taken[0]), /--no-fencing$/);
+  t.equal(readOptions(completeOptionsFrom({ fences }, { cib, held }).texts).fencing, true);
+  t.same(completeOptionsFrom(usual, { cib: await cibWith('', off), held }).taken, [], 'a first node has to ask for it');
 });
 
 test('fencing devices without the arbiter are named again, unless they have been deleted', async (t) => {
   const last = readOptions({ ...usual, fences });
   const resources = group() + primitive('fence-mn1') + primitive('xcat-ping', { host_list: '10.0.0.254' });
-  t.match(completedBy({}, { cib: await cibWith(resources), last, held }).texts, {
+  t.match(completeOptionsFrom({}, { cib: await cibWith(resources), last, held }).texts, {
     fences: ['mn1=fence_ipmilan'],
     ping: '10.0.0.254',
   });
   const cib = await cibWith(resources + primitive('fence-xcatha'));
-  t.strictSame(completedBy({}, { cib, last, held }).texts, usual);
+  t.strictSame(completeOptionsFrom({}, { cib, last, held }).texts, usual);
 });
 
 test('an interrupted run continues with all of its options, but asks again', async (t) => {
   const begun = { ...usual, shares: ['/srv/a'], ping: '10.0.0.253,10.0.0.254', fences, checksum: true };
   const interrupted = readOptions({ ...begun, yes: true, json: true, databasePasswordFile: '/nonexistent' });
   const cib = await cibWith(group({ hostname: 'xcatmn' }));
-  t.strictSame(completedBy({}, { interrupted, cib, held }).texts, begun);
+  t.strictSame(completeOptionsFrom({}, { interrupted, cib, held }).texts, begun);
 });
 
 test("--drbd is this node's disk, or else the device that the first node was given", async (t) => {
   const cib = await cibWith(group(), propertySetXml('xcatha-drbd', { device: '/dev/sdb' }));
-  t.equal(completedBy({}, { cib, held }).texts.drbd, '/dev/sdb');
-  t.equal(completedBy({}, { cib, held, drbdDisk: '/dev/disk/by-id/a' }).texts.drbd, '/dev/disk/by-id/a');
-  t.notOk(completedBy({}, { cib: await cibWith(group()), held, drbdDisk: '/dev/sdc' }).texts.drbd, "not a site's own");
+  t.equal(completeOptionsFrom({}, { cib, held }).texts.drbd, '/dev/sdb');
+  t.equal(completeOptionsFrom({}, { cib, held, drbdDisk: '/dev/disk/by-id/a' }).texts.drbd, '/dev/disk/by-id/a');
+  t.notOk(
+    completeOptionsFrom({}, { cib: await cibWith(group()), held, drbdDisk: '/dev/sdc' }).texts.drbd,
+    "not a site's own",
+  );
 });

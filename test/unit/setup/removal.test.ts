@@ -1,8 +1,8 @@
 import { test } from 'tap';
-import { isReplaced, type Place, removalProblem } from '../../../lib/site/rules/removal';
+import { isReplaced, type RemovalState, removalProblem } from '../../../lib/site/rules/removal';
 import { printed } from '../support';
 
-const here: Place = {
+const here: RemovalState = {
   node: 'mn1',
   directory: '/shared/xcat',
   set: 'set-1',
@@ -60,7 +60,7 @@ test('nobody was the management node yet', async (t) => {
 
 test('another set has taken the place of this one', async (t) => {
   const back = { ...here, found: 'set-2' };
-  const cases: readonly (readonly [string, Partial<Place>, boolean])[] = [
+  const cases: readonly (readonly [string, Partial<RemovalState>, boolean])[] = [
     ['this one runs here still', {}, false],
     ['the management node runs elsewhere on the other one', { active: 'mn2', lastOwner: 'mn2' }, true],
     ['it runs elsewhere, on what is not said', { active: 'mn2' }, false],

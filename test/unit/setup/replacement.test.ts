@@ -2,9 +2,9 @@ import { test } from 'tap';
 import { objectsOfFormerNodes } from '../../../lib/cluster/change/former-nodes';
 import { diskIn, resourceText, withPeer } from '../../../lib/host/drbd/resource-file';
 import { parseCib } from '../../../lib/pacemaker/cib';
-import { withoutLost } from '../../../lib/site/rules/agreement';
+import { withoutRemovedNodes } from '../../../lib/site/rules/agreement';
 import { unlistedNodes } from '../../../lib/site/rules/cluster';
-import { hostsWith, noPlaceProblem } from '../../../lib/site/rules/drbd-admission';
+import { noPlaceProblem, withReplacementHost } from '../../../lib/site/rules/drbd-admission';
 import { probeFinding } from '../../../lib/site/rules/takeover-obstacles';
 import { printed } from '../support';
 import { record } from './samples';
@@ -65,21 +65,25 @@ test("a former node's device, levels and constraints go, and nothing that anothe
 
 test('a new host takes the place of a former node in --nodes', async (t) => {
   const listed = { ...record, nodes: ['mn1', 'mn2'] };
-  t.same(withoutLost(listed, ['mn1', 'mn3'], 'mn3').nodes, ['mn1', 'mn3']);
-  t.same(withoutLost(listed, ['mn1', 'mn2', 'mn3'], 'mn3').nodes, ['mn1', 'mn2']);
+  t.same(withoutRemovedNodes(listed, ['mn1', 'mn3'], 'mn3').nodes, ['mn1', 'mn3']);
+  t.same(withoutRemovedNodes(listed, ['mn1', 'mn2', 'mn3'], 'mn3').nodes, ['mn1', 'mn2']);
 });
 
 test("a new host takes a former node's place in DRBD, with an address that it has", async (t) => {
   const held = (...ips: string[]) => ips.map((ip) => ({ ip, prefix: 24 }));
   const host = { node: 'mn3', given: undefined, held: held('10.0.0.3', '10.9.0.3'), ofCorosync: '10.0.0.3' };
-  const second = (change: object) => hostsWith(hosts, { ...host, ...change }, ['mn1', 'mn3'])[1];
+  const second = (change: object) => withReplacementHost(hosts, { ...host, ...change }, ['mn1', 'mn3'])[1];
   t.same(second({}), { node: 'mn3', ip: '10.9.0.3' });
   t.equal(second({ held: held('10.9.0.3', '10.9.0.2') }).ip, '10.9.0.2');
   t.equal(second({ held: held('10.0.0.3') }).ip, '10.0.0.3');
   t.equal(second({ given: '10.8.0.3' }).ip, '10.8.0.3');
-  t.same(hostsWith(hosts, host, ['mn2', 'mn3']), [{ node: 'mn3', ip: '10.9.0.3' }, hosts[1]], 'node ids stay');
-  t.same(hostsWith(hosts, { ...host, node: 'mn2', held: held('10.9.0.2') }, ['mn1', 'mn2']), hosts);
-  const full = hostsWith(hosts, host, ['mn1', 'mn2', 'mn3']);
+  t.same(
+    withReplacementHost(hosts, host, ['mn2', 'mn3']),
+    [{ node: 'mn3', ip: '10.9.0.3' }, hosts[1]],
+    'node ids stay',
+  );
+  t.same(withReplacementHost(hosts, { ...host, node: 'mn2', held: held('10.9.0.2') }, ['mn1', 'mn2']), hosts);
+  const full = withReplacementHost(hosts, host, ['mn1', 'mn2', 'mn3']);
   t.match(printed(noPlaceProblem)(full, 'mn3'), /between mn1 and mn2, .* first remove it from the cluster/);
 });
 

@@ -2,7 +2,7 @@ import type { Log } from '../../../lib/ocf/log';
 import { Journal } from '../../../lib/site/journal';
 import type { SetupOptions } from '../../../lib/site/options';
 import type { Reporter } from '../../../lib/site/reporter';
-import { Hold } from '../../../lib/steps/owner-lease';
+import { OwnerLease } from '../../../lib/steps/owner-lease';
 import type { SetupContext } from '../../../lib/steps/step';
 import type { NodeRecord } from '../../../lib/xcat/manifest';
 
@@ -77,7 +77,7 @@ export function sampleContext(journalPath: string, changes: Partial<SetupContext
     accounts: { users: {}, groups: {} },
     ownAddresses: [{ nic: 'eth0', ip: '10.88.0.1', prefix: 24 }],
     journal: Journal.begin({ options, mode: 'create', node: 'mn1', set: 'set-1' }, undefined, journalPath),
-    hold: new Hold('/shared', 'mn1', silent),
+    hold: new OwnerLease('/shared', 'mn1', silent),
     ...changes,
   };
 }

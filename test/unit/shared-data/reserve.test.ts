@@ -1,8 +1,8 @@
 import { test } from 'tap';
 import {
+  type DiskSpace,
   isExhausted,
   needsRootBlocks,
-  type Room,
   takeoverNeeds,
   wantedReserve,
 } from '../../../lib/shared-data/reserve';
@@ -10,7 +10,7 @@ import {
 const mib = 1024 * 1024;
 const gib = 1024 * mib;
 
-function room(sizeBytes: number, bytes: number, changes: Partial<Room> = {}): Room {
+function room(sizeBytes: number, bytes: number, changes: Partial<DiskSpace> = {}): DiskSpace {
   const free = { bytes, inodes: 100_000 };
   return { type: 'xfs', sizeBytes, free, freeUserBytes: bytes, reserveBytes: 0, reserveFiles: [], ...changes };
 }

@@ -1,6 +1,6 @@
 import { test } from 'tap';
 import { findingOf } from '../../../lib/check/inspect';
-import { answersTo, fact, known, NotApplicable, once, seen } from '../../../lib/site/fact';
+import { answersTo, fact, NotApplicable, once, valueIfKnown, valueOrSkip } from '../../../lib/site/fact';
 import { ok } from '../../../lib/site/finding';
 import { goodLook } from '../check/samples';
 
@@ -22,9 +22,9 @@ test('what cannot be found out is kept with why', async (t) => {
       throw new Error('the storage hangs');
     }),
   });
-  t.equal(known(found), 7);
-  t.equal(seen(failed), undefined);
-  t.throws(() => known(failed), { message: 'the storage hangs' });
+  t.equal(valueOrSkip(found), 7);
+  t.equal(valueIfKnown(failed), undefined);
+  t.throws(() => valueOrSkip(failed), { message: 'the storage hangs' });
 });
 
 test('a check is skipped where its question does not apply, and unknown where that fails', async (t) => {
@@ -32,7 +32,7 @@ test('a check is skipped where its question does not apply, and unknown where th
     const answer = await fact((): string => {
       throw error;
     })();
-    return findingOf(() => ok(known(answer)), await goodLook());
+    return findingOf(() => ok(valueOrSkip(answer)), await goodLook());
   };
   const evidence = 'the shared directory does not answer';
   t.match(await stateAfter(new NotApplicable(evidence)), { severity: 'skipped', evidence });

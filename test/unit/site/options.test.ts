@@ -1,6 +1,6 @@
 import { test } from 'tap';
 import { fileSystemOf } from '../../../lib/cluster/configuration/storage';
-import { essenceOf, type OptionTexts, readOptions } from '../../../lib/site/options';
+import { type OptionTexts, optionsKey, readOptions } from '../../../lib/site/options';
 import { Refusal } from '../../../lib/site/refusal';
 
 const good: OptionTexts = { directory: '/shared/', nic: 'eth0', ip: '10.0.0.100' };
@@ -98,7 +98,7 @@ test('all that is wrong is told at once; control characters do not reach the ter
 });
 
 test('a run is continued with the options that decide what is done to the node', async (t) => {
-  const essence = (texts: OptionTexts) => essenceOf(readOptions({ ...good, ...texts }));
+  const essence = (texts: OptionTexts) => optionsKey(readOptions({ ...good, ...texts }));
   t.equal(essence({}), '-p /shared -i eth0 -v 10.0.0.100 -t sqlite');
   t.equal(essence({}), essence({ fencing: false, after: 'fs' }));
   t.not(essence({}), essence({ ip: '10.0.0.101' }));

@@ -1,6 +1,6 @@
 import { test } from 'tap';
 import { parseMounts } from '../../../lib/host/storage/mounts';
-import { copyProgress, flagsFor } from '../../../lib/steps/copy';
+import { copyProgress, rsyncFlagsFor } from '../../../lib/steps/copy';
 
 test("rsync's progress is told in bytes, rate and time left", async (t) => {
   const piece =
@@ -14,6 +14,6 @@ test('ACLs and capabilities are copied where the storage takes them: NFS does no
 2 1 0:42 / /nfs rw - nfs4 filer:/xcat rw
 3 1 8:2 / /disk rw - xfs /dev/sdb rw
 `);
-  t.ok(flagsFor('/disk/xcat/install', mounts).includes('-AX'));
-  t.notOk(flagsFor('/nfs/xcat/install', mounts).includes('-AX'));
+  t.ok(rsyncFlagsFor('/disk/xcat/install', mounts).includes('-AX'));
+  t.notOk(rsyncFlagsFor('/nfs/xcat/install', mounts).includes('-AX'));
 });

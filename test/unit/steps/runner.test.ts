@@ -4,7 +4,7 @@ import { test } from 'tap';
 import { Journal, type StepId } from '../../../lib/site/journal';
 import { Interrupted, Refusal, SetupFailure } from '../../../lib/site/refusal';
 import { checkPlan, hasWork, performPlan, performRemoval } from '../../../lib/steps/runner';
-import { Finding, type RemovalContext, type RemovalStep, type Step } from '../../../lib/steps/step';
+import { type RemovalContext, type RemovalStep, type Step, StepPlan } from '../../../lib/steps/step';
 import { recordingReporter, sampleContext } from '../setup/samples';
 
 /** A step that writes down what is done with it. */
@@ -13,7 +13,7 @@ function fakeStep(id: StepId, events: string[], changes: Partial<Step> = {}): St
     id,
     name: `the ${id}`,
     title: () => `${id} is so`,
-    check: async () => Finding.todo(`do ${id}`),
+    check: async () => StepPlan.todo(`do ${id}`),
     run: async ({ note }) => {
       await note({ id });
       events.push(`run ${id}`);
@@ -32,8 +32,8 @@ test('what is to be done is done in order, the rest is passed over', async (t) =
   const context = sampleContext(join(t.testdir(), 'journal.json'));
   const steps = [
     fakeStep('vip', events),
-    fakeStep('attributes', events, { check: async () => Finding.done('names are set') }),
-    fakeStep('database', events, { check: async () => Finding.unneeded('no need') }),
+    fakeStep('attributes', events, { check: async () => StepPlan.done('names are set') }),
+    fakeStep('database', events, { check: async () => StepPlan.unneeded('no need') }),
     fakeStep('data', events),
   ];
   const reporter = recordingReporter();
@@ -51,8 +51,8 @@ test('one impossible step refuses the whole plan, and all problems are told at o
   const context = sampleContext(join(t.testdir(), 'journal.json'));
   const steps = [
     fakeStep('vip', events),
-    fakeStep('data', events, { check: async () => Finding.impossible('no room', 'no rights') }),
-    fakeStep('register', events, { check: async () => Finding.impossible('no fencing') }),
+    fakeStep('data', events, { check: async () => StepPlan.impossible('no room', 'no rights') }),
+    fakeStep('register', events, { check: async () => StepPlan.impossible('no fencing') }),
   ];
   await t.rejects(checkPlan(steps, context), new Refusal(['no room', 'no rights', 'no fencing']));
   const blind = fakeStep('vip', [], { check: () => Promise.reject(new Error('cannot read table site')) });
@@ -66,7 +66,7 @@ test('one impossible step refuses the whole plan, and all problems are told at o
 
 test('a plan without work changes nothing, not even the journal', async (t) => {
   const context = sampleContext(join(t.testdir(), 'journal.json'));
-  const checked = await checkPlan([fakeStep('vip', [], { check: async () => Finding.done('there') })], context);
+  const checked = await checkPlan([fakeStep('vip', [], { check: async () => StepPlan.done('there') })], context);
   t.equal(hasWork(checked), false);
   await performPlan(checked, context, recordingReporter(), never);
   t.notOk(existsSync(join(t.testdirName, 'journal.json')));
@@ -205,7 +205,7 @@ test('a removal takes nothing back: it stops at what fails, and the next one goe
   const part = (id: string): RemovalStep => ({
     id,
     title: () => `${id} is so`,
-    check: async () => (isDone.has(id) ? Finding.done('by an earlier run') : Finding.todo(`do ${id}`)),
+    check: async () => (isDone.has(id) ? StepPlan.done('by an earlier run') : StepPlan.todo(`do ${id}`)),
     run: async () => {
       if (id === 'copy' && disk === 'full') throw new Error('disk full');
       isDone.add(id);

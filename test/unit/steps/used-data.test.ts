@@ -7,7 +7,7 @@ import { rollBack } from '../../../lib/setup/setup';
 import { Journal, type StepId } from '../../../lib/site/journal';
 import { Refusal } from '../../../lib/site/refusal';
 import { performSteps } from '../../../lib/steps/runner';
-import { Finding, type Step } from '../../../lib/steps/step';
+import { type Step, StepPlan } from '../../../lib/steps/step';
 import { machine, type Program } from '../agents/machine';
 import { onTrial } from '../agents/trial';
 import { cibText, sectionOf } from '../cluster/sources';
@@ -117,7 +117,7 @@ test("a rollback leaves the files that another node's restore has put there sinc
 test('a continued run that fails does not roll back used data, although it has claimed it again', async (t) => {
   const node = interrupted(t, { owner: claim });
   const failing: Step = {
-    ...{ id: 'policy', name: 'the policy', title: () => 'the policy', check: async () => Finding.todo() },
+    ...{ id: 'policy', name: 'the policy', title: () => 'the policy', check: async () => StepPlan.todo() },
     async run() {
       fs.writeFileSync(ownerFile, JSON.stringify({ ...claim, bySetup: true }));
       throw new Error('xcatd does not answer');
@@ -125,8 +125,8 @@ test('a continued run that fails does not roll back used data, although it has c
   };
   const done = restorePlan.filter(({ id }) => id === 'data' || id === 'restore-files');
   const checked = [
-    ...done.map((step) => ({ step, finding: Finding.done('') })),
-    { step: failing, finding: Finding.todo() },
+    ...done.map((step) => ({ step, finding: StepPlan.done('') })),
+    { step: failing, finding: StepPlan.todo() },
   ];
   const context = sampleContext(journalFile, { journal: Journal.read() as Journal });
   const run = performSteps(checked, context, recordingReporter(), new AbortController().signal);

@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import { parseOsRelease } from '../../../lib/host/os-release';
 import { catalogue } from '../../../lib/services/catalogue';
-import { findMariadb, findPostgresql, placesOf } from '../../../lib/xcat/database-servers';
+import { findMariadb, findPostgresql, serverPathsOf } from '../../../lib/xcat/database-servers';
 import { type Distribution, distributionOf } from '../../../lib/xcat/distribution';
 import { standardPaths } from '../../../lib/xcat/layout';
 
@@ -44,9 +44,9 @@ test("one that nobody has described is probed for all of xCAT's names, with the 
   const unknown = distribution('frobix', '7');
   t.ok(unknown.assumed);
   t.strictSame(catalogue.dhcpd.candidates(unknown).slice(0, 3), ['dhcp3-server', 'dhcpd', 'isc-dhcp-server']);
-  const debianLike = placesOf('postgresql', distribution('mint', '21', 'ubuntu debian'));
+  const debianLike = serverPathsOf('postgresql', distribution('mint', '21', 'ubuntu debian'));
   t.strictSame(debianLike, { data: '', shared: ['/var/lib/postgresql', '/etc/postgresql'] });
-  t.equal(placesOf('postgresql', distribution('ol', '9.4', 'fedora')).data, '/var/lib/pgsql/data');
+  t.equal(serverPathsOf('postgresql', distribution('ol', '9.4', 'fedora')).data, '/var/lib/pgsql/data');
   t.ok(distribution('debian', '99').assumed, 'so is a release that is not in the table');
 });
 

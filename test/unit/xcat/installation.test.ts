@@ -1,8 +1,8 @@
 import { test } from 'tap';
-import { installProblem, installWords, installXcat, versionIn } from '../../../lib/xcat/installation';
+import { installCommand, installProblem, installXcat, versionIn } from '../../../lib/xcat/installation';
 
 test('a command is its words, and no shell reads it', async (t) => {
-  t.same(installWords(' go-xcat  --yes install '), ['go-xcat', '--yes', 'install']);
+  t.same(installCommand(' go-xcat  --yes install '), ['go-xcat', '--yes', 'install']);
   t.equal(installProblem('/root/install-xcat --quiet'), undefined);
   t.equal(installProblem('auto'), undefined);
   for (const text of ['curl x | sh', 'go-xcat; reboot', 'sh -c "x"', '$HOME/x', '`x`', 'a && b']) {

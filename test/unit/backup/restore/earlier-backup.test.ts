@@ -1,12 +1,12 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
-import { files } from '../../../../lib/backup/restore/files';
+import { restoreFiles } from '../../../../lib/backup/restore/files';
 import { restorePlan, restoreWarnings } from '../../../../lib/backup/restore/plan';
 import { openSource } from '../../../../lib/backup/restore/source';
 import { unpack } from '../../../../lib/host/files/archive';
 import { setSelfCommand } from '../../../../lib/host/programs/self';
-import type { Hold } from '../../../../lib/steps/owner-lease';
+import type { OwnerLease } from '../../../../lib/steps/owner-lease';
 import { attachmentsOf, standardPaths } from '../../../../lib/xcat/layout';
 import { options, recordingReporter, sampleContext } from '../../setup/samples';
 import { compiledProgram, sourceTree } from '../../support';
@@ -25,7 +25,7 @@ test('a backup of e528c78 is restored', async (t) => {
     options: { ...options, restore: { ...source, shares: ['/srv/tftp'], kept: [], records: [] } },
     directory,
     attachments: attachmentsOf(directory, [...standardPaths('sqlite'), '/srv/tftp']),
-    hold: { take: async () => {}, require() {} } as unknown as Hold,
+    hold: { take: async () => {}, require() {} } as unknown as OwnerLease,
   });
   // What the step before has copied from the node's disk.
   writeFiles(directory, {
@@ -37,7 +37,7 @@ test('a backup of e528c78 is restored', async (t) => {
     'not in the backup, and taken from the disk of mn1: /install, /tftpboot, /srv/tftp',
   ]);
   t.equal(restorePlan.find(({ id }) => id === 'restore-local')?.applies?.(context), false);
-  await files.run?.({ ...recordingReporter(), context, stop, memo: undefined, note: async () => {} });
+  await restoreFiles.run?.({ ...recordingReporter(), context, stop, memo: undefined, note: async () => {} });
 
   const read = (name: string) => readFileSync(join(directory, name), 'utf8').trim();
   t.same(

@@ -4,7 +4,7 @@ import { optionsOfPair } from '../../../../lib/backup/backup';
 import { restorePlan } from '../../../../lib/backup/restore/plan';
 import { requestedSettings } from '../../../../lib/site/facts/settings';
 import { Journal } from '../../../../lib/site/journal';
-import { essenceOf, readOptions } from '../../../../lib/site/options';
+import { optionsKey, readOptions } from '../../../../lib/site/options';
 import { type RestoreTarget, restoreProblem } from '../../../../lib/site/rules/restore';
 import type { SetupContext } from '../../../../lib/steps/step';
 import { clusterOf } from '../../check/samples';
@@ -59,7 +59,7 @@ test('an interrupted restore is not continued as a set-up, and a complete one le
     path,
   );
   await journal.begin('restore-files');
-  t.not(essenceOf(Journal.read(path)?.options ?? options), essenceOf(options));
+  t.not(optionsKey(Journal.read(path)?.options ?? options), optionsKey(options));
   await journal.complete();
   t.same(Journal.read(path)?.options, options);
 });

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, existsSync, lchownSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
-import { changesFor, putBack, takeBack } from '../../../../lib/backup/restore/install-files';
+import { changesFor, installFiles, rollBackFiles } from '../../../../lib/backup/restore/install-files';
 import { writeFiles } from '../lived-in-files';
 
 const stop = new AbortController().signal;
@@ -40,26 +40,26 @@ test('files are put back with a copy of what they replace, and a rollback undoes
     refused: inHost('directory', 'etc/passwd', 'nfs'),
   });
   t.same(
-    [await takeBack(changes, copies, since), picture()],
+    [await rollBackFiles(changes, copies, since), picture()],
     [[], before],
     'a run that was killed before its first change',
   );
-  await putBack(changes, staging, copies, stop);
+  await installFiles(changes, staging, copies, stop);
   const read = (paths: string[]) => paths.map((path) => readFileSync(path, 'utf8'));
   t.same(read([...inHost('edited', 'link', 'same'), `${copies}${host}/edited`]), ['saved', 'a file', 'same', 'local']);
   t.equal(statSync(`${host}/new/key`).mode & 0o777, 0o600);
   t.match(await changesFor(staging, limits), { created: { length: 0 }, replaced: { length: 0 } });
   for (const attempt of ['first', 'second'])
-    t.same([await takeBack(changes, copies, since), picture()], [[], before], attempt);
+    t.same([await rollBackFiles(changes, copies, since), picture()], [[], before], attempt);
   t.notOk(existsSync(copies));
 });
 
 test('a rollback leaves what was edited after the restore', async (t) => {
   const { host, staging, copies, limits, since } = hostAndBackup(t);
   const changes = await changesFor(staging, limits);
-  await putBack(changes, staging, copies, stop);
+  await installFiles(changes, staging, copies, stop);
   writeFiles(host, { edited: 'later', 'new/more': 'later' });
-  t.same(await takeBack(changes, copies, since), [`${host}/new`, `${host}/edited`]);
+  t.same(await rollBackFiles(changes, copies, since), [`${host}/new`, `${host}/edited`]);
   t.match(readFileSync(`${host}/edited`, 'utf8') + readFileSync(`${copies}${host}/edited`, 'utf8'), 'laterlocal');
   t.ok(existsSync(`${host}/new/more`));
 });

@@ -1,10 +1,10 @@
-import type { Look } from '../../../../lib/site/site';
+import type { Facts } from '../../../../lib/site/site';
 import type { Defect } from './edits';
 
 /** What else is said of the sample, which is on SQLite, where its group has a server. */
 const others = ['data-set', 'nodes-agree', 'database-cfgloc', 'xcatd-answers'];
 
-function onMariadb({ settings }: Look): Partial<Look> {
+function onMariadb({ settings }: Facts): Partial<Facts> {
   return { settings: settings && { ...settings, database: 'mariadb' } };
 }
 

@@ -1,8 +1,8 @@
-import type { Look } from '../../../../lib/site/site';
+import type { Facts } from '../../../../lib/site/site';
 import { comparison } from '../reports';
 import type { Defect } from './edits';
 
-const warning = (id: string, evidence: RegExp, look: Partial<Look>): Defect => ({
+const warning = (id: string, evidence: RegExp, look: Partial<Facts>): Defect => ({
   id,
   state: 'warning',
   evidence,

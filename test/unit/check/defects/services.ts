@@ -1,5 +1,5 @@
 import type { Starters } from '../../../../lib/host/programs/unit-starters';
-import { known } from '../../../../lib/site/fact';
+import { valueOrSkip } from '../../../../lib/site/fact';
 import type { StarterFacts } from '../../../../lib/site/facts/unit-starters';
 import { type Defect, provisioning, tables } from './edits';
 
@@ -111,10 +111,10 @@ export const servicesDefects: readonly Defect[] = [
     evidence: /^network bmc has a dynamic range and no virtual address, so its clients are sent to 10\.89\.0\.2$/,
     look: (good) => {
       const bmc = { netname: 'bmc', net: '10.89.0.0', mask: '255.255.255.0', dynamicrange: '10.89.0.200-10.89.0.220' };
-      const placement = known(good.placement);
+      const placement = valueOrSkip(good.placement);
       const addresses = [...(placement?.hosts[0].addresses ?? []), { nic: 'eth1', ip: '10.89.0.2', prefix: 24 }];
       return {
-        ...tables({ networks: [...known(good.tables).networks, bmc] })(good),
+        ...tables({ networks: [...valueOrSkip(good.tables).networks, bmc] })(good),
         placement: { known: placement && { ...placement, hosts: [{ node: 'mn2', addresses }] } },
       };
     },
@@ -169,7 +169,7 @@ function withNfs(evidence: RegExp, facts: object, attach: 'bind' | 'symlink' = '
       nfs: { known: { shared: ['/install'], own: [], missing: [], isTracked: true, ...facts } },
       roleServices: { known: { running: [{ name: 'nfs', unit: 'nfs-server' }], missing: [] } },
       settings: settings && { ...settings, attach },
-      storage: { known: { ...known(storage), type } },
+      storage: { known: { ...valueOrSkip(storage), type } },
     }),
   };
 }

@@ -1,12 +1,12 @@
 import { test } from 'tap';
-import { reasonsAgainst } from '../../../../lib/check/readiness/judge';
-import { leastLead } from '../../../../lib/check/readiness/test';
+import { reasonsNotReady } from '../../../../lib/check/readiness/judge';
+import { minimumClockOffset } from '../../../../lib/check/readiness/test';
 import { operations } from '../../../../lib/cluster/state/history';
 import { isTestDue } from '../../../../lib/daemons/compare';
-import type { StandbyLook } from '../../../../lib/readiness/facts';
+import type { ReadinessFacts } from '../../../../lib/readiness/facts';
 import type { Verdict } from '../../../../lib/readiness/messages';
 import { type Needs, publicPorts, unknownNeeds } from '../../../../lib/readiness/needs';
-import { isExcused, type Published, readinessOf } from '../../../../lib/readiness/verdict';
+import { isVerdictNotDue, type Published, readinessOf } from '../../../../lib/readiness/verdict';
 import { clusterOf, passiveLook } from '../samples';
 
 const service = { programs: [], users: [], groups: [] };
@@ -46,8 +46,8 @@ const holder = {
 } as const;
 
 /** The reasons against a passive node that is well but for `changes`, and the questions that were asked for them. */
-async function tested(changes: Partial<StandbyLook> = {}) {
-  const look: StandbyLook = {
+async function tested(changes: Partial<ReadinessFacts> = {}) {
+  const look: ReadinessFacts = {
     ...(await passiveLook()),
     exchanged,
     needs: { known: needs },
@@ -65,7 +65,7 @@ async function tested(changes: Partial<StandbyLook> = {}) {
   };
   const asked: string[] = [];
   const questions = Object.entries(look).map(([name, answer]) => [name, async () => asked.push(name) && answer]);
-  const reasons = await reasonsAgainst(Object.fromEntries(questions));
+  const reasons = await reasonsNotReady(Object.fromEntries(questions));
   return { asked, reasons: reasons.map(({ id, evidence }) => `${id}: ${evidence}`) };
 }
 
@@ -80,7 +80,7 @@ test('a healthy node is ready, and neither the database nor the virtual address 
 });
 
 test('each fault gives one reason', async (t) => {
-  const cases: [Partial<StandbyLook>, RegExp][] = [
+  const cases: [Partial<ReadinessFacts>, RegExp][] = [
     [{ neededUnits: { known: [unit('named', false)] } }, /^standby-units: the unit named is masked/],
     [{ siteUnits: { known: [unit('slurmctld', false)] } }, /^standby-units: the unit slurmctld/],
     [
@@ -136,7 +136,7 @@ test('what the active node could not find out is named as not tested', async (t)
 
 test('the time that an answer takes is no difference between the clocks', async (t) => {
   t.same(
-    [100, 130, 160, 20, 500].map((other) => leastLead(100, 160, other)),
+    [100, 130, 160, 20, 500].map((other) => minimumClockOffset(100, 160, other)),
     [0, 0, 0, 80, -340],
   );
 });
@@ -192,7 +192,7 @@ test('a verdict counts until it is stale, and a missing one is a fault only wher
   t.equal(judged(500), 'mn1 untested  nodes-reporting', 'its timer does not run');
   t.equal(judged(500, undefined, []), 'mn1 untested', 'an earlier release');
   const old = { verdicts: new Map([['mn1', { ...good, activeAt: start - 9000 }]]), testing: [] };
-  const excused = [40, 500].flatMap((seconds) => readinessOf(recorded, old, start + seconds).map(isExcused));
+  const excused = [40, 500].flatMap((seconds) => readinessOf(recorded, old, start + seconds).map(isVerdictNotDue));
   t.same(excused, [true, false], 'the attribute becomes stale only when the verdict does');
 });
 

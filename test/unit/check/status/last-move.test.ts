@@ -1,17 +1,17 @@
 import { test } from 'tap';
-import { type LastMove, lastMove, secondsInto } from '../../../../lib/check/status/last-move';
-import { type Operated, operations } from '../../../../lib/cluster/state/history';
-import { parseLog, wholeHistory } from '../../../../lib/cluster/state/log';
+import { elapsedSeconds, type LastMove, lastMove } from '../../../../lib/check/status/last-move';
+import { type OperationRecord, operations } from '../../../../lib/cluster/state/history';
+import { mergeHistory, parseLog } from '../../../../lib/cluster/state/log';
 import type { FencingEvent } from '../../../../lib/cluster/state/situation';
 import { parseCib } from '../../../../lib/pacemaker/cib';
-import { secondsOf } from '../../../../lib/pacemaker/time';
+import { epochSecondsOf } from '../../../../lib/pacemaker/time';
 import { parseSituation } from '../../crm-mon';
 import { recorded } from '../samples';
 
 // The recorded log has the time of its node.
 process.env.TZ = 'UTC';
 
-function operated(node: string, task: string, since: number, changes: Partial<Operated> = {}): Operated {
+function operated(node: string, task: string, since: number, changes: Partial<OperationRecord> = {}): OperationRecord {
   return { node, resource: 'xcat-vip', task, interval: 0, code: 0, reason: '', since, ended: since + 1, ...changes };
 }
 
@@ -23,7 +23,7 @@ const fenced: FencingEvent = {
   client: 'stonith_admin',
   at: '2026-11-25 04:06:25Z',
 };
-const at = secondsOf(fenced.at) + 2;
+const at = epochSecondsOf(fenced.at) + 2;
 
 test('a node was fenced: as recorded', async (t) => {
   const { fencing } = await parseSituation(recorded('crm_mon-fenced.xml'));
@@ -148,9 +148,9 @@ test('times as different releases of crm_mon write them', async (t) => {
     '2026-11-25 04:00:05 +01:00',
     '2026-11-25 04:00:05 +0100',
   ]) {
-    t.equal(secondsOf(text), wanted, text);
+    t.equal(epochSecondsOf(text), wanted, text);
   }
-  t.ok(Number.isNaN(secondsOf('')));
+  t.ok(Number.isNaN(epochSecondsOf('')));
 });
 
 /** The last move as mn1 told of it at a time of that day, by its log alone; Pacemaker 2.1.5. */
@@ -162,11 +162,11 @@ function toldAt(time: string, active: string, fencing: readonly FencingEvent[] =
     ['2', 'mn2'],
   ]);
   const log = parseLog(until.join('\n'), names, new Date('2026-12-18'));
-  return lastMove(wholeHistory([], log), fencing, active, log.notices);
+  return lastMove(mergeHistory([], log), fencing, active, log.notices);
 }
 
 function courseText(move: LastMove | undefined): string {
-  const seconds = secondsInto(move?.course ?? []);
+  const seconds = elapsedSeconds(move?.course ?? []);
   return (move?.course ?? []).map(({ event }, at) => `${event} ${seconds[at] ?? '?'}`).join(' → ');
 }
 

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { type CarriedOver, carryOver } from '../../../../lib/cluster/change/reconcile';
+import { type Reconciled, reconcile } from '../../../../lib/cluster/change/reconcile';
 import { buildModel } from '../../../../lib/cluster/configuration/model';
 import { render } from '../../../../lib/cluster/configuration/render';
 import type { GroupOptions } from '../../../../lib/cluster/configuration/resources';
@@ -15,7 +15,7 @@ function registered(edit = (text: string) => text, options: Partial<GroupOptions
   return cib(edit(sectionOf(xml, 'resources')), sectionOf(xml, 'constraints'));
 }
 
-function idsOf({ outdated }: CarriedOver) {
+function idsOf({ outdated }: Reconciled) {
   return outdated.map(({ attributes }) => attributes.id);
 }
 
@@ -28,7 +28,7 @@ function changed(from: string, to: string) {
 }
 
 test('a cluster without the group', async (t) => {
-  const carried = carryOver(buildModel(usual, { storage, noFencing: true }), await cib());
+  const carried = reconcile(buildModel(usual, { storage, noFencing: true }), await cib());
   t.equal(carried.isNew, true);
   t.same(carried.kept, []);
   t.same(carried.changes, [
@@ -43,19 +43,19 @@ test('a cluster without the group', async (t) => {
 test('fencing is turned off under the name that counts: Pacemaker 3.0.2 has another one', async (t) => {
   const named =
     '<cluster_property_set id="p"><nvpair id="p1" name="fencing-enabled" value="true"/></cluster_property_set>';
-  const { changes } = carryOver(buildModel(usual, { storage, noFencing: true }), await cib('', '', named));
+  const { changes } = reconcile(buildModel(usual, { storage, noFencing: true }), await cib('', '', named));
   t.equal(changes.at(-1), 'set the cluster property fencing-enabled=false, which is true now');
 });
 
 test('the same again changes nothing', async (t) => {
-  const carried = carryOver(buildModel(usual, { storage }), await registered());
+  const carried = reconcile(buildModel(usual, { storage }), await registered());
   t.equal(carried.isNew, false);
   t.same([carried.changes, carried.kept, carried.outdated], [[], [], []]);
-  t.same(carryOver(model(), await registered()).changes, [], 'storage that is not named again stays');
+  t.same(reconcile(model(), await registered()).changes, [], 'storage that is not named again stays');
 });
 
 test('a directory that is spelled with a slash at its end is the same one', async (t) => {
-  const carried = carryOver(
+  const carried = reconcile(
     buildModel(usual, { storage }),
     await registered(undefined, { directory: `${usual.directory}/` }),
   );
@@ -74,7 +74,7 @@ test('meta attributes of the administrator stay', async (t) => {
     );
     return member(group(text));
   };
-  const carried = carryOver(buildModel(usual, { storage }), await registered(edit));
+  const carried = reconcile(buildModel(usual, { storage }), await registered(edit));
   t.same(carried.changes, []);
   t.same(carried.kept, [
     'g-xcat resource-stickiness=INFINITY',
@@ -98,7 +98,7 @@ test('times and attributes of operations stay, also under another id', async (t)
     );
     return rarer(slower(text));
   };
-  const carried = carryOver(model(), await registered(edit));
+  const carried = reconcile(model(), await registered(edit));
   t.same(carried.changes, []);
   t.same(carried.kept, ['xcat-vip monitor (depth 10) interval=300s', 'xcat-db start timeout=900s']);
   const loaded = render(carried.model, 'cib', templates);
@@ -115,7 +115,7 @@ test('what is missing is added', async (t) => {
     const noOperation = (part: string) => part.replace(/<op id="xcat-services-stop-0s".*?<\/op>/s, '');
     return noOperation(noMeta(text));
   };
-  t.same(carryOver(model(), await registered(edit)).changes, [
+  t.same(reconcile(model(), await registered(edit)).changes, [
     'set g-xcat failure-timeout=1h',
     'add operation xcat-services stop interval=0s timeout=300s',
   ]);
@@ -126,22 +126,22 @@ test('given parameters are set, others stay', async (t) => {
     'name="ip" value="10.0.0.100"/>',
     'name="ip" value="10.0.0.100"/><nvpair id="x" name="announce_count" value="9"/>',
   );
-  const carried = carryOver(model({ ip: '10.0.0.101', nic: 'eth1' }), await registered(edit, { hostname: 'xcatmn' }));
+  const carried = reconcile(model({ ip: '10.0.0.101', nic: 'eth1' }), await registered(edit, { hostname: 'xcatmn' }));
   t.same(carried.changes, ['change xcat-vip ip from 10.0.0.100 to 10.0.0.101', 'set xcat-vip nic=eth1']);
   const loaded = render(carried.model, 'cib', templates);
   t.notMatch(loaded, /announce_count|hostname/);
 });
 
 test('a default that is given goes back only where there is something else', async (t) => {
-  t.same(carryOver(model({ attach: 'symlink' }), await registered()).changes, []);
-  const carried = carryOver(model({ attach: 'symlink' }), await registered(undefined, { attach: 'bind' }));
+  t.same(reconcile(model({ attach: 'symlink' }), await registered()).changes, []);
+  const carried = reconcile(model({ attach: 'symlink' }), await registered(undefined, { attach: 'bind' }));
   t.same(carried.changes, ['change xcat-shareddata attach from bind to symlink']);
   t.match(render(carried.model, 'cib', templates), /name="attach" value="symlink"/);
 });
 
 test('sets that an administrator has named otherwise keep their names', async (t) => {
   const edit = (text: string) => text.replaceAll('xcat-vip-instance_attributes', 'params-of-vip');
-  const carried = carryOver(model({ nic: 'eth1' }), await registered(edit));
+  const carried = reconcile(model({ nic: 'eth1' }), await registered(edit));
   t.match(
     render(carried.model, 'cib', templates),
     /<instance_attributes id="params-of-vip">\s*<nvpair id="params-of-vip-ip" name="ip" value="10.0.0.100"\/>\s*<nvpair id="params-of-vip-nic" name="nic" value="eth1"\/>/,
@@ -149,7 +149,7 @@ test('sets that an administrator has named otherwise keep their names', async (t
 });
 
 test('other storage replaces the constraints', async (t) => {
-  const carried = carryOver(buildModel(usual, { storage: { id: 'drbd-clone', promoted: true } }), await registered());
+  const carried = reconcile(buildModel(usual, { storage: { id: 'drbd-clone', promoted: true } }), await registered());
   t.same(idsOf(carried), ['g-xcat-after-storage', 'g-xcat-with-storage']);
   t.same(carried.changes, [
     'change: order: start fs, then start g-xcat becomes order: promote drbd-clone, then start g-xcat',
@@ -164,21 +164,21 @@ test('nodes to keep off', async (t) => {
       sectionOf(render(model(), 'cib', templates), 'resources'),
       sectionOf(render(on(...nodes), 'cib', templates), 'constraints'),
     );
-  t.same(carryOver(on('mn3'), await barred()).changes, [
+  t.same(reconcile(on('mn3'), await barred()).changes, [
     'add location: g-xcat never on mn3',
     'add location: xcat-network never on mn3',
   ]);
-  const same = carryOver(on('mn3'), await barred('mn3'));
+  const same = reconcile(on('mn3'), await barred('mn3'));
   t.same([same.changes, same.outdated], [[], []]);
-  t.same(carryOver(model(), await barred('mn3')).changes, [], 'who says nothing of nodes changes nothing');
-  const joined = carryOver(on('mn4'), await barred('mn3', 'mn4'));
+  t.same(reconcile(model(), await barred('mn3')).changes, [], 'who says nothing of nodes changes nothing');
+  const joined = reconcile(on('mn4'), await barred('mn3', 'mn4'));
   t.same(joined.changes, ['remove location: g-xcat never on mn3', 'remove location: xcat-network never on mn3']);
   t.same(idsOf(joined), ['g-xcat-not-on-mn3', 'xcat-network-not-on-mn3']);
   const weak = await cib(
     '',
     '<rsc_location id="g-xcat-not-on-mn3" rsc="g-xcat" node="mn3" score="-10"/><rsc_location id="mine" rsc="g-xcat" node="mn2" score="50"/>',
   );
-  const mended = carryOver(on('mn3'), weak);
+  const mended = reconcile(on('mn3'), weak);
   t.same(mended.changes.slice(2, 3), [
     'change: location: g-xcat on mn3 (score -10, resource-discovery always) becomes location: g-xcat never on mn3',
   ]);
@@ -188,7 +188,7 @@ test('nodes to keep off', async (t) => {
 test('a file system that is to be mounted is registered once, and follows what is asked for', async (t) => {
   const filesystem = { device: '/dev/a', type: 'xfs' };
   const wanted = (device = '/dev/a') => buildModel(usual, { filesystem: { ...filesystem, device } });
-  t.match(carryOver(wanted(), await cib()).changes, [
+  t.match(reconcile(wanted(), await cib()).changes, [
     /^add group/,
     /^add resource xcat-network/,
     'add resource fs-xcat (Filesystem), which mounts /dev/a at /shared',
@@ -197,10 +197,10 @@ test('a file system that is to be mounted is registered once, and follows what i
   ]);
   const xml = render(wanted(), 'cib', templates);
   const live = await cib(sectionOf(xml, 'resources'), sectionOf(xml, 'constraints'));
-  t.same(carryOver(wanted(), live).changes, []);
-  t.same(carryOver(wanted('/dev/b'), live).changes, ['change fs-xcat device from /dev/a to /dev/b']);
+  t.same(reconcile(wanted(), live).changes, []);
+  t.same(reconcile(wanted('/dev/b'), live).changes, ['change fs-xcat device from /dev/a to /dev/b']);
   const taken = await cib('<primitive id="fs-xcat" class="ocf" provider="pacemaker" type="Dummy"/>');
-  t.equal(await failureOf(() => carryOver(wanted(), taken)), 'id-taken');
+  t.equal(await failureOf(() => reconcile(wanted(), taken)), 'id-taken');
 });
 
 test('--tune-cluster sets only the properties that have no value, and leaving it out removes none', async (t) => {
@@ -213,15 +213,15 @@ test('--tune-cluster sets only the properties that have no value, and leaving it
       ),
     );
   const tuned = buildModel(usual, { tuneCluster: true });
-  t.same(carryOver(tuned, await parseCib(cibText())).changes.slice(-3), [
+  t.same(reconcile(tuned, await parseCib(cibText())).changes.slice(-3), [
     'set the cluster property load-threshold=1000%',
     'set the cluster property transition-delay=50ms',
     'set the cluster property stonith-max-attempts=1000',
   ]);
-  t.same(carryOver(tuned, await withProperty('load-threshold', '90%')).kept, ['cluster property load-threshold=90%']);
-  const renamed = carryOver(tuned, await withProperty('fencing-max-attempts', '5'));
+  t.same(reconcile(tuned, await withProperty('load-threshold', '90%')).kept, ['cluster property load-threshold=90%']);
+  const renamed = reconcile(tuned, await withProperty('fencing-max-attempts', '5'));
   t.notMatch(renamed.changes.join(), 'max-attempts', 'also under the name that Pacemaker 3.0.2 gave it');
-  const untuned = carryOver(buildModel(usual), await withProperty('load-threshold', '1000%'));
+  const untuned = reconcile(buildModel(usual), await withProperty('load-threshold', '1000%'));
   t.notMatch(untuned.changes.join(), 'cluster property');
   t.same(untuned.outdated, []);
 });
@@ -234,7 +234,7 @@ test('fencing that is off already needs no change; fencing that is on is named',
       `<cluster_property_set id="p"><nvpair id="p1" name="stonith-enabled" value="${value}"/></cluster_property_set>`,
     );
   const changes = async (value: string) =>
-    carryOver(buildModel(usual, { noFencing: true }), await property(value)).changes.slice(2);
+    reconcile(buildModel(usual, { noFencing: true }), await property(value)).changes.slice(2);
   t.same(await changes('off'), []);
   t.same(await changes('true'), ['set the cluster property stonith-enabled=false, which is true now']);
 });
@@ -253,7 +253,7 @@ async function registeredFormerly(edit = (text: string) => text) {
 }
 
 test('a group of the former shape gets the network resource beside it', async (t) => {
-  const carried = carryOver(buildModel(usual, { storage }), await registeredFormerly());
+  const carried = reconcile(buildModel(usual, { storage }), await registeredFormerly());
   t.equal(carried.isNew, false);
   t.same(carried.changes, [
     'set xcat-services except=network',
@@ -270,7 +270,7 @@ test('what an administrator has told the services holds for the new resource too
     );
     return changed('name="migration-threshold" value="3"', 'name="migration-threshold" value="5"')(params(text));
   };
-  const { model: merged, changes } = carryOver(buildModel(usual, { storage }), await registeredFormerly(own));
+  const { model: merged, changes } = reconcile(buildModel(usual, { storage }), await registeredFormerly(own));
   t.equal(changes[0], 'set xcat-services except=network', 'his list stays as it is');
   const settings = (set: { readonly settings: readonly { name: string; value: string }[] }) =>
     Object.fromEntries(set.settings.map(({ name, value }) => [name, value]));
@@ -284,7 +284,7 @@ test('what an administrator has told the services holds for the new resource too
 
 test('lists of services belong to the administrator once they are registered', async (t) => {
   const edit = changed('name="except" value="xcatd,consoles"', 'name="except" value="xcatd,consoles,ntp"');
-  const carried = carryOver(buildModel(usual, { storage }), await registered(edit));
+  const carried = reconcile(buildModel(usual, { storage }), await registered(edit));
   t.same([carried.changes, carried.kept], [[], ['xcat-network except=xcatd,consoles,ntp']]);
   t.match(render(carried.model, 'cib', templates), /value="xcatd,consoles,ntp"/);
 });
@@ -292,7 +292,7 @@ test('lists of services belong to the administrator once they are registered', a
 test('a network resource whose constraints are gone gets them again', async (t) => {
   const whole = render(buildModel(usual, { storage }), 'cib', templates);
   const bare = await cib(sectionOf(whole, 'resources'));
-  t.same(carryOver(model(), bare).changes, [
+  t.same(reconcile(model(), bare).changes, [
     'add order: start xcat-shareddata, then start xcat-network',
     'add colocation: xcat-network where xcat-shareddata is',
     'add order: stop xcat-db, then stop xcat-network (Optional)',
@@ -310,13 +310,13 @@ test('ids that are something else', async (t) => {
   ];
   for (const resources of others) {
     const live = await cib(resources);
-    t.equal(await failureOf(() => carryOver(model(), live)), 'id-taken', resources);
+    t.equal(await failureOf(() => reconcile(model(), live)), 'id-taken', resources);
   }
 });
 
 test("another provider's resource of our name and type, in our group", async (t) => {
   const live = await registered(changed('provider="xcat" type="xcat-db"', 'provider="site" type="xcat-db"'));
-  t.throws(() => carryOver(model(), live), {
+  t.throws(() => reconcile(model(), live), {
     id: 'id-taken',
     message: /a resource ocf:site:xcat-db of the name xcat-db/,
   });
@@ -324,5 +324,5 @@ test("another provider's resource of our name and type, in our group", async (t)
 
 test('a group with a member missing is not completed behind the others', async (t) => {
   const live = await registered((text) => text.replace(/<primitive id="xcat-db".*?<\/primitive>/s, ''));
-  t.throws(() => carryOver(model(), live), { id: 'partly-registered', message: /lacks xcat-db,/ });
+  t.throws(() => reconcile(model(), live), { id: 'partly-registered', message: /lacks xcat-db,/ });
 });

@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import { generate } from '../../../../lib/cli/generate';
 import { fileSystemOf, fileSystemProblems, mountCommand } from '../../../../lib/cluster/configuration/storage';
-import { disagreements, settle } from '../../../../lib/site/rules/agreement';
+import { disagreements, inheritOptions } from '../../../../lib/site/rules/agreement';
 import { options, record } from '../../setup/samples';
 import { templates } from '../sources';
 
@@ -71,11 +71,11 @@ test('a tag that an earlier release recorded is the same device as its link', as
   const records = [{ ...record, filesystem: { device: `UUID=${uuid}`, type: 'xfs' } }];
   const link = `/dev/disk/by-uuid/${uuid}`;
   for (const given of [{}, { device: `UUID=${uuid}`, fstype: 'xfs' }, { device: link, fstype: 'xfs' }]) {
-    const settled = settle({ ...options, ...given }, records);
+    const settled = inheritOptions({ ...options, ...given }, records);
     t.same(settled.filesystem, { device: link, type: 'xfs' });
     t.same(disagreements(options, settled, 24, records), []);
   }
-  const other = settle({ ...options, device: 'LABEL=other', fstype: 'xfs' }, records);
+  const other = inheritOptions({ ...options, device: 'LABEL=other', fstype: 'xfs' }, records);
   t.match(disagreements(options, other, 24, records), [
     { evidence: /^--device is \/dev\/disk\/by-label\/other xfs here/ },
   ]);

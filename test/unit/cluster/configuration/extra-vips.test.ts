@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
-import { carryOver } from '../../../../lib/cluster/change/reconcile';
+import { reconcile } from '../../../../lib/cluster/change/reconcile';
 import { foreignResourcesProblem, ownedObjects } from '../../../../lib/cluster/change/unregister';
 import { extraVipProblems, isExtraVipId, readExtraVip } from '../../../../lib/cluster/configuration/extra-vips';
 import { buildModel, type ClusterModel } from '../../../../lib/cluster/configuration/model';
@@ -78,16 +78,16 @@ test('a template without a place for them is refused only if there are any', asy
 test('adding an address to a registered group changes nothing else, and a second time nothing', async (t) => {
   const model = buildModel(usual, { addresses });
   t.same(
-    carryOver(model, await registered(buildModel(usual))).changes,
+    reconcile(model, await registered(buildModel(usual))).changes,
     ids.map((id) => `add resource ${id} beside the group, where xcat-vip is`),
   );
   const live = await registered(model);
-  t.same(carryOver(model, live).changes, []);
-  t.same(carryOver(buildModel(usual, { addresses: [{ ip: '10.1.0.100' }] }), live).changes, []);
+  t.same(reconcile(model, live).changes, []);
+  t.same(reconcile(buildModel(usual, { addresses: [{ ip: '10.1.0.100' }] }), live).changes, []);
   t.match(registeredExtraVips(live), addresses);
   t.same(retriedResources(live).slice(-2), ids);
   const loose = await registered(model, (xml) => xml.replace(/<rsc_colocation id="xcat-vip-10[^>]*>/, ''));
-  t.same(carryOver(model, loose).changes, [`add colocation: ${ids[0]} where xcat-vip is`]);
+  t.same(reconcile(model, loose).changes, [`add colocation: ${ids[0]} where xcat-vip is`]);
 });
 
 test('a removal takes them out of the cluster, also one that was added to the group by hand', async (t) => {

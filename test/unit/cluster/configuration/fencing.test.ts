@@ -2,11 +2,11 @@ import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
 import {
-  exposedSecrets,
+  exposedSecretWarnings,
   fenceProblem,
   readFence,
   secondDeviceProblem,
-  strippedValues,
+  strippedValueWarnings,
 } from '../../../../lib/cluster/configuration/fencing';
 import { Failure } from '../../../../lib/ocf/failure';
 
@@ -79,15 +79,15 @@ test('a password is taken as it was saved, refused where the CIB would alter it,
   for (const content of [Buffer.from('Grüße1', 'latin1'), 'Sec\tret', 'Sec\x1bret', 'Secrüt&1', '#Default']) {
     t.throws(() => read(content), { code: 2, message: /^(?!.*Sec)/ }, JSON.stringify(String(content)));
   }
-  t.match(strippedValues(read('Secret1 \n')), [/^--fence mn1: password ends in a space, which/]);
-  t.match(strippedValues(read('"Secret1"\n')), [/^--fence mn1: password is enclosed in double quotes, which/]);
-  t.same(strippedValues(read(' "Secret1\n')), []);
+  t.match(strippedValueWarnings(read('Secret1 \n')), [/^--fence mn1: password ends in a space, which/]);
+  t.match(strippedValueWarnings(read('"Secret1"\n')), [/^--fence mn1: password is enclosed in double quotes, which/]);
+  t.same(strippedValueWarnings(read(' "Secret1\n')), []);
 });
 
 test('secrets that release 3e3a6b7 accepted on the command line are accepted, with a warning', async (t) => {
   const text = 'mn1=fence_x:ip=1,community=private,api_key=abc';
   t.match(readFence(text), { params: { community: 'private', api_key: 'abc' }, secrets: ['community', 'api_key'] });
-  t.match(exposedSecrets(text), [/other users may see community:/, /other users may see api_key:/]);
-  t.notMatch(exposedSecrets(text).join(), /private|abc/);
-  t.same(exposedSecrets('mn1=fence_x:community=@/root/community,password_script=/root/get'), []);
+  t.match(exposedSecretWarnings(text), [/other users may see community:/, /other users may see api_key:/]);
+  t.notMatch(exposedSecretWarnings(text).join(), /private|abc/);
+  t.same(exposedSecretWarnings('mn1=fence_x:community=@/root/community,password_script=/root/get'), []);
 });

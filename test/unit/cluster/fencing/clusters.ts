@@ -1,4 +1,4 @@
-import { carryOver } from '../../../../lib/cluster/change/reconcile';
+import { reconcile } from '../../../../lib/cluster/change/reconcile';
 import { plannedFencing } from '../../../../lib/cluster/configuration/arbiter';
 import type { FenceRequest } from '../../../../lib/cluster/configuration/fencing';
 import { buildModel } from '../../../../lib/cluster/configuration/model';
@@ -69,7 +69,7 @@ export function planned(cib: Cib, fences: FenceRequest[] = []) {
 
 /** What a run of the set-up does; `changes` has those that concern fencing. */
 export function registration(cib: Cib, fences: FenceRequest[] = [], options = usual) {
-  const carried = carryOver(buildModel(options, { fences, existing: readFencing(cib) }), cib);
+  const carried = reconcile(buildModel(options, { fences, existing: readFencing(cib) }), cib);
   const changes = carried.changes.filter((line) => !/^add (group|resource|operation|order|colocation)/.test(line));
   return { ...carried, changes };
 }

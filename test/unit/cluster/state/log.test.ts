@@ -1,6 +1,6 @@
 import { test } from 'tap';
-import type { Operated } from '../../../../lib/cluster/state/history';
-import { parseLog, wholeHistory } from '../../../../lib/cluster/state/log';
+import type { OperationRecord } from '../../../../lib/cluster/state/history';
+import { mergeHistory, parseLog } from '../../../../lib/cluster/state/log';
 
 process.env.TZ = 'UTC';
 
@@ -42,14 +42,14 @@ test('an operation is followed from its beginning to its end, as exactly as the 
 
 test('what the CIB remembers gets the better times; what it has forgotten comes behind', (t) => {
   const log = parseLog(lines('.250'), names, now);
-  const remembered: Operated = {
+  const remembered: OperationRecord = {
     ...stop,
     since: Math.floor(log.operations[0]?.since ?? 0),
     ended: log.operations[0]?.ended ?? 0,
   };
-  t.same(wholeHistory([remembered], log), log.operations);
+  t.same(mergeHistory([remembered], log), log.operations);
   const later = { ...remembered, task: 'start', code: 0 };
-  t.same(wholeHistory([later], log), [later, ...log.operations]);
+  t.same(mergeHistory([later], log), [later, ...log.operations]);
   t.end();
 });
 

@@ -8,7 +8,7 @@ import { type Test, test } from 'tap';
 import { prove } from '../../../../lib/failover/drill/proofs';
 import { askTftpServer, askTimeServer } from '../../../../lib/host/network/datagrams';
 import { Deadline } from '../../../../lib/ocf/deadline';
-import { type Site, unknownSite } from '../../../../lib/xcat/client';
+import { type SiteTable, unknownSite } from '../../../../lib/xcat/client';
 
 const ip = '127.0.0.1';
 
@@ -18,7 +18,7 @@ async function portOf(t: Test, server: Server): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-function askOnce(service: 'xcatd' | 'http', site: Partial<Site>) {
+function askOnce(service: 'xcatd' | 'http', site: Partial<SiteTable>) {
   const target = { ip, extraIps: [], site: { ...unknownSite, ...site }, isHere: true };
   return prove(service, target, new AbortController().signal, Deadline.in(0));
 }

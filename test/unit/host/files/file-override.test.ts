@@ -2,7 +2,7 @@ import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { outputFileSync } from 'fs-extra';
 import { type Test, test } from 'tap';
-import { keepStandIns, putStandIns, restoreOwnFiles } from '../../../../lib/host/files/file-override';
+import { makeOverridesPermanent, overrideFiles, restoreOwnFiles } from '../../../../lib/host/files/file-override';
 
 /** A directory with a file of the host's own, and what tells whether it is that very file. */
 function host(t: Test): { path: string; records: string; own: () => string } {
@@ -23,7 +23,7 @@ const isOwn = 'own key\ntrue';
 
 test('another file stands in, and the own one comes back, the very same', async (t) => {
   const { path, records, own } = host(t);
-  t.strictSame(await putStandIns('key', [{ path, text: 'role key\n', mode: 0o600 }], records), []);
+  t.strictSame(await overrideFiles('key', [{ path, text: 'role key\n', mode: 0o600 }], records), []);
   t.strictSame([readFileSync(path, 'utf8'), statSync(path).mode & 0o777], ['role key\n', 0o600]);
   t.strictSame(await restoreOwnFiles('key', records), []);
   t.equal(own(), isOwn);
@@ -33,7 +33,7 @@ test('another file stands in, and the own one comes back, the very same', async 
 
 test('put twice, with another text the second time, it is given back all the same', async (t) => {
   const { path, records, own } = host(t);
-  for (const text of ['role key\n', 'newer key\n']) await putStandIns('key', [{ path, text, mode: 0o600 }], records);
+  for (const text of ['role key\n', 'newer key\n']) await overrideFiles('key', [{ path, text, mode: 0o600 }], records);
   t.equal(readFileSync(path, 'utf8'), 'newer key\n');
   t.strictSame(await restoreOwnFiles('key', records), []);
   t.equal(own(), isOwn);
@@ -42,7 +42,7 @@ test('put twice, with another text the second time, it is given back all the sam
 test('where there was none there is none again, nor its directory', async (t) => {
   const { path, records } = host(t);
   const fresh = join(path, '../../new/id_ed25519');
-  await putStandIns('key', [{ path: fresh, text: 'role key\n', mode: 0o600 }], records);
+  await overrideFiles('key', [{ path: fresh, text: 'role key\n', mode: 0o600 }], records);
   t.equal(statSync(join(fresh, '..')).mode & 0o777, 0o700);
   t.strictSame(await restoreOwnFiles('key', records), []);
   t.notOk(existsSync(join(fresh, '..')));
@@ -50,12 +50,12 @@ test('where there was none there is none again, nor its directory', async (t) =>
 
 test('one that somebody has changed stays, and the own one waits beside it', async (t) => {
   const { path, records } = host(t);
-  await putStandIns('key', [{ path, text: 'role key\n', mode: 0o600 }], records);
+  await overrideFiles('key', [{ path, text: 'role key\n', mode: 0o600 }], records);
   writeFileSync(path, 'by hand\n');
   const kept = join(dirname(path), '.id_rsa.xcatha-before');
   t.strictSame(await restoreOwnFiles('key', records), [kept]);
   t.strictSame([readFileSync(path, 'utf8'), readFileSync(kept, 'utf8')], ['by hand\n', 'own key\n']);
-  t.strictSame(await putStandIns('key', [{ path, text: 'role key\n', mode: 0o600 }], records), []);
+  t.strictSame(await overrideFiles('key', [{ path, text: 'role key\n', mode: 0o600 }], records), []);
   t.equal(readFileSync(path, 'utf8'), 'role key\n', 'and does not keep the next one out');
 });
 
@@ -79,19 +79,19 @@ test('what stands in may stay for good: the own one waits under a name that says
   const { path, records } = host(t);
   const before = `${path}.xcatha-before`;
   for (const expected of [before, `${before}-2`]) {
-    await putStandIns('key', [{ path, text: `${expected}\n`, mode: 0o600 }], records);
-    t.strictSame(keepStandIns('key', records), [expected]);
+    await overrideFiles('key', [{ path, text: `${expected}\n`, mode: 0o600 }], records);
+    t.strictSame(makeOverridesPermanent('key', records), [expected]);
     t.equal(readFileSync(path, 'utf8'), `${expected}\n`);
   }
   t.equal(readFileSync(before, 'utf8'), 'own key\n');
-  t.strictSame(keepStandIns('key', records), [], 'once more does nothing');
+  t.strictSame(makeOverridesPermanent('key', records), [], 'once more does nothing');
   t.strictSame(await restoreOwnFiles('key', records), [], 'and nothing goes back');
   t.equal(readFileSync(path, 'utf8'), `${before}-2\n`);
 });
 
 test('a damaged record does not count as none: it says where the own files are', async (t) => {
   const { path, records } = host(t);
-  await putStandIns('key', [{ path, text: 'role key\n', mode: 0o600 }], records);
+  await overrideFiles('key', [{ path, text: 'role key\n', mode: 0o600 }], records);
   for (const damaged of ['', '[{"path":', '{}', '[{"path":"/x"}]']) {
     writeFileSync(join(records, 'key.json'), damaged);
     await t.rejects(restoreOwnFiles('key', records), { message: /key\.json is damaged: .*\.NAME\.xcatha-local/ });

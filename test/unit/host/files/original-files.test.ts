@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import { outputFileSync } from 'fs-extra';
 import { type Test, test } from 'tap';
 import {
-  areFilesKept,
-  changedSinceKept,
-  forgetKeptFiles,
-  keepFiles,
-  restoreKeptFiles,
+  changedSinceSaved,
+  discardOriginalFiles,
+  hasOriginalFiles,
+  restoreOriginalFiles,
+  saveOriginalFiles,
 } from '../../../../lib/host/files/original-files';
 
 /** A host with one configuration file, one that is a link, and one that is not there. */
@@ -22,41 +22,41 @@ function host(t: Test) {
 
 test('what others write over, put in the place of a link or add gives way to what was there', async (t) => {
   const { named, link, absent, kept, paths } = host(t);
-  await keepFiles(paths, kept);
+  await saveOriginalFiles(paths, kept);
   t.equal(statSync(kept).mode & 0o777, 0o700, 'for root alone: some name a key');
-  t.strictSame(changedSinceKept(kept), []);
+  t.strictSame(changedSinceSaved(kept), []);
   writeFileSync(named, 'of xCAT\n');
   chmodSync(named, 0o666);
   rmSync(link);
   writeFileSync(link, 'of xCAT\n');
   writeFileSync(absent, 'of xCAT\n');
-  t.strictSame(changedSinceKept(kept), [named, link, absent]);
-  await restoreKeptFiles(kept);
+  t.strictSame(changedSinceSaved(kept), [named, link, absent]);
+  await restoreOriginalFiles(kept);
   t.strictSame([readFileSync(named, 'utf8'), statSync(named).mode & 0o777], ['own\n', 0o640]);
   t.ok(lstatSync(link).isSymbolicLink());
   t.notOk(existsSync(absent));
-  t.strictSame(changedSinceKept(kept), []);
-  await restoreKeptFiles(kept);
-  forgetKeptFiles(kept);
-  t.strictSame([areFilesKept(kept), existsSync(kept)], [false, false]);
-  await restoreKeptFiles(kept);
+  t.strictSame(changedSinceSaved(kept), []);
+  await restoreOriginalFiles(kept);
+  discardOriginalFiles(kept);
+  t.strictSame([hasOriginalFiles(kept), existsSync(kept)], [false, false]);
+  await restoreOriginalFiles(kept);
   t.equal(readFileSync(named, 'utf8'), 'own\n', 'with nothing kept nothing is done');
 });
 
 test('only the mode has changed', async (t) => {
   const { named, kept, paths } = host(t);
-  await keepFiles(paths, kept);
+  await saveOriginalFiles(paths, kept);
   chmodSync(named, 0o644);
-  await restoreKeptFiles(kept);
+  await restoreOriginalFiles(kept);
   t.equal(statSync(named).mode & 0o777, 0o640);
 });
 
 test('kept once, later texts are not kept', async (t) => {
   const { named, kept, paths } = host(t);
-  await keepFiles(paths, kept);
+  await saveOriginalFiles(paths, kept);
   writeFileSync(named, 'of xCAT\n');
-  await keepFiles(paths, kept);
-  await restoreKeptFiles(kept);
+  await saveOriginalFiles(paths, kept);
+  await restoreOriginalFiles(kept);
   t.equal(readFileSync(named, 'utf8'), 'own\n');
 });
 
@@ -64,28 +64,28 @@ test('killed while it keeps, it counts as not kept, and the next run keeps anew'
   const { named, kept, paths } = host(t);
   const half = join(kept, named);
   outputFileSync(half, 'ow');
-  t.notOk(areFilesKept(kept));
-  await keepFiles(paths, kept);
-  t.strictSame(changedSinceKept(kept), []);
+  t.notOk(hasOriginalFiles(kept));
+  await saveOriginalFiles(paths, kept);
+  t.strictSame(changedSinceSaved(kept), []);
 });
 
 test('killed while it puts back, the next run ends it; where the directory is gone nothing comes back', async (t) => {
   const { named, kept, paths } = host(t);
-  await keepFiles(paths, kept);
+  await saveOriginalFiles(paths, kept);
   writeFileSync(named, 'of xCAT\n');
   writeFileSync(`${named}.xcatha-new`, 'ow');
-  await restoreKeptFiles(kept);
+  await restoreOriginalFiles(kept);
   t.strictSame([readFileSync(named, 'utf8'), existsSync(`${named}.xcatha-new`)], ['own\n', false]);
   rmSync(join(named, '..'), { recursive: true });
-  await restoreKeptFiles(kept);
+  await restoreOriginalFiles(kept);
   t.notOk(existsSync(join(named, '..')));
 });
 
 test('a damaged index does not count as none: nothing is restored, and it says so', async (t) => {
   const { named, kept, paths } = host(t);
-  await keepFiles(paths, kept);
+  await saveOriginalFiles(paths, kept);
   writeFileSync(named, 'of xCAT\n');
   writeFileSync(join(kept, 'index.json'), '{"kept":');
-  await t.rejects(restoreKeptFiles(kept), { message: /index\.json is damaged: .*copy them back/ });
+  await t.rejects(restoreOriginalFiles(kept), { message: /index\.json is damaged: .*copy them back/ });
   t.equal(readFileSync(join(kept, named), 'utf8'), 'own\n');
 });

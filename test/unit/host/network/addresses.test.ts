@@ -2,7 +2,7 @@ import { test } from 'tap';
 import { absolutePathListProblem, absolutePathProblem, trimSlash } from '../../../../lib/host/files/paths';
 import { hostNameProblem } from '../../../../lib/host/names/hostname';
 import { type HeldAddress, isHeldAndUp } from '../../../../lib/host/network/addresses';
-import { placeFor } from '../../../../lib/host/network/claim';
+import { addressPlacement } from '../../../../lib/host/network/claim';
 import { interfaceProblem, linkState, splitAlias } from '../../../../lib/host/network/interfaces';
 import { failureFrom } from '../../support';
 import { judges } from '../judges';
@@ -62,55 +62,60 @@ const held: readonly HeldAddress[] = [
 ];
 
 test('the place of an address comes from the network that holds it', async (t) => {
-  t.strictSame(placeFor('10.0.0.100', undefined, undefined, held), {
+  t.strictSame(addressPlacement('10.0.0.100', undefined, undefined, held), {
     nic: 'other0',
     ip: '10.0.0.100',
     prefix: 24,
     label: 'other0:0',
   });
-  t.strictSame(placeFor('10.1.9.9', 'lo', undefined, held), { nic: 'lo', ip: '10.1.9.9', prefix: 16, label: 'lo:0' });
+  t.strictSame(addressPlacement('10.1.9.9', 'lo', undefined, held), {
+    nic: 'lo',
+    ip: '10.1.9.9',
+    prefix: 16,
+    label: 'lo:0',
+  });
 });
 
 test('the place of an IPv6 address is found in the same way; it has no label', async (t) => {
   const place = { nic: 'other0', ip: 'fd00::100', prefix: 64, label: undefined };
-  t.strictSame(placeFor('fd00::100', undefined, undefined, held), place);
-  t.strictSame(placeFor('fd00:1::100', 'lo:0', '64', held), { ...place, nic: 'lo', ip: 'fd00:1::100' });
+  t.strictSame(addressPlacement('fd00::100', undefined, undefined, held), place);
+  t.strictSame(addressPlacement('fd00:1::100', 'lo:0', '64', held), { ...place, nic: 'lo', ip: 'fd00:1::100' });
   for (const ip of ['fd00:1::100', '2001:db8::2'])
-    t.equal((await failureFrom(() => placeFor(ip, undefined, undefined, held))).id, 'no-network', ip);
-  const refused = await failureFrom(() => placeFor('fd00::', undefined, undefined, held));
+    t.equal((await failureFrom(() => addressPlacement(ip, undefined, undefined, held))).id, 'no-network', ip);
+  const refused = await failureFrom(() => addressPlacement('fd00::', undefined, undefined, held));
   t.strictSame([refused.id, refused.code], ['no-host-address', 2]);
 });
 
 test('what was asked for wins over what is found', async (t) => {
-  t.strictSame(placeFor('10.1.9.9', 'lo:ha', '255.255.255.0', held), {
+  t.strictSame(addressPlacement('10.1.9.9', 'lo:ha', '255.255.255.0', held), {
     nic: 'lo',
     ip: '10.1.9.9',
     prefix: 24,
     label: 'lo:ha',
   });
-  t.equal(placeFor('172.16.0.1', 'lo', '32', held).prefix, 32);
+  t.equal(addressPlacement('172.16.0.1', 'lo', '32', held).prefix, 32);
 });
 
 test('the address itself, already there, is no network for itself', async (t) => {
   const itself = { nic: 'lo', ip: '10.9.9.9', prefix: 32, label: undefined };
-  t.equal((await failureFrom(() => placeFor('10.9.9.9', 'lo', undefined, [itself]))).id, 'no-network');
+  t.equal((await failureFrom(() => addressPlacement('10.9.9.9', 'lo', undefined, [itself]))).id, 'no-network');
 });
 
 test('the first and the last address of a network are no place for a host', async (t) => {
-  const refused = await failureFrom(() => placeFor('10.0.0.255', undefined, undefined, held));
+  const refused = await failureFrom(() => addressPlacement('10.0.0.255', undefined, undefined, held));
   t.strictSame([refused.id, refused.code], ['no-host-address', 2]);
 });
 
 test('a label that the kernel would refuse is left out', async (t) => {
   const long = { nic: 'enp0s31f6np012', ip: '10.0.0.1', prefix: 24, label: undefined };
-  t.equal(placeFor('10.0.0.100', undefined, undefined, [long]).label, undefined);
+  t.equal(addressPlacement('10.0.0.100', undefined, undefined, [long]).label, undefined);
 });
 
 test('no such interface is 5, no network for the address is 2; both say what to do', async (t) => {
-  const absent = await failureFrom(() => placeFor('10.0.0.100', 'nonesuch0', undefined, held));
+  const absent = await failureFrom(() => addressPlacement('10.0.0.100', 'nonesuch0', undefined, held));
   t.strictSame([absent.id, absent.code], ['nic-absent', 5]);
   t.match(absent.message, 'nonesuch0');
-  const nowhere = await failureFrom(() => placeFor('172.16.0.1', undefined, undefined, held));
+  const nowhere = await failureFrom(() => addressPlacement('172.16.0.1', undefined, undefined, held));
   t.strictSame([nowhere.id, nowhere.code], ['no-network', 2]);
   t.match(nowhere.message, /172\.16\.0\.1.*set the interface and the netmask/);
 });

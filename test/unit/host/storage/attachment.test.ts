@@ -20,11 +20,11 @@ import {
   attachmentState,
   checkAttachable,
   detach,
-  keptNewer,
-  located,
+  keptNewerDirectories,
+  withMountDetails,
 } from '../../../../lib/host/storage/attachment';
 import { mountAt, readMounts } from '../../../../lib/host/storage/mounts';
-import { endReplacing, replacementAt, takeIn } from '../../../../lib/host/storage/replacement';
+import { adoptReplacement, finishReplacements, replacementAt } from '../../../../lib/host/storage/replacement';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { failureFrom } from '../../support';
 
@@ -151,7 +151,7 @@ test('what has come into the place of a link is kept, whatever is done next', as
     else await detach(attachment, deadline, say);
     t.strictSame(readdirSync(path), [act === 'attach' ? 'data' : 'own'], act);
     t.strictSame(
-      keptNewer(path).map((kept) => readdirSync(kept)),
+      keptNewerDirectories(path).map((kept) => readdirSync(kept)),
       [['newer']],
       act,
     );
@@ -187,7 +187,7 @@ test('newer content becomes the shared data; the former one is kept beside it', 
   const shared = dirname(source);
   // Half a copy of an attempt that was killed.
   mkdirSync(join(shared, 'xcat.xcatha-incoming', 'half'), { recursive: true });
-  await takeIn(attachment, shared, deadline);
+  await adoptReplacement(attachment, shared, deadline);
   t.strictSame(readdirSync(source), ['newer']);
   t.strictSame(readdirSync(`${source}.xcatha-before`), ['data']);
   t.strictSame(readdirSync(shared).sort(), ['xcat', 'xcat.xcatha-before']);
@@ -201,7 +201,7 @@ test('killed in the middle of that, the next start ends it, on whichever node', 
     const { source, attachment } = scene(t);
     renameSync(source, successorPath(source));
     if (formerIsThere) mkdirSync(source);
-    await endReplacing(dirname(source), [attachment], deadline);
+    await finishReplacements(dirname(source), [attachment], deadline);
     t.strictSame(readdirSync(source), ['data']);
     t.notOk(existsSync(successorPath(source)));
   }
@@ -219,7 +219,7 @@ test('a bind mount is known for ours also when the shared directory is no longer
   t.equal(attachmentState({ path: '/proc', source: '/nowhere/proc', device }), 'attached');
   t.equal(attachmentState({ path: '/proc', source: '/nowhere/proc', device: '0:0' }), 'foreign');
   const given = { path: '/a', source: '/proc/sys' };
-  t.strictSame(located([given], 'bind'), [{ ...given, by: 'bind', device }]);
-  const [covering = given] = located([{ path: '/proc', source: '/proc/sys' }], 'bind');
+  t.strictSame(withMountDetails([given], 'bind'), [{ ...given, by: 'bind', device }]);
+  const [covering = given] = withMountDetails([{ path: '/proc', source: '/proc/sys' }], 'bind');
   t.equal(attachmentState(covering), 'foreign', 'what was there before is not, though it is of the same file system');
 });

@@ -2,7 +2,7 @@ import { test } from 'tap';
 import {
   fileSystemProblem,
   isBindOf,
-  isForOneNode,
+  isSingleNodeFileSystem,
   mountAt,
   mountOf,
   ownFileSystem,
@@ -40,7 +40,7 @@ test('a line of mountinfo', async (t) => {
 
 test('what a second mount would destroy', async (t) => {
   const judged = (type: string, source: string) =>
-    parseMounts(`22 1 0:22 / /shared rw - ${type} ${source} rw\n`).map(isForOneNode)[0];
+    parseMounts(`22 1 0:22 / /shared rw - ${type} ${source} rw\n`).map(isSingleNodeFileSystem)[0];
   t.same(
     [judged('ext4', '/dev/sdb'), judged('xfs', '/dev/mapper/xcat'), judged('zfs', 'tank/xcat')],
     [true, true, true],

@@ -2,7 +2,7 @@ import { test } from 'tap';
 import { withoutVirtualAddresses, wrongGateways, wrongInterfaces } from '../../../../lib/services/dhcp/attributes';
 import { type Placement, probedInterface } from '../../../../lib/services/dhcp/placement';
 import type { Row } from '../../../../lib/xcat/client';
-import type { WrongAttribute } from '../../../../lib/xcat/tables';
+import type { AttributeChange } from '../../../../lib/xcat/tables';
 
 const vip = '10.0.0.100';
 const resolved = new Map(Object.entries({ 'mn1-b': '10.1.0.1', 'xcatmn-b': '10.1.0.100' }));
@@ -42,7 +42,7 @@ function tables(site: Row = {}, main: Row = {}, second: Row = {}, noderes: Row[]
 }
 
 const hierarchy = [{ node: 'rack1', servicenode: 'sn1' }];
-const texts = (wrong: WrongAttribute[]) => wrong.map((one) => `${one.object} ${one.attribute}=${one.wanted}`.trim());
+const texts = (wrong: AttributeChange[]) => wrong.map((one) => `${one.object} ${one.attribute}=${one.wanted}`.trim());
 const interfacesFor = (given: ReturnType<typeof tables>, placement: Placement) =>
   wrongInterfaces(given, placement).find(({ attribute }) => attribute === 'dhcpinterfaces')?.wanted;
 

@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import {
+  configuredInterfaces,
   type Interfaces,
-  namedInterfaces,
   renamingFor,
   withRenamedInterfaces,
 } from '../../../../lib/services/dhcp/interface-names';
@@ -14,7 +14,7 @@ function node(networks: Readonly<Record<string, number>>): Interfaces {
 
 /** The text after moves from the first node to each of the others. */
 function moved(text: string, first: Interfaces, ...others: readonly Interfaces[]): string | undefined {
-  let named = namedInterfaces([text], first);
+  let named = configuredInterfaces([text], first);
   for (const next of others) {
     const renaming = renamingFor(named, next);
     if (!renaming) return undefined;
@@ -28,7 +28,7 @@ const isc = (one: string, other: string) =>
   `# such as "eth0 eth2"\nINTERFACESv4="${one} ${other}" # ours\nshared-network ${one} {\n option host-name "eth0";\n} # ${one} nic_end\n`;
 
 test('interfaces are matched by their networks, also where the names are swapped', async (t) => {
-  t.same(namedInterfaces([isc('eth0', 'eth1')], mn1).interfaces, ['eth0', 'eth1']);
+  t.same(configuredInterfaces([isc('eth0', 'eth1')], mn1).interfaces, ['eth0', 'eth1']);
   t.equal(moved(isc('eth0', 'eth1'), mn1, node({ br0: 0, 'bond0.5': 1 })), isc('br0', 'bond0.5'));
   t.equal(moved(isc('eth0', 'eth1'), mn1, node({ eth0: 1, eth1: 0 })), isc('eth1', 'eth0'));
   t.equal(moved('DHCPDARGS=eth0\n', mn1, node({ ens3: 0 })), 'DHCPDARGS="ens3"\n');

@@ -6,10 +6,10 @@ import { Deadline } from '../../../../lib/ocf/deadline';
 import { type RoleState, roleStateIn } from '../../../../lib/role-state/role-state';
 import {
   installExports,
-  keepExports,
+  makeExportsPermanent,
   restoreOwnExports,
   saveExports,
-  saveFirstExports,
+  saveInitialExports,
   withdrawExports,
 } from '../../../../lib/services/nfs/exports';
 import { exportsBelongToRole } from '../../../../lib/services/nfs/service';
@@ -36,7 +36,7 @@ test("a node's own files come back byte for byte after it has been active", asyn
   const own = Buffer.from('# caf\xe9 \\\n/install a(ro) \\\n  b(rw) # $& \\\n/home d(rw)\n\n/install/x e', 'latin1');
   writeFileSync('/etc/exports', own);
   const all = exported();
-  await saveFirstExports(places, roleState);
+  await saveInitialExports(places, roleState);
   await withdrawExports(places);
   const passive = readFileSync('/etc/exports');
   t.strictSame(exported(), ['/home d']);
@@ -67,7 +67,7 @@ test('edits of the active node follow; those of a passive node are reported', as
 
 test('a path that is no longer shared gets its own line back', async (t) => {
   const roleState = node(t, { '/etc/exports': '/install a\n/srv/b\u00fccher b\n' });
-  await saveFirstExports(places, roleState);
+  await saveInitialExports(places, roleState);
   await withdrawExports(places);
   share(['/install']);
   await installExports(roleState);
@@ -80,7 +80,7 @@ test("the node that goes on with xCAT alone keeps the management node's lines", 
   await roleState.write('nfs-exports', { files: { '/etc/exports': ['/install shared\n'] } });
   await withdrawExports(places);
   for (const run of ['first', 'repeated']) {
-    await keepExports(places, roleState);
+    await makeExportsPermanent(places, roleState);
     t.equal(readFileSync('/etc/exports', 'utf8'), '/install shared\n/home d\n', run);
   }
 });

@@ -1,11 +1,11 @@
 import { test } from 'tap';
-import { numbersIn } from '../../../../lib/host/accounts';
+import { parseAccountIds } from '../../../../lib/host/accounts';
 import {
   accountDifferences,
   interfaceDifferences,
   namedInterfaces,
   ownersCommand,
-  ownersIn,
+  parseOwners,
 } from '../../../../lib/site/facts/node-differences';
 
 const node = (name: string, users: Record<string, number>, groups: Record<string, number> = {}) => ({
@@ -15,16 +15,19 @@ const node = (name: string, users: Record<string, number>, groups: Record<string
 const owners = { users: [1001], groups: [] };
 
 test('accounts and their numbers, as /etc/passwd and /etc/group have them', async (t) => {
-  t.strictSame(numbersIn('root:x:0:0:root:/root:/bin/sh\n# a:x:7:\n+nis::::\npostgres:x:104:110::/var:/bin/sh\n'), {
-    root: 0,
-    postgres: 104,
-  });
-  t.strictSame(numbersIn('adm:x:4:syslog\nssl-cert:x:109:postgres\n'), { adm: 4, 'ssl-cert': 109 });
+  t.strictSame(
+    parseAccountIds('root:x:0:0:root:/root:/bin/sh\n# a:x:7:\n+nis::::\npostgres:x:104:110::/var:/bin/sh\n'),
+    {
+      root: 0,
+      postgres: 104,
+    },
+  );
+  t.strictSame(parseAccountIds('adm:x:4:syslog\nssl-cert:x:109:postgres\n'), { adm: 4, 'ssl-cert': 109 });
 });
 
 test('who owns something: each number once, root aside; images of compute nodes are not looked into', async (t) => {
-  t.strictSame(ownersIn('33 33\n0 33\n1001 0\n33 33\nfind: odd words\n'), { users: [33, 1001], groups: [33] });
-  t.strictSame(ownersIn(''), { users: [], groups: [] });
+  t.strictSame(parseOwners('33 33\n0 33\n1001 0\n33 33\nfind: odd words\n'), { users: [33, 1001], groups: [33] });
+  t.strictSame(parseOwners(''), { users: [], groups: [] });
   t.match(ownersCommand(['/install'], 3).join(' '), /^find -H \/install -maxdepth 3 -name rootimg -prune -o /);
 });
 

@@ -4,16 +4,16 @@ import { agent as xcatDb } from '../../../../agents/xcat-db';
 import { staticHostname } from '../../../../lib/host/names/static-hostname';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { fact } from '../../../../lib/site/fact';
-import { dumpFiles, nameFacts } from '../../../../lib/site/facts/host';
+import { backupJobFiles, nameFacts } from '../../../../lib/site/facts/host';
 import { engineProblem } from '../../../../lib/site/rules/own-xcat';
-import type { Look } from '../../../../lib/site/site';
+import type { Facts } from '../../../../lib/site/site';
 import { parseCfgloc } from '../../../../lib/xcat/cfgloc';
 import { localSet, readManifest } from '../../../../lib/xcat/manifest';
 import { machine } from '../../agents/machine';
 import { checked, passiveLook } from '../../check/samples';
 import { printed } from '../../support';
 
-function resultOf(id: string, look: Look) {
+function resultOf(id: string, look: Facts) {
   return checked(look).find((result) => result.id === id);
 }
 
@@ -86,5 +86,5 @@ test("a dump counts only if its job has xCAT's commands in PATH", async (t) => {
     '/etc/cron.d/profile': `${job} . /etc/profile.d/xcat.sh && dumpxCATdb -p /b\n`,
   };
   machine(t, { files });
-  t.strictSame(dumpFiles().sort(), Object.keys(files).slice(1));
+  t.strictSame(backupJobFiles().sort(), Object.keys(files).slice(1));
 });

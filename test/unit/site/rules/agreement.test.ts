@@ -4,11 +4,11 @@ import {
   databaseProblem,
   disagreements,
   hostnameProblem,
+  inheritOptions,
   joinProblems,
   nodesProblem,
-  settle,
   versionProblems,
-  withoutLost,
+  withoutRemovedNodes,
 } from '../../../../lib/site/rules/agreement';
 import type { Manifest } from '../../../../lib/xcat/manifest';
 import { options, record } from '../../setup/samples';
@@ -27,25 +27,25 @@ const of = (xcatVersion: string) => ({ xcatVersion, distribution: 'debian 12' })
 
 test('what a later node leaves out is what the first one was told', async (t) => {
   const first = { ...record, attach: 'bind' as const, after: 'fs', nodes: ['mn1', 'mn2'] };
-  t.same(settle(options, [first]), { hostname: 'xcatmn', attach: 'bind', after: 'fs', nodes: ['mn1', 'mn2'] });
-  t.same(printed(disagreements)(options, settle(options, [first]), 24, [first]), []);
+  t.same(inheritOptions(options, [first]), { hostname: 'xcatmn', attach: 'bind', after: 'fs', nodes: ['mn1', 'mn2'] });
+  t.same(printed(disagreements)(options, inheritOptions(options, [first]), 24, [first]), []);
 });
 
 test('new data is attached by bind mounts; a set that has links goes on with them', async (t) => {
   const given = { ...options, hostname: 'xcatmn' };
-  t.equal(settle(given, []).attach, 'bind');
-  t.equal(settle(given, [record]).attach, 'symlink');
-  t.equal(settle({ ...given, attach: 'symlink' }, []).attach, 'symlink');
+  t.equal(inheritOptions(given, []).attach, 'bind');
+  t.equal(inheritOptions(given, [record]).attach, 'symlink');
+  t.equal(inheritOptions({ ...given, attach: 'symlink' }, []).attach, 'symlink');
 });
 
 test('what the nodes were told differently is named with both values', async (t) => {
   const other = { ...options, ip: '10.88.0.101', hostname: 'othermn' };
-  t.same(printed(disagreements)(other, settle(other, [record]), 24, [record]), [
+  t.same(printed(disagreements)(other, inheritOptions(other, [record]), 24, [record]), [
     '--vip is 10.88.0.101 here and was 10.88.0.100 on mn1: give the same on all nodes; to change it, first run xcatha-setup remove on each node that is set up',
     '--hostname is othermn here and was xcatmn on mn1: give the same on all nodes; to change it, first run xcatha-setup remove on each node that is set up',
   ]);
   const after = { ...options, after: 'fs' };
-  t.same(printed(disagreements)(after, settle(after, [record]), 24, [record]), [
+  t.same(printed(disagreements)(after, inheritOptions(after, [record]), 24, [record]), [
     '--after is fs here and was not given on mn1: give the same on all nodes; to change it, first run xcatha-setup remove on each node that is set up',
   ]);
 });
@@ -55,7 +55,7 @@ test('nodes can be added to those that are set up, and none is taken away', asyn
     { ...record, nodes: ['mn1'] },
     { ...record, node: 'mn2', nodes: ['mn1', 'mn2'] },
   ];
-  t.same(settle(options, [one, both]).nodes, ['mn1', 'mn2'], 'what was given last');
+  t.same(inheritOptions(options, [one, both]).nodes, ['mn1', 'mn2'], 'what was given last');
   t.equal(
     printed(nodesProblem)('mn2', ['mn1'], [one]),
     '--nodes was mn1 when the others were set up, without mn2: give --nodes mn1,mn2 to add it',
@@ -72,15 +72,17 @@ test('nodes can be added to those that are set up, and none is taken away', asyn
 test('what both others were told differently is said once', async (t) => {
   const other = { ...record, node: 'mn2' };
   t.equal(
-    printed(disagreements)({ ...options, ip: '10.88.0.101' }, settle(options, [record, other]), 24, [record, other])
-      .length,
+    printed(disagreements)({ ...options, ip: '10.88.0.101' }, inheritOptions(options, [record, other]), 24, [
+      record,
+      other,
+    ]).length,
     1,
   );
 });
 
 test('the shared directory stands in the same place on all nodes, and the prefix is one', async (t) => {
   const elsewhere = { ...options, directory: '/mnt/shared' };
-  t.same(printed(disagreements)(elsewhere, settle(elsewhere, [record]), 16, [record]), [
+  t.same(printed(disagreements)(elsewhere, inheritOptions(elsewhere, [record]), 16, [record]), [
     '--shared-directory is /mnt/shared here and was /shared on mn1: give the same on all nodes; to change it, first run xcatha-setup remove on each node that is set up',
     '--netmask is 16 here and was 24 on mn1: give the same on all nodes; to change it, first run xcatha-setup remove on each node that is set up',
   ]);
@@ -158,7 +160,7 @@ test('a node whose clock is ahead has joined in the future', async (t) => {
 });
 
 test('a node that the cluster has lost can be replaced by another one', async (t) => {
-  const left = withoutLost({ ...record, nodes: ['mn1', 'mn2'] }, ['mn1', 'mn3']);
+  const left = withoutRemovedNodes({ ...record, nodes: ['mn1', 'mn2'] }, ['mn1', 'mn3']);
   t.same(left.nodes, ['mn1']);
   t.equal(printed(nodesProblem)('mn3', ['mn1', 'mn3'], [left]), undefined);
 });

@@ -1,6 +1,6 @@
 import { test } from 'tap';
 import { parseMounts } from '../../../../lib/host/storage/mounts';
-import { handOver, mountProblems } from '../../../../lib/site/rules/mounts';
+import { mountProblems, remountAdvice } from '../../../../lib/site/rules/mounts';
 import { printed } from '../../support';
 
 const xfs = { device: '/dev/null', type: 'xfs', options: 'noatime' };
@@ -29,6 +29,6 @@ test('a device that this node does not have is refused, although something is mo
 });
 
 test('no two nodes have a local file system mounted at once', async (t) => {
-  t.equal(handOver(nfs, '/shared'), undefined);
-  t.match(handOver(xfs, '/shared'), /^before that, umount \/shared here, and there mount -t xfs /);
+  t.equal(remountAdvice(nfs, '/shared'), undefined);
+  t.match(remountAdvice(xfs, '/shared'), /^before that, umount \/shared here, and there mount -t xfs /);
 });

@@ -5,7 +5,7 @@ import { Deadline } from '../../../../lib/ocf/deadline';
 import { databasePassword } from '../../../../lib/setup/database-preflight';
 import { inventoryText } from '../../../../lib/site/facts/own-xcat';
 import { outsidePlaces } from '../../../../lib/site/facts/unshared-paths';
-import { elsewhereProblem, leftBehindProblem } from '../../../../lib/site/rules/own-xcat';
+import { leftBehindProblem, remoteDatabaseProblem } from '../../../../lib/site/rules/own-xcat';
 import { printed } from '../../support';
 
 test('what a set-up takes, in a line of its plan', async (t) => {
@@ -66,7 +66,7 @@ test('what the site has put elsewhere is named: the copy does not have it', asyn
 
 test("a database on another host is none of the cluster's", async (t) => {
   const held = [{ nic: 'eth0', ip: '10.0.0.1', prefix: 24, label: undefined }];
-  const problem = (host: string) => printed(elsewhereProblem)(host, { held, hosts: '' });
+  const problem = (host: string) => printed(remoteDatabaseProblem)(host, { held, hosts: '' });
   t.match(problem('10.0.9.9'), /database is on 10\.0\.9\.9 .*move it to a server of this node/);
   for (const host of ['10.0.0.1', 'localhost', '127.0.0.1']) t.equal(problem(host), undefined, host);
 });

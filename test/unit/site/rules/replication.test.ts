@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { reportOf, statusCode } from '../../../../lib/check/status/report';
+import { buildStatusReport, statusCode } from '../../../../lib/check/status/report';
 import { describeStatus, statusAsJson } from '../../../../lib/cli/status';
 import { retriedResources } from '../../../../lib/cluster/state/group';
 import { emptyLog } from '../../../../lib/cluster/state/log';
@@ -11,7 +11,7 @@ import { checked } from '../../check/samples';
 /** What status, check and xcatha-failover say on a node of that pair. */
 async function answers(pair: Pair) {
   const look = await drbdLook(pair);
-  const report = reportOf({
+  const report = buildStatusReport({
     ...look,
     log: emptyLog,
     retrying: { known: undefined },

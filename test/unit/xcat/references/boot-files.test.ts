@@ -12,9 +12,9 @@ import { join, relative } from 'node:path';
 import { type Test, test } from 'tap';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import {
-  bootPlaces,
-  exchangeInFiles,
+  bootFilePaths,
   findBootFiles,
+  replaceServersInFiles,
   restoreInFiles,
   wordsToReplace,
 } from '../../../../lib/xcat/references/boot-files';
@@ -48,7 +48,8 @@ function site(t: Test) {
     ],
     noderes: [{ node: 'cn9', tftpdir: path('local') }],
   };
-  const find = () => findBootFiles(bootPlaces(tables, [path('tftp'), path('install')]), exchange, Deadline.in(60_000));
+  const find = () =>
+    findBootFiles(bootFilePaths(tables, [path('tftp'), path('install')]), exchange, Deadline.in(60_000));
   return { top, path, find, text: (name: string) => readFileSync(path(name), 'latin1') };
 }
 
@@ -66,7 +67,7 @@ test("xCAT's shared text files that name a host as a server are found", async (t
 
 test('only the servers change: other bytes, modes and links stay', async (t) => {
   const { path, find, text } = site(t);
-  await exchangeInFiles(await find(), exchange, work);
+  await replaceServersInFiles(await find(), exchange, work);
   t.equal(text('tftp/pxelinux.cfg/cn1'), pxe.replace('10.88.0.1', vip).replace('mn1', vip));
   t.equal(text('tftp/pxelinux.cfg/mn2'), `ip=10.88.0.2 XCAT=${vip}:3001`);
   t.equal(text('tftp/xcat/xnba/nets/10.89.0.0_24'), `xcatd=${secondVip}:3001`);
@@ -81,9 +82,9 @@ test('an interrupted exchange is resumed', async (t) => {
   const { find } = site(t);
   const stop = new AbortController();
   const progress = (text: string) => text.startsWith('boot file 3 ') && stop.abort();
-  await t.rejects(exchangeInFiles(await find(), exchange, { progress, stop: stop.signal }));
+  await t.rejects(replaceServersInFiles(await find(), exchange, { progress, stop: stop.signal }));
   t.equal((await find()).length, 3);
-  await exchangeInFiles(await find(), exchange, work);
+  await replaceServersInFiles(await find(), exchange, work);
   t.same(await find(), []);
 });
 
@@ -91,7 +92,7 @@ test('an undo restores the servers, and never the former state of a node', async
   const { path, find, text } = site(t);
   const files = await find();
   const words = wordsToReplace(files, exchange);
-  await exchangeInFiles(files, exchange, work);
+  await replaceServersInFiles(files, exchange, work);
   writeFileSync(path('tftp/petitboot/cn2'), '#boot\n');
   for (const _attempt of [1, 2]) await restoreInFiles(words, work);
   t.equal(text('tftp/pxelinux.cfg/cn1'), pxe);

@@ -1,6 +1,6 @@
 import { test } from 'tap';
 import { pairAddressing, singleHostAddressing } from '../../../../lib/xcat/references/addressing';
-import { exchangeList, exchangeText } from '../../../../lib/xcat/references/replace-servers';
+import { replaceServersInList, replaceServersInText } from '../../../../lib/xcat/references/replace-servers';
 import { addressing, pair, secondVip, vip } from './samples';
 
 const { exchange } = addressing;
@@ -21,14 +21,14 @@ test('a former address and name that have become the virtual ones stay', async (
 
 test("after a removal the host's own addresses replace the virtual ones", async (t) => {
   const reverse = singleHostAddressing(pair)?.exchange ?? new Map();
-  t.equal(exchangeList(`${vip},xcatmn-b.xl.test,mn2`, reverse), '10.88.0.1,10.89.0.1,mn2');
-  t.equal(exchangeText('XCAT=XCATMN:3001', reverse), 'XCAT=10.88.0.1:3001');
+  t.equal(replaceServersInList(`${vip},xcatmn-b.xl.test,mn2`, reverse), '10.88.0.1,10.89.0.1,mn2');
+  t.equal(replaceServersInText('XCAT=XCATMN:3001', reverse), 'XCAT=10.88.0.1:3001');
   t.equal(singleHostAddressing({ ...pair, held: [{ ip: vip, prefix: 24 }] }), undefined);
 });
 
 test('in a list only whole items are replaced', async (t) => {
-  t.equal(exchangeList('10.88.0.11, MN1,mn2,mn10', exchange), `10.88.0.11,${vip},mn10`);
-  t.equal(exchangeList('sn1, 10.88.0.11', exchange), 'sn1, 10.88.0.11');
+  t.equal(replaceServersInList('10.88.0.11, MN1,mn2,mn10', exchange), `10.88.0.11,${vip},mn10`);
+  t.equal(replaceServersInList('sn1, 10.88.0.11', exchange), 'sn1, 10.88.0.11');
 });
 
 test('servers in text are replaced', async (t) => {
@@ -41,7 +41,11 @@ test('servers in text are replaced', async (t) => {
     ['set root=tftp,%\nip=10.88.0.11:%:%:255.255.255.0\nping %.', ['10.88.0.1']],
   ] as const) {
     for (const server of servers)
-      t.equal(exchangeText(text.replaceAll('%', server), exchange), text.replaceAll('%', vip), `${server} in ${text}`);
+      t.equal(
+        replaceServersInText(text.replaceAll('%', server), exchange),
+        text.replaceAll('%', vip),
+        `${server} in ${text}`,
+      );
   }
 });
 
@@ -53,12 +57,12 @@ test('other hosts, and names that are not servers, stay', async (t) => {
     'MASTER=\nmn1',
     'echo "10.88.0.1 mn1" >>/etc/hosts',
   ])
-    t.equal(exchangeText(text, exchange), text);
+    t.equal(replaceServersInText(text, exchange), text);
 });
 
 test('a host that is defined as a node keeps its own address', async (t) => {
   t.equal(
-    exchangeText('network --ip=10.88.0.2 --hostname=mn2\nurl --url=http://10.88.0.1/x', exchange, true),
+    replaceServersInText('network --ip=10.88.0.2 --hostname=mn2\nurl --url=http://10.88.0.1/x', exchange, true),
     `network --ip=10.88.0.2 --hostname=mn2\nurl --url=http://${vip}/x`,
   );
 });

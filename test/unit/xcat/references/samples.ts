@@ -1,10 +1,10 @@
-import { type Pair, pairAddressing } from '../../../../lib/xcat/references/addressing';
+import { type PairNetwork, pairAddressing } from '../../../../lib/xcat/references/addressing';
 
 export const vip = '10.88.0.100';
 export const secondVip = '10.89.0.100';
 
 /** mn1, in a network with the main virtual address, one with a second, and one without any. */
-export const pair: Pair = {
+export const pair: PairNetwork = {
   virtual: [
     { ip: vip, hostname: 'xcatmn' },
     { ip: secondVip, hostname: 'xcatmn-b' },
