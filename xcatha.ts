@@ -13,11 +13,11 @@ import { deferDegraded, withdrawDegraded } from './lib/pacemaker/deferred-degrad
 import { release } from './lib/release';
 
 /**
- * The one executable behind all names: the agents in resource.d/xcat and the commands in /usr/sbin are links to it, and the
- * name it is called by says what it is. Each is loaded only when it is the one: a monitor must not pay for the rest.
+ * The single executable. The agents in resource.d/xcat and the commands in /usr/sbin are links to it, and the name that it is called by
+ * selects which one runs. Each is loaded on demand, to keep monitors cheap.
  */
 async function main(): Promise<number> {
-  // Pacemaker's is 0026: what we and our children write for everybody could not be read by users.
+  // Pacemaker's umask is 0026, which would make the files that we and our children write unreadable for other users.
   process.umask(0o022);
   const [name, args] = calledAs();
   switch (name) {
@@ -55,7 +55,7 @@ async function main(): Promise<number> {
 
 async function runAgent<T extends ParameterTable>(agent: Agent<T>, [action = '']: readonly string[]): Promise<number> {
   const { instance: resource, node, interval, timeoutMs, exitReasonPrefix } = readEnvironment(action, process.env);
-  // What follows the action may use half of the time that it leaves before the cluster's limit.
+  // The work after the action may use half of the time between the action's budget and Pacemaker's timeout.
   const budget = actionBudget(action, timeoutMs, agent.definition.actions);
   const deadline = Deadline.in((budget + (timeoutMs ?? budget)) / 2);
   let reason = '';
@@ -100,7 +100,7 @@ async function runFencing(args: readonly string[]): Promise<number> {
   });
 }
 
-/** Bun says the called name in argv0 and Node in argv[1]; both leave the arguments from argv[2] on. */
+/** Bun has the called name in argv0, and Node in argv[1]. In both, the arguments start at argv[2]. */
 function calledAs(): [name: string, args: string[]] {
   const compiled = process.versions.bun !== undefined;
   const script = process.argv[1] ?? '';
@@ -112,7 +112,7 @@ function write(descriptor: number, text: string): void {
   try {
     writeOut(descriptor, text);
   } catch {
-    // Nobody reads any more, or there is no room: what an action has done counts all the same.
+    // The reader has gone or the disk is full. That must not change the action's result.
   }
 }
 

@@ -62,17 +62,20 @@ export const agent: FenceAgent<typeof parameters> = { definition, hazard, object
 type Values = ParameterValues<typeof parameters>;
 
 export interface ClusterView {
-  /** Whether this node, the management node, is itself to be fenced, since a stop has failed here. */
+  /** Whether this node is the active node and is itself scheduled to be fenced, because a stop has failed here. */
   readonly isFencingPending: () => Promise<boolean>;
   /** Whether the node to fence is in this node's partition. */
   readonly isMember: () => Promise<boolean>;
-  /** Why this node does not reach the network; undefined: it does. */
+  /** Why this node cannot reach the network, or undefined if it can. */
   readonly whyIsolated: () => Promise<string | undefined>;
-  /** Whether another node is the management node, and is alive. */
+  /** Whether another node still answers on the virtual address. */
   readonly isServedElsewhere: () => Promise<boolean>;
 }
 
-/** Pacemaker takes this agent's success for a fencing wherever no other device has to succeed after it. */
+/**
+ * Returns why it is unsafe to succeed, if it is. Pacemaker counts this agent's success as a completed fencing unless another device follows
+ * it in the level.
+ */
 async function hazard(target: string, action: 'off' | 'reboot'): Promise<string | undefined> {
   const { queryCib, thisNode } = await import('../lib/pacemaker/access.js');
   const { whyRefuse } = await import('../lib/pacemaker/fencing/consent.js');
@@ -82,7 +85,7 @@ async function hazard(target: string, action: 'off' | 'reboot'): Promise<string 
 
 async function objection(target: string, values: Values, log: Log): Promise<string | undefined> {
   const patience = { network: 25_000, rejoin: 5000, tie: values.tie_delay };
-  // 50 s by default, of the 60 s that Pacemaker gives a device.
+  // The default total is 50 s, within the 60 s that Pacemaker allows a device.
   const deadline = Deadline.in(2 * patience.tie + patience.network + patience.rejoin);
   const reason = await reasonAgainst(await viewOf(target, values, deadline), patience, deadline, log);
   if (reason === undefined) log.info(`${target} may be fenced`);
@@ -90,9 +93,9 @@ async function objection(target: string, values: Values, log: Log): Promise<stri
 }
 
 /**
- * Decides whether this node may fence another one; returns the reason against it. `patience`: for how long to wait for the network to
- * come back (Pacemaker gives up after ten refusals, and looks again a quarter of an hour later), then for the nodes to join again; and
- * for the management node to fence first, ms.
+ * Returns why this node must not fence the target, or undefined if it may. `patience` holds three waits in ms: for the network to come back
+ * (Pacemaker gives up after ten refusals, and retries only 15 minutes later), for the target to rejoin after that, and for the active node
+ * to fence first.
  */
 export async function reasonAgainst(
   { isFencingPending: isDoomed, isMember, whyIsolated: whyCutOff, isServedElsewhere }: ClusterView,
@@ -144,7 +147,9 @@ async function viewOf(target: string, values: Values, deadline: Deadline): Promi
   };
 }
 
-/** The interface that is asked for, or where this node has none of that name, the one in the network of the address. */
+/**
+ * Returns the configured interface. If none is configured, or this node has none of that name, returns the one in the address's network.
+ */
 async function interfaceFor(ip: string, asked: string | undefined, deadline: Deadline): Promise<string> {
   if (asked === undefined) return nicOf(ip, deadline);
   const { nic } = splitAlias(await kernelNic(asked, deadline));

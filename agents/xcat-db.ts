@@ -47,7 +47,7 @@ be present, belong to the shared data and be sound.`,
   actions: [
     { name: 'start', timeout: 300 },
     { name: 'stop', timeout: 300 },
-    // Often: xCAT denies every request until a dead server is noticed and restarted.
+    // The interval is short because xCAT denies every request until a dead server is noticed and restarted.
     { name: 'monitor', timeout: 30, interval: 5, depth: 0 },
     { name: 'monitor', timeout: 60, interval: 60, depth: 10 },
     { name: 'reload-agent', timeout: 10 },
@@ -59,7 +59,7 @@ be present, belong to the shared data and be sound.`,
 type Values = ParameterValues<typeof parameters>;
 type Known = KnownValues<typeof parameters>;
 
-/** Kept while the resource is started here, whatever happens to the server's processes; SQLite has none. */
+/** Records that the resource is started on this node. Processes cannot show that: a server may die, and SQLite has none. */
 const memory = new ResourceMemory<{ readonly database: string }>('db', definition.name, { database: 'string' });
 
 export const agent: Agent<typeof parameters> = {
@@ -107,14 +107,14 @@ async function monitor(values: Values, context: ActionContext): Promise<Outcome>
   const flaw = isDeep ? parseCfgloc(await readCfgloc(context.deadline)).flaw : undefined;
   if (flaw !== undefined) {
     await engine.check(surroundings);
-    // A running xcatd has read cfgloc already, and would not come up again after a restart.
+    // Only degraded: the running xcatd has already read cfgloc, and would not come up again after a restart.
     return { code: ReturnCode.degraded, id: 'bad-cfgloc', reason: flaw };
   }
   const degradation = await (isDeep ? engine.checkDeeply(surroundings) : engine.check(surroundings));
   return degradation ? { code: ReturnCode.degraded, ...degradation } : { code: ReturnCode.success };
 }
 
-/** With SQLite, the code for the servers is not loaded. */
+/** Loads the engine's module. SQLite is loaded separately, to avoid loading the code for database servers. */
 async function load(engine: DatabaseEngine): Promise<Database> {
   if (engine === 'sqlite') return (await import('../lib/database/sqlite/database.js')).sqlite;
   return (await import('../lib/database/engines.js')).databaseFor(engine);

@@ -19,7 +19,7 @@ import { maintainUnits } from '../lib/services/unit-maintenance';
 import { requireSharedData } from '../lib/xcat/attached';
 import { type DatabaseEngine, databaseEngines } from '../lib/xcat/layout';
 
-/** What needs neither xcatd nor its database. */
+/** The services that need neither xcatd nor its database. */
 const networkServices = serviceNames.filter((name) => needsNoXcatd({ name })).join(', ');
 
 const parameters = {
@@ -138,7 +138,7 @@ async function monitor(values: Values, context: ActionContext): Promise<Outcome>
   return withMissing(problem ?? outdatedOutcome(watched), missing, context.instance);
 }
 
-/** Where xcatd does not answer, the cause may be its database. */
+/** Whether the database is unresponsive, which would explain why xcatd does not answer. */
 async function isDatabaseSilent(engine: DatabaseEngine, { deadline, log }: ActionContext): Promise<boolean> {
   const { databaseFor } = await import('../lib/database/engines.js');
   return databaseFor(engine).isSilent({ deadline, log, statementTimeoutMs: 2000 });

@@ -90,7 +90,7 @@ export const agent: Agent<typeof parameters> = {
   actions: { start: waitingForLeases(start), stop, monitor, validate },
 };
 
-/** A path cannot lead to a directory inside itself. */
+/** Rejects a shared directory that lies inside one of the paths to attach. */
 function validate({ directory, links }: Values): string | undefined {
   const inside = links?.find((path) => `${trimSlash(directory)}/`.startsWith(`${trimSlash(path)}/`));
   return inside && `parameter directory="${directory}": is inside ${inside}, one of the paths to attach`;
@@ -136,7 +136,7 @@ async function start(values: Values, context: ActionContext): Promise<void> {
   await steps.attachPaths(directory, selection, values.attach, stopLocalDaemons, context);
 }
 
-/** Uses only the local disk and the mount table; where the storage is gone, the owner record stays as it is. */
+/** Needs only the local disk and the mount table. If the storage is unreachable, the owner record is left unchanged. */
 async function stop(values: KnownValues<typeof parameters>, context: ActionContext): Promise<void> {
   const steps = await import('../lib/shared-data/stop.js');
   const { deadline, log } = context;
@@ -159,7 +159,7 @@ async function stop(values: KnownValues<typeof parameters>, context: ActionConte
   forgetAttached(context.instance);
 }
 
-/** Storage that takes longer for a write is busy, ms. */
+/** The storage counts as busy if a write takes longer than this. */
 const busyMs = 5000;
 
 async function monitor(values: Values, context: ActionContext): Promise<Outcome> {
@@ -173,17 +173,17 @@ async function monitor(values: Values, context: ActionContext): Promise<Outcome>
   }
   if (context.isProbe) await (await import('../lib/shared-data/start.js')).refuseAdoption(set.directory, context);
   const me = claimantFor(context.node);
-  // A child works on the storage while the paths are checked here. Problems with the paths are reported first.
+  // A child process renews the owner record while this one checks the paths. Problems with the paths are reported first.
   const renewal = renewOwnership(set.directory, me, context.deadline);
   const began = performance.now();
   const [paths, renewed] = await Promise.allSettled([pathsOutcome(set, context.depth), renewal]);
   if (paths.status === 'rejected') throw paths.reason;
-  // A file system that never overwrites in place, such as that of a filer with snapshots, needs room for that too.
+  // On a copy-on-write file system, such as that of a filer with snapshots, even renewing the record needs free space.
   if (renewed.status === 'rejected') return fullOutcome(renewed.reason);
   const outcome = paths.value.reason ? paths.value : (leftOutOutcome(set, values.shares) ?? paths.value);
   if (context.depth < 10) return outcome;
   await requireOwnership(set.directory, me, context.deadline);
-  // Busy storage has written once: a second write would wait as long, and for longer than there is time.
+  // If the storage is busy, skip the remaining writes: they would be as slow as the first, and exceed the timeout.
   if (performance.now() - began > busyMs) return outcome;
   const full = await probeWrite(set.directory, context.deadline);
   if (performance.now() - began > busyMs) return full ?? outcome;

@@ -154,7 +154,10 @@ async function start(values: Values, context: ActionContext): Promise<void> {
   await applyNames(state, context);
 }
 
-/** Restores the names first, where a failure is only logged, and removes the address last and checks it: two nodes must not have it. */
+/**
+ * Restores name resolution first, and only logs a failure there. Then removes the address and verifies that, because two nodes must never
+ * have it.
+ */
 async function stop(values: KnownValues<typeof parameters>, context: ActionContext): Promise<void> {
   const { restoreNames, resetConnections, takeDownAddress } = await import('../lib/vip/stop.js');
   const { endHold } = await import('../lib/vip/drop-refusals.js');
@@ -189,7 +192,7 @@ async function monitor(values: Values, context: ActionContext): Promise<Outcome>
   const problem =
     (await addressProblem(expected, values.check_link, context)) ??
     (await addressConflict(expected, state, context)) ??
-    // Last: it may persist, and would hide the others.
+    // Checked last, because this problem may persist and would hide the others.
     (state && nameDrift({ ...state, nameserver: values.set_nameserver }, context));
   return problem ?? { code: ReturnCode.success };
 }

@@ -34,7 +34,7 @@ export interface BackupRequest {
   /** The directory of the backups, as an absolute path. */
   readonly destination: string;
   readonly withInstall: boolean;
-  /** How many backups stay there; undefined: all. */
+  /** How many backups to keep; undefined keeps all. */
   readonly keep: number | undefined;
 }
 
@@ -46,8 +46,8 @@ interface Written {
 type Site = ReturnType<typeof siteQuestions>;
 
 /**
- * Saves the management node if it runs here, and returns the path of the backup. On a passive node it returns the active one.
- * @throws Refusal; Error, also where no node is active: a nightly job must not be skipped in silence on both.
+ * Backs up the management node if it runs here, and returns the path of the backup. On a passive node, returns the name of the active node.
+ * @throws Refusal; Error, also if no node is active, so that a nightly job is not silently skipped on both nodes.
  */
 export async function backUp(request: BackupRequest, running: StepIo): Promise<Written | { activeOn: string }> {
   if (!isSetUp()) throw new Refusal(['this node is not set up, so there is no management node to back up']);
@@ -56,7 +56,7 @@ export async function backUp(request: BackupRequest, running: StepIo): Promise<W
   if (directory === undefined) return { activeOn: otherActiveNode(await site.cluster()) };
   examineDestination(request.destination, directory, running.warn);
   const release = lock();
-  // The tools that write the files inherit it.
+  // The tools that write the files inherit the umask.
   process.umask(0o077);
   useSeparateProcessGroups();
   try {
@@ -88,7 +88,7 @@ function otherActiveNode(answer: Fact<Cluster | undefined>): string {
 async function backUpHere(request: BackupRequest, directory: string, site: Site, running: StepIo): Promise<Written> {
   const { destination, withInstall, keep } = request;
   const { manifest, about, cib } = await describe(directory, site);
-  // Names have whole seconds.
+  // Backup names have a resolution of one second.
   while (existsSync(join(destination, backupName(new Date())))) await Deadline.in(lookMs).sleep(watchMs);
   const now = new Date();
   const [path, created] = [join(destination, backupName(now)), now.toISOString()];
@@ -113,7 +113,7 @@ async function backUpHere(request: BackupRequest, directory: string, site: Site,
   return { path, leftOut: contents.siteFiles?.leftOut ?? [] };
 }
 
-/** What the index says about the pair. @throws Refusal; Failure `storage-*`. */
+/** Collects the manifest, the CIB and the index's description of the pair. @throws Refusal; Failure `storage-*`. */
 async function describe(directory: string, site: Site) {
   const { manifest, owner, records } = requiredValue(await site.storage());
   const settings = await site.registered();
@@ -135,8 +135,8 @@ async function describe(directory: string, site: Site) {
 }
 
 /**
- * Does the work only while this node keeps the data. It ends as soon as the data is detached, so that it does not hold up a move. The
- * owner record shows a takeover that this node has not noticed.
+ * Runs `work` and aborts it as soon as the data is detached, so that it does not delay a move. The owner record is compared before and
+ * after, to detect a takeover that this node has not noticed.
  */
 async function whileActive<T>(saving: BackupJob, work: (saving: BackupJob) => Promise<T>): Promise<T> {
   const heldClaim = async () => {
@@ -158,7 +158,10 @@ async function whileActive<T>(saving: BackupJob, work: (saving: BackupJob) => Pr
   }
 }
 
-/** The options that would set the pair up on new hosts. Not fencing: the old hosts' devices may control other machines by then. */
+/**
+ * Returns the options that would set the pair up on new hosts. Fencing is omitted, because the old devices may control other machines by
+ * then.
+ */
 export function optionsOfPair(settings: Settings, record: NodeRecord, cib: Cib | undefined): SavedOptions {
   const { directory, ip, database, attach, extraVips } = settings;
   const { nic, after, filesystem, nodes, prefer, ping, tuneCluster } = record;

@@ -27,7 +27,7 @@ const filePasses = 3;
 const zonePasses = 10;
 const roleState = roleStateDirectory('/');
 
-/** Sorts the paths of a data set and the directories of its `services` into archives. A server's data directory is in none. */
+/** Assigns the paths of a data set and the directories of its `services` to archives. A database server's data directory goes into none. */
 export function pathsByArchive(
   { database, paths }: Pick<Manifest, 'database' | 'paths'>,
   services: readonly string[],
@@ -52,7 +52,7 @@ export interface BackupJob extends BackupTarget {
   readonly manifest: Manifest;
 }
 
-/** Writes the archives and the dump. Returns what the index says about them. @throws Error; Failure `storage-*`. */
+/** Writes the archives and the database dump. Returns their entries for the index. @throws Error; Failure `storage-*`. */
 export async function saveContents(saving: BackupJob): Promise<Pick<BackupIndex, 'trees' | 'siteFiles'>> {
   const { directory, manifest, withInstall, say } = saving;
   const deadline = Deadline.in(lookMs);
@@ -66,7 +66,8 @@ export async function saveContents(saving: BackupJob): Promise<Pick<BackupIndex,
   await saveDatabase(saving);
   const tables = isSqlite ? ['', '-*'].map((end) => `${configurationDirectory}/*.sqlite${end}`) : [];
   const excluded = [...tables, `${roleState}/*connections*`];
-  // makedhcp and dhcpd replace their files. New leases are appended at any time, so the last pass counts as it is.
+  // makedhcp and dhcpd replace their files, so retry if something changed. Leases may be appended at any time, so the last pass is accepted
+  // anyway.
   for (let count = 0; count < filePasses; count++)
     if ((await save('xcat.tar', [...own, manifestPath('/')], saving, excluded)) === undefined) break;
   await saveZones(dns, saving);
@@ -90,7 +91,7 @@ export async function saveContents(saving: BackupJob): Promise<Pick<BackupIndex,
   };
 }
 
-/** A backup is most needed while xcatd has trouble, so the tables are then read without it. */
+/** Reads the tables, bypassing xcatd if it fails: that is when a backup is needed most. */
 async function readTables({ progress, warn, stop }: BackupJob): Promise<TableRows> {
   progress('reading the tables');
   const readWith = (read: typeof readTable) =>
@@ -112,7 +113,7 @@ async function existing(directory: string, paths: readonly string[]): Promise<st
   return paths.filter((_path, at) => found[at]);
 }
 
-/** Returns as pack. */
+/** Writes one archive. Returns a description of what changed while it was being written, if anything did. */
 async function save(
   name: TreeArchive | FileArchive,
   paths: readonly string[],
@@ -148,8 +149,8 @@ async function saveDatabase(saving: BackupJob): Promise<void> {
 }
 
 /**
- * named does not load a zone whose journal belongs to another version of its file, so they are saved again until no journal has changed
- * meanwhile. `rndc freeze` would make xCAT's updates fail, and for good if this process were killed.
+ * Saves the DNS zones, retrying until no journal changes during a pass: named does not load a zone whose journal belongs to another version
+ * of its file. `rndc freeze` is avoided because it makes xCAT's updates fail, permanently if this process is killed.
  */
 async function saveZones(paths: readonly string[], saving: BackupJob): Promise<void> {
   if (paths.length === 0) return;

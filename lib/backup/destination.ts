@@ -8,9 +8,9 @@ import { Refusal } from '../site/refusal';
 import { flushStorage } from '../steps/copy';
 import { type BackupIndex, backupsIn, readIndex } from './format';
 
-// The directory that holds the backups. A backup grows there under a hidden name, and gets its own when it is complete.
+// The directory that holds the backups. A backup is written under a hidden name and renamed when it is complete.
 
-/** Where a path is on its file system, whichever mount shows it. */
+/** Returns the device of a path and its location within that file system, independent of the mount point. */
 function fileSystemLocation(
   path: string,
   mounts: readonly Mount[],
@@ -19,7 +19,7 @@ function fileSystemLocation(
   return { device, path: join(root, relative(mountPoint, path)) };
 }
 
-/** How a destination is related to the shared directory. Both paths are without symbolic links. */
+/** Returns how a destination overlaps with the shared directory. Both paths must be free of symbolic links. */
 export function overlapOf(
   destination: string,
   directory: string,
@@ -35,7 +35,7 @@ function realPath(path: string): string {
   return existsSync(path) ? realpathSync(path) : join(realPath(dirname(path)), basename(path));
 }
 
-/** @throws Refusal where the backup would be a part of the data that it saves. */
+/** Warns if the destination is on the shared file system. @throws Refusal if it is inside the shared directory. */
 export function examineDestination(destination: string, directory: string, warn: (text: string) => void): void {
   const overlap = overlapOf(realPath(destination), realPath(directory), readMounts());
   const advice = 'give a directory on other storage';
@@ -44,7 +44,7 @@ export function examineDestination(destination: string, directory: string, warn:
   if (overlap) warn(`${destination} is on the same file system as ${directory}, and may be lost with it: ${advice}`);
 }
 
-/** Other pairs may use the same destination. */
+/** The prefix of an incomplete backup. It includes the data set's id, because other pairs may use the same destination. */
 function partialPrefix(set: string): string {
   return `.xcatha-partial-${set}-`;
 }
@@ -65,12 +65,12 @@ export function beginBackup(destination: string, set: string): string {
   throw new Refusal([`${destination} ignores file modes, so other users could read the keys: give another directory`]);
 }
 
-/** Never throws: the next backup tries again. */
+/** Deletes an incomplete backup. Errors are ignored, since the next backup tries again. */
 export function discardPartial(partial: string): void {
   attempt(() => rmSync(partial, { recursive: true, force: true }));
 }
 
-/** Gives a backup its name, once all of it is on the disk. @throws Failure as runOk; system errors. */
+/** Flushes a backup to disk and renames it to its final name. @throws Failure as runOk; system errors. */
 export async function finishBackup(partial: string, path: string): Promise<void> {
   await flushStorage(partial);
   renameSync(partial, path);
@@ -78,8 +78,8 @@ export async function finishBackup(partial: string, path: string): Promise<void>
 }
 
 /**
- * Deletes all but `keep` of the backups that are like the `newest`: of the same data set, and also with or without /install, so that
- * nightly backups do not push out the weekly ones. Throws system errors.
+ * Deletes all but `keep` of the backups of the same kind as `newest`: those of the same data set that likewise include or omit /install.
+ * Nightly backups thus do not displace weekly ones. Throws system errors.
  */
 export function deleteOldBackups(newest: string, keep: number): void {
   const kindOf = ({ set, trees }: BackupIndex) => `${set} ${trees['install.tar'] !== undefined}`;
@@ -88,7 +88,7 @@ export function deleteOldBackups(newest: string, keep: number): void {
   for (const path of backupsIn(dirname(newest))
     .filter(isLike)
     .slice(keep - 1)) {
-    // No half of it may stay under its name.
+    // Rename it first, so that a partly deleted backup never has a valid name.
     const aside = join(dirname(path), `${partialPrefix(own.set)}${basename(path)}`);
     renameSync(path, aside);
     rmSync(aside, { recursive: true });

@@ -15,7 +15,7 @@ const sumsName = 'SHA256SUMS';
 
 /** The archives that hold whole trees. */
 export type TreeArchive = 'xcat.tar' | 'sqlite.tar' | 'dns.tar' | 'shares.tar' | 'install.tar';
-/** Those that a restore puts over files of the host. */
+/** The archives whose files a restore extracts over those of the host. */
 export type FileArchive = 'boot.tar' | 'server.tar' | 'local.tar';
 
 /** A path that xCAT uses and that is not in the backup. */
@@ -23,7 +23,7 @@ export interface LeftOut {
   readonly path: string;
   /** What it is, or why it is not saved. */
   readonly reason: string;
-  /** Media or an image: xCAT's commands make it again. */
+  /** True for installation media and images, which xCAT's commands can recreate. */
   readonly isReproducible?: true;
   /** Undefined where it was not measured. */
   readonly bytes?: number;
@@ -31,16 +31,16 @@ export interface LeftOut {
 
 /** Which of the site's own files a backup has. */
 export interface SiteFiles {
-  /** The trees that boot.tar has completely, except for `leftOut`. */
+  /** The trees that boot.tar contains in full, except for `leftOut`. */
   readonly trees: readonly string[];
   /** The files and directories in local.tar. */
   readonly local: readonly string[];
-  /** By user, the home directories whose .xcat is among them. */
+  /** For each user whose .xcat is in `local`, the home directory. */
   readonly homes: Readonly<Record<string, string>>;
   readonly leftOut: readonly LeftOut[];
 }
 
-/** Options of the set-up as they are typed, under the names of its table of options. */
+/** Set-up options in command-line form, keyed by their names in `optionTable`. */
 export type SavedOptions = Readonly<
   Partial<
     Record<'directory' | 'nic' | 'ip' | 'hostname' | 'netmask' | 'database' | 'attach', string> &
@@ -53,7 +53,7 @@ export type SavedOptions = Readonly<
 /** The content of backup.json. */
 export interface BackupIndex {
   readonly format: number;
-  /** When it began, in ISO 8601. */
+  /** When the backup began, in ISO 8601. */
   readonly created: string;
   readonly node: string;
   readonly set: string;
@@ -64,7 +64,7 @@ export interface BackupIndex {
   /** The options that would set this pair up again, except for fencing. */
   readonly options: SavedOptions;
   readonly records: readonly NodeRecord[];
-  /** The paths of the data set beside xCAT's standard ones, whether they are in the backup or not. */
+  /** The data set's paths other than xCAT's standard ones, whether or not they are in the backup. */
   readonly shares: readonly string[];
   /** The paths in each archive of trees. */
   readonly trees: Readonly<Partial<Record<TreeArchive, readonly string[]>>>;
@@ -88,7 +88,7 @@ export function backupsIn(directory: string): string[] {
     .map((name) => join(directory, name));
 }
 
-/** Whether a directory is meant to be a backup, whole or not. Checksums prove nothing: a site may keep its own beside a dump. */
+/** Whether a directory looks like a backup, complete or not. SHA256SUMS is no evidence, since a site may keep its own next to a dump. */
 export function isBackup(directory: string): boolean {
   return [indexName, 'xcat.tar'].some((name) => existsSync(join(directory, name)));
 }

@@ -2,7 +2,7 @@ import { dirname } from 'node:path';
 import { bytesText } from '../host/storage/directory';
 import type { LeftOut } from './format';
 
-/** One text for each medium, image or other place: `PATH: REASON, SIZE`. The files of an image are named by their directory. */
+/** Returns `PATH: REASON, SIZE` for each item that was left out. The files of an image are grouped under their directory. */
 export function leftOutTexts(leftOut: readonly LeftOut[]): string[] {
   const groups = new Map<string, LeftOut[]>();
   for (const one of leftOut) {
@@ -14,7 +14,7 @@ export function leftOutTexts(leftOut: readonly LeftOut[]): string[] {
   );
 }
 
-/** What `backup` reports. */
+/** Returns the lines that `backup` prints about what it left out. */
 export function leftOutLines(leftOut: readonly LeftOut[]): string[] {
   const lines = leftOutTexts(leftOut).map((text) => `left out: ${text}`);
   return lines.length > 1 ? [...lines, `left out: ${bytesText(totalBytes(leftOut))} in total`] : lines;

@@ -10,17 +10,17 @@ import { namedFiles } from '../xcat/files/includes';
 import type { TableRows } from '../xcat/references/rows';
 import type { LeftOut } from './format';
 
-// Which of the site's own files are saved. All paths are those that xCAT sees, without links, and /install rather than its place on the
-// shared directory.
+// Selects which of the site's own files are saved. Paths are as xCAT sees them, with links resolved: /install, for example, rather than its
+// location in the shared directory.
 
 /** Where the management node has its data. */
 export interface DataLayout {
   readonly directory: string;
   /** All paths whose data is on that directory. */
   readonly shared: readonly string[];
-  /** Those from which nodes boot and install. */
+  /** The trees from which nodes boot and install. */
   readonly install: readonly string[];
-  /** Mount points that are not looked into. */
+  /** Mount points that are not searched. */
   readonly foreign: readonly string[];
   /** The directory of the backups. */
   readonly destination: string;
@@ -32,9 +32,9 @@ export interface FileSelection {
   /** Files that xCAT reads and that are inside something that is left out, such as a package list in an image's root. */
   readonly exceptions: string[];
   readonly reproducible: LeftOut[];
-  /** What is named, and not saved for another reason. */
+  /** Referenced paths that are not saved for some other reason. */
   readonly unsaved: LeftOut[];
-  /** Why files that a list names may be lacking. */
+  /** Errors from reading list files. The files that those lists name may be missing. */
   readonly unread: string[];
 }
 
@@ -43,15 +43,15 @@ export const systemPaths = hostPaths.filter((path) => !path.endsWith('/tmp'));
 const elsewhere = 'on network storage, mounted media or a pseudo file system';
 const generalDirectories = ['/', '/home', '/media', '/mnt', '/tmp', '/var/tmp'];
 
-/** Links that may leave their tree. nodeset makes a plain relative one for each node. */
+/** `find` tests for links that may point outside their tree. They skip the plain relative link that nodeset creates for each node. */
 const escapingLinkTests = ['-type', 'l', '(', '-lname', '/*', '-o', '-lname', '*..*', ')'];
 
-/** Where a path's data is: on the shared directory, or on this host. */
+/** Returns where a path's data is stored: in the shared directory, or on this host. */
 export function storedPath(path: string, { directory, shared }: Pick<DataLayout, 'directory' | 'shared'>): string {
   return isBelow(path, shared) ? directory + path : path;
 }
 
-/** Selects what the tables name, the `credentials`, and what links in all of that lead to. @throws Error. */
+/** Selects the files that the tables name, the `credentials`, and the targets of the links among them. @throws Error. */
 export async function selectFiles(
   tables: TableRows,
   credentials: readonly string[],
@@ -80,7 +80,10 @@ export async function selectFiles(
     foreign.filter((top) => isBelow(asSeen(top), install)).map((top) => [asSeen(top), elsewhere]),
   );
 
-  /** `isInput`: xCAT reads it, so it is saved wherever it is. Returns it if it is new, and may hold further links. */
+  /**
+   * Adds a path to the selection. `isInput` means that xCAT reads it, so it is saved wherever it is. Returns the path if it is new and must
+   * be searched for links.
+   */
   const add = (path: string, isInput: boolean): string[] => {
     const links: string[] = [];
     const real = resolved(path, links);
@@ -134,7 +137,7 @@ function isSystemLink(link: string | undefined): boolean {
   return link !== undefined && isBelow(linkTarget(link), systemPaths);
 }
 
-/** Such as /etc or /home, or a directory that has the shared one in it. */
+/** Whether a directory is too general to save, such as /etc, /home or a parent of the shared directory. */
 function isGeneral(path: string, directory: string): boolean {
   const isAboveSystem = systemPaths.some((one) => one.startsWith(`${path}/`));
   return generalDirectories.includes(path) || isAboveSystem || isBelow(directory, [path]);

@@ -47,7 +47,7 @@ export async function saveSiteFiles(
   for (const one of selection.reproducible.filter(isLeftOut)) {
     progress(`measuring ${one.path}`);
     stop.throwIfAborted();
-    // du fails if genimage is at work there.
+    // du fails while genimage is writing there.
     const size = await treeSize(storedPath(one.path, layout), Deadline.in(archiveMs)).catch(() => undefined);
     measured.push({ ...one, ...(size && { bytes: size.bytes }) });
   }
@@ -67,7 +67,7 @@ async function saveInstall(selection: FileSelection, { install }: DataLayout, sa
   if (change !== undefined) say(`saved while it was being written: ${change}`);
 }
 
-/** The directories above each path are saved too, for their owners and modes. Returns the paths. */
+/** Writes local.tar and returns the saved paths. Their parent directories are included, to preserve owners and modes. */
 async function saveLocal(
   selection: FileSelection,
   layout: DataLayout,
@@ -85,7 +85,7 @@ async function saveLocal(
     ...(await findPaths(exceptions, { pruned: foreign }, stop)),
   ]);
   for (const path of entries) if (isGarbled(path)) warn(`not saved, because its name is not UTF-8: ${path}`);
-  // tar gives a directory its owner and mode when it has left it, so each must be followed by all of its content.
+  // tar restores a directory's owner and mode when it leaves that directory, so each must be followed directly by all of its contents.
   const sorted = [...entries]
     .map((path) => path.replaceAll('/', '\0'))
     .sort()

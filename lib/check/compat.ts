@@ -17,9 +17,9 @@ import {
   storageOrSkip,
 } from '../site/site';
 
-/*
- * Checks of earlier releases that are now part of a wider one. Each is judged on its own subject, by today's rules: mostly by showing its
- * successor only the facts that belong to that subject. lib/cli/compat.ts gives them their ids.
+/**
+ * Checks of earlier releases that have been merged into wider ones. Each applies the current rules to its original subject, usually by
+ * passing its successor only the facts about that subject. lib/cli/compat.ts maps the old ids to them.
  */
 
 export type FormerCheck = (look: Facts, successor: Check['judge']) => Finding;

@@ -24,7 +24,7 @@ import { networkChecks, sshCheck } from '../site/rules/vip';
 import { xcatChecks } from '../site/rules/xcat';
 import { type Check, type Facts, siteQuestions } from '../site/site';
 
-/** All checks by group, with what the group is about, in the order in which they are shown. */
+/** All checks by group, in display order, with each group's heading. */
 export const checkGroups: Readonly<Record<string, readonly [about: string, checks: readonly Check[]]>> = {
   host: ['this node', [...hostChecks, selinuxCheck]],
   cluster: ['the cluster', clusterChecks],
@@ -42,22 +42,22 @@ export const checkGroups: Readonly<Record<string, readonly [about: string, check
   upgrades: ['upgrades', upgradeChecks],
 };
 
-/** What came of one check. */
+/** The result of one check. */
 export interface CheckResult extends Finding {
   readonly id: string;
   readonly group: string;
   readonly title: string;
 }
 
-/** No look takes longer than this, ms; each part of it has a limit of its own. */
+/** The overall timeout for gathering the facts. Each query also has its own. */
 const gatherTimeoutMs = 60_000;
 
-/** Looks at everything, changing nothing. What cannot be found out is kept as such; never throws. */
+/** Gathers the facts for all checks, and changes nothing. Never throws: a fact that cannot be determined is marked as unknown. */
 export function gatherSiteFacts(): Promise<Facts> {
   return answersTo(siteQuestions(Deadline.in(gatherTimeoutMs)));
 }
 
-/** Every check's finding on what was gathered, in the order of the table. Never throws. */
+/** Runs every check on the gathered facts, in the order of `checkGroups`. Never throws. */
 export function inspect(look: Facts): CheckResult[] {
   return Object.entries(checkGroups).flatMap(([group, [, checks]]) =>
     checks.map(({ id, title, judge }) => ({ ...findingOf(judge, look), id, group, title })),
@@ -72,7 +72,7 @@ export function checkNamed(id: string): Check {
   return found;
 }
 
-/** The finding of one check, whatever it throws. */
+/** Runs one check. An exception becomes a `skipped` or `unknown` finding. */
 export function findingOf(judge: Check['judge'], look: Facts): Finding {
   try {
     return judge(look);

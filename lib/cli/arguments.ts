@@ -1,14 +1,14 @@
 import { Command, type Option } from 'commander';
 import { attempt } from '../ocf/failure';
 
-// What commander would otherwise drop from a command line without a word.
+// Handles arguments that commander would otherwise ignore silently.
 
 /**
- * Moves the subcommand to the front, so that it gets the options before it as well as those after it. The program would take the former
- * for its own, and nothing would use them.
+ * Moves the subcommand to the front, so that it also receives the options written before it. Otherwise commander would assign those to the
+ * main program, which would ignore them.
  */
 export function subcommandFirst(program: Command, args: readonly string[]): string[] {
-  // It knows the options of all commands, to tell their values from the subcommand: `--hostname status`.
+  // The scanner knows the options of all commands, so that it can tell a value from a subcommand, as in `--hostname status`.
   const scanner = new Command()
     .passThroughOptions()
     .exitOverride()
@@ -26,12 +26,15 @@ export function allOptions(program: Command): Option[] {
   return all.filter((option, at) => all.findIndex((other) => other.long === option.long) === at);
 }
 
-/** Whether an option collects all values that it is given. */
+/** Whether an option can be repeated, and collects its values. */
 export function mayRepeat(option: Option): boolean {
   return option.parseArg !== undefined && option.argChoices === undefined;
 }
 
-/** Refuses an option that would be taken for the value of the one before it, and warns of a value that a later one replaces. */
+/**
+ * Rejects an option that commander would take as the value of the preceding one, and warns when a repeated option overrides an earlier
+ * value.
+ */
 export function guardValues(program: Command): void {
   for (const command of [program, ...program.commands]) {
     const flags = command.options.flatMap(({ short, long }) => [short, long]);

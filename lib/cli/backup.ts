@@ -36,7 +36,7 @@ async function run(directory: string, { withInstall = false, keep }: OptionTexts
   if (process.getuid?.() !== 0) throw new Refusal(["a backup has xCAT's keys and passwords: run this as root"]);
   const log = openSyslog('xcatha-setup');
   const tell = (text: string) => process.stderr.write(`xcatha-setup: ${text}\n`);
-  // cron mails all other output.
+  // Print progress only to a terminal, because cron mails any output.
   const tellPerson = (text: string) => process.stderr.isTTY && tell(text);
   const running = {
     stop: abortOnSignals(),

@@ -27,7 +27,7 @@ export function addCheckCommand(program: Command): void {
   });
 }
 
-/** Findings as they are printed, with each remedy in the commands of this node's cluster shell. */
+/** Prepares findings for output, with each remedy written for this node's cluster shell. */
 export function withAdvice<T extends Finding>(findings: readonly T[], { tools }: Facts) {
   const shell = localClusterShell((name) => valueIfKnown(tools)?.[name]);
   return findings.map((one) => ({ ...one, state: one.severity, advice: remedyText(one.remedy ?? '', shell) }));
@@ -43,13 +43,13 @@ const marks: Readonly<Record<Severity, readonly [string, 'green' | 'yellow' | 'r
   problem: ['problem', 'red'],
 };
 
-/** As long as the longest id. */
+/** The length of the longest id. */
 const idWidth = 22;
 
-/** Of which checks there is a line: `found`, those that found something; `all`; `evidence`, all with what was seen. */
+/** Which checks are listed: `found`, those that have something to report; `all`; or `evidence`, all with their evidence. */
 export type Verbosity = 'found' | 'all' | 'evidence';
 
-/** The results for people, by group, with evidence and advice where something is wrong, and one line of counts. */
+/** Formats the results as text, by group, with evidence and advice for each fault, and a summary line. */
 export function describeResults(results: readonly Row[], terminal: Terminal, shown: Verbosity): string {
   const lines = Object.entries(checkGroups).flatMap(([group, [heading]]) => {
     const own = results.filter((result) => result.group === group && (shown !== 'found' || hasFound(result)));
@@ -84,7 +84,7 @@ function summary(results: readonly Row[], terminal: Terminal): string {
   return `${results.length} checks: ${counts.join(', ')}`;
 }
 
-/** The results for machines: a JSON array whose members and their order of keys stay as they are. Aliases come last. */
+/** Formats the results as a JSON array, with the aliases last. The keys and their order must not change. */
 export function resultsAsJson(results: readonly CheckResult[], look: Facts): string {
   const all: (Omit<CheckResult, 'title'> & { replacedBy?: readonly string[] })[] = [...results, ...checkAliases(look)];
   const keys = ['id', 'group', 'state', 'evidence', 'advice', 'replacedBy'];

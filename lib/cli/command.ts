@@ -7,10 +7,10 @@ import { guardValues, subcommandFirst } from './arguments';
 /** Exit codes of both programs. */
 export const exit = { done: 0, failed: 1, refused: 2 } as const;
 
-/** Exit code of a command that only looks, when it has not looked at all. */
+/** The exit code of a read-only command that could not check anything. */
 const exitNotChecked = 3;
 
-/** The command line of a program, as data: help, manual page and completion are made from it. */
+/** Creates a program's command-line definition. The help, the manual page and the shell completion are generated from it. */
 export function newProgram(name: string, usage: string, description: string, examples: string): Command {
   return new Command(name)
     .description(description)
@@ -22,7 +22,7 @@ export function newProgram(name: string, usage: string, description: string, exa
     .configureOutput({ outputError: (text, write) => write(usageError(text, name)) });
 }
 
-/** commander's own complaint, in the form of ours: one line. */
+/** Reformats a usage error from commander as one line, like our own errors. */
 export function usageError(text: string, program: string, command = program): string {
   const line = text
     .replace(/^error: /, '')
@@ -38,14 +38,14 @@ export async function runProgram(program: Command, args: readonly string[]): Pro
     await program.parseAsync(subcommandFirst(program, args), { from: 'user' });
     return Number(process.exitCode ?? exit.done);
   } catch (error) {
-    // What commander throws carries an exit code: 0 for --help and --version.
+    // commander's errors carry an exit code, which is 0 for --help and --version.
     const code = (error as { exitCode?: unknown }).exitCode;
     if (typeof code !== 'number') throw error;
     return code === 0 ? exit.done : exit.refused;
   }
 }
 
-/** Gives a command its options of the table; the values have the names of the rows. */
+/** Adds a command's options from the option table. Each value is stored under the key of its row. */
 export function addOptions(command: Command, name: CommandName): Command {
   for (const [key, row] of Object.entries<OptionRow>(optionTable)) {
     const help = row[name];
@@ -77,7 +77,7 @@ export function addSubcommand(program: Command, name: CommandName, description: 
     .configureOutput({ outputError: (text, write) => write(usageError(text, program.name(), help)) });
 }
 
-/** Adds a command to xcatha-setup that only looks, as root: `work` returns its exit code. */
+/** Adds a read-only subcommand of xcatha-setup that requires root. `work` returns its exit code. */
 export function addReadOnlyCommand(
   program: Command,
   name: 'check' | 'status',

@@ -14,8 +14,8 @@ type CheckAlias = readonly [group: string, replacedBy: readonly [string, ...stri
 type StepAlias = readonly [replacedBy: StepId, title: string];
 
 /**
- * Every id that a release has published and that has been replaced since. Scripts still find it in --json, with the key `replacedBy`; it
- * is in no text output and has no part in an exit code. Entries are never removed.
+ * Every id that a release has published and that has since been replaced. It still appears in --json, with the key `replacedBy`, but not in
+ * text output, and it does not affect the exit code. Never remove an entry.
  */
 const aliases: { checks: Record<string, CheckAlias>; steps: Record<string, StepAlias> } = {
   checks: {
@@ -64,7 +64,7 @@ function columns(table: string, ...names: string[]): former.FormerCheck {
   return (look) => attributesFinding(look, (wrong) => wrong.table === table && names.includes(wrong.attribute));
 }
 
-/** The results of the replaced checks. Never throws for what it finds. */
+/** Returns the results of the replaced checks. An exception in a check becomes its finding. */
 export function checkAliases(look: Facts): (Omit<CheckResult, 'title'> & { readonly replacedBy: readonly string[] })[] {
   return Object.entries(aliases.checks).map(([id, [group, replacedBy, judge]]) => {
     const successor = checkNamed(replacedBy[0]);
@@ -72,7 +72,7 @@ export function checkAliases(look: Facts): (Omit<CheckResult, 'title'> & { reado
   });
 }
 
-/** Steps of the set-up, each followed by the replaced steps whose work it does now. These take no time of their own. */
+/** Returns the set-up's steps, each followed by the former steps that it replaces. Those are reported with a duration of 0. */
 export function withStepAliases(steps: readonly { readonly id: string }[]): object[] {
   return steps.flatMap((step) => [
     step,

@@ -5,29 +5,32 @@ import { messageOf } from '../ocf/failure';
 import { Refusal } from '../site/refusal';
 import { allOptions, mayRepeat, warn } from './arguments';
 
-/** Where options may stand that are the same at every run. */
+/** The default configuration file, for options that are the same at every run. */
 export const configFile = '/etc/xcatha.conf';
 
-/** One line of the file that says something. */
+/** One `key = value` line of the file. */
 export interface ConfigEntry {
   readonly key: string;
   readonly value: string;
   readonly line: number;
 }
 
-/** Monitoring calls these also where the default file is wrong, or as a user who may not read it: they read only a file that is named. */
+/**
+ * These commands read a file only if --config names it. Monitoring runs them even when the default file is invalid, or as a user who cannot
+ * read it.
+ */
 const monitoringCommands = ['status', 'check'];
 
 /** The values of these keys are added to those of the command line: a unit must not lose its directory to a further --share. */
 const cumulativeKeys = ['extra-vip', 'share', 'unit'];
 
-/** A file that is no configuration at all has a problem in every line. */
+/** Limits the errors shown, because a file of the wrong kind has one in every line. */
 const shownProblems = 20;
 
 /**
- * Lets a program and the subcommands that it has by now take their options from a file too: `key = value`, where a key is a long option
- * without its hyphens. The command line wins, except for `cumulativeKeys`. Returns what names the line of the file behind a problem
- * with an option.
+ * Lets a program and the subcommands added so far read options from a file of `key = value` lines, where a key is a long option without its
+ * leading hyphens. The command line takes precedence, except for `cumulativeKeys`. Returns a function that prefixes an error about an
+ * option with the file and line that set it.
  */
 export function addConfigFile(program: Command): (problem: string) => string {
   const places = new Map<string, string>();
@@ -74,12 +77,12 @@ function fromFile(program: Command, key: string): boolean {
   return option !== undefined && program.getOptionValueSource(option.attributeName()) === 'config';
 }
 
-/** The options that the file can have, of the program and its commands. */
+/** Returns the options of the program and its subcommands that the file may set. */
 export function settableOptions(program: Command): Option[] {
   return allOptions(program).filter((option) => !['version', 'config'].includes(option.name()));
 }
 
-/** Root reads it and does what it says: nobody else may write it. @throws Refusal. */
+/** Reads the file. Root acts on its content, so it must not be writable by anyone else. @throws Refusal. */
 function readSettings(file: string, isNeeded: boolean): ConfigEntry[] {
   const stats = statSync(file, { throwIfNoEntry: false });
   if (!stats && !isNeeded) return [];
@@ -90,7 +93,7 @@ function readSettings(file: string, isNeeded: boolean): ConfigEntry[] {
   return parseSettings(decodeText(readSmallFile(file).bytes), file);
 }
 
-/** Why a file cannot be trusted by a user. */
+/** Returns why `user` must not trust a file with this owner and mode, or undefined if it is safe. */
 export function trustProblem({ uid, mode }: Pick<Stats, 'uid' | 'mode'>, user: number): string | undefined {
   if (uid !== 0 && uid !== user)
     return `belongs to user ${uid}, not to root: review its content, then run chown root on it`;
@@ -99,8 +102,8 @@ export function trustProblem({ uid, mode }: Pick<Stats, 'uid' | 'mode'>, user: n
 }
 
 /**
- * Reads the lines. Letter case does not count in a key. `#` begins a comment, and so does `;` at the start of a line. Quotes hold a value
- * with blanks or `#`. @throws Refusal naming every bad line.
+ * Parses the file. Keys are case-insensitive. `#` begins a comment, and so does `;` at the start of a line. A value with spaces or `#` can
+ * be quoted. @throws Refusal naming every bad line.
  */
 export function parseSettings(text: string, file: string): ConfigEntry[] {
   if (text.includes('\0'))
@@ -151,7 +154,7 @@ function requireKnownKeys(settings: readonly ConfigEntry[], program: Command, fi
   if (problems.length > 0) throw new Refusal(problems);
 }
 
-/** Gives a command the option, unless it has no such option or the command line has given it. @throws Refusal. */
+/** Applies a setting to a command that has this option. A value from the command line takes precedence. @throws Refusal. */
 function apply({ key, value, line }: ConfigEntry, command: Command, file: string): void {
   const option = command.options.find((candidate) => candidate.name() === key);
   if (!option) return;

@@ -9,7 +9,7 @@ import { print } from './terminal';
 
 const program = 'xcatha-failover';
 
-/** `xcatha-failover --drill`, once it is planned. Returns its exit code. @throws Failure as Drill.run. */
+/** Runs the planned `xcatha-failover --drill`, and returns its exit code. @throws Failure as Drill.run. */
 export async function performDrill(plan: DrillPlan, { dryRun, json, waitForRequests }: Options): Promise<number> {
   if (dryRun) {
     print(json ? jsonText(planAsJson(plan)) : describeDrillPlan(plan));
@@ -44,7 +44,7 @@ function describeDrillPlan(plan: DrillPlan): string {
   return `${[plan.readiness, ...steps, `services: ${[...plan.services, ...plan.units].join(', ')}`].join('\n')}\n`;
 }
 
-/** Each step, below it the answers that it got, and last the result. */
+/** Formats the report: each step with the results of its service tests, then the overall result. */
 export function describeDrill({ result, from, to, activeNode, steps, services }: DrillReport): string {
   const mark = (outcome: string): string => (outcome === 'failed' ? 'FAILED' : outcome).padEnd(8);
   const asked: Readonly<Record<string, string>> = { prove: to, 'prove-back': from };

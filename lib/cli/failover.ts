@@ -50,7 +50,7 @@ export function runFailover(args: readonly string[]): Promise<number> {
   return runProgram(failoverCommand(), args);
 }
 
-/** Its command line. */
+/** Defines the command line of xcatha-failover. */
 export function failoverCommand(): Command {
   const description = 'Moves the xCAT management node to this node, or away from it.';
   const command = newProgram(program, '-a|-d|--drill [options]', description, examples);
@@ -88,7 +88,7 @@ async function failOver(texts: OptionTexts): Promise<number> {
 
 function requireValid(texts: OptionTexts, options: Options): void {
   const { isActive, activate, deactivate, drill, json, ownerIsOff } = options;
-  // On its own, it is answered before this module is loaded.
+  // --is-active on its own is handled before this module is loaded.
   if (isActive) throw refusal('--is-active takes no other options');
   if (drill && (activate || deactivate)) throw refusal('--drill moves both ways: omit --activate and --deactivate');
   if (!drill && activate === deactivate) {
@@ -127,7 +127,7 @@ async function preparePlan<Plan extends Pick<FailoverPlan, 'parameters' | 'stops
 async function perform(way: FailoverPlan): Promise<void> {
   const show = newReporter(program);
   show.line(`done: ${await way.execute({ show, stop: abortOnSignals(program) })}`);
-  // It is done, whether the cluster tells of it or not.
+  // The move has succeeded, so a failure to read the status is ignored.
   const report = await statusFacts()
     .then(buildStatusReport)
     .catch(() => undefined);

@@ -17,8 +17,8 @@ export interface GeneratedFencing {
 }
 
 /**
- * The fencing that `generate` prints. It needs neither the fence agents nor a cluster, but uses them where they are there: levels
- * that left out the cluster's own devices would turn those off.
+ * Returns the fencing configuration for `generate`. It works without the fence agents and without a cluster, but uses them if available,
+ * because levels that omitted the cluster's existing devices would disable those.
  */
 export async function fencingToGenerate(texts: readonly string[]): Promise<GeneratedFencing> {
   const requested = texts.map(readFence);

@@ -19,9 +19,9 @@ import { addOptions } from './command';
 import { fencingToGenerate } from './generate-fencing';
 import { print } from './terminal';
 
-/** Adds `generate`, which prints the cluster's configuration and touches nothing. */
+/** Adds `generate`, which prints the cluster configuration and changes nothing. */
 export function addGenerateCommand(program: Command): void {
-  // The set-up itself has the same flags: those after `generate` are generate's own.
+  // The set-up has the same flags. Those written after `generate` must go to the subcommand.
   program.enablePositionalOptions();
   addOptions(program.command('generate'), 'generate')
     .description('print the cluster configuration for the management node without changing anything')
@@ -75,7 +75,7 @@ export async function generate(texts: OptionTexts): Promise<string> {
   if (fencesWrong) throw badOption(fencesWrong);
   const { fences, existing, warnings } = await fencingToGenerate(options.fences ?? []);
   for (const warning of warnings) process.stderr.write(`xcatha-setup: warning: ${warning}\n`);
-  // As xcatha-setup registers it.
+  // Use the same defaults as the set-up.
   const { ip = '', directory = '', attach = 'bind' } = options;
   const shareList = options.shares && [...new Set(options.shares.map(trimSlash))].join(',');
   const siteUnits = mergeUnits((options.units ?? []).map(readUnit));
@@ -97,14 +97,14 @@ export async function generate(texts: OptionTexts): Promise<string> {
   return render(buildModel(group, surroundings), options.format as Format, options.templates);
 }
 
-/** Where a cluster answers, it knows what the resource is; elsewhere the text has to say it. */
+/** Resolves --after against the CIB. Without a cluster, the option's text must say what kind of resource it is. */
 async function storageOf(text: string): Promise<Storage> {
   const said = readStorage(text);
   const cib = await queryCib().catch(() => undefined);
   return cib ? resolveStorage(text, cib) : said;
 }
 
-/** Where a cluster answers, it knows the names of the roles, and what a set-up with --drbd has chosen. */
+/** Returns the DRBD settings. A running cluster supplies the role names, and the values that a set-up with --drbd recorded. */
 async function onDrbd(options: Options): Promise<Pick<ClusterOptions, 'filesystem' | 'drbd'>> {
   const cib = await queryCib().catch(() => undefined);
   const record = cib && readDrbdRecord(cib);

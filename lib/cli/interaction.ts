@@ -9,7 +9,7 @@ import { exit } from './command';
 import { ProgressReporter } from './progress';
 import { standardTerminal } from './terminal';
 
-/** Does the work of a command, says what went wrong, and sets the exit code. */
+/** Runs a command. If it throws, prints the error and sets the exit code. */
 export async function reportingErrors(work: () => Promise<void>): Promise<void> {
   const say = (text: string) => process.stderr.write(`xcatha-setup: ${text}\n`);
   try {
@@ -21,7 +21,7 @@ export async function reportingErrors(work: () => Promise<void>): Promise<void> 
   }
 }
 
-/** How things stand after a run that ended early, and how to go on. */
+/** Describes the state after a failed or interrupted run, and how to continue. */
 function recoveryAdvice(error: unknown): readonly string[] {
   if (error instanceof Interrupted) {
     const { doneSteps } = error;
@@ -35,7 +35,7 @@ function recoveryAdvice(error: unknown): readonly string[] {
   return ['the run has been rolled back; fix the cause and run the same command again'];
 }
 
-/** Changes this node, as root, until `stop` is raised; nobody else does meanwhile. @throws Refusal. */
+/** Runs `work`, which changes this node, as root and under the exclusive lock. `stop` is aborted on a signal. @throws Refusal. */
 export function changeNode(work: (stop: AbortSignal) => Promise<void>): Promise<void> {
   if (process.getuid?.() !== 0) throw new Refusal(['this command changes the host and the cluster: run it as root']);
   const stop = abortOnSignals();
@@ -47,7 +47,10 @@ export function newReporter(program = 'xcatha-setup', stream: NodeJS.WriteStream
   return new ProgressReporter(standardTerminal(stream, process.env), openSyslog(program));
 }
 
-/** Ctrl-C, kill and a lost connection: the step under way is finished or taken back, then the run ends. */
+/**
+ * Returns an AbortSignal that fires on Ctrl-C, kill or a lost connection. The run then ends once the current step has finished or been
+ * rolled back.
+ */
 export function abortOnSignals(
   program = 'xcatha-setup',
   signals: readonly NodeJS.Signals[] = ['SIGINT', 'SIGTERM', 'SIGHUP'],
@@ -64,7 +67,7 @@ export function abortOnSignals(
 
 /** A step of a plan, as it is shown. */
 export interface PlanLine {
-  /** Its name for machines. */
+  /** The step's id in JSON output. */
   readonly id: string;
   readonly title: string;
   readonly finding: StepPlan;
@@ -100,14 +103,14 @@ function headline(finding: StepPlan): string {
 }
 
 /**
- * Shows the plan to the person at the terminal and asks whether to go on. Where no terminal is, the command itself is the answer.
- * @throws Refusal for every answer but yes, and when `stop` is raised meanwhile.
+ * Shows the plan and asks for confirmation. Without a terminal, it proceeds without asking. @throws Refusal for any answer but yes, or if
+ * `stop` is aborted meanwhile.
  */
 export async function confirmPlan(plan: string, question: string, stop: AbortSignal): Promise<void> {
   if (!process.stdin.isTTY || !process.stdout.isTTY) return;
   process.stdout.write(plan);
   const { createInterface } = await import('node:readline/promises');
-  // Not in terminal mode: Ctrl-C shall come as the signal that it is.
+  // Terminal mode is off, so that Ctrl-C still raises SIGINT.
   const lines = createInterface({ input: process.stdin, output: process.stdout, terminal: false });
   try {
     const gone = new Promise<string>((resolve) => lines.once('close', () => resolve('')));
@@ -118,7 +121,7 @@ export async function confirmPlan(plan: string, question: string, stop: AbortSig
   }
 }
 
-/** The owner record's own remarks, which come rarely and matter. */
+/** Prints only warnings and errors, such as the rare but important ones about the owner record. */
 export const warningLog: Log = {
   ...noLog,
   warning: (text) => process.stderr.write(`xcatha-setup: warning: ${text}\n`),

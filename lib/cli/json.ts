@@ -10,12 +10,12 @@ import { withStepAliases } from './compat';
 import { type PlanLine, planLines } from './interaction';
 import { print } from './terminal';
 
-/*
- * The documents for machines: one for a plan, one for what came of a run, of the set-up and of its removal. Their members and
- * the order of their keys stay as they are; new ones come at the end.
+/**
+ * The JSON output of the set-up and of `remove`: one document for a plan, and one for the result of a run. Existing keys and their order
+ * must not change; add new keys at the end.
  */
 
-/** What came of a step. */
+/** The result of a step. */
 interface StepReport {
   readonly id: string;
   readonly title: string;
@@ -24,25 +24,25 @@ interface StepReport {
   readonly seconds: number;
 }
 
-/** A run for machines: nothing is written while it goes on, all is kept for one document at its end. The system log gets every line. */
+/** Collects a run's output for one JSON document at the end, and prints nothing meanwhile. Every line also goes to the system log. */
 export class JsonReporter implements Reporter {
   readonly steps: StepReport[] = [];
   readonly remarks: string[] = [];
   readonly takenBack: string[] = [];
   private current = { id: '', title: '', begun: 0 };
 
-  /** `ids`: the names of the steps, in their order. */
+  /** `ids` lists the ids of the steps, in order. */
   constructor(
     private readonly ids: readonly string[],
     private readonly log: (line: string) => void,
   ) {}
 
-  /** Whether anything was done that stands. */
+  /** Whether any step has made a change. */
   get changed(): boolean {
     return this.steps.some(({ result }) => result === 'passed');
   }
 
-  /** Whether anything was done, or tried. */
+  /** Whether any step or rollback was attempted. */
   get begun(): boolean {
     return this.steps.length > 0 || this.takenBack.length > 0;
   }
@@ -75,8 +75,8 @@ export class JsonReporter implements Reporter {
 }
 
 /**
- * Does the work of steps with these names, and prints one document of what came of it. What was refused before anything was done goes
- * the way of all refusals, without one.
+ * Runs `work`, whose steps have these `ids`, and prints the result as one JSON document. An error before the first step is only rethrown,
+ * without a document.
  */
 export async function runWithJsonReport(
   ids: readonly string[],
@@ -93,7 +93,7 @@ export async function runWithJsonReport(
   print(document(reporter));
 }
 
-/** The plan of the set-up: what --dry-run found. */
+/** Formats the set-up's plan for --dry-run. */
 export function planAsJson({ context, checked, warnings }: PreparedSetup): string {
   return text({
     node: context.node,
@@ -105,19 +105,19 @@ export function planAsJson({ context, checked, warnings }: PreparedSetup): strin
   });
 }
 
-/** The same where one step comes first, such as the installation of xCAT. `rest` says what becomes of the others. */
+/** Formats a plan that has only a preliminary step, such as installing xCAT. `rest` explains what happens to the other steps. */
 export function firstStepAsJson(line: PlanLine, rest: string, node: string | null = null): string {
   const changes = line.finding.state === 'todo';
   return text({ node, mode: null, changes, warnings: [rest], steps: [planLineAsJson(line)], takes: null });
 }
 
-/** What came of a run of the set-up; `error` is what ended it early. */
+/** Formats the result of a set-up. `error` is the error that ended it early, if any. */
 export function runAsJson({ context, warnings }: PreparedSetup, reporter: JsonReporter, error?: unknown): string {
   const waitingFor = error === undefined ? [...notJoined(context), ...outdatedNodes(context)] : [];
   return outcomeAsJson({ ...context, warnings, waitingFor }, reporter, error);
 }
 
-/** The same with no more than this of the run. */
+/** Formats the result of a run from the given fields, for callers that have no full set-up context. */
 export function outcomeAsJson(
   run: Pick<SetupContext, 'node' | 'mode' | 'warnings' | 'inventory'> & { readonly waitingFor: readonly string[] },
   reporter: JsonReporter,
@@ -138,7 +138,10 @@ export function outcomeAsJson(
   });
 }
 
-/** The plan of a removal; `node` is null where the node is set up for nothing. `takesBack`: what an unfinished run of the set-up has done. */
+/**
+ * Formats the plan of a removal. `node` is null if this node is not set up. `takesBack` lists the steps of an interrupted set-up that will
+ * be rolled back.
+ */
 export function removalPlanAsJson(
   node: string | null,
   lines: readonly PlanLine[],
@@ -148,7 +151,7 @@ export function removalPlanAsJson(
   return text({ node, changes, takesBack: takesBack ?? [], steps: lines.map(planLineAsJson) });
 }
 
-/** What came of a removal; `error` is what ended it early. */
+/** Formats the result of a removal. `error` is the error that ended it early, if any. */
 export function removalAsJson(node: string | null, reporter: JsonReporter, error?: unknown): string {
   return text({
     node,

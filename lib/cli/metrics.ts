@@ -9,7 +9,7 @@ import { release } from '../release';
 type Sample = readonly [value: number | boolean | undefined, labels?: Readonly<Record<string, string>>];
 type Gauge = readonly [name: string, help: string, samples: readonly Sample[]];
 
-/** The metrics of a status that was taken at `now`. */
+/** Formats a status report, collected at `now`, as metrics. */
 export function statusAsMetrics(report: StatusReport, now: Date): string {
   return gauges(report, Math.floor(now.getTime() / 1000))
     .flatMap(([name, help, samples]) => {
@@ -97,8 +97,8 @@ function sampleLine(name: string, [value, labels = {}]: Sample): string[] {
 }
 
 /**
- * Replaces a file in one step, readable by all. No link is followed: the textfile collector's directory may belong to another user. The
- * collector ignores the temporary file, whose name does not end in .prom. Throws system errors.
+ * Replaces a file atomically, and makes it world-readable. Follows no symbolic link, because the textfile collector's directory may belong
+ * to another user. The collector ignores the temporary file, whose name does not end in .prom. Throws system errors.
  */
 export function publishFile(path: string, text: string): void {
   if (lstatSync(path, { throwIfNoEntry: false })?.isFile() === false) throw new Error(`${path} is not a regular file`);

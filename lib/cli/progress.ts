@@ -1,7 +1,7 @@
 import type { Reporter, StepResult } from '../site/reporter';
 import { coloured, type Terminal } from './terminal';
 
-/** How often progress is written where it cannot be rewritten in place, in ms. */
+/** The interval between progress lines when the output is not a terminal. */
 const plainEveryMs = 10_000;
 const tickMs = 200;
 
@@ -14,8 +14,8 @@ const words: Record<StepResult, [string, 'green' | 'red' | 'dim']> = {
 };
 
 /**
- * Shows a run on a terminal: each step in one line with a clock that moves, its result at the end. Where nobody watches, plain
- * lines. Every line that stays is also given to `log`.
+ * Shows a run's progress: one line for each step, with a running clock and finally the result. Prints plain lines if the output is not a
+ * terminal. Every permanent line also goes to `log`.
  */
 export class ProgressReporter implements Reporter {
   private readonly started = performance.now();
@@ -33,7 +33,7 @@ export class ProgressReporter implements Reporter {
 
   begin(number: number, total: number, title: string): void {
     this.number = number;
-    // A step that runs alone comes before a plan, which has its own numbers.
+    // A single step is a preliminary one. It gets no number, because the plan that follows has its own numbering.
     this.title = total === 1 ? title : `${String(number).padStart(2)}/${total} ${title}`;
     this.text = '';
     this.stepStarted = performance.now();
@@ -73,7 +73,7 @@ export class ProgressReporter implements Reporter {
     this.line(`      ${text}`);
   }
 
-  /** Writes a line that stays. */
+  /** Writes a permanent line. */
   line(text: string): void {
     if (this.terminal.interactive) this.terminal.write('\r\x1b[K');
     this.terminal.write(`${this.clock()} ${text}\n`);
@@ -86,7 +86,7 @@ export class ProgressReporter implements Reporter {
     this.timer = undefined;
   }
 
-  /** One line, however narrow the terminal: where both do not fit, what moves is shown and not the title. */
+  /** Redraws the progress line. If the terminal is too narrow for both, it drops the title and keeps the progress text. */
   private redraw(): void {
     if (!this.terminal.interactive) return;
     const width = this.terminal.columns - 1;

@@ -42,7 +42,7 @@ async function undo({ dryRun, yes, json }: Options, stop: AbortSignal): Promise<
   const unfinished = unfinishedSteps();
   const plan = unfinishedText(unfinished);
   if (dryRun) return print(json ? removalPlanAsJson(null, [], unfinished) : plan);
-  // The document is that of a removal that has no steps of its own.
+  // The JSON output is that of a removal without steps.
   if (json) return runWithJsonReport([], rollBack, (reporter, error) => removalAsJson(null, reporter, error));
   if (!unfinished) return print(plan);
   if (!yes) await confirmPlan(plan, 'Roll it back?', stop);
@@ -63,14 +63,16 @@ async function remove(options: Options, stop: AbortSignal): Promise<void> {
   else await removeWithProgress(options, stop);
 }
 
-/** Without the storage, it says what that costs before anything is asked or changed. */
+/** Prepares the removal. With --without-storage, warns of what will be lost before anything is confirmed or changed. */
 async function prepare({ withoutStorage }: Options): Promise<RemovalContext | undefined> {
   const context = await prepareRemoval(warningLog, withoutStorage);
   if (context?.withoutStorage) for (const loss of lossesOf(context)) warningLog.warning(loss);
   return context;
 }
 
-/** What would be done. What follows a run of the set-up that is to be taken back first is not known before that. */
+/**
+ * Returns the plan for --dry-run. After an interrupted set-up it shows only the rollback, because the rest cannot be planned before that.
+ */
 async function dryRunPlan(options: Options): Promise<string> {
   const { json } = options;
   const unfinished = unfinishedSteps();

@@ -19,7 +19,7 @@ storage that has changed. Then run xcatha-setup on the second host.
 
 Exit codes: 0 restored; 1 a step failed and the run was rolled back, or the run was interrupted; 2 refused, nothing was changed.`;
 
-/** Adds `xcatha-setup restore`, which ends in the set-up's own `perform`. */
+/** Adds `xcatha-setup restore`, which derives the options from a backup and passes them to the set-up's `perform`. */
 export function addRestoreCommand(
   program: Command,
   perform: (options: SetupOptions, stop: AbortSignal) => Promise<void>,

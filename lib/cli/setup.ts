@@ -76,14 +76,14 @@ export function runSetup(args: readonly string[]): Promise<number> {
   return runProgram(setupCommand(), args);
 }
 
-/** Its command line; the file of options is made from it, too. */
+/** Defines the command line of xcatha-setup. The keys of the configuration file are derived from it. */
 export function setupCommand(): Command {
   const description =
     'Sets up this node as one of a high-availability pair of xCAT management nodes, and registers the cluster resources. Options that the pair has already need not be given.';
   const program = newProgram('xcatha-setup', '[-p DIRECTORY -i NIC -v ADDRESS] [options]', description, examples);
   program.configureOutput({
     outputError: (text, write) => {
-      // commander knows no commands where there is something to do without one.
+      // If the program has its own action, commander reports an unknown command as an excess argument.
       const isNoCommand = text.startsWith('error: too many arguments. ');
       write(usageError(isNoCommand ? `there is no command "${program.args[0]}"` : text, program.name()));
     },
@@ -99,7 +99,7 @@ export function setupCommand(): Command {
   return program.action(() => reportingErrors(() => withConfigLocations(placed, () => setUp(givenTexts(program)))));
 }
 
-/** Names the line of the file of options behind a problem. */
+/** Runs `work`, and adds the configuration file's name and line to each refusal of an option that was set there. */
 async function withConfigLocations(placed: (problem: string) => string, work: () => Promise<void>): Promise<void> {
   try {
     await work();
@@ -108,7 +108,7 @@ async function withConfigLocations(placed: (problem: string) => string, work: ()
   }
 }
 
-/** The given options, and those that the pair has already. @throws Refusal. */
+/** Returns the given options, completed with those that the pair already has. @throws Refusal. */
 async function allOptions(given: OptionTexts): Promise<SetupOptions> {
   const say = (text: string) => process.stderr.write(`xcatha-setup: ${text}\n`);
   await awaitJoin(say);
@@ -125,7 +125,7 @@ async function setUp(given: OptionTexts): Promise<void> {
 }
 
 async function perform(options: SetupOptions, stop: AbortSignal): Promise<void> {
-  // xCAT's tables take many seconds on a busy host.
+  // Reading xCAT's tables takes many seconds on a busy host.
   if (process.stderr.isTTY) process.stderr.write('checking this node, xCAT and the cluster ...\n');
   const found = await prepareOrInstall(options, stop);
   if (!found) return;
@@ -143,11 +143,11 @@ async function carryOut(prepared: PreparedSetup, options: SetupOptions, stop: Ab
     const work = (reporter: Reporter) => performPlan(checked, context, reporter, stop);
     await runWithJsonReport(ids, work, (reporter, error) => runAsJson(prepared, reporter, error));
   } else if (hasWork(checked)) {
-    // The difference to the cluster's configuration is a part of the plan.
+    // The plan includes the changes to the cluster configuration.
     if (!options.yes) await confirmPlan(describePlan(planLines(checked, context)), questionOf(prepared), stop);
     await performWithProgress(prepared, stop);
   } else {
-    // An earlier run may have been ended before it could note that all was done.
+    // An earlier run may have been killed before it marked the journal as complete.
     await context.journal.complete();
     print(`nothing to do: ${context.node} is set up\n${nextSteps(prepared)}`);
   }
@@ -184,7 +184,10 @@ function questionOf({ context }: PreparedSetup): string {
   return `xCAT on ${context.node} has no nodes defined. Use its data for the management node anyway? ${usual}`;
 }
 
-/** Where xCAT alone is missing and may be installed, that comes first; undefined where it would, and all else hangs on it. */
+/**
+ * Prepares the set-up, after installing xCAT if it is missing and --xcat-install allows that. Returns undefined if a dry run would install
+ * it, because nothing else can be planned yet.
+ */
 async function prepareOrInstall(
   options: SetupOptions,
   stop: AbortSignal,
@@ -223,7 +226,7 @@ function nodeRoleText({ node, mode, records, options, isNew }: PreparedSetup['co
   return `${node} becomes ${mode === 'create' ? 'the first node' : 'an additional node'}`;
 }
 
-/** The next node gets all options from the cluster, but no secret. */
+/** Says how to supply the fencing secrets on the next node, which gets all other options from the cluster. */
 function secretsAdvice(options: SetupOptions): string {
   if (hasExposedSecret(options)) return ', with the same --fence options';
   return options.fences?.some((text) => text.includes('@/')) ? ', after copying the password files of --fence' : '';
@@ -239,7 +242,7 @@ function nextSteps({ context }: PreparedSetup): string {
   if (waiting.length > 0) {
     const first = context.drbd ? undefined : context.filesystem && remountAdvice(context.filesystem, context.directory);
     const command = `run xcatha-setup there${secretsAdvice(context.options)}`;
-    // A host with a data set elsewhere waits as well, and neither sees the other.
+    // A host that was set up on another directory is waiting too, and neither host sees the other.
     const elsewhere = 'if you already did, it used a different directory: run xcatha-setup remove there first';
     const names = waiting.join(', ');
     const told = `xCAT, DNS and DHCP are off until ${names} has been set up too: ${command} (${elsewhere})\n`;
@@ -254,7 +257,7 @@ function nextSteps({ context }: PreparedSetup): string {
     ['xcatha-setup check', 'on each node: list what still needs attention'],
     ['xcatha-failover --deactivate', 'on the active node: move the management node to the other node'],
     [{ move: groupId }, 'the same, without a warning about running xCAT commands'],
-    // pcs does that itself from 0.11 on.
+    // From 0.11 on, pcs clears the constraint itself.
     [{ clear: groupId }, 'after that command: allow failover again'],
   ];
   const lines = next.map(([command, what]) => `  ${remedyText(command).padEnd(36)}${what}\n`);

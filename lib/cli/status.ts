@@ -16,7 +16,7 @@ Exit codes: 0 the management node runs; 1 it runs, and something is degraded, ha
 node's readiness test has failed or is stale; 2 it does not run, or no cluster answers here; 3 nothing was checked (not
 root, or wrong options).`;
 
-/** Adds `status`: where the management node runs, since when, and how it is. */
+/** Adds `status`, which shows where the management node runs, since when, and whether it is healthy. */
 export function addStatusCommand(program: Command): void {
   const description = 'show the active node, since when and why, what is degraded, and whether it can fail over';
   addReadOnlyCommand(program, 'status', description, exitCodes, async ({ json, statusFormat, output }) => {
@@ -43,10 +43,10 @@ const retryTexts = {
 } as const;
 
 const labelWidth = 17;
-/** Of the fencing that the cluster remembers. */
+/** How many events of the fencing history are shown. */
 const shownEvents = 3;
 
-/** The status on one screen. `now` tells how long ago something was. */
+/** Formats the status as one screen of text. Ages are relative to `now`. */
 export function describeStatus(report: StatusReport, terminal: Terminal, now: Date): string {
   const { nodes, members, fencing, degraded, failures, notes, thisNode, lastMove: move } = report;
   const red = (lines: readonly string[]) => lines.map((line) => coloured(terminal, 'red', line));
@@ -93,7 +93,7 @@ function headline(report: StatusReport, terminal: Terminal, now: Date): string {
   return coloured(terminal, state === 'running' ? 'green' : 'red', `${name ? `${name} ` : ''}${texts[state]}`);
 }
 
-/** On a node that is set up, another one is not yet, or a removal is under way. */
+/** Explains why the group is not registered. If this node is set up, either another one is not yet, or a removal is under way. */
 function absenceText({ notes, directory }: StatusReport): string {
   if (notes.length > 0) return 'see the note';
   return directory === undefined
@@ -101,7 +101,7 @@ function absenceText({ notes, directory }: StatusReport): string {
     : 'the set-up of the last node registers it; or a removal has begun on another node';
 }
 
-/** From where to where and why, and what took how long. */
+/** Formats a move: its source, target and cause, then its timeline. */
 export function moveLines({ at, from, to, why, course }: LastMove): string[] {
   const moments = course.map(({ event }, index) => `${event} ${elapsedSeconds(course)[index] ?? '?'}`);
   return [`${localTime(at)} ${from ? `from ${from} ` : ''}to ${to}: ${why}`, `${moments.join(' → ')} s`];
@@ -168,7 +168,7 @@ function agoText(seconds: number, now: Date): string {
   return `${Math.floor(past / size)} ${name}`;
 }
 
-/** For machines: times are in ISO 8601, what is not known is null. */
+/** Formats the status as JSON. Times are in ISO 8601, and unknown values are null. */
 export function statusAsJson(report: StatusReport): string {
   const { since, members, lastMove, ...rest } = report;
   const whole = {

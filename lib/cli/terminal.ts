@@ -1,19 +1,19 @@
 import { writeOut } from '../host/files/output';
 import { errnoOf, messageOf } from '../ocf/failure';
 
-/** What is written to, and what is known of it. */
+/** An output stream and its capabilities. */
 export interface Terminal {
   readonly write: (text: string) => void;
-  /** A person watches: lines may be rewritten in place. */
+  /** Whether the stream is a terminal on which lines can be rewritten in place. */
   readonly interactive: boolean;
   readonly colour: boolean;
   readonly columns: number;
 }
 
-/** Standard output as a terminal, or not. Colours go unless NO_COLOR is set (no-color.org). */
+/** Wraps standard output or standard error. Colours are used on a terminal, unless NO_COLOR is set (no-color.org). */
 export function standardTerminal(stream: NodeJS.WriteStream, env: NodeJS.ProcessEnv): Terminal {
   const interactive = stream.isTTY === true && env.TERM !== 'dumb';
-  // The reader may go away (head, a closed connection); what is being done must not end for that.
+  // The command must continue if the reader goes away (head, a closed connection).
   stream.on('error', () => {});
   return {
     write: (text) => stream.write(text),
@@ -25,14 +25,14 @@ export function standardTerminal(stream: NodeJS.WriteStream, env: NodeJS.Process
 
 const codes = { red: 31, green: 32, yellow: 33, dim: 2, bold: 1 } as const;
 
-/** A text in a colour, where there are colours. */
+/** Colours a text, if the terminal uses colours. */
 export function coloured(terminal: Terminal, colour: keyof typeof codes, text: string): string {
   return terminal.colour ? `\x1b[${codes[colour]}m${text}\x1b[0m` : text;
 }
 
 /**
- * Writes a result to standard output: a file that it was led to is whole when this returns. A reader that has gone away has read
- * what it wanted. @throws Error where it cannot be written: a full disk must not look like an answer.
+ * Writes a result to standard output synchronously, so that a redirected file is complete on return. Ignores a closed pipe. @throws Error
+ * for any other write error, so that output truncated by a full disk is not taken for a result.
  */
 export function print(text: string): void {
   try {

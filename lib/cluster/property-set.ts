@@ -2,7 +2,7 @@ import { type ClusterAccess, queryCib, runToolOk } from '../pacemaker/access';
 import { type Cib, childrenOf, elementById } from '../pacemaker/cib';
 import { xmlText } from './configuration/quoting';
 
-// What one node's set-up has to tell another one before they share anything else is kept in the CIB, in property sets of its own.
+// Until the nodes share any storage, their set-ups pass information to each other through dedicated property sets in the CIB.
 
 /** The options of the first node, until the group is registered. */
 export const pendingSetupId = 'xcatha-setup';
@@ -18,7 +18,7 @@ export function readPropertySet(cib: Cib, id: string): Record<string, string> | 
   return Object.fromEntries(pairs);
 }
 
-/** A property set, as readPropertySet reads it. */
+/** Returns the XML of a property set, in the form that readPropertySet reads. */
 export function propertySetXml(id: string, values: Readonly<Record<string, string>>): string {
   const pairs = Object.entries(values).map(
     ([name, value]) => `<nvpair id="${id}-${name}" name="${id}-${name}" value="${xmlText(value)}"/>`,
@@ -26,7 +26,7 @@ export function propertySetXml(id: string, values: Readonly<Record<string, strin
   return `<cluster_property_set id="${id}">${pairs.join('')}</cluster_property_set>`;
 }
 
-/** @throws Failure `cluster-refused`, also where the set exists. */
+/** @throws Failure `cluster-refused`, also if the set already exists. */
 export async function createPropertySet(
   id: string,
   values: Readonly<Record<string, string>>,
@@ -42,7 +42,7 @@ export async function putPropertySet(id: string, values: Readonly<Record<string,
   await runToolOk('cibadmin', ['--modify', '--allow-create', '--scope', 'crm_config', '--xml-pipe'], {}, { input });
 }
 
-/** Succeeds where there is no such set. @throws Failure `cluster-refused`. */
+/** Also succeeds if the set does not exist. @throws Failure `cluster-refused`. */
 export async function deletePropertySet(id: string, access: ClusterAccess = {}): Promise<void> {
   await runToolOk('cibadmin', ['--delete', '--xml-text', `<cluster_property_set id="${id}"/>`], access);
 }

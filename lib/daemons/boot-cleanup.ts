@@ -15,9 +15,9 @@ import { roleOwnedUnits } from '../services/selection';
 import { configuredSettings } from '../site/facts/settings';
 import { Journal } from '../site/journal';
 
-/** What xcatha-tidy.service runs at boot, before anything that could work on xCAT's data. Returns the exit code. */
+/** The boot cleanup that xcatha-tidy.service runs before anything can use xCAT's data. Returns the exit code. */
 export async function runBootCleanup(say: (line: string) => void): Promise<number> {
-  // What a set-up has begun is its own to go on with, or to take back.
+  // Leave an interrupted set-up for it to resume or roll back.
   if (Journal.read()?.unfinished) return 0;
   const settings = configuredSettings(await savedCib());
   if (!settings) return 0;
@@ -33,13 +33,12 @@ export async function runBootCleanup(say: (line: string) => void): Promise<numbe
 const limitMs = 20_000;
 
 /**
- * Puts back what a crash of the management node has left on this node's own disk, as the stops of the agents would have done it:
- * names and keys, the links to the shared directory, name resolution; and takes the units for the cluster, as the set-up did until
- * this boot. Of the shared directory nothing is touched. Where an agent has been at work since the boot, nothing was left by a crash.
- * Returns what could not be put back.
+ * Undoes what a crash of the management node left on the local disk, as the agents' stop actions would have: host names, keys, links to the
+ * shared directory and name resolution. It also puts the units back under cluster control, since that does not outlast a reboot. The shared
+ * directory is not touched. Does nothing if an agent has been active since the boot. Returns the errors of the steps that failed.
  */
 export async function cleanUpAfterCrash(attachments: readonly Attachment[], log: Log): Promise<string[]> {
-  // The report of a release outlasts a clean stop (pendingwrites.ts).
+  // The state of the flush report remains after a clean stop, so it does not count.
   if (remembersWithPrefix('', 'xcatha-reported')) return [];
   const deadline = Deadline.in(limitMs);
   const works = [
@@ -54,7 +53,7 @@ export async function cleanUpAfterCrash(attachments: readonly Attachment[], log:
         attachments.flatMap(({ path, source }) => [path, source]),
         deadline,
       ),
-    // As soon as this node takes over, it is too late for a reload of systemd.
+    // Do this now: during a takeover it is too late to reload systemd.
     () => takeOverUnits(roleOwnedUnits(), deadline),
   ];
   const problems: string[] = [];

@@ -10,12 +10,12 @@ import { readDemands, readRequests, readVerdicts, staleSeconds, type Verdict } f
 import { attachedSet } from '../xcat/attached';
 import { isSetUp } from '../xcat/manifest';
 
-/** Seconds from the start of one test to the next. With the waits for both nodes' timers, a fault shows within five minutes. */
+/** Seconds from the start of one test to the next. Including the waits for both nodes' timers, a fault is detected within five minutes. */
 const periodSeconds = { ready: 220, notReady: 100 };
-/** Below TimeoutStartSec of the unit. */
+/** Must be less than the unit's TimeoutStartSec. */
 const limitMs = 170_000;
 
-/** One run of xcatha-compare.timer. Most runs find nothing due, and load none of the test. `say` logs a line. */
+/** One run of xcatha-compare.timer. Usually nothing is due, and the test's code is not loaded. `say` logs a line. */
 export async function runCompareTimer(say: (line: string) => void): Promise<void> {
   const relaying = answerRelayRequests().catch((error: unknown) => say(messageOf(error)));
   await compareAndTest(say).finally(() => relaying);
@@ -54,7 +54,10 @@ export function isTestDue(last: Verdict | undefined, demands: readonly string[],
   return uptime - last.uptime >= periodSeconds[isSettled ? 'ready' : 'notReady'];
 }
 
-/** `activeSince` tells one term of this node as the active one from the next. */
+/**
+ * Answers new requests of the passive nodes. `activeSince` identifies this node's current period as the active node, so that state from an
+ * earlier one is ignored.
+ */
 async function answerIfAsked(activeSince: number, deadline: Deadline): Promise<void> {
   const saved = recallState<Answered>('answered');
   const last = saved?.activeSince === activeSince ? saved : undefined;

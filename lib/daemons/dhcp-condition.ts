@@ -13,7 +13,7 @@ import { isSetUp } from '../xcat/manifest';
 
 /**
  * The ExecCondition of the DHCP server: exit code 1 makes systemd skip the start. Package upgrades start the server, and on Ubuntu so does
- * xcatd. On a passive node it would answer compute nodes from that node's own, old data. In doubt it may start.
+ * xcatd. On a passive node it would answer compute nodes from stale local data. If the check fails, the start is allowed.
  */
 export async function dhcpConditionCode(say: (line: string) => void): Promise<0 | 1> {
   if (!(await isLeftToActiveNode().catch(() => false))) return 0;
@@ -27,7 +27,7 @@ async function isLeftToActiveNode(): Promise<boolean> {
   if (lockHolder(lockFile) !== undefined) return false;
   if (!pacemakerRuns() && !(await isEnabledAtBoot('pacemaker', Deadline.in(10_000)))) return false;
   const cib = await savedCib();
-  // The agents' memory is elsewhere if Pacemaker has HA_RSCTMP set.
+  // Check the mounts and links too, because the agents' run state is in another directory if Pacemaker sets HA_RSCTMP.
   if (configuredSettings(cib)?.attachments.some((one) => attachmentState(one) === 'attached')) return false;
   const parameters = (cib && registeredParameters(cib)) ?? {};
   return serviceResources.some((id) => id in parameters && requestedByParameters(parameters[id]).includes('dhcpd'));

@@ -31,7 +31,7 @@ export interface FailCountBan {
   readonly at: number;
 }
 
-/** Clears the bans that are due on this node's account, and logs each. @throws Failure `cluster-refused`, ... */
+/** Clears and logs the bans that this node is due to clear. @throws Failure `cluster-refused`, ... */
 export async function retryFailedResources(log: (line: string) => void): Promise<void> {
   // With operations, crm_mon omits the fail counts of a resource that has none on record.
   const state = await clusterState(['--inactive', '--exclude=operations']).catch(() => undefined);

@@ -25,20 +25,20 @@ import { failureOf, type QueryResult, querySiteTable, type Server, type ServerKi
 
 /** The id that xcatha-setup gives the resource. */
 const registered = 'xcat-db';
-/** What start set out to run, written before it is touched: stop must know it when the storage is gone. */
+/** Records the server before start touches it, because stop must know it even when the storage is gone. */
 const memory = new ResourceMemory<Server>('db-server', registered, { unit: 'string', data: 'string' });
 
-/** How long a server may take to end by itself, as a part of what is left of the action's time. */
+/** The fraction of the action's remaining time that a server gets to shut down gracefully. */
 const gracefulFraction = 0.5;
 const suspendedMs = 1000;
-/** How long systemd may take to notice that it has been killed, ms. */
+/** How long systemd may take to notice that the server has been killed. */
 const killedMs = 5000;
 
-/** How long a server may not answer at xCAT's address although it listens on the port, ms. */
+/** How long a server may listen on its port without answering at xCAT's address, before the start fails. */
 const unreachableLimitMs = 15_000;
 const pollMs = 300;
 
-/** A database with a server: what all such servers have in common. */
+/** Implements Database for an engine that has a server. */
 export function databaseServer(kind: ServerKind): Database {
   return {
     start: (context) => start(kind, context),
@@ -59,7 +59,8 @@ async function start(kind: ServerKind, context: DatabaseContext): Promise<void> 
   requireOnSharedData(server.data);
   memory.remember(resource, server);
   await takeOverUnits([{ unit: server.unit, settings: kind.unitSettings() }], deadline);
-  // One that came up before the virtual address does not listen there, and never will; one from before the data works on other.
+  // A server that started before the virtual address will never listen on it, and one that started before the data was attached uses the
+  // wrong data.
   const there = unitProcesses(server.unit);
   const mayStay = there.length > 0 && !there.some(predatesSharedData);
   const runsWell = mayStay && (await querySiteTable(kind, connection, context)).ok;
@@ -71,19 +72,19 @@ async function start(kind: ServerKind, context: DatabaseContext): Promise<void> 
     await kind.removeStaleFiles?.(server, context);
     await chownData(kind, server, context);
     const began = Date.now();
-    // It may only be slow: recovering a long log outlasts the patience of some units' own start commands.
+    // A failed start may only be slow: recovering a long log can exceed the timeout of some units' start commands.
     const error = await startUnit(server.unit, deadline).then(() => undefined, messageOf);
     if (error !== undefined && unitProcesses(server.unit).length === 0) context.log.warning(error);
     await waitForTables(kind, server, connection, { began, error }, context);
   }
-  // pgsqlsetup has it start at boot.
+  // pgsqlsetup enables the server at boot.
   if (!context.keepsBoot) await disableAtBoot(kind.bootUnits(server.unit), deadline);
 }
 
 /**
- * Gives a server's data to the account that it runs as on this node. Debian numbers its system accounts in the order in which
- * packages are installed, so that postgres is 104 on one host and 190 on the other, and files know numbers alone. Nothing is done
- * where they are right, which one look at the top tells: it is given away last. No server works on the data meanwhile.
+ * Changes the owner of a server's data to the server's account on this node. Files store numeric UIDs, and Debian assigns those in the
+ * order of package installation, so postgres may be 104 on one host and 190 on the other. The top directory is changed last, so one stat
+ * shows whether anything remains to be done. The server must be stopped.
  * @throws Failure `db-owner`, `storage-*`.
  */
 async function chownData(
@@ -95,12 +96,12 @@ async function chownData(
   const [user, group] = [users[account], groups[account]];
   const { shared } = serverPathsOf(engine);
   const top = shared.find((path) => data.startsWith(`${path}/`)) ?? data;
-  // With the slash a path that is a link stands for what it leads to.
+  // The trailing slash makes a symbolic link resolve to its target.
   const trees = [...shared.filter((path) => path !== top), top].map((path) => `${path}/`);
   const look = ['/usr/bin/stat', '--format=%u %g', '--', `${data}/`, ...trees];
   const seen = await programOnStorage(data, look, deadline, storageLimitMs);
   const owners = seen.stdout.split('\n').map((line) => line.split(' ').map(Number));
-  // What is root's is meant to be.
+  // Files that belong to root are meant to, so id 0 is ignored.
   const former = (at: 0 | 1, own: number | undefined) =>
     own === undefined ? undefined : owners.map((numbers) => numbers[at]).find((number) => number && number !== own);
   const changes = [
@@ -128,8 +129,8 @@ interface StartAttempt {
 }
 
 /**
- * Waits until xCAT's tables answer over the connection that cfgloc describes: a server that recovers its log after a crash may take all
- * of the deadline, as long as it runs. @throws Failure `db-*` that says why it never will, or what it answered last.
+ * Waits until xCAT's tables answer over the connection in cfgloc. A running server may use the whole deadline, since it may be recovering
+ * its log after a crash. @throws Failure `db-*` with the reason why it never will answer, or with its last error.
  */
 async function waitForTables(
   kind: ServerKind,
@@ -150,7 +151,7 @@ async function waitForTables(
     if (deafSince !== undefined && performance.now() - deafSince > unreachableLimitMs) {
       throw unreachableFailure(kind, server, connection, answer);
     }
-    // Another question might outlast the deadline.
+    // Another query might exceed the deadline.
     if (deadline.remaining() < context.statementTimeoutMs + pollMs) throw failureOf(answer);
     await deadline.sleep(pollMs);
   }
@@ -164,7 +165,7 @@ async function exitFailure(
 ): Promise<Failure> {
   const { unit } = server;
   const logFile = (await kind.ownLog(server, deadline)).split('\n');
-  // The file has earlier starts too. What ended the server before it wrote there is in the journal.
+  // Skip the log lines of earlier starts. If the server failed before it wrote to this file, the cause is in the journal.
   const lastStart = logFile.findLastIndex((line) => /starting (PostgreSQL|MariaDB|as process)/i.test(line));
   const error = await unitError(unit, attempt.began, deadline, logFile.slice(lastStart + 1).join('\n'));
   if (/No space left on device|disk (is )?full/i.test(error)) {
@@ -192,32 +193,36 @@ function unreachableFailure(
 async function stop(kind: ServerKind, { resource = registered, deadline, log }: DatabaseContext): Promise<void> {
   const started = memory.recall(resource);
   const units = new Set([...(started ? [started.unit] : []), ...unitsOnSharedData(kind)]);
-  // Another resource stops its own servers.
+  // Leave the servers of other resources alone.
   for (const { unit } of memory.all(resource)) units.delete(unit);
   const storageAnswers = units.size === 0 || (await sharedStorageAnswers());
   for (const unit of units) {
-    // A shutdown in order writes, and would hang beyond SIGKILL; without one the log is recovered at the next start.
+    // On dead storage a clean shutdown would block in a write, and then survive even SIGKILL. Kill the server instead: it recovers its log
+    // at the next start.
     if (!storageAnswers) await killUnit(unit, deadline);
     await shutDownServer(kind, { unit, data: started?.data }, deadline, storageAnswers ? undefined : killedMs);
   }
   try {
-    // Where xcatha-setup has run, the cluster keeps the units: a reload of systemd would slow down each takeover.
+    // On a node that is set up, the units stay under cluster control, because reloading systemd would slow down every takeover.
     if (!isSetUp()) await releaseUnits([...units], deadline, storageAnswers);
   } catch (error) {
-    // Remembered, so that the next stop tries again.
+    // Keep the record, so that the next stop tries again.
     log.warning(`not everything was cleaned up: ${messageOf(error)}`);
     return;
   }
   memory.forget(resource);
 }
 
-/** Running servers whose data is the management node's; what else this node may run is none of ours. */
+/** Returns the running servers that use the management node's data. Other servers on this node are not ours. */
 function unitsOnSharedData(kind: ServerKind): string[] {
   const inside = new Set(processesBelow(attachedPlaces()));
   return kind.runningUnits().filter((unit) => unitProcesses(unit).some((pid) => inside.has(pid)));
 }
 
-/** Ends the server: politely, at once, by force; proves that it has left its data. @throws Failure `unit-stop`, `db-stays`. */
+/**
+ * Stops the server gracefully, then immediately, then with SIGKILL, and verifies that it no longer uses its data. @throws Failure
+ * `unit-stop`, `db-stays`.
+ */
 async function shutDownServer(
   kind: ServerKind,
   { unit, data }: { unit: string; data?: string | undefined },
@@ -241,7 +246,7 @@ async function shutDownServer(
 /** Older log entries do not explain why a server has just ended, ms. */
 const recentLogMs = 120_000;
 
-/** By what /proc shows: the server's processes, and that the main one is not stopped (SIGSTOP). Starts no program unless it is down. */
+/** Checks in /proc that the server's main process exists and is not stopped (SIGSTOP). Runs no program unless the server is down. */
 async function check(kind: ServerKind, { resource, deadline }: DatabaseContext): Promise<undefined> {
   const { unit } = requireStarted(kind, resource);
   const pids = unitProcesses(unit);
@@ -259,12 +264,12 @@ async function isSilent(kind: ServerKind, context: DatabaseContext): Promise<boo
     const answer = await querySiteTable(kind, await xcatConnection(context.deadline), context);
     return !answer.ok && answer.id === 'db-silent';
   } catch {
-    // The storage or the client program is missing, which says nothing of the server.
+    // The storage or the client program is missing, which says nothing about the server.
     return false;
   }
 }
 
-/** How long a server may be overloaded, or recover from the loss of one of its processes, until it counts as silent, ms. */
+/** How long a server may be overloaded, or recovering from the loss of one of its processes, before it counts as unresponsive. */
 const recoveryMs = 30_000;
 
 async function checkDeeply(kind: ServerKind, context: DatabaseContext): Promise<Degradation | undefined> {
@@ -279,11 +284,11 @@ async function checkDeeply(kind: ServerKind, context: DatabaseContext): Promise<
     answer = await question();
     return answer.ok;
   };
-  // A restart would only have it begin anew.
+  // Wait, because a restart would only begin the recovery again.
   await waitUntil(isOver, context.deadline.within(recoveryMs), 1000);
   if (answer.ok) return undefined;
-  // xCAT works on with the connections that it has; if it does not, the resource after this one reports it. No restart and no other
-  // node would help.
+  // Only degraded, because neither a restart nor a failover would help. xCAT keeps working with its open connections; if it does not,
+  // xcat-services reports that.
   if (answer.id === 'db-connections' || answer.id === 'db-access') return { id: answer.id, reason: answer.text };
   throw failureOf(answer);
 }
@@ -298,7 +303,7 @@ function hung({ name }: ServerKind, pid: number): Failure {
   return new Failure('db-hung', `${name} hangs: its process ${pid} is stopped (SIGSTOP)`);
 }
 
-/** How xCAT reaches its database. @throws Failure `storage-*`. */
+/** Returns xCAT's connection settings from cfgloc. @throws Failure `storage-*`. */
 async function xcatConnection(deadline: Deadline): Promise<DatabaseConnection> {
   return parseConnection((await readCfgloc(deadline)) ?? '');
 }

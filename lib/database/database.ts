@@ -1,21 +1,21 @@
 import type { Deadline } from '../ocf/deadline';
 import type { Log } from '../ocf/log';
 
-/** What an engine needs to know of the action it serves. */
+/** What an engine needs to know about the current action. */
 export interface DatabaseContext {
-  /** The id of the resource that it is for; the one that xcatha-setup registers unless told. */
+  /** The resource's id. Default: the one that xcatha-setup registers. */
   readonly resource?: string;
   readonly deadline: Deadline;
   readonly log: Log;
-  /** Limit of one health query, ms. */
+  /** The timeout of one health query. */
   readonly statementTimeoutMs: number;
-  /** Whether the server starts at boot is left as it is: the set-up, which may be rolled back, has its own step for that. */
+  /** Do not change whether the server starts at boot. The set-up does that in a separate step, which it can roll back. */
   readonly keepsBoot?: boolean;
-  /** The unit that runs the server, where the administrator names it. */
+  /** The unit that runs the server, if the administrator has named one. */
   readonly unit?: string | undefined;
 }
 
-/** Something that is wrong without being a failure: worth a note in the cluster's status. */
+/** A problem that makes the resource degraded rather than failed. */
 export interface Degradation {
   readonly id: string;
   readonly reason: string;
@@ -23,19 +23,22 @@ export interface Degradation {
 
 /** A database engine that xCAT can use. Failures are thrown as Failure. */
 export interface Database {
-  /** Returns when xCAT's tables can be used. */
+  /** Starts the database, and returns once xCAT's tables can be used. */
   start(context: DatabaseContext): Promise<void>;
-  /** Returns when nothing on this node holds the data. Needs neither storage that answers nor the parameters of the start. */
+  /**
+   * Stops the database, and returns once no process on this node uses the data. Works with unresponsive storage, and without the start's
+   * parameters.
+   */
   stop(context: DatabaseContext): Promise<void>;
-  /** Cheap: is it there? */
+  /** A cheap check that the database is up, for the regular monitor. */
   check(context: DatabaseContext): Promise<Degradation | undefined>;
-  /** Whether the database does not answer at xCAT's address for it. Never throws for what it finds. */
+  /** Whether the database fails to answer at the address that xCAT uses. Never throws because of what it finds. */
   isSilent(context: DatabaseContext): Promise<boolean>;
-  /** Asks the data itself. */
+  /** Checks the data itself, for the monitor at depth 10. */
   checkDeeply(context: DatabaseContext): Promise<Degradation | undefined>;
   /**
-   * The version of the installed server, as far as its data depends on it; undefined where there is none, or it does not say. Of several
-   * that are installed: the `expected` one.
+   * Returns the part of the installed server's version that determines its data format, or undefined if there is no server or it reports
+   * none. If several are installed, `expected` is preferred.
    */
   version(context: DatabaseContext, expected?: string): Promise<string | undefined>;
   /** The units that would start the server at boot. */

@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs';
 import { failureCause, run, runOk } from '../host/programs/run';
 
-// A dump may have to be loaded on a host from older media than the one that wrote it.
+// A dump may have to be loaded on a host with older packages than the one that wrote it.
 
 const searchMs = 3600_000;
 
@@ -12,7 +12,7 @@ const searchMs = 3600_000;
 const optionalLines =
   /(?<=^|\n)\/\*M?!(999999\\- enable the sandbox mode|\d+ SET (@OLD_)?NOTE_VERBOSITY=[^\n]*?) \*\/;? ?(?=\n)/g;
 
-/** A dump of MariaDB, byte for byte, but with those lines empty: an error still names the right line. */
+/** Streams a MariaDB dump with `optionalLines` blanked rather than removed, so that errors report the right line number. */
 export async function* portableMariadbDump(file: string): AsyncGenerator<Buffer> {
   let rest = '';
   for await (const piece of createReadStream(file, 'latin1') as AsyncIterable<string>) {
@@ -23,7 +23,7 @@ export async function* portableMariadbDump(file: string): AsyncGenerator<Buffer>
   yield Buffer.from(rest, 'latin1');
 }
 
-/** What a definition in a dump can use, as a regular expression, and the first series of MariaDB that has it. */
+/** Features that a dump's definitions may use, each as a regular expression with the first MariaDB series that supports it. */
 const mariadbFeatures = [
   ['` inet6\\b', '10.5'],
   ['` uuid\\b', '10.7'],
@@ -33,7 +33,7 @@ const mariadbFeatures = [
   ['` vector\\(', '11.7'],
 ] as const;
 
-/** Why a dump cannot be loaded into the `installed` series. Most dumps of a newer one can. @throws Error. */
+/** Returns why a dump cannot be loaded into the `installed` series, if so. Most dumps from a newer series can be. @throws Error. */
 export async function mariadbDumpProblem(file: string, saved: string, installed: string): Promise<string | undefined> {
   for (const [pattern, since] of mariadbFeatures.filter(([, first]) => isOlder(installed, first))) {
     const [found] = await search(file, `^(CREATE |ALTER |/\\*!|\\) ENGINE|  \`).*?\\K${pattern}`, '--max-count=1');
@@ -43,7 +43,7 @@ export async function mariadbDumpProblem(file: string, saved: string, installed:
   return undefined;
 }
 
-/** The same for PostgreSQL, whose dumps are written for their own and later versions only. @throws Error. */
+/** Returns why a PostgreSQL dump cannot be loaded here: it needs the same or a later version, and its locales. @throws Error. */
 export async function postgresqlDumpProblem(
   file: string,
   saved: string,
@@ -56,7 +56,7 @@ export async function postgresqlDumpProblem(
     .filter((statement) => !statement.includes('LOCALE_PROVIDER = builtin'))
     .flatMap((statement) => statement.match(/(?<= (LOCALE|LC_COLLATE|LC_CTYPE) = ')[^']+/g) ?? []);
   for (const locale of new Set(locales)) {
-    // It complains of a locale that it cannot set.
+    // `locale` writes to standard error if it cannot set the locale.
     if ((await runOk('locale', ['charmap'], { env: { LC_ALL: locale } })).stderr !== '')
       return `it has a database with the locale ${locale}, which this node lacks: install or generate that locale on both nodes`;
   }

@@ -12,14 +12,14 @@ import { serverKinds } from './engines';
 import type { FileLocation } from './provision';
 import { provisionFor } from './provisions';
 
-/** Where the database is to be looked at, and which paths move with the management node. */
+/** Where to inspect the database, and which paths move with the management node. */
 export interface DatabaseLayout {
   readonly engine: DatabaseEngine;
   /** The local paths whose content is, or will be, on the shared directory. */
   readonly sharedPaths: readonly string[];
   /** The shared directory, once the data is there. */
   readonly directory: string | undefined;
-  /** Whether this node's server works on that data: true on the management node and before the set-up. */
+  /** Whether this node's server uses that data: true on the active node and before the set-up. */
   readonly isLocal: boolean;
 }
 
@@ -105,7 +105,10 @@ async function sqliteDirectory(directory: string | undefined, deadline: Deadline
   return path === undefined ? [] : [{ what: `named in ${cfglocFile}`, path }];
 }
 
-/** The links in these trees, by their local paths; read on the shared directory if one is given. @throws Failure `storage-*`. */
+/**
+ * Returns the links in these trees, by their local paths. They are read from the shared directory if one is given. @throws Failure
+ * `storage-*`.
+ */
 export async function linksBelow(
   trees: readonly string[],
   directory: string | undefined,

@@ -3,20 +3,20 @@ import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import type { TableContent } from './sqlite-migration';
 
-/** A database for xCAT that is still to be made on this node. */
+/** The database to create for xCAT on this node. */
 export interface WantedDatabase {
   /** The virtual address, where xCAT is to reach it. */
   readonly address: string;
-  /** The addresses of those who work on it too: all nodes that can be management node, and xCAT's service nodes. */
+  /** The addresses that also need access: all nodes that can become active, and xCAT's service nodes. */
   readonly clients: readonly string[];
   /** The password of its account. */
   readonly password: string;
 }
 
-/** What the server was like before anything was done to it; kept for taking it back. */
+/** The server's state before the set-up, kept for a rollback. */
 export interface OriginalServerState {
   readonly unit: string;
-  /** The addresses that an administrator has set it to listen on, where we change them. */
+  /** The listen addresses that an administrator had set, for an engine where the set-up changes them. */
   readonly listens?: string;
 }
 
@@ -28,21 +28,21 @@ export interface FileLocation {
 }
 
 /**
- * How one database server is made ready for xCAT, once, by the set-up: what pgsqlsetup and mysqlsetup do (docs/xcat.md,
- * section 3), but in steps that can be killed and run again, without a password in any argument, and on the releases of today.
+ * Prepares a database server for xCAT during the set-up. It does the work of pgsqlsetup and mysqlsetup (docs/xcat.md, section 3), but in
+ * steps that can be killed and repeated, without passwords in arguments, and on current releases.
  */
 export interface Provision {
-  /** The name of xCAT's account, as xCAT's own set-up programs call it. */
+  /** The name of xCAT's account, as in xCAT's own set-up programs. */
   readonly account: string;
   /** The variable that xCAT's own set-up program takes its password from. */
   readonly passwordVariable: string;
-  /** What is missing on this node, each with what to do. */
+  /** Lists the prerequisites that this node lacks, each with advice. */
   readonly missing: () => string[];
   /** What will be done, for the plan. */
   readonly plan: (wanted: WantedDatabase) => string[];
-  /** cfgloc's line for it. */
+  /** Returns the line for cfgloc. */
   readonly location: (wanted: WantedDatabase) => string;
-  /** What the server is like now. @throws Failure `db-no-server`. */
+  /** Reads the server's current state. @throws Failure `db-no-server`. */
   readonly before: (deadline: Deadline) => Promise<OriginalServerState>;
   /** Whether the server's data directory has been created. @throws Failure `db-no-server`. */
   readonly isInitialized: (deadline: Deadline) => Promise<boolean>;
@@ -53,23 +53,23 @@ export interface Provision {
   /** Where configuration that stays on this node would put them after a takeover. @throws Failure `db-provision`. */
   readonly locallyConfiguredFiles: (deadline: Deadline) => Promise<FileLocation[]>;
   /**
-   * Starts the server. Also called where it runs: a restart that an earlier run has begun may be under way still, and is waited for.
+   * Starts the server. Also called when it is running, to wait for a restart that an earlier run may have begun.
    * @throws Failure `unit-start`, `db-provision`.
    */
   readonly start: (before: OriginalServerState, deadline: Deadline) => Promise<void>;
-  /** Lets the server, which runs, listen at the address and gives the clients access. @throws Failure `unit-start`, `db-provision`. */
+  /** Makes the running server listen on the address, and gives the clients access. @throws Failure `unit-start`, `db-provision`. */
   readonly open: (wanted: WantedDatabase, before: OriginalServerState, deadline: Deadline) => Promise<void>;
   /** The hosts from which xCAT's account has access, where the server keeps that with the account. @throws Failure `db-provision`. */
   readonly hosts: (deadline: Deadline) => Promise<string[]>;
   /** Gives xCAT's existing account access from the address and the clients too, without a restart. @throws Failure `db-provision`. */
   readonly admit: (wanted: WantedDatabase, deadline: Deadline) => Promise<void>;
-  /** Those of these addresses from where xCAT's account cannot use its database. @throws Failure `db-provision`. */
+  /** Returns the addresses from which xCAT's account cannot use its database. @throws Failure `db-provision`. */
   readonly withoutAccess: (addresses: readonly string[], deadline: Deadline) => Promise<string[]>;
-  /** Takes back what `open` and `admit` did; `hosts` are those from before. @throws Failure `unit-start`, `db-provision`. */
+  /** Reverts `open` and `admit`. `hosts` are those that had access before. @throws Failure `unit-start`, `db-provision`. */
   readonly close: (before: OriginalServerState, hosts: readonly string[], deadline: Deadline) => Promise<void>;
   /**
-   * xCAT stays on this node alone, without a virtual address: gives its account access at localhost, and undoes what `open` and
-   * `admit` did. `hosts` are those from before, where it is known that they did it. @throws Failure `unit-start`, `db-provision`.
+   * Prepares for xCAT to run on this node alone, without a virtual address: gives its account access from localhost, and reverts `open` and
+   * `admit`. `hosts` are those that had access before the set-up, if known. @throws Failure `unit-start`, `db-provision`.
    */
   readonly localize: (
     wanted: WantedDatabase,
@@ -79,23 +79,28 @@ export interface Provision {
   ) => Promise<void>;
   /** Whether xCAT's database or its account is there. @throws Failure `db-provision`. */
   readonly exists: (deadline: Deadline) => Promise<boolean>;
-  /** Makes the database, empty, and its account; removes what an earlier try has made. @throws Failure `db-provision`. */
+  /** Creates the empty database and its account, after removing any left by an earlier attempt. @throws Failure `db-provision`. */
   readonly create: (wanted: WantedDatabase, deadline: Deadline) => Promise<void>;
-  /** Puts rows into the tables of xCAT's database, which are empty: all or none, and counts them. @throws Failure `db-provision`, `xcat-dump`. */
+  /**
+   * Inserts the rows into xCAT's empty tables in one transaction, and verifies the row counts. @throws Failure `db-provision`, `xcat-dump`.
+   */
   readonly fill: (
     tables: readonly TableContent[],
     wanted: WantedDatabase,
     deadline: Deadline,
     stop: AbortSignal,
   ) => Promise<void>;
-  /** Takes database, account and settings away again. @throws Failure `db-provision`. */
+  /** Removes the database, the account and the settings. @throws Failure `db-provision`. */
   readonly withdraw: (before: OriginalServerState, deadline: Deadline) => Promise<void>;
 }
 
-/** The names that xCAT's own set-up programs give the database. */
+/** The name that xCAT's own set-up programs give the database. */
 export const databaseName = 'xcatdb';
 
-/** Runs statements by a client's standard input, since they may hold a password. `stop` ends it early. @throws Failure `db-provision`. */
+/**
+ * Runs statements through a client's standard input, since they may contain a password. `stop` aborts the client. @throws Failure
+ * `db-provision`.
+ */
 export async function runStatements(
   server: string,
   client: (options: RunOptions) => Promise<CommandResult>,

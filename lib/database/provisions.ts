@@ -9,7 +9,7 @@ const provisions: Readonly<Record<ServerEngine, Provision>> = {
   mariadb: mariadbProvision,
 };
 
-/** How a database server of this engine is made ready for xCAT; undefined for SQLite, which is none. */
+/** Returns an engine's provisioning, or undefined for SQLite, which has no server. */
 export function provisionFor(engine: ServerEngine): Provision;
 export function provisionFor(engine: DatabaseEngine): Provision | undefined;
 export function provisionFor(engine: DatabaseEngine): Provision | undefined {

@@ -11,13 +11,13 @@ import { runEither, runMariadb } from './mariadb/server';
 import { pgdgProgram, pgdgVersionOf, psqlProgram } from './postgresql/installed-servers';
 import { asPostgres, localServer, xcatConnection } from './postgresql/provision';
 
-/** Dumps of a running server by its own tools. They have all its databases, since all of them are on the shared storage. */
+/** Dumps and loads a running server with its own tools. A dump includes all databases, because all of them are on the shared storage. */
 interface ServerDumps {
   /** Writes database.sql, and possibly more, into a directory. @throws Error. */
   dump(directory: string, stop: AbortSignal): Promise<void>;
-  /** Loads them, replacing databases of the same names. Returns what was left out. @throws Error. */
+  /** Loads the dump, replacing databases of the same names. Returns warnings about what was skipped. @throws Error. */
   load(directory: string, stop: AbortSignal): Promise<string[]>;
-  /** Why the dump in a directory, by the server of version `saved`, cannot be loaded into the `installed` one. @throws Error. */
+  /** Returns why the dump in `directory`, made by server version `saved`, cannot be loaded into version `installed`. @throws Error. */
   problem(directory: string, saved: string, installed: string): Promise<string | undefined>;
   /** The server's configuration files that move with the management node. */
   configuration(): Promise<string[]>;
@@ -61,7 +61,10 @@ async function dumpPostgresql(directory: string, stop: AbortSignal): Promise<voi
   requireSuccess('pg_dumpall failed', await run(program, args, options));
 }
 
-/** Every such dump tries to drop and create the role that loads it. Its next statement sets the attributes of a role that has stayed. */
+/**
+ * Every dump fails to drop and create the role that loads it. That is harmless: the next statement sets the attributes of the existing
+ * role.
+ */
 const expectedError = /current user cannot be dropped|role ".*" (already exists|cannot be dropped)/;
 
 /** Without ON_ERROR_STOP, a psql that does not know the dump's \restrict line reports it and continues. */
@@ -76,7 +79,7 @@ async function loadPostgresql(directory: string, stop: AbortSignal): Promise<str
   return [];
 }
 
-/** The data directory has what ALTER SYSTEM has set, and except on Debian all other settings too. */
+/** The data directory holds the settings made with ALTER SYSTEM and, except on Debian, all other settings too. */
 async function postgresqlConfiguration(): Promise<string[]> {
   const { data } = await localServer(Deadline.in(queryMs));
   const names = (await runOk('ls', ['-1', '--', `${data}/`])).stdout.split('\n');
@@ -122,7 +125,7 @@ async function loadMariadb(directory: string, stop: AbortSignal): Promise<string
       stop,
     });
   requireSuccess('MariaDB rejected the dump', await load(dumpName, '--max-allowed-packet=1G'));
-  // A grant of a role, or an authentication plugin that this host lacks, must not keep xCAT from its tables.
+  // A rejected role grant or a missing authentication plugin must not keep xCAT's own account from being created.
   const { stderr } = await load(accountsName, '--force');
   const lines = [...stderr.matchAll(/^ERROR .*? at line (\d+)/gm)].map(([, line]) => line);
   return lines.length === 0 ? [] : [`MariaDB rejected these lines of ${accountsName}: ${lines.join(', ')}`];

@@ -10,19 +10,19 @@ import type { DatabaseContext } from './database';
 export interface Server {
   /** The unit that runs it, without `.service`. */
   readonly unit: string;
-  /** Its data directory, by the path that the server is told. */
+  /** The data directory, as configured for the server. */
   readonly data: string;
 }
 
-/** Why a server did not answer: not in time, still starting, no connection left, xCAT is not let in, or xCAT's tables are not there. */
+/** Why a query failed: timeout, server still starting, too many connections, access denied, or xCAT's tables missing. */
 export type QueryFailureId = 'db-silent' | 'db-starting' | 'db-connections' | 'db-access' | 'db-tables';
 
-/** How a server answered a question for xCAT's tables. */
+/** The result of a test query on xCAT's tables. */
 export type QueryResult =
   | { readonly ok: true }
   | { readonly ok: false; readonly id: QueryFailureId; readonly text: string };
 
-/** The failure that an answer other than ok means. */
+/** Converts a failed test query to a Failure. */
 export function failureOf({ id, text }: QueryResult & { readonly ok: false }): Failure {
   return failures[id](text);
 }
@@ -36,26 +36,26 @@ const failures: Readonly<Record<QueryFailureId, (text: string) => Failure>> = {
   'db-tables': (text) => new Failure('db-tables', text),
 };
 
-/** What one database server differs in from another. */
+/** The behaviour that differs between database servers. */
 export interface ServerKind {
   readonly engine: ServerEngine;
   /** For messages. */
   readonly name: string;
   /** The account that it runs as, and its group. */
   readonly account: string;
-  /** The program that asks it, under any of its names, and the package that usually has it. */
+  /** The possible names of the client program, and the package that usually provides it. */
   readonly client: { readonly names: readonly string[]; readonly from: string };
   /** Whether a command line is that of the server's program. */
   readonly isServer: (commandLine: string) => boolean;
-  /** The signal that ends it at once, leaving its log to be recovered; none where there is nothing gentler than SIGKILL. */
+  /** The signal for an immediate shutdown, with recovery at the next start. Undefined if only SIGKILL does that. */
   readonly immediateStopSignal?: string;
   /** Lines for the [Service] section of its unit while the cluster owns it. */
   readonly unitSettings: () => readonly string[];
-  /** Where the server's configuration says on which addresses it listens, for advice. */
+  /** The setting for the server's listen addresses, named in advice. */
   readonly listenSetting: string;
   /** Units that start it at boot where they are enabled; `unit` is the one that the administrator named. */
   readonly bootUnits: (unit?: string) => readonly string[];
-  /** Units of it that run on this node now. */
+  /** The server's units that are running on this node. */
   readonly runningUnits: () => readonly string[];
   /** The installed server's version, as far as its data depends on it. */
   readonly version: (context: DatabaseContext, expected?: string) => Promise<string | undefined>;
@@ -63,25 +63,25 @@ export interface ServerKind {
   readonly find: (connection: DatabaseConnection, context: DatabaseContext) => Promise<Server>;
   /** The servers that this node would run on the data below a shared directory, attached or not. @throws Failure `storage-*`. */
   readonly dataBelow: (directory: string, deadline: Deadline) => Promise<Server[]>;
-  /** Looks whether the installed server can work on the data. @throws Failure `db-version`, `db-no-data`. */
+  /** Checks that the installed server version can use the data. @throws Failure `db-version`, `db-no-data`. */
   readonly requireFittingVersion: (server: Server, context: DatabaseContext) => Promise<void>;
-  /** The last lines of a log file of its own, which it has instead of the journal on Red Hat. Never throws. */
+  /** Returns the last lines of the server's log file, which Red Hat uses instead of the journal. Never throws. */
   readonly ownLog: (server: Server, deadline: Deadline) => Promise<string>;
-  /** Removes files of a crash that would keep the server from starting. Called when no process uses the data. */
+  /** Removes files left by a crash that would keep the server from starting. Called when no process uses the data. */
   readonly removeStaleFiles?: (server: Server, context: DatabaseContext) => Promise<void>;
-  /** Puts a question over the connection, read-only and time-limited. */
+  /** Runs a read-only query with a timeout. */
   readonly query: (
     question: string,
     connection: DatabaseConnection,
     context: DatabaseContext,
   ) => Promise<CommandResult>;
-  /** The column `key`, as the server wants it written. */
+  /** The column name `key`, quoted as this server requires. */
   readonly keyColumn: string;
-  /** The question for settings under which a power cut or a kill loses what the server has acknowledged. */
+  /** The query that lists settings under which a power cut or a kill loses committed transactions. */
   readonly riskySettingsQuery: string;
   /** Text that the client adds to its error messages and that explains nothing. */
   readonly errorBoilerplate?: RegExp;
-  /** What the words of a failure mean; those that are not understood count as silence. */
+  /** Maps error messages to failure ids. Any other message counts as `db-silent`. */
   readonly errorPatterns: readonly (readonly [RegExp, QueryFailureId])[];
 }
 
@@ -100,14 +100,14 @@ export async function querySiteTable(
   }
   if (result.code === 0 && result.stdout.trim() === '1') return { ok: true };
   if (result.code === 0) return { ok: false, id: 'db-tables', text: `table site of database ${database} is empty` };
-  // The cluster keeps little of it.
+  // Drop the client's boilerplate, because Pacemaker truncates exit reasons.
   const words = failureCause({ ...result, stderr: result.stderr.replace(kind.errorBoilerplate ?? '', '') });
   const said = result.timedOut ? `no answer within ${context.statementTimeoutMs} ms` : words;
   const id = kind.errorPatterns.find(([meant]) => meant.test(result.stderr))?.[1] ?? 'db-silent';
   return { ok: false, id, text: `${kind.name} at ${host}: ${said}` };
 }
 
-/** The settings under which a power cut or a kill loses what the server has acknowledged, in words; none: it loses nothing. Never throws. */
+/** Describes the settings under which a power cut or a kill loses committed transactions. Never throws. */
 export async function riskySettings(
   kind: ServerKind,
   connection: DatabaseConnection,

@@ -5,7 +5,10 @@ import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { configurationDirectory } from '../xcat/layout';
 
-/** One of xCAT's tables on its way from SQLite into a server: its columns, and the values of its rows in that order; empty: none. */
+/**
+ * One of xCAT's tables, for the migration from SQLite to a server. Each row has its values in the order of `columns`; an empty string means
+ * no value.
+ */
 export interface TableContent {
   readonly name: string;
   readonly columns: readonly string[];
@@ -14,7 +17,7 @@ export interface TableContent {
 
 /** Time limit for reading the tables, ms: enough for a site with thousands of nodes. */
 const readMs = 300_000;
-/** What sqlite3 puts between tables, rows and values: no text has them. */
+/** The separators between tables, rows and values in sqlite3's output. They do not occur in the data. */
 const [ofTables, ofRows, ofValues] = ['\x1d', '\x1e', '\x1f'];
 
 /** Why xCAT's tables cannot be read out of SQLite on this node; undefined where they can. */
@@ -24,8 +27,8 @@ export function sqliteReaderProblem(): string | undefined {
 }
 
 /**
- * Reads tables out of SQLite, while no xcatd runs: all of them by one program, where each of xCAT's own commands would load all
- * plugins first. Those that are empty or were never made are left out. @throws Failure `xcat-dump`, also when `stop` is raised.
+ * Reads tables from SQLite; xcatd must be stopped. One sqlite3 process reads them all, because each xCAT command would first load all
+ * plugins. Empty and missing tables are omitted. @throws Failure `xcat-dump`, also when `stop` is aborted.
  */
 export async function readTables(
   names: readonly string[],
@@ -61,20 +64,20 @@ function tablesIn(text: string): TableContent[] {
   });
 }
 
-/** A server that xCAT's tables move into. */
+/** The database server that receives xCAT's tables. */
 interface TargetServer {
-  /** How it writes names and texts in SQL. */
+  /** `name` quotes an identifier, and `text` a string literal. */
   readonly name: (name: string) => string;
   readonly text: (text: string) => string;
-  /** The expression that stands for the place of the tables in information_schema. */
+  /** The SQL expression for the tables' schema in information_schema. */
   readonly schema: string;
-  /** The statement after which it reads texts as `text` writes them. */
+  /** The statement that makes the server read literals as `text` writes them. */
   readonly settings: string;
   /** Runs statements in xCAT's database and returns what they print. */
   readonly sql: (statements: string) => Promise<string>;
 }
 
-/** Puts rows into a server's tables, which are there and empty, and counts what arrived. @throws Failure `xcat-dump`; what `sql` throws. */
+/** Inserts the rows into a server's existing, empty tables, and verifies the row counts. @throws Failure `xcat-dump`, or as `sql` does. */
 export async function fillTables(tables: readonly TableContent[], server: TargetServer): Promise<void> {
   if (tables.length === 0) return;
   const columns = await server.sql(columnsQuery(server.schema));
@@ -83,13 +86,13 @@ export async function fillTables(tables: readonly TableContent[], server: Target
   if (lost.length > 0) throw new Failure('xcat-dump', `rows are missing after the copy: ${lost.join(', ')}`);
 }
 
-/** Rows in one statement: fast, and far below the longest statement that a server takes. */
+/** Rows per INSERT: enough to be fast, and far below a server's limit on statement size. */
 const rowsAtOnce = 200;
 
 /**
- * The statements that put rows into tables that are there and empty, all or none of them. `columns`: those that the tables have,
- * as columnsOf asks for them; SQLite keeps some that former releases of xCAT had. What has no value is NULL, as xCAT has it, but
- * an empty text where a column must have one.
+ * Returns one transaction that inserts the rows into existing, empty tables. `columns` is the output of columnsQuery. Other columns are
+ * dropped, since SQLite keeps some from earlier xCAT releases. An empty value becomes NULL, as in xCAT, or an empty string in a NOT NULL
+ * column.
  */
 export function insertStatements(
   tables: readonly TableContent[],
@@ -114,17 +117,17 @@ export function insertStatements(
   return ['BEGIN', ...statements, 'COMMIT'].join(';\n');
 }
 
-/** A question for all columns of a schema, and whether they may be NULL: `table.column|YES` in each line. */
+/** Returns a query for all columns of a schema and whether they are nullable. Each output line is like `table.column|YES`. */
 function columnsQuery(schema: string): string {
   return `SELECT CONCAT(table_name, '.', column_name, '|', is_nullable) FROM information_schema.columns WHERE table_schema = ${schema}`;
 }
 
-/** A question for the number of rows in each table: `name|number` in each line. */
+/** Returns a query for the number of rows in each table. Each output line is `name|number`. */
 export function rowCountQuery(tables: readonly string[]): string {
   return tables.map((table) => `SELECT CONCAT('${table}', '|', COUNT(*)) FROM ${table}`).join(' UNION ALL ');
 }
 
-/** The tables that have lost rows on their way, in words; `counted`: the answer to countingOf. */
+/** Describes each table that lost rows in the migration. `counted` is the output of rowCountQuery. */
 export function lostRows(tables: readonly TableContent[], counted: string): string[] {
   const arrived = new Map(counted.split('\n').map((line) => line.split('|') as [string, string]));
   return tables.flatMap(({ name, rows }) => {

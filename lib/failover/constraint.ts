@@ -10,29 +10,29 @@ import type { Cib } from '../pacemaker/cib';
 
 // The cluster moves the group by a constraint, which has to be cleared afterwards: one that stays keeps the group from failing over.
 
-/** After this the constraint expires, should whoever set it be killed before clearing it. */
+/** The constraint expires after this time, in case the process that set it is killed before clearing it. */
 const lifetime = 'PT1H';
 const lifetimeSeconds = 3600;
 const askMs = 30_000;
 const clearMs = 60_000;
-/** CRM_EX_EXISTS: what is to move is there already. */
+/** CRM_EX_EXISTS: the resource is already on that node. */
 const alreadyThere = 108;
 
 /**
- * The move constraint that this node is about to set, noted first: so a later run can tell whether a constraint was left by a run
- * of this node that was killed. Anybody else's is not ours to clear. The note is gone after a reboot. Its name is what running
- * clusters have under /run.
+ * The run state entry that records a move constraint before it is set. A later run uses it to tell a constraint left by a killed run on
+ * this node from somebody else's, which it must not clear. The entry is lost at a reboot. Keep the name: running clusters have it under
+ * /run.
  */
 const note = 'failover-wish';
 
-/** Clocks of nodes differ a little, and an answer takes its time, s. */
+/** Allows for clock skew between the nodes and for the cluster's response time. */
 const toleranceSeconds = 120;
 
 /** A move constraint that xcatha-failover sets on this node. */
 export type OwnConstraint = Pick<MoveConstraint, 'resource' | 'way' | 'node'>;
 
 interface Noted extends OwnConstraint {
-  /** When, in seconds since 1970. */
+  /** The time of the request, in seconds since 1970. */
   readonly asked: number;
 }
 
@@ -46,18 +46,18 @@ export function hasNotedConstraint(): boolean {
   return recall(note) !== undefined;
 }
 
-/** Whether a run on this node that was killed has left it: the constraint that it noted, not a later one like it. */
+/** Whether this constraint was left by a killed run on this node. The expiry time tells it from a later one for the same move. */
 function isLeftHere(constraint: MoveConstraint): boolean {
   const noted = recall(note) as Noted | undefined;
   if (noted === undefined || constraint.ends === undefined || !isSameMove(noted, constraint)) return false;
   return Math.abs(constraint.ends - lifetimeSeconds - noted.asked) <= toleranceSeconds;
 }
 
-/** The constraints of moves, as a failover finds them. */
+/** The move constraints in the CIB. */
 export interface Moves {
-  /** Of moves that are over: left by a run on this node that was killed, or expired. */
+  /** Expired, or left by a killed run on this node. */
   readonly leftovers: readonly MoveConstraint[];
-  /** Of moves that others have begun: not ours to clear. */
+  /** Set by somebody else for a move in progress. These must not be cleared. */
   readonly others: readonly MoveConstraint[];
 }
 
@@ -81,8 +81,8 @@ export function moveCommand({ resource, way, node }: OwnConstraint): string[] {
 }
 
 /**
- * Asks the cluster to move the group. It answers at once and moves it afterwards; the constraint that this sets stays until it is cleared.
- * @throws Failure `move-under-way`, `already-there`: then no constraint was set; `missing-program` (5), `cluster-refused`.
+ * Asks Pacemaker to move the group, and returns without waiting for the move. The constraint stays until it is cleared.
+ * @throws Failure `move-under-way` or `already-there` (no constraint was set); `missing-program` (5), `cluster-refused`.
  */
 export async function requestMove(own: OwnConstraint): Promise<void> {
   // Somebody else may have begun a move meanwhile.
@@ -95,11 +95,11 @@ export async function requestMove(own: OwnConstraint): Promise<void> {
     forget(note);
     throw alreadyThereFailure(own.node);
   }
-  await clearMove(own); // it may be there although the answer was lost
+  await clearMove(own); // the constraint may have been set although the command failed
   throw toolFailure(program, result);
 }
 
-/** The group is on the node, so that no move brings up what is not up of it. */
+/** The failure for a group that is already on the node but not fully started, which a move cannot repair. */
 export function alreadyThereFailure(node: string, resources: readonly ResourceStatus[] = []): Failure {
   const missing = resources.filter((resource) => !isStarted(resource));
   const how = missing.map(({ id, role, failed }) => (failed ? `${id} has failed` : `${id} is ${role}`));
@@ -110,7 +110,7 @@ export function alreadyThereFailure(node: string, resources: readonly ResourceSt
   return new Failure('already-there', `${node} already has ${groupId}, but ${what}: ${advice}`);
 }
 
-/** Two moves can begin in the same instant. Then both are given up, since the cluster cannot do both. @throws Failure `failover-failed`. */
+/** Detects another move that began at the same instant. Both are then abandoned. @throws Failure `failover-failed`. */
 export async function requireOnlyMove(own: OwnConstraint): Promise<void> {
   const other = classifyMoves(await queryCib()).others.find((constraint) => !isSameMove(constraint, own));
   if (other) throw new Failure('failover-failed', otherMoveText(other));
@@ -127,7 +127,7 @@ export async function clearConstraint(constraint: OwnConstraint, access: Cluster
   await runToolOk(program, args, access, { timeoutMs: askMs });
 }
 
-/** Clears our own, and checks that it is gone: the failure of one that stays has the command that clears it. */
+/** Clears our own constraint and verifies that it is gone. @throws Failure `constraint-stays`, with the command that clears it. */
 export async function clearMove(own: OwnConstraint): Promise<void> {
   const access = { deadline: Deadline.in(clearMs) };
   try {

@@ -12,14 +12,14 @@ import { siteQuestions } from '../site/site';
 import { alreadyThereFailure, classifyMoves, type Moves, requireNoOtherMove } from './constraint';
 import type { Direction } from './plan';
 
-/** The cluster as a failover finds it. */
+/** The cluster's state, move constraints and resource parameters before a failover. */
 export interface FailoverState extends Cluster, Moves {
   readonly parameters: Record<string, Record<string, string>>;
   /** The state of the data set. Looked at only if the group is down or was stopped. */
   readonly data?: DataFacts | undefined;
 }
 
-/** Looks at the cluster. @throws Failure `cluster-down`, `cluster-refused`, `not-set-up` when the group is not registered. */
+/** Queries the cluster. @throws Failure `cluster-down`, `cluster-refused`, `not-set-up` if the group is not registered. */
 export async function readFailoverState(deadline: Deadline): Promise<FailoverState> {
   const site = siteQuestions(deadline);
   const cluster = requiredCluster(await site.cluster());
@@ -33,24 +33,24 @@ export async function readFailoverState(deadline: Deadline): Promise<FailoverSta
     isDown || stoppedOnPurpose(cluster.cib).length > 0
       ? await answersTo({ cluster: site.cluster, role, settings, storage, unfinished })
       : undefined;
-  // Read last: so the constraint of a move that shows in the resources is seen too, and explains it better.
+  // Read the constraints last, so that a move that already shows in the resource states is reported as a move.
   return { ...cluster, parameters, data, ...classifyMoves(await queryCib({ deadline })) };
 }
 
-/** Moves of others that would take the group away from where it is wanted. */
+/** Returns other users' move constraints that conflict with the requested direction. */
 export function opposingMoves({ node, others }: FailoverState, direction: Direction): MoveConstraint[] {
   const wantsItHere = (constraint: MoveConstraint) => (constraint.way === 'to') === (constraint.node === node);
   return others.filter((constraint) => wantsItHere(constraint) !== (direction === 'activate'));
 }
 
-/** Whether it is already as it is wanted: everything runs here, or nothing does. */
+/** Whether there is nothing to do: all resources run on this node (activate), or none does (deactivate). */
 export function isAsWanted({ node, situation }: FailoverState, direction: Direction): boolean {
   if (direction === 'activate') return situation.activeNode === node;
   return situation.resources.every((resource) => !resource.nodes.includes(node));
 }
 
 /**
- * The nodes that the group can go to, after everything that keeps the cluster from moving it has been ruled out.
+ * Checks that the cluster can move the group, and returns the possible target nodes.
  * @throws Failure `move-under-way`, `already-there`, `no-quorum`, `group-unmanaged`, `group-stopped`, `node-unfit`, `no-other-node`.
  */
 export function destinations(found: FailoverState, direction: Direction): readonly string[] {
@@ -69,7 +69,7 @@ export function destinations(found: FailoverState, direction: Direction): readon
   const why = takeoverObstacle(found, node);
   if (why !== undefined)
     throw new Failure('node-unfit', `${node} cannot become the management node: ${findingText(why)}`);
-  // Where the group is, it cannot be moved to, whole or not: the cluster answers that it exists already.
+  // crm_resource refuses to move a group to its current node, even if the group is only partly started.
   const places = new Set(situation.resources.flatMap(({ nodes }) => nodes));
   if (places.size === 1 && places.has(node)) throw alreadyThereFailure(node, situation.resources);
   return [node];

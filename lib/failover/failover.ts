@@ -17,15 +17,15 @@ import type { Direction, FailoverOptions, FailoverPlan } from './plan';
 import { planWithPacemaker } from './with-pacemaker';
 import { planWithoutPacemaker } from './without-pacemaker';
 
-/** Failures that end a failover before it has changed anything: somebody else was faster. */
+/** Failures that occur before a failover has changed anything, because somebody else moved the group first. */
 export const changedNothing: readonly string[] = ['move-under-way', 'already-there'];
 
 export const lockFile = '/run/xcatha-failover.lock';
 const lookMs = 60_000;
 
 /**
- * Finds the way that a failover takes on this node. It may have another node probed, and changes nothing else.
- * @throws Failure as byCluster and byHand.
+ * Plans a failover, with or without Pacemaker. It may trigger a probe on another node, but changes nothing else.
+ * @throws Failure as planWithPacemaker and planWithoutPacemaker.
  */
 export async function planFailover(direction: Direction, options: FailoverOptions = {}): Promise<FailoverPlan> {
   const deadline = Deadline.in(lookMs);
@@ -34,7 +34,7 @@ export async function planFailover(direction: Direction, options: FailoverOption
     : planWithoutPacemaker(direction, deadline, options);
 }
 
-/** Keeps a second failover off this node while `work` runs. @throws Failure `locked`, `not-root` (4). */
+/** Runs `work` while holding this node's failover lock. @throws Failure `locked`, `not-root` (4). */
 export async function withFailoverLock<T>(work: () => Promise<T>): Promise<T> {
   if (process.getuid?.() !== 0) {
     throw new Failure('not-root', 'this command moves the management node: run it as root', ReturnCode.permission);
@@ -48,14 +48,14 @@ export async function withFailoverLock<T>(work: () => Promise<T>): Promise<T> {
   }
 }
 
-/** What is wrong with the texts of options that are the set-up's own, and may all be left out here. */
+/** Validates the set-up options that were given to xcatha-failover, where all of them are optional. */
 export function givenOptionProblems(texts: GroupOptionTexts): { option: keyof GroupOptions; problem: string }[] {
   return optionProblems(texts).filter(({ text }) => text !== undefined);
 }
 
 /**
- * What was given here otherwise than in the set-up: a failover moves the management node that there is, it makes no other
- * one. A parameter that the set-up has left to the agents agrees with anything.
+ * Describes the given options that differ from the configured parameters; a failover never reconfigures the management node. A parameter
+ * that is not set and has no default matches any value.
  */
 export function conflictingOptions(texts: GroupOptionTexts, parameters: FailoverPlan['parameters']): string[] {
   const options: GroupOptions = { ...texts, ip: texts.ip ?? '', directory: texts.directory ?? '' };
@@ -69,7 +69,7 @@ export function conflictingOptions(texts: GroupOptionTexts, parameters: Failover
   return [...new Set(found)];
 }
 
-/** One spelling of what can be written in several ways. */
+/** Normalises a parameter value for comparison. */
 function plain(parameter: string, value: string): string {
   if (parameter === 'cidr_netmask') return String(prefixLength(value));
   return parameter === 'directory' ? trimSlash(value) : value;

@@ -8,7 +8,7 @@ import type { FailoverPlan } from './plan';
 
 const resource = 'xcat-shareddata';
 
-/** Refuses to stop a working management node where the next one would find no room on the shared disk. @throws Failure `no-room`. */
+/** Refuses to stop a working management node if the shared disk is too full for the next one to start. @throws Failure `no-room`. */
 export async function requireRoomForTakeover(
   cluster: Cluster,
   parameters: FailoverPlan['parameters'],
@@ -17,14 +17,14 @@ export async function requireRoomForTakeover(
   const { directory, database: name } = parameters[resource] ?? {};
   if (directory === undefined || cluster.situation.activeNode === undefined) return;
   const database = databaseEngines.find((engine) => engine === name) ?? 'sqlite';
-  // Storage that hangs here is a good reason to move.
+  // Hung storage must not block the move: it is a good reason for one.
   const room = await measureSpace(directory, deadline).catch(() => undefined);
   if (!(room ? isExhausted(room, database) : isReportedExhausted(cluster))) return;
   const advice = `free some space there first (df -h ${directory}; df -i ${directory})`;
   throw new Failure('no-room', `${directory} has no room for a takeover, so ${database} would not start: ${advice}`);
 }
 
-/** Where only the management node has the disk mounted, its monitor tells. */
+/** Uses the monitor's result, for a disk that only the active node has mounted. */
 function isReportedExhausted({ cib, situation }: Cluster): boolean {
   return situation.failures.some(
     (one) =>

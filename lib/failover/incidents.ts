@@ -2,7 +2,7 @@ import { type FailedAction, failedText, type Situation } from '../cluster/state/
 import { Failure } from '../ocf/failure';
 import { epochSecondsOf } from '../pacemaker/time';
 
-// What has gone wrong during a move, from the state of the cluster before and after it.
+// Finds what went wrong during a move by comparing the cluster's state before and after it.
 
 export function newFailures(before: Situation, now: Situation): FailedAction[] {
   return now.failures.filter(
@@ -12,7 +12,8 @@ export function newFailures(before: Situation, now: Situation): FailedAction[] {
 
 /** Failed stops and fencing, in words. Fencing erases a node's failed actions, so it may be the only trace of a failed stop. */
 export function incidents(before: Situation, now: Situation): string[] {
-  // A node that has just joined learns the fencing history late. The history has whole seconds.
+  // A node that has just joined receives the fencing history late, so ignore events from before this process. The history has whole
+  // seconds.
   const began = Math.floor(Date.now() / 1000 - process.uptime());
   const stops = newFailures(before, now).filter(({ task }) => task === 'stop');
   const fencing = now.fencing.filter(
@@ -26,7 +27,7 @@ export function incidents(before: Situation, now: Situation): string[] {
   return [...new Set([...stops.map((stop) => `failed ${failedText(stop)}`), ...fencingTexts])];
 }
 
-/** For a move that has reached its target. @throws Failure `failover-failed`. */
+/** Fails if a move that reached its target involved a failed stop or fencing. @throws Failure `failover-failed`. */
 export function requireCleanMove(before: Situation, now: Situation): void {
   const found = incidents(before, now);
   if (found.length === 0) return;

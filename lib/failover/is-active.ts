@@ -4,8 +4,8 @@ import { configurationDirectory } from '../xcat/layout';
 import { isSetUp } from '../xcat/manifest';
 
 /**
- * `xcatha-failover --is-active`. Returns 0 where the shared data is attached, 1 on a passive node, and 2 with a message where there is no
- * answer: a nightly job must not be skipped in silence for ever. It asks neither Pacemaker nor the shared storage.
+ * Implements `xcatha-failover --is-active`. Returns 0 if the shared data is attached and 1 on a passive node. If it cannot tell, it prints
+ * a message and returns 2, so that a nightly job is not skipped silently for ever. It uses neither Pacemaker nor the shared storage.
  */
 export function activeExitCode(uid: number | undefined, complain: (line: string) => void): 0 | 1 | 2 {
   const refuse = (why: string) => {

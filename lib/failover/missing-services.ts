@@ -13,8 +13,8 @@ import type { FailoverPlan } from './plan';
 const probeMs = 20_000;
 
 /**
- * Refuses a move that would cost the management node a service. A dry run probes no node, and goes by its last probe.
- * Returns the targets that do not report what they have installed. @throws Failure `target-incomplete`, `cluster-refused`.
+ * Refuses a move to a node that lacks the package of a service in use. A dry run relies on the last probe instead of triggering one.
+ * Returns the targets that do not report their packages. @throws Failure `target-incomplete`, `cluster-refused`.
  */
 export async function requireServicesOn(
   targets: readonly string[],

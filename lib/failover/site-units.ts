@@ -7,7 +7,10 @@ import type { FailoverIo } from './plan';
 
 // The site's own units in a failover without Pacemaker: they start after the management node, and stop before it.
 
-/** Those that are not running, or for a stop all that are installed, since a socket may outlive its service; in the order to act in. */
+/**
+ * Returns the units to act on, in order. A start selects those that are not running. A stop selects all installed ones, because a socket
+ * may outlive its service.
+ */
 export async function unitsToChange(
   action: 'start' | 'stop',
   units: readonly SiteUnit[],

@@ -36,9 +36,9 @@ const limitMs = resourceDefinitions
   .reduce((sum, { timeout }) => sum + 1000 * timeout, 60_000 + 1000 * (unitTimeouts.start + unitTimeouts.stop));
 
 /**
- * The failover where Pacemaker runs: Pacemaker is asked to move the group, and waited for. The constraint is cleared in any case: one
- * that stays would keep the group from failing over. Anybody else's constraint is left alone.
- * @throws Failure as lookAround, destinations, requireRoomForTakeover and requireServicesOn.
+ * Plans a failover with Pacemaker: request a move of the group and wait for it. The move constraint is always cleared, because it would
+ * keep the group from failing over. Other constraints are left alone.
+ * @throws Failure as readFailoverState, destinations, requireRoomForTakeover and requireServicesOn.
  */
 export async function planWithPacemaker(
   direction: Direction,
@@ -87,7 +87,7 @@ export async function planWithPacemaker(
   };
 }
 
-/** A bad verdict refuses no move: it may be minutes old, and the repair already done. */
+/** A failed readiness test only causes a warning: the result may be minutes old, and the fault already repaired. */
 async function readinessWarnings(
   found: FailoverState,
   targets: readonly string[],
@@ -97,7 +97,9 @@ async function readinessWarnings(
   return ofTargets.flatMap((one) => one.reasons.map((reason) => `${readinessText(one)}: ${findingText(reason)}`));
 }
 
-/** Moves the group, and returns how the cluster is then. @throws Failure `failover-failed`, `failover-interrupted`, as ask and clear. */
+/**
+ * Moves the group and returns the resulting state. @throws Failure `failover-failed`, `failover-interrupted`; as requestMove and clearMove.
+ */
 async function move(found: FailoverState, own: OwnConstraint, targets: readonly string[], work: FailoverIo) {
   const { show, stop } = work;
   const stage = async <T>(number: number, title: string, act: () => Promise<T>): Promise<T> => {
@@ -121,7 +123,7 @@ async function move(found: FailoverState, own: OwnConstraint, targets: readonly 
         throw await moveFailure(found, now, own, targets);
       });
     } finally {
-      // Not to be interrupted: it is what an interruption waits for.
+      // This step ignores interruptions, because the constraint must be cleared in any case.
       await stage(3, 'constraint cleared', () => clearMove(own));
     }
   } catch (error) {
@@ -131,7 +133,7 @@ async function move(found: FailoverState, own: OwnConstraint, targets: readonly 
   }
 }
 
-/** Waits until the cluster has done all that it can. @throws Failure `failover-interrupted`, `cluster-down`. */
+/** Waits until the cluster is idle and returns its state. @throws Failure `failover-interrupted`, `cluster-down`. */
 export async function waitUntilSettled(stop: AbortSignal): Promise<Situation> {
   const deadline = Deadline.in(limitMs);
   let silence: Deadline | undefined;
@@ -145,7 +147,7 @@ export async function waitUntilSettled(stop: AbortSignal): Promise<Situation> {
       if ((rests && !now.resources.some(isInTransition)) || deadline.passed()) return now;
       silence = undefined;
     } catch (error) {
-      // It may be silent for a while, as while it elects who decides.
+      // The cluster may not answer for a while, for example during a DC election.
       silence ??= Deadline.in(silenceMs);
       if (silence.passed()) throw error;
     }
@@ -153,7 +155,7 @@ export async function waitUntilSettled(stop: AbortSignal): Promise<Situation> {
   }
 }
 
-/** The same, and shows meanwhile what the cluster is doing. */
+/** Like waitUntilSettled, but reports progress while it waits. */
 async function waitWithProgress({ show, stop }: FailoverIo): Promise<Situation> {
   let isOver = false;
   const look = async (): Promise<void> => {
@@ -178,7 +180,7 @@ export function waitingText({ allResources }: Situation): string {
   return texts.join(', ') || 'waiting for the cluster';
 }
 
-/** Why the group is not where it was wanted: what has failed since it was looked at first, in the agents' words. */
+/** Explains why the group did not reach its target, with the exit reasons of the actions that have failed since `before`. */
 export async function moveFailure(
   before: FailoverState,
   now: Situation,

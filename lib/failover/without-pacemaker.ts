@@ -19,10 +19,10 @@ import type { Direction, FailoverIo, FailoverOptions, FailoverPlan } from './pla
 import { startSiteUnits, stopSiteUnits, unitsToChange } from './site-units';
 
 /**
- * The failover where Pacemaker does not run on this node: the agents' own start actions, in order, or their stop actions, in reverse.
- * The agents keep two nodes from being the management node at once, by a look for the address and by the owner record. Without a
- * cluster no monitor renews that record, so the administrator has to confirm that its owner is off: `ownerOff` is that node.
- * @throws Failure as recorded; `owner-held`, `not-mounted-here`, `target-incomplete`.
+ * Plans a failover on a node where Pacemaker is not running: run the agents' start actions in order, or their stop actions in reverse. The
+ * agents prevent two active nodes by probing for the address and by the owner record. Without a cluster no monitor renews that record, so
+ * the administrator must confirm that its owner is powered off (`ownerIsOff`).
+ * @throws Failure as recordedSetup; `owner-held`, `not-mounted-here`, `target-incomplete`.
  */
 export async function planWithoutPacemaker(
   direction: Direction,
@@ -31,17 +31,17 @@ export async function planWithoutPacemaker(
 ): Promise<FailoverPlan> {
   const record = await recordedSetup(deadline);
   const { parameters } = record;
-  // Those that the cluster had, where it ever ran.
+  // Use only the resources that were registered, if the cluster has ever run.
   const resources = resourceDefinitions.filter(({ name }) => name in parameters);
   resources.splice(1, 0, ...record.extraVips.map(extraVipDefinition));
   const isThere = await areActive(resources, record);
   const activates = direction === 'activate';
   if (activates && !isThere) await requireNoOwner(record, ownerOff, deadline);
   const lacking = activates && !isThere ? await missingHere(parameters, deadline) : [];
-  // Taking over from a node that is off is no planned move.
+  // Missing packages block a planned move, but not a takeover from a node that is powered off.
   if (!force && ownerOff === undefined) refuseMissing(record.node ?? 'this node', lacking);
   const missing = isThere ? [] : resources;
-  // All are stopped, also where nothing is active: what a crash has left here goes too, and every agent proves that nothing is left.
+  // Stop all resources even if none is active: that removes what a crash has left, and each agent verifies that nothing remains.
   const order = activates ? missing : [...resources].reverse();
   const action = activates ? 'start' : 'stop';
   const standing = (active: boolean) => `this node is ${active ? '' : 'not '}the management node`;
@@ -85,7 +85,7 @@ async function requireNoOwner(
   );
 }
 
-/** Whether all are active. One whose probe fails does not count: start and stop report what is wrong. */
+/** Whether all resources are active. A failed probe counts as inactive; the start or stop then reports the fault. */
 async function areActive(resources: readonly ResourceDefinition[], record: AgentEnvironment): Promise<boolean> {
   for (const definition of resources) {
     const code = await runAgent(definition, 'monitor', record).catch(() => ReturnCode.generic);
@@ -95,8 +95,8 @@ async function areActive(resources: readonly ResourceDefinition[], record: Agent
 }
 
 /**
- * Runs an action of one agent after another. Where a resource does not start, those started before it are stopped again; where one does
- * not stop, those that it depends on are left running, as in the cluster. @throws Failure `agent-failed`, `failover-interrupted`.
+ * Runs an action on each resource in turn. If a start fails, the resources started so far are stopped again. If a stop fails, the resources
+ * that it depends on keep running, as under Pacemaker. @throws Failure `agent-failed`, `failover-interrupted`.
  */
 async function actOnAll(
   action: 'start' | 'stop',
@@ -115,7 +115,7 @@ async function actOnAll(
       show.end('passed', '');
     } catch (error) {
       show.end('failed', '');
-      // As in the cluster, the management node serves the other networks without it.
+      // As under Pacemaker, a failed extra address does not keep the management node from serving the other networks.
       if (action === 'start' && record.extraVips.includes(definition.name)) {
         show.warn(`continuing without ${definition.name}: ${messageOf(error)}; fix that and run this command again`);
         await rollBackStarts([definition], record, show);
@@ -128,7 +128,7 @@ async function actOnAll(
   }
 }
 
-/** Stops what was started. Returns why one could not be stopped, which ends it. */
+/** Stops the started resources in reverse order. Gives up at the first failure and returns its message. */
 async function rollBackStarts(
   begun: readonly ResourceDefinition[],
   record: AgentEnvironment,
@@ -143,8 +143,8 @@ async function rollBackStarts(
 }
 
 /**
- * What was registered on this node last, with all that an administrator has changed since; where the group was never registered,
- * what this node said of itself when it was set up. @throws Failure `not-set-up`, `storage-*`.
+ * Returns the configuration from this node's saved CIB, which includes the administrator's changes. If the group was never registered, uses
+ * the node record that the set-up wrote. @throws Failure `not-set-up`, `storage-*`.
  */
 async function recordedSetup(deadline: Deadline): Promise<RecordedSetup & { readonly units: readonly SiteUnit[] }> {
   const journal = Journal.read();

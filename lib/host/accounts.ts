@@ -1,12 +1,12 @@
 import { readLocalFile } from './files/local-file';
 
-/** Accounts that this host keeps itself, by name, with their numbers. */
+/** The UIDs and GIDs of this host's local users and groups, by name. */
 export interface Accounts {
   readonly users: Readonly<Record<string, number>>;
   readonly groups: Readonly<Record<string, number>>;
 }
 
-/** Those of /etc/passwd and /etc/group: what a directory server gives is the same on all hosts. Throws system errors. */
+/** Reads /etc/passwd and /etc/group only, because accounts from a directory server are the same on all hosts. Throws system errors. */
 export function localAccounts(): Accounts {
   return {
     users: parseAccountIds(readLocalFile('/etc/passwd') ?? ''),
@@ -14,7 +14,7 @@ export function localAccounts(): Accounts {
   };
 }
 
-/** The third field of each line is the number, in both files. */
+/** Maps names to UIDs or GIDs, which are the third field in both passwd and group. */
 export function parseAccountIds(text: string): Record<string, number> {
   const lines = [...text.matchAll(/^([^:#\s][^:]*):[^:]*:(\d+):/gm)];
   return Object.fromEntries(lines.map(([, name = '', number]) => [name, Number(number)]));

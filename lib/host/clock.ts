@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 
-/** Seconds since boot: the one clock that a parent and its child share whatever happens to the time of day. */
+/** Returns the seconds since boot. Processes can compare this clock, and setting the time does not affect it. */
 export function uptimeSeconds(): number {
   return Number(readFileSync('/proc/uptime', 'utf8').split(' ')[0]);
 }

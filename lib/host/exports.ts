@@ -24,7 +24,7 @@ export function exportFiles(): string[] {
   return files.filter((file) => !statSync(file, { throwIfNoEntry: false })?.isDirectory());
 }
 
-/** What /etc/exports and /etc/exports.d say. Throws system errors. */
+/** Returns the exports in /etc/exports and /etc/exports.d. Throws system errors. */
 export function configuredExports(): NfsExport[] {
   return exportFiles().flatMap(exportsIn);
 }
@@ -68,7 +68,7 @@ function exportsOfLine([written, ...words]: readonly string[]): NfsExport[] {
   return found.length > 0 ? found : [{ path, client: '', options: defaults }];
 }
 
-/** Blanks and the like stand in double quotes, or as a backslash and three octal digits. */
+/** Decodes special characters, which are written in double quotes or as a backslash and three octal digits. */
 function unescaped(word: string): string {
   return word
     .replaceAll('"', '')

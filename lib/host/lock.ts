@@ -5,16 +5,16 @@ import { attempt, errnoOf, Failure, withPathInErrors } from '../ocf/failure';
 import { asIdentity, identify, type ProcessIdentity, stillRuns } from './programs/processes';
 
 /**
- * Takes a lock that only one process of this node can have; returns what gives it back. A lock whose process has died counts
- * for nothing. `path` belongs in /run, so that a reboot clears it.
- * @throws Failure `locked` naming the process that has it.
+ * Takes an exclusive lock on this node and returns a function that releases it. The lock of a dead process is ignored. `path` should be in
+ * /run, so that a reboot clears it.
+ * @throws Failure `locked`, which names the holder.
  */
 export function takeLock(path: string): () => void {
   mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
   const own = `${path}.${process.pid}`;
   try {
     withPathInErrors(own, () => writeFileSync(own, JSON.stringify(identify(process.pid)), { mode: 0o600 }));
-    // A link appears whole or not at all, so a lock always names its process.
+    // link(2) is atomic, so the lock file always names its holder.
     while (!tryLink(own, path)) {
       const holder = holderOf(path);
       if (holder && stillRuns(holder))
@@ -24,11 +24,11 @@ export function takeLock(path: string): () => void {
   } finally {
     rmSync(own, { force: true });
   }
-  // One that cannot be removed names a process that will have ended, and so does not count.
+  // A failed removal is harmless: the lock is stale once this process ends.
   return () => attempt(() => rmSync(path, { force: true }));
 }
 
-/** Does `work` under this lock, or without it after `patience`: the process that has it may hang, and this is to be done all the same. */
+/** Runs `work` while holding the lock. If `patience` expires first, `work` runs without it, because the holder may be hung. */
 export async function withLockOrTimeout<T>(path: string, patience: Deadline, work: () => Promise<T>): Promise<T> {
   let giveBack: (() => void) | undefined;
   while (!giveBack && !patience.passed()) {
@@ -46,7 +46,7 @@ export async function withLockOrTimeout<T>(path: string, patience: Deadline, wor
   }
 }
 
-/** The living process that has the lock, or undefined. */
+/** Returns the PID of the running process that holds the lock, if any. */
 export function lockHolder(path: string): number | undefined {
   const holder = holderOf(path);
   return holder && stillRuns(holder) ? holder.pid : undefined;

@@ -1,11 +1,11 @@
 import { parseShellVariables } from './files/shell-variables';
 import { readTextFile } from './files/text-file';
 
-/** What a node says of its distribution (os-release(5)). */
+/** The distribution of a node, from os-release(5). */
 export interface OsRelease {
   /** In lower case, such as debian, ubuntu, rocky, sles. */
   readonly id: string;
-  /** The ids of the distributions that it is made from, the nearest first. */
+  /** The ids of the distributions that it derives from, the closest first. */
   readonly like: readonly string[];
   /** Such as 12, 22.04 or 9.5; empty where there is none. */
   readonly version: string;
@@ -16,7 +16,6 @@ export function osRelease(): OsRelease {
   return parseOsRelease(readTextFile('/etc/os-release') ?? readTextFile('/usr/lib/os-release') ?? '');
 }
 
-/** Reads the text of an os-release file. */
 export function parseOsRelease(text: string): OsRelease {
   const values = parseShellVariables(text);
   return {

@@ -5,9 +5,9 @@ import { attempt } from '../ocf/failure';
 import { namesIn, readLocalFile } from './files/local-file';
 import { isInstalled, runOk } from './programs/run';
 
-// What the package managers know.
+// Queries the package managers.
 
-/** A regular file as its package has it. */
+/** A regular file as recorded by the package manager. */
 export interface PackagedFile {
   readonly path: string;
   /** MD5 or SHA-256, in hex. */
@@ -32,7 +32,7 @@ export function debFiles(names: RegExp): PackagedFile[] {
   });
 }
 
-/** The same for rpm packages. @throws Failure as runOk. */
+/** The files of the installed rpm packages whose names match. @throws Failure as runOk. */
 export async function rpmFiles(names: RegExp, deadline: Deadline): Promise<PackagedFile[]> {
   if (!isInstalled('rpm')) return [];
   const query = async (format: string, words: readonly string[]) =>

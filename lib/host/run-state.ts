@@ -4,7 +4,7 @@ import { attempt, withPathInErrors } from '../ocf/failure';
 import { type Fields, withFields } from './files/json';
 import { namesIn } from './files/local-file';
 
-/** What agents remember between their actions, under HA_RSCTMP: in memory, so that it needs no disk and is gone with the boot. */
+/** The directory for the state that agents keep between actions. HA_RSCTMP is in memory, so it needs no disk and is cleared at boot. */
 export function runStateDirectory(): string {
   return join(process.env.HA_RSCTMP || '/run/resource-agents', 'xcatha');
 }
@@ -18,12 +18,12 @@ function fileOf(name: string): string {
   return join(runStateDirectory(), `${name}.json`);
 }
 
-/** Whether a value is remembered under any name that begins so, and not with `except`. */
+/** Whether any stored name starts with `beginning`, ignoring those that start with `except`. */
 export function remembersWithPrefix(beginning: string, except?: string): boolean {
   return filesHere().some((file) => file.startsWith(beginning) && !(except && file.startsWith(except)));
 }
 
-/** Remembers a value; a reader sees the old one or the new one. Throws system errors. */
+/** Stores a value atomically. Throws system errors. */
 export function remember(name: string, value: unknown): void {
   mkdirSync(runStateDirectory(), { recursive: true, mode: 0o700 });
   const temporary = join(runStateDirectory(), `.${name}.${process.pid}`);
@@ -31,13 +31,13 @@ export function remember(name: string, value: unknown): void {
   renameSync(temporary, fileOf(name));
 }
 
-/** Forgets a value, and what actions that were killed have left here; one that is not there is already forgotten. */
+/** Deletes a value, if it exists, and the temporary files of killed actions. */
 export function forget(name: string): void {
   rmSync(fileOf(name), { force: true });
   dropLeftovers();
 }
 
-/** Takes away files whose writer, the number at the end of their name, was killed. Throws system errors. */
+/** Removes temporary files whose writer is gone. Their names end with the writer's PID. Throws system errors. */
 export function dropLeftovers(): void {
   for (const file of filesHere()) {
     const writer = /^\..*\.(\d+)$/.exec(file)?.[1];
@@ -46,15 +46,15 @@ export function dropLeftovers(): void {
   }
 }
 
-/** Behind the name of the memory of a resource that is stopping; no id has an equals sign as it is written there. */
+/** The suffix of the entry of a resource that is stopping. It cannot clash with an id, because ids are URI-encoded. */
 const leaving = '=leaving';
 
-/** What the resources of one agent remember, each by its id in the cluster: a node may have two, such as one for each address. */
+/** The run state of one agent's resources, by resource id. A node may run several, such as one for each address. */
 export class ResourceMemory<T> {
   /**
-   * `name`: of this memory among all; `registered`: the id that xcatha-setup gives the agent's resource. That one's memory bears
-   * the plain name, as it did when there was one for the whole agent: after an upgrade a resource that runs finds its own.
-   * What does not have the `fields` counts as nothing remembered, which every action can work with.
+   * `name` identifies this state among all others. `registered` is the id that xcatha-setup gives the agent's resource; its entry has the
+   * plain `name`, as in earlier releases, so that a running resource finds it after an upgrade. An entry without the `fields` counts as
+   * missing, which every action can handle.
    */
   constructor(
     private readonly name: string,
@@ -62,7 +62,7 @@ export class ResourceMemory<T> {
     private readonly fields: Fields<T>,
   ) {}
 
-  /** What the resource remembers; undefined where it does not run on this node. */
+  /** Returns the resource's state, or undefined if it does not run on this node. */
   recall(resource: string): T | undefined {
     const name = this.nameOf(resource);
     return withFields(recall(name), this.fields) ?? withFields(recall(`${name}${leaving}`), this.fields);
@@ -75,7 +75,7 @@ export class ResourceMemory<T> {
     forget(`${name}${leaving}`);
   }
 
-  /** The resource is about to stop: it does not count any more among `all`, but still remembers. Throws system errors. */
+  /** Marks the resource as stopping: `all` no longer includes it, but `recall` still finds it. Throws system errors. */
   leave(resource: string): void {
     const name = this.nameOf(resource);
     if (recall(name) !== undefined) renameSync(fileOf(name), fileOf(`${name}${leaving}`));
@@ -86,7 +86,7 @@ export class ResourceMemory<T> {
     for (const each of [name, `${name}${leaving}`]) forget(each);
   }
 
-  /** The ids of the agent's resources on this node that remember something and are not about to stop. */
+  /** The ids of the agent's resources that have state on this node and are not stopping. */
   resources(): string[] {
     const names = filesHere().map((file) => file.replace(/\.json$/, ''));
     const ofAgent = names.filter((name) => name === this.name || name.startsWith(`${this.name}+`));
@@ -96,7 +96,7 @@ export class ResourceMemory<T> {
     );
   }
 
-  /** What they remember: all of them, or all but the given one. */
+  /** Returns the state of all resources that are not stopping, except `exceptFor`. */
   all(exceptFor?: string): T[] {
     const counted = this.resources().filter((resource) => resource !== exceptFor);
     return counted.flatMap((resource) => this.recall(resource) ?? []);

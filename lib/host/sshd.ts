@@ -7,7 +7,7 @@ import { run, runOk } from './programs/run';
 const units = ['ssh.service', 'sshd.service', 'ssh.socket', 'sshd.socket'];
 const limitMs = 10_000;
 
-/** What the configuration of the host's sshd amounts to. */
+/** The effective configuration of the host's sshd. */
 export interface SshdSettings {
   /** Files of private keys; not all need exist. */
   readonly hostKeys: readonly string[];
@@ -21,7 +21,7 @@ export async function sshdRuns(deadline: Deadline): Promise<boolean> {
 
 /** Has sshd test its configuration, as `sshd -t` does, with further `options`. @throws Failure as runOk, with sshd's complaint. */
 export async function sshdSettings(options: readonly string[], deadline: Deadline): Promise<SshdSettings> {
-  // Debian's sshd fails without it, and one that is started by a socket may not have run yet.
+  // Debian's sshd fails without this directory, which may not exist yet if sshd is socket-activated.
   if (existsSync('/etc/default/ssh')) mkdirSync('/run/sshd', { recursive: true, mode: 0o755 });
   return parseSshdSettings((await runOk('sshd', ['-T', ...options], { deadline, timeoutMs: limitMs })).stdout);
 }

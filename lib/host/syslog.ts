@@ -1,6 +1,8 @@
 import { spawn } from 'node:child_process';
 
-/** Starts a writer of lines to the system log under a tag, and never fails for it: a log that hangs must not hang the program. */
+/**
+ * Returns a function that writes a line to the system log under a tag. It never throws or blocks, so a hung logger cannot hang the program.
+ */
 export function openSyslog(tag: string): (line: string) => void {
   const child = spawn('logger', ['-t', tag], { stdio: ['pipe', 'ignore', 'ignore'], detached: true });
   child.on('error', ignoreLostLine);

@@ -3,17 +3,17 @@ import type { Log } from './log';
 import type { KnownValues, ParameterTable, ParameterValues } from './parameters';
 import type { ReturnCode } from './return-codes';
 
-/** One advertised action. Times are whole seconds, as meta-data and the cluster's configuration write them. */
+/** An action advertised in the meta-data. Times are in whole seconds, as in the meta-data and the cluster configuration. */
 export interface AdvertisedAction {
   readonly name: 'start' | 'stop' | 'monitor' | 'meta-data' | 'validate-all' | 'reload-agent';
   readonly timeout: number;
   /** monitor only. Monitors of one resource need different intervals: Pacemaker tells operations apart by name and interval. */
   readonly interval?: number;
-  /** monitor only: the OCF_CHECK_LEVEL, 0 (cheap) or 10 (asks the service itself). */
+  /** monitor only: the OCF_CHECK_LEVEL, 0 (cheap) or 10 (sends a request to the service). */
   readonly depth?: number;
 }
 
-/** What an agent is, as data: meta-data, validation, generated configuration and manual pages are all made from it. */
+/** The description of an agent, from which its meta-data, validation, cluster configuration and manual page are generated. */
 export interface AgentDefinition<T extends ParameterTable = ParameterTable> {
   /** The resource type, which is the file name in resource.d/xcat. */
   readonly name: string;
@@ -23,39 +23,39 @@ export interface AgentDefinition<T extends ParameterTable = ParameterTable> {
   readonly actions: readonly AdvertisedAction[];
 }
 
-/** How an action ended; id and reason say why, where all is not well. */
+/** The result of an action. `id` and `reason` are set if there is a problem to report. */
 export interface Outcome {
   readonly code: ReturnCode;
   readonly id?: string;
   readonly reason?: string;
 }
 
-/** What surrounds an action: who asks, for how long, and where to write. */
+/** The context in which an action runs: its resource, node, deadline and log. */
 export interface ActionContext {
   /** The resource's id in the cluster; the agent's name when the action is run by hand. */
   readonly instance: string;
-  /** This node's name in the cluster, undefined when the cluster did not say. */
+  /** This node's name in the cluster; undefined if Pacemaker did not pass it. */
   readonly node: string | undefined;
-  /** A set-up runs the action to try it out, and not the cluster or an administrator. */
+  /** True if the set-up runs the action as a test, rather than the cluster or an administrator. */
   readonly isTrial?: boolean;
-  /** A monitor without an interval: "is it active here?", asked before the first start and after a node joins. */
+  /** True for a monitor with interval 0, which Pacemaker runs before the first start and after a node joins. */
   readonly isProbe: boolean;
-  /** 0 or 10. */
+  /** The check level: 0 or 10. */
   readonly depth: number;
   /** The reloadable parameters whose values are invalid. The action gets their defaults. */
   readonly ignoredParameters: readonly string[];
-  /** By when the action must have answered; earlier than the cluster's own limit. */
+  /** When the action must return. This is earlier than Pacemaker's timeout. */
   readonly deadline: Deadline;
   readonly log: Log;
 }
 
-/** What an agent does. A normal return is success; failures are thrown as Failure. */
+/** The actions of an agent. They return normally on success and throw a Failure otherwise. */
 export interface AgentActions<T extends ParameterTable> {
   start(values: ParameterValues<T>, context: ActionContext): Promise<void>;
-  /** Gets what could be understood of the parameters: stop never refuses for a bad one. */
+  /** Receives only the valid parameters, because an invalid one must never make a stop fail. */
   stop(values: KnownValues<T>, context: ActionContext): Promise<void>;
   monitor(values: ParameterValues<T>, context: ActionContext): Promise<Outcome>;
-  /** Checks that span several parameters; returns what is wrong. Looks at the texts alone. */
+  /** Checks combinations of parameters without examining the system. Returns the problem, if any. */
   validate?(values: ParameterValues<T>): string | undefined;
 }
 

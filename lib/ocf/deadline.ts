@@ -1,4 +1,4 @@
-/** A point in monotonic time by which something must have answered. All durations are milliseconds. */
+/** A deadline on the monotonic clock. All durations are in milliseconds. */
 export class Deadline {
   private constructor(private readonly end: number) {}
 
@@ -16,12 +16,12 @@ export class Deadline {
     return this.remaining() === 0;
   }
 
-  /** At most `ms`, and never more than what is left: the time limit for one step. At least 1 ms, since 0 means "no limit" to most tools. */
+  /** Returns the timeout for one step: `ms`, capped at the remaining time. It is at least 1 ms, since 0 means "no limit" to most tools. */
   limit(ms: number): number {
     return Math.max(1, Math.floor(Math.min(ms, this.remaining())));
   }
 
-  /** An earlier deadline: this one less `ms`, for a step that others must still follow. */
+  /** Returns a deadline `ms` before this one, which reserves that time for later steps. */
   reserving(ms: number): Deadline {
     return new Deadline(Math.max(performance.now(), this.end - ms));
   }
@@ -38,7 +38,7 @@ export class Deadline {
   }
 }
 
-/** Asks `condition` every `everyMs` until it holds (true) or the deadline passes (false). It is asked at least once. */
+/** Polls `condition` every `everyMs`, at least once. Returns true when it holds, or false when the deadline passes. */
 export async function waitUntil(
   condition: () => boolean | Promise<boolean>,
   deadline: Deadline,
@@ -51,7 +51,7 @@ export async function waitUntil(
   }
 }
 
-/** What `work` gives, or `late` when it takes longer than `ms`; it goes on then. */
+/** Returns the result of `work`, or `late` if it takes longer than `ms`. The work is not cancelled. */
 export async function raceTimeout<T, const L>(work: Promise<T>, ms: number, late: L): Promise<T | L> {
   let timer: NodeJS.Timeout | undefined;
   const limit = new Promise<L>((resolve) => {

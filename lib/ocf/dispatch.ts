@@ -14,14 +14,14 @@ import {
 } from './parameters';
 import { ReturnCode } from './return-codes';
 
-/** What the dispatcher needs of the process around it; tests give their own. */
+/** The parts of the process that the dispatcher uses. Tests supply their own. */
 export interface AgentProcess {
   readonly env: NodeJS.ProcessEnv;
   readonly release: string;
   readonly uid: number;
   readonly stdout: (text: string) => void;
   readonly stderr: (text: string) => void;
-  /** Waits for a start, and may give it up by throwing. */
+  /** Waits for a start, and may abort it by throwing. */
   readonly awaitStart?: (start: Promise<void>) => Promise<void>;
 }
 
@@ -42,8 +42,8 @@ export async function runAction<T extends ParameterTable>(
     case 'meta-data':
       around.stdout(metadataDocument(agent.definition, around.release));
       return ReturnCode.success;
-    // After a change of reloadable parameters alone: agents keep none of them, the next action reads them anew. One that is bad
-    // is the monitor's to tell: a reload that fails would stop a resource that runs.
+    // Only reloadable parameters have changed. The agents cache none, so the next action reads the new values. The monitor reports an
+    // invalid one, because a failed reload would stop a running resource.
     case 'reload-agent':
       return ReturnCode.success;
     case 'validate-all':
@@ -56,7 +56,10 @@ export async function runAction<T extends ParameterTable>(
   }
 }
 
-/** Silent when all is well: pcs shows every line as a warning, crmsh reads `ERROR:` lines. Judges the texts alone. */
+/**
+ * Validates the parameters without examining the system. Prints nothing on success: pcs shows every line as a warning, and crmsh reads
+ * `ERROR:` lines.
+ */
 function validateAll<T extends ParameterTable>(agent: Agent<T>, around: AgentProcess): ReturnCode {
   const table = agent.definition.parameters;
   const texts = parameterTexts(table, around.env);
@@ -95,7 +98,7 @@ async function runClusterAction<T extends ParameterTable>(
       undefined,
     );
     if (outcome) return finish(outcome);
-    // The last resort when a step took longer than it was given: the agent answers before the cluster kills it.
+    // A step has overrun its timeout. As a last resort, return before Pacemaker kills the agent.
     const reason = `${action} did not finish in time; raise the operation's timeout if it only needs longer`;
     throw new Failure('timeout', reason);
   } catch (error) {
@@ -140,7 +143,7 @@ function withIgnored(outcome: Outcome, problems: readonly string[], action: stri
   return outcome;
 }
 
-/** A stop that fails costs this node its power: it is tried twice, since what failed may have failed for that moment only. */
+/** Tries a stop twice, because the error may be transient and a failed stop gets the node fenced. */
 async function stopWithRetry(stop: () => Promise<void>, { deadline, log }: ActionContext): Promise<void> {
   try {
     await stop();
@@ -159,7 +162,7 @@ function outcomeOf(error: unknown, action: string): Outcome {
   return { code: ReturnCode.generic, id: 'unexpected', reason: messageOf(error) };
 }
 
-/** Says why on the one line that the cluster keeps and shows (`ocf-exit-reason:`), and in the log. */
+/** Writes the reason, if any, to the log and as the exit reason that Pacemaker records (`ocf-exit-reason:`). Returns the code. */
 function report({ code, id, reason }: Outcome, prefix: string, log: Log, around: AgentProcess): ReturnCode {
   if (reason) {
     const line = reasonLine(id, reason);
@@ -185,17 +188,17 @@ export function readEnvironment(action: string, env: NodeJS.ProcessEnv) {
     /** No parameter or meta attribute can set this variable. */
     isTrial: env.XCATHA_TRIAL === '1',
     isProbe: action === 'monitor' && interval === 0,
-    /** How often the cluster asks, in ms; 0 for an action that does not recur. */
+    /** The interval of the operation in ms; 0 if it does not recur. */
     interval,
-    /** A level that is not offered means the next lower one, anything that is no number means 0. */
+    /** An unsupported level is rounded down, and a non-numeric one counts as 0. */
     depth: level >= 10 ? 10 : 0,
-    /** The cluster's limit for this action in ms, undefined when it is run by hand. */
+    /** Pacemaker's timeout for this action in ms; undefined if the action is run by hand. */
     timeoutMs: wholeNumber(env.OCF_RESKEY_CRM_meta_timeout) || undefined,
     exitReasonPrefix: env.OCF_EXIT_REASON_PREFIX || 'ocf-exit-reason:',
   };
 }
 
-/** How long the action may take, in ms: less than the cluster's limit, so that the agent answers and is never killed. */
+/** Returns how long the action may take, in ms. This is less than Pacemaker's timeout, so that the agent returns before it is killed. */
 export function actionBudget(
   action: string,
   timeoutMs: number | undefined,

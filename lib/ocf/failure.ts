@@ -1,15 +1,15 @@
 import { ReturnCode } from './return-codes';
 
 /**
- * Why an action did not succeed: the return code for the cluster, a stable id for documents and tests, and one sentence
- * for the administrator (what, where, seen against expected, what to do). Thrown anywhere, reported once, by dispatch.
+ * A failed action: the OCF return code, a stable id for documentation and tests, and a one-sentence message (what failed, where, actual and
+ * expected values, what to do). It may be thrown anywhere; the dispatcher reports it once.
  */
 export class Failure extends Error {
   constructor(
     readonly id: string,
     message: string,
     readonly code: ReturnCode = ReturnCode.generic,
-    /** The code where it ends a monitor. */
+    /** The return code if the action is a monitor. */
     readonly monitorCode: ReturnCode = code,
   ) {
     super(message);
@@ -29,7 +29,7 @@ export function errnoOf(error: unknown): string | undefined {
   return typeof code === 'string' ? code : undefined;
 }
 
-/** What `work` returns; undefined where it throws: whatever that is, or only system errors of these names, such as `ENOENT`. */
+/** Returns the result of `work`, or undefined if it throws. If errno `names` such as `ENOENT` are given, all other errors are rethrown. */
 export function attempt<T>(work: () => T, ...names: readonly string[]): T | undefined {
   try {
     return work();
@@ -39,7 +39,7 @@ export function attempt<T>(work: () => T, ...names: readonly string[]): T | unde
   }
 }
 
-/** Does what is done to a file. A system error of it names the file, also where the system knows its descriptor alone. */
+/** Runs a file operation and adds `path` to any error message that lacks it, as those of calls on a descriptor do. */
 export function withPathInErrors<T>(path: string, work: () => T): T {
   try {
     return work();

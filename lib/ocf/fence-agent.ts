@@ -2,7 +2,7 @@ import { messageOf } from './failure';
 import { type Log, openLog } from './log';
 import { type Parameter, type ParameterTable, type ParameterValues, parseParameters } from './parameters';
 
-/** What a fence agent is, as data: its meta-data and manual page are made from it. */
+/** The description of a fence agent, from which its meta-data and manual page are generated. */
 export interface FenceAgentDefinition<T extends ParameterTable = ParameterTable> {
   readonly name: string;
   readonly shortdesc: string;
@@ -13,13 +13,19 @@ export interface FenceAgentDefinition<T extends ParameterTable = ParameterTable>
 /** A fence agent that fences no node itself: it decides whether the next device of its fencing level may. */
 export interface FenceAgent<T extends ParameterTable = ParameterTable> {
   readonly definition: FenceAgentDefinition<T>;
-  /** Why consent could count as the fencing itself; undefined: it cannot. An error here is a refusal. */
+  /**
+   * Returns why Pacemaker could take this agent's success for a completed fencing, or undefined if it cannot. If this throws, fencing is
+   * refused.
+   */
   readonly hazard: (target: string, action: 'off' | 'reboot') => Promise<string | undefined>;
-  /** Why a node must not be fenced from here now; undefined: it may be. An error here is no refusal, since a real device follows. */
+  /**
+   * Returns why this node must not fence the target now, or undefined if it may. If this throws, fencing proceeds, since a real device
+   * follows.
+   */
   readonly objection: (target: string, values: ParameterValues<T>, log: Log) => Promise<string | undefined>;
 }
 
-/** What the agent needs of the process around it; tests give their own. */
+/** The parts of the process that the fence agent uses. Tests supply their own. */
 export interface FenceAgentProcess {
   readonly env: NodeJS.ProcessEnv;
   readonly stdin: () => string;
@@ -27,13 +33,13 @@ export interface FenceAgentProcess {
   readonly stderr: (text: string) => void;
 }
 
-/** Options that every fence agent has, by their letters on a command line. */
+/** The long names of the short options that every fence agent has. */
 const letters: Readonly<Record<string, string>> = { o: 'action', n: 'plug' };
 
 /** Neither `list` nor `status` is offered: pcmk_host_list says which nodes the device is for. */
 const actions = ['on', 'off', 'reboot', 'monitor', 'metadata'] as const;
 
-/** Runs one action, as the fence agent API asks for it: 0 is success, everything else a failure. Never throws. */
+/** Runs one action according to the fence agent API. Returns 0 on success and 1 on failure. Never throws. */
 export async function runFenceAgent<T extends ParameterTable>(
   agent: FenceAgent<T>,
   args: readonly string[],
@@ -80,7 +86,7 @@ async function objectionTo<T extends ParameterTable>(
   options: Readonly<Record<string, string>>,
   log: Log,
 ): Promise<string | undefined> {
-  // Pacemaker gives the node's name beside what the devices may call it.
+  // Pacemaker passes the node name in addition to the plug or port, which may be a device's own name for the node.
   const target = options.nodename ?? options.plug ?? options.port;
   if (target === undefined) return 'no node to fence is named: give it with --plug';
   const danger = await hazard(target, action).catch(
@@ -95,13 +101,13 @@ async function objectionTo<T extends ParameterTable>(
   }
 }
 
-/** As Pacemaker gives them: `name=value`, one a line. An empty value counts as not set. */
+/** Parses the options that Pacemaker passes on stdin, one `name=value` per line. An empty value counts as unset. */
 function fromLines(text: string): Record<string, string> {
   const pairs = text.split('\n').map((line) => /^\s*([^=#\s]+)\s*=\s*(.*?)\s*$/.exec(line) ?? []);
   return Object.fromEntries(pairs.flatMap(([, name, value]) => (name && value ? [[name, value]] : [])));
 }
 
-/** As a person types them: `-o off`, `--tie-delay 5s`, `--tie-delay=5s`. */
+/** Parses command-line options such as `-o off`, `--tie-delay 5s` and `--tie-delay=5s`. */
 function fromArguments(args: readonly string[]): Record<string, string> {
   const words = args.flatMap((word) => /^(--[^=]+)=(.*)$/s.exec(word)?.slice(1) ?? [word]);
   const names = words.filter((_word, at) => at % 2 === 0).map((word) => word.replace(/^--?/, '').replaceAll('-', '_'));

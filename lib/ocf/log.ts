@@ -10,12 +10,14 @@ export interface Log {
   error(text: string): void;
 }
 
-/** For work that its caller reports. */
+/** A log that discards everything, for callers that report the result themselves. */
 export const noLog: Log = { debug: () => {}, info: () => {}, warning: () => {}, error: () => {} };
 
 type Level = keyof Log;
 
-/** A log whose lines reach syslog by the time `flush` returns (or after half a second: a journal that hangs must not hang the action). */
+/**
+ * A log whose `flush` waits until all lines have reached syslog, but at most half a second, so that a hung journal cannot block the action.
+ */
 export interface ActionLog extends Log {
   flush(): Promise<void>;
 }
@@ -25,9 +27,9 @@ const facilities = 'kern user mail daemon auth syslog lpr news uucp cron authpri
 const flushLimitMs = 500;
 
 /**
- * The log that the cluster's environment asks for: syslog under HA_LOGFACILITY ("none" or unset: no syslog), a line in
- * HA_LOGFILE, debug only with HA_debug; and stderr when a person watches. Nothing is opened before the first line: a monitor
- * that finds all well writes none.
+ * Opens the log that the cluster's environment specifies: syslog with HA_LOGFACILITY (unless it is "none" or unset), the file HA_LOGFILE,
+ * and stderr if that is a terminal. Debug messages need HA_debug. Nothing is opened before the first line, since a successful monitor
+ * writes none.
  */
 export function openLog(tag: string, env: NodeJS.ProcessEnv): ActionLog {
   const debugging = Number(env.HA_debug ?? env.HA_DEBUG ?? 0) > 0;
@@ -58,7 +60,7 @@ export function openLog(tag: string, env: NodeJS.ProcessEnv): ActionLog {
   };
 }
 
-/** One `logger` child takes all lines of an action, in their order. */
+/** Starts the one `logger` process that receives all lines of an action, which keeps them in order. */
 async function startLogger(tag: string) {
   const { spawn } = await import('node:child_process');
   const child = spawn('/usr/bin/logger', ['-t', tag, '--prio-prefix'], { stdio: ['pipe', 'ignore', 'ignore'] });

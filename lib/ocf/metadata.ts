@@ -22,8 +22,8 @@ const contentType: Record<ParameterType, string> = {
 };
 
 /**
- * The meta-data document of an agent (OCF RA API 1.1, "Metadata"). `release` is our own version, the root attribute. Pacemaker asks for it
- * before each start, also in a takeover: so it is put together here, and no library is loaded.
+ * Returns the meta-data document of an agent (OCF RA API 1.1, "Metadata"), with `release` as its version attribute. Pacemaker requests it
+ * before each start, even during a takeover, so it is built without loading an XML library.
  */
 export function metadataDocument(definition: AgentDefinition, release: string): string {
   const { name, parameters, actions } = definition;
@@ -67,7 +67,7 @@ function actionElement({ name, timeout, interval, depth }: AdvertisedAction): st
   return `    <action${attributes({ name, timeout: `${timeout}s`, interval: every, depth: depth?.toString() })}/>`;
 }
 
-/** Those that have a value, each after a blank. */
+/** Formats the defined values as XML attributes, each with a leading space. */
 function attributes(values: Readonly<Record<string, string | undefined>>): string {
   const given = Object.entries(values).flatMap(([name, value]) =>
     value === undefined ? [] : [[name, value] as const],

@@ -1,10 +1,13 @@
 import { Failure } from './failure';
 import { ReturnCode } from './return-codes';
 
-/** `duration` (`30s`, `200ms`, `2m`; a bare number is seconds) arrives as milliseconds, `list` (with commas or blanks) as an array. */
+/**
+ * A `duration` (`30s`, `200ms`, `2m`; a bare number is seconds) is parsed to milliseconds, and a `list` (separated by commas or spaces) to
+ * an array.
+ */
 export type ParameterType = 'string' | 'boolean' | 'integer' | 'duration' | 'list';
 
-/** One row of an agent's parameter table: the only place that says what a parameter is. */
+/** A row of an agent's parameter table, which is the only definition of that parameter. */
 export interface Parameter {
   readonly type: ParameterType;
   readonly shortdesc: string;
@@ -18,7 +21,7 @@ export interface Parameter {
   readonly default?: string;
   /** The only values allowed, listed in the long description. */
   readonly oneOf?: readonly string[];
-  /** Looks at the text alone; returns what is wrong with it. */
+  /** Returns the problem with a value, if any. Must not examine the system. */
   readonly check?: (text: string) => string | undefined;
 }
 
@@ -39,14 +42,14 @@ export type ParameterValues<T extends ParameterTable> = {
   readonly [K in keyof T]: ValueOf<T[K]> | (T[K] extends { default: string } | { required: true } ? never : undefined);
 };
 
-/** The values that stop works with: also one that is required may be missing. */
+/** The values that stop receives. Even a required one may be missing. */
 export type KnownValues<T extends ParameterTable> = {
   readonly [K in keyof T]: ValueOf<T[K]> | (T[K] extends { default: string } ? never : undefined);
 };
 
 export type ParameterTexts = Readonly<Record<string, string>>;
 
-/** The texts of the parameters that are set: `OCF_RESKEY_name`, where an empty text counts as not set. */
+/** Returns the raw values of the `OCF_RESKEY_name` variables. An empty value counts as unset. */
 export function parameterTexts(table: ParameterTable, env: NodeJS.ProcessEnv): Record<string, string> {
   const texts: Record<string, string> = {};
   for (const name of Object.keys(table)) {
@@ -56,7 +59,7 @@ export function parameterTexts(table: ParameterTable, env: NodeJS.ProcessEnv): R
   return texts;
 }
 
-/** What is wrong with these texts, one sentence for each bad parameter, none when all are well. Judges the texts alone. */
+/** Returns one message for each missing or invalid parameter. Does not examine the system. */
 export function parameterProblems(table: ParameterTable, texts: ParameterTexts): string[] {
   return Object.entries(table).flatMap(([name, parameter]) => {
     const text = texts[name];
@@ -73,7 +76,7 @@ export function parseParameters<T extends ParameterTable>(table: T, texts: Param
   return valuesOf(table, texts) as ParameterValues<T>;
 }
 
-/** Separates the invalid texts of reloadable parameters, which actions ignore, from all others. */
+/** Separates out the invalid values of reloadable parameters, which actions ignore. */
 export function withoutBadReloadable(
   table: ParameterTable,
   texts: ParameterTexts,
@@ -86,7 +89,7 @@ export function withoutBadReloadable(
   return { usable, ignored, problems: parameterProblems(Object.fromEntries(bad), texts) };
 }
 
-/** The values that can be understood, else the defaults: stop must clean up also when a parameter has become invalid. */
+/** Parses the valid parameters and uses the defaults for the rest, because stop must clean up even if a parameter has become invalid. */
 export function parseValidParameters<T extends ParameterTable>(table: T, texts: ParameterTexts): KnownValues<T> {
   const usable = Object.entries(texts).filter(
     ([name, text]) => table[name] && parameterProblem(table[name], text) === undefined,
@@ -94,7 +97,7 @@ export function parseValidParameters<T extends ParameterTable>(table: T, texts: 
   return valuesOf(table, Object.fromEntries(usable)) as KnownValues<T>;
 }
 
-/** The values of texts that are known to be well, and the defaults of the others. */
+/** Parses values that have already been validated, and fills in the defaults. */
 function valuesOf(table: ParameterTable, texts: ParameterTexts): Record<string, unknown> {
   const values: Record<string, unknown> = {};
   for (const [name, parameter] of Object.entries(table)) {
@@ -104,7 +107,7 @@ function valuesOf(table: ParameterTable, texts: ParameterTexts): Record<string, 
   return values;
 }
 
-/** What is wrong with one parameter's text, or undefined. Judges the text alone. */
+/** Returns the problem with one parameter's value, or undefined. Does not examine the system. */
 export function parameterProblem(parameter: Parameter, text: string): string | undefined {
   if (/[\0\n\r]/.test(text)) return 'must be one line';
   if (parseValue(parameter.type, text) === undefined) return expectation[parameter.type];
@@ -120,14 +123,14 @@ const expectation: Record<ParameterType, string> = {
   list: 'must be a list separated by commas or blanks',
 };
 
-/** Truth as resource agents write it: yes, true, 1, ja, on and their opposites, in any capitalisation. */
+/** Parses a boolean as resource agents do: yes, true, 1, ja, on and their opposites, ignoring case. */
 function parseBoolean(text: string): boolean | undefined {
   if (/^(yes|true|1|ja|on)$/i.test(text)) return true;
   if (/^(no|false|0|nein|off)$/i.test(text)) return false;
   return undefined;
 }
 
-/** Milliseconds of a time with a unit (ms, s, m, h; none means seconds), or undefined when it is none. */
+/** Parses a time with a unit (ms, s, m, h; the default is seconds) to milliseconds. Returns undefined if it is invalid. */
 export function parseDuration(text: string): number | undefined {
   const match = /^(\d{1,9})\s*(ms|msec|s|sec|m|min|h|hr)?$/i.exec(text.trim());
   if (!match?.[1]) return undefined;
@@ -151,12 +154,12 @@ function parseValue(type: ParameterType, text: string): unknown {
   }
 }
 
-/** The words of a list: blanks or commas separate them. */
+/** Splits a list at whitespace and commas. */
 export function wordsOf(text = ''): string[] {
   return text.split(/[\s,]+/).filter((word) => word !== '');
 }
 
-/** The text as it may stand in a message: no control characters, not endless. */
+/** Makes a text safe to quote in a message: printable ASCII only, and at most 80 characters. */
 export function printable(text: string): string {
   const clean = text.replace(/[^\x20-\x7e]/g, '?');
   return clean.length > 80 ? `${clean.slice(0, 77)}...` : clean;

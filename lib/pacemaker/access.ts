@@ -5,15 +5,15 @@ import { Failure } from '../ocf/failure';
 import { ReturnCode } from '../ocf/return-codes';
 import { type Cib, parseCib } from './cib';
 
-/** Which configuration is meant: that of the running cluster, or a file in its place (Pacemaker's CIB_file). */
+/** How to run Pacemaker's tools: on the live cluster, or on a file (CIB_file). */
 export interface ClusterAccess {
   readonly cibFile?: string;
   readonly deadline?: Deadline;
-  /** Where tools keep what they keep in a home directory: crm makes .cache and .config wherever it is only asked. */
+  /** HOME for the tools: crm creates .cache and .config there even for a query. */
   readonly home?: string;
 }
 
-/** Runs one of Pacemaker's tools, or a shell over them, on the configuration that is meant. */
+/** Runs a Pacemaker tool, crm or pcs on the configuration that `access` selects. */
 export function runTool(
   program: string,
   args: readonly string[],
@@ -30,7 +30,7 @@ export function runTool(
   });
 }
 
-/** The same for a tool that has to succeed. @throws Failure `missing-program` (5), `cluster-refused` with the tool's last words. */
+/** Like runTool, but the tool must succeed. @throws Failure `missing-program` (5), `cluster-refused` with the tool's error. */
 export async function runToolOk(
   program: string,
   args: readonly string[],
@@ -42,12 +42,12 @@ export async function runToolOk(
   throw toolFailure(program, result);
 }
 
-/** What a tool that did not succeed has said last. */
+/** Converts the result of a failed tool to a Failure that quotes its error. */
 export function toolFailure(program: string, result: CommandResult): Failure {
   return result.missing ? missingTool(program) : new Failure('cluster-refused', plainText(failureText(result)));
 }
 
-/** A node alone gets no quorum, and Pacemaker would stop what runs. */
+/** The advice has a caveat because a single node has no quorum, so Pacemaker would stop the running resources. */
 export const startAdvice =
   'systemctl start corosync pacemaker; if the management node still runs here, wait until another node is back';
 
@@ -69,7 +69,7 @@ export async function thisNode(access: ClusterAccess = {}): Promise<string> {
   return (await runToolOk('crm_node', ['--name'], access, { timeoutMs: 15_000 })).stdout.trim();
 }
 
-/** What crm_resource exits with when its time is up. */
+/** The exit code of crm_resource on a timeout. */
 const timedOut = 124;
 const longestWaitSeconds = 5;
 
@@ -107,7 +107,7 @@ function missingTool(program: string): Failure {
   return new Failure('missing-program', `${program} is not installed on this node`, ReturnCode.installed);
 }
 
-/** Without the colours that crm puts into its messages even where nobody can see them. */
+/** Removes the colour codes that crm prints even without a terminal. */
 function plainText(text: string): string {
   return text.replace(/\x1b\[[\d;]*m/g, '');
 }

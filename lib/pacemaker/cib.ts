@@ -1,6 +1,6 @@
 import { Failure } from '../ocf/failure';
 
-/** An XML element without its text: the CIB and the answers of Pacemaker's tools say all in attributes. */
+/** An XML element without text content: the CIB and the output of Pacemaker's tools use only attributes. */
 export interface XmlElement {
   readonly name: string;
   readonly attributes: Readonly<Record<string, string>>;
@@ -14,7 +14,7 @@ interface RawElement {
   $$?: RawElement[];
 }
 
-/** Reads a document in its order. @throws Failure `unreadable-xml` naming what `source` gave. */
+/** Parses a document, keeping the order of elements. @throws Failure `unreadable-xml`, which names `source`. */
 export async function parseXml(text: string, source: string): Promise<XmlElement> {
   const { parseStringPromise } = await import('xml2js');
   try {
@@ -58,10 +58,10 @@ export function elementById(element: XmlElement, id: string): XmlElement | undef
 
 /** The cluster's configuration, as read at one moment. */
 export interface Cib {
-  /** The document as it came, for the backup and for comparing. */
+  /** The original XML, for backups and comparisons. */
   readonly text: string;
   readonly configuration: XmlElement;
-  /** The schema that it obeys, such as pacemaker-3.0. A cluster keeps its first schema until it is upgraded. */
+  /** The schema version, such as pacemaker-3.0. A cluster keeps its first schema until it is upgraded. */
   readonly schema: string;
 }
 
@@ -81,7 +81,6 @@ export function findConstraint(cib: Cib, id: string): XmlElement | undefined {
   return constraints(cib).find((constraint) => constraint.attributes.id === id);
 }
 
-/** All constraints. */
 export function constraints(cib: Cib): readonly XmlElement[] {
   return childOf(cib.configuration, 'constraints').children;
 }
@@ -127,12 +126,12 @@ export function fencingState(cib: Cib): { readonly enabled: boolean; readonly of
   return { enabled: off === undefined, offBy: off ?? 'stonith-enabled' };
 }
 
-/** Whether a time is set, and not to nothing. */
+/** Whether a duration is set and not zero. */
 export function isNonZeroDuration(text = '0'): boolean {
   return !/^0\D*$/.test(text);
 }
 
-/** All primitives, wherever they are. */
+/** Returns all primitives, including those in groups and clones. */
 export function primitives(cib: Cib): XmlElement[] {
   return descendants(childOf(cib.configuration, 'resources'), 'primitive');
 }
@@ -149,7 +148,7 @@ export function isDisabled(resource: XmlElement): boolean {
   return isStoppedByRole(resource) || (resource.parent !== undefined && isDisabled(resource.parent));
 }
 
-/** Whether its own target-role stops a resource. */
+/** Whether the resource's own target-role is Stopped. */
 export function isStoppedByRole(resource: XmlElement): boolean {
   return /^stopped$/i.test(valuesOf(resource, 'meta_attributes')['target-role'] ?? '');
 }
@@ -159,25 +158,25 @@ export function nvpairsOf(element: XmlElement, setName: string): XmlElement[] {
   return unconditionalSets(element, setName).flatMap((set) => childrenOf(set, 'nvpair'));
 }
 
-/** The same as plain names and values. Of several values of one name the first counts, as for Pacemaker. */
+/** Like nvpairsOf, but returns names and values. If a name is repeated, the first value wins, as in Pacemaker. */
 export function valuesOf(element: XmlElement, setName: string): Record<string, string> {
   const pairs = nvpairsOf(element, setName).map(({ attributes: { name = '', value = '' } }) => [name, value]);
   return Object.fromEntries(pairs.reverse());
 }
 
-/** An element's own sets of one kind that hold always, not only under a rule or by reference. */
+/** Returns an element's own sets of one kind, except those that have a rule or are an id-ref. */
 export function unconditionalSets(element: XmlElement, setName: string): XmlElement[] {
   return childrenOf(element, setName).filter(
     (set) => set.attributes.id !== undefined && childrenOf(set, 'rule').length === 0,
   );
 }
 
-/** Truth as Pacemaker reads it. */
+/** Whether Pacemaker reads the value as true. */
 export function isTrue(text: string | undefined): boolean {
   return /^(true|on|yes|y|1)$/i.test(text ?? '');
 }
 
-/** Falsehood as Pacemaker reads it: not the same as "not true", since an unset property has its own default. */
+/** Whether Pacemaker reads the value as false. This differs from "not true", because an unset property has its own default. */
 export function isFalse(text: string | undefined): boolean {
   return /^(false|off|no|n|0)$/i.test(text ?? '');
 }

@@ -2,7 +2,6 @@ import { readLocalFile } from '../host/files/local-file';
 import { textLines } from '../host/files/text-file';
 import { Failure } from '../ocf/failure';
 
-/** Where corosync is configured. */
 export const corosyncConf = '/etc/corosync/corosync.conf';
 
 /** A node of corosync's nodelist. */
@@ -52,7 +51,7 @@ export function corosyncNodes(text = readLocalFile(corosyncConf) ?? ''): Corosyn
     .map(({ values }) => ({ name: values.get('name'), address: values.get('ring0_addr') }));
 }
 
-/** Whether a corosync.conf has a quorum device: a vote beside those of the nodes. An empty `device` section is none. */
+/** Whether a corosync.conf configures a quorum device. An empty `device` section does not count. */
 export function hasQuorumDevice(text: string): boolean {
   return corosyncValues(text, 'quorum.device.model').length > 0;
 }

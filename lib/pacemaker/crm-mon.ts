@@ -30,9 +30,9 @@ export interface ResourceStatus {
   /** Its last action has failed, and the cluster neither ignores that nor has dealt with it yet. */
   readonly failed: boolean;
   readonly managed: boolean;
-  /** It has failed to stop, and without fencing the cluster does nothing with it any more. */
+  /** Its stop has failed, and without fencing the cluster takes no further action on it. */
   readonly blocked: boolean;
-  /** The cluster waits for an operation of it, on whichever node. */
+  /** An operation on it is pending on some node. */
   readonly pending: boolean;
   /** Where it is active; more than one node is a serious error. */
   readonly nodes: readonly string[];
@@ -49,11 +49,11 @@ export interface FailedAction {
   readonly meaning: string;
   /** The exit reason of the agent; may be empty. */
   readonly reason: string;
-  /** As the cluster writes it. */
+  /** A timestamp in Pacemaker's format. */
   readonly at: string;
-  /** Of a recurring operation, in ms; 0 for one that is done once. */
+  /** The interval of a recurring operation in ms, otherwise 0. */
   readonly interval: number;
-  /** Tells a failure from a later one of the same action on that node. */
+  /** The call id, which distinguishes repeated failures of the same action on a node. */
   readonly call: string;
 }
 
@@ -64,21 +64,21 @@ export interface FailCount {
   /** INFINITY is 1000000. */
   readonly count: number;
   readonly migrationThreshold: number;
-  /** As the cluster writes it. */
+  /** A timestamp in Pacemaker's format. */
   readonly lastFailure: string;
 }
 
-/** A fencing action that the cluster remembers. */
+/** An entry of the fencing history. */
 export interface FencingEvent {
   readonly target: string;
   /** reboot, off, on. */
   readonly action: string;
   /** success, failed or pending. */
   readonly status: string;
-  /** The node that did it, and who asked for it. */
+  /** The node that executed the fencing; `client` is the program that requested it. */
   readonly by: string;
   readonly client: string;
-  /** As the cluster writes it; empty while it is pending. */
+  /** A timestamp in Pacemaker's format; empty while the action is pending. */
   readonly at: string;
 }
 
@@ -88,7 +88,7 @@ export interface ClusterState {
   readonly nodes: readonly NodeStatus[];
   /** Stopped ones only with --inactive. */
   readonly resources: readonly ResourceStatus[];
-  /** It has quorum, or ignores its loss. */
+  /** Whether the cluster has quorum or ignores its loss. */
   readonly mayAct: boolean;
   /** The DC's release, such as 2.1.5. */
   readonly release: string | undefined;

@@ -29,8 +29,8 @@ export function monitorOfAttribute(name: string): Omit<ClusterAction, 'node'> | 
 }
 
 /**
- * Publishes the reason of a degraded monitor whose entry is still pending. Returns whether it did, and the monitor may exit with 0: where
- * anything fails, 190 has to tell. Never throws.
+ * Publishes the reason of a degraded monitor whose entry is still pending. Returns true if it did, so that the monitor may exit with 0.
+ * After any failure it returns false, and the monitor must exit with 190. Never throws.
  */
 export async function deferDegraded(monitor: ClusterAction, reason: string, deadline: Deadline): Promise<boolean> {
   if (!(await isPending(monitor, deadline))) return false;
@@ -45,8 +45,8 @@ export async function deferDegraded(monitor: ClusterAction, reason: string, dead
 }
 
 /**
- * Deletes the attribute of a monitor that is no longer degraded; after a stop (interval 0), those of all monitors of the resource.
- * Starts no program where there is none. What fails is tried again by the next call. Never throws.
+ * Deletes the attribute of a monitor that is no longer degraded; after a stop (interval 0), those of all monitors of the resource. Runs no
+ * program if there is no attribute. The next call retries a failed deletion. Never throws.
  */
 export async function withdrawDegraded(action: ClusterAction, deadline: Deadline): Promise<void> {
   const { resource } = action;

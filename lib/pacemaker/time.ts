@@ -1,4 +1,4 @@
-/** A time as crm_mon writes it (2026-11-25 03:00:00Z, with parts of a second or without), in seconds since 1970; NaN for none. */
+/** Converts a crm_mon timestamp (2026-11-25 03:00:00Z, optionally with fractions) to seconds since 1970. Returns NaN if it is invalid. */
 export function epochSecondsOf(text: string): number {
   const [, day, time, zone] =
     /^(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d:\d\d)(?:\.\d+)?\s*(Z|[+-]\d\d:?\d\d)?$/.exec(text.trim()) ?? [];
@@ -6,7 +6,7 @@ export function epochSecondsOf(text: string): number {
   return Date.parse(iso ?? text) / 1000;
 }
 
-/** A point in time (seconds since 1970) in this node's own time, as people read it in all that we print. */
+/** Formats seconds since 1970 in this node's time zone. All our output uses this format. */
 export function localTime(seconds: number): string {
   const date = new Date(seconds * 1000);
   const two = (number: number) => String(number).padStart(2, '0');
@@ -14,7 +14,7 @@ export function localTime(seconds: number): string {
   return `${day} ${[date.getHours(), date.getMinutes(), date.getSeconds()].map(two).join(':')}`;
 }
 
-/** A time as crm_mon writes it, in this node's own; what is none stays as it is. */
+/** Converts a crm_mon timestamp to this node's time zone. Other text is returned unchanged. */
 export function localTimeOf(text: string): string {
   const seconds = epochSecondsOf(text);
   return Number.isNaN(seconds) ? text : localTime(seconds);
@@ -34,7 +34,7 @@ const milliseconds: Readonly<Record<string, number>> = {
   hr: 3_600_000,
 };
 
-/** A time as the cluster's configuration writes it (20s, 20, 1min, PT20S), in ms; undefined for what is none. */
+/** Converts a Pacemaker duration (20s, 20, 1min, PT20S) to ms. Returns undefined if it is invalid. */
 export function durationMs(text: string): number | undefined {
   const [, number, unit = ''] = /^\s*(\d+)\s*([a-z]*)\s*$/i.exec(text) ?? [];
   const factor = milliseconds[unit.toLowerCase()];

@@ -25,7 +25,10 @@ interface CacheOptions<T> {
   readonly isCurrent?: (value: T) => boolean;
 }
 
-/** The result of expensive work, from an earlier run if that is recent enough. `work` gets the former result. @throws what it throws. */
+/**
+ * Returns the result of expensive work, cached from an earlier run if that is recent enough. `work` gets the previous result. @throws as
+ * `work`.
+ */
 export async function cached<T>(
   name: string,
   work: (former: T | undefined) => Promise<T>,

@@ -15,7 +15,7 @@ export async function readReadiness(cluster: Cluster, deadline: Deadline): Promi
   return readinessOf(cluster, await readPublished(deadline), Date.now() / 1000);
 }
 
-/** Has the passive nodes test themselves now, and waits for their verdicts: usually for less than a minute. @throws Failure as runOk. */
+/** Asks the passive nodes to test themselves now, and waits for their verdicts, usually less than a minute. @throws Failure as runOk. */
 export async function freshReadiness(cluster: Cluster, deadline: Deadline): Promise<Readiness[]> {
   const demand = randomUUID().slice(0, 8);
   await publishAttribute(readinessAttributes.demand, demand, deadline);

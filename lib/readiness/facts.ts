@@ -25,7 +25,7 @@ import { cached } from './cache';
 import type { ServicePort } from './messages';
 import { comparedVersions, type Needs, portsOf } from './needs';
 
-/** What the exchange with the active node has given. */
+/** The result of the exchange with the active node. */
 export interface ExchangeResult {
   readonly activeNode: string;
   /** Undefined if it has published none. */
@@ -33,16 +33,16 @@ export interface ExchangeResult {
   readonly blocked: readonly ServicePort[];
   /** How far this node's clock is at least ahead of the active node's, in seconds; negative if it is behind. */
   readonly clockAhead: number;
-  /** For how long the active node has answered no test, although its release can. */
+  /** How long the active node has left tests unanswered, although its release supports them. */
   readonly unansweredSeconds?: number;
 }
 
-/** All that the readiness test judges by. */
+/** All facts that the readiness test uses. */
 export type ReadinessFacts = Facts & Answers<ReturnType<typeof readinessQuestions>>;
 
 const limitMs = 15_000;
 
-/** What a passive node finds on itself, besides the site's questions. No answer changes anything. */
+/** The facts that a passive node collects in addition to siteQuestions. Collecting them changes nothing. */
 export function readinessQuestions(
   exchanged: ExchangeResult,
   cluster: Cluster,
@@ -128,7 +128,7 @@ async function webServerError({ services }: Needs, { attachments }: Settings, de
   return result.code === 0 || isShared ? undefined : { command: result.command, error: failureCause(result) };
 }
 
-/** Loading xCAT's modules takes seconds. So a success stands until a file changes, and a module that failed is tried first. */
+/** Loading xCAT's modules takes seconds, so a success is cached until a file changes, and a module that failed is tried first. */
 async function moduleFailure(names: readonly string[], deadline: Deadline) {
   const load = async (former?: ModuleLoadResult): Promise<ModuleLoadResult> => {
     const first = names.filter((name) => name === former?.failure?.name);

@@ -28,15 +28,15 @@ export interface ServicePort extends Port {
 
 /** The result of a passive node's test. */
 export interface Verdict {
-  /** Tells a node which verdict is its own, and when the next is due: its boot id, and the seconds after that boot. */
+  /** The node's boot id and its uptime in seconds, by which it recognises its own verdict and knows when the next is due. */
   readonly boot: string;
   readonly uptime: number;
   /** When it was made, in seconds since 1970: by the node's own clock, and by the active node's if that has answered. */
   readonly at: number;
   readonly activeAt?: number | undefined;
-  /** The uptime at the first of the tests in a row that the active node should have answered, and has not. */
+  /** The uptime at the first of the consecutive tests that the active node has left unanswered. */
   readonly unansweredSince?: number | undefined;
-  /** The demands that it meets. */
+  /** The ids of the test demands that this verdict answers. */
   readonly demands: readonly string[];
   readonly reasons: readonly Finding[];
   readonly remarks: readonly string[];

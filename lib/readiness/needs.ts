@@ -54,7 +54,7 @@ export interface Needs {
   /** The database server, if no service node needs to reach it. */
   readonly localService?: string | undefined;
   readonly versions: Versions;
-  /** The active node's own. */
+  /** The active node's own addresses. */
   readonly addresses: readonly OwnAddress[];
   readonly modules?: readonly string[] | undefined;
   readonly locales?: readonly string[] | undefined;
@@ -63,7 +63,7 @@ export interface Needs {
   readonly owners?: (FileOwners & { readonly accounts: Accounts }) | undefined;
 }
 
-/** These names reach perl, ldd, systemctl and the C library on the passive node, as root. */
+/** Validated strictly, because the passive node passes these names to perl, ldd, systemctl and the C library as root. */
 const needsShape = fields<Needs>({
   services: listOf(
     fields({
@@ -88,13 +88,16 @@ export async function readNeeds(node: string, deadline: Deadline): Promise<Needs
   return (await readRecords(readinessAttributes.needs, needsShape, deadline)).get(node);
 }
 
-/** On the active node. Pacemaker passes on and logs the attribute only if it has changed. @throws Failure as runOk. */
+/**
+ * Collects and publishes the needs, on the active node. Pacemaker propagates and logs the attribute only if it has changed. @throws Failure
+ * as runOk.
+ */
 export async function publishNeeds(settings: Settings, deadline: Deadline): Promise<Needs> {
   const { database, directory } = settings;
   const accounts = localAccounts();
   const virtual = [settings, ...settings.extraVips].map(({ ip }) => ip);
   const ifKnown = <T>(part: Promise<T>) => part.catch(() => undefined);
-  // After a demand for a test, nothing is taken from an earlier run.
+  // A new demand for a test invalidates the cache.
   const key = (await readDemands(deadline)).join();
   const limit = () => deadline.within(20_000);
   const owners = await ifKnown(
@@ -189,7 +192,7 @@ async function neededServices(
     .filter(({ units }) => units.length > 0);
 }
 
-/** Of the installed units, those that run; of the sockets at its ports, its own. */
+/** Describes a service by those of its installed units that run, and those sockets at its ports that belong to it. */
 function neededService(
   name: string,
   installed: readonly string[],
@@ -257,7 +260,7 @@ async function interfacesInTables(deadline: Deadline): Promise<NamedInterfaces> 
   return namedInterfaces(await readTable('site', deadline), await readTable('networks', deadline));
 }
 
-/** The first name of each of these numbers. */
+/** The first account name for each of these UIDs or GIDs. */
 function accountsWithIds(accounts: Accounts['users'], numbers: readonly number[]): Accounts['users'] {
   const entries = Object.entries(accounts);
   return Object.fromEntries(

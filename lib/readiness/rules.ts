@@ -120,7 +120,7 @@ function programFindings(look: ReadinessFacts): Finding[] {
     );
 }
 
-/** Their numbers may differ: a start gives the data of DNS, DHCP and the database to this node's accounts. */
+/** Only the names must exist. UIDs and GIDs may differ, because a start changes the owner of the DNS, DHCP and database files. */
 function accountFindings(look: ReadinessFacts): Finding[] {
   const accounts = valueOrSkip(look.accounts);
   return servicesHere(look).flatMap((service) => {
@@ -132,7 +132,7 @@ function accountFindings(look: ReadinessFacts): Finding[] {
   });
 }
 
-/** A start stops the management node's own units, and replaces an in.tftpd. */
+/** Reports processes that hold a needed port. The management node's own units and in.tftpd do not count, since a start stops them. */
 function portFindings(look: ReadinessFacts): Finding[] {
   const { nic } = settingsOrSkip(look);
   const own = valueOrSkip(look.units).map(({ unit }) => unit);

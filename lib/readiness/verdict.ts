@@ -14,7 +14,7 @@ const firstVerdictSeconds = 300;
 export interface Readiness {
   readonly node: string;
   readonly state: 'ready' | 'not-ready' | 'stale' | 'untested';
-  /** Of the verdict, if there is one. */
+  /** The age of the verdict, if there is one. */
   readonly ageSeconds: number | undefined;
   /** What needs an administrator. None for a node that is ready, whose first verdict is not due yet, or whose release has no test. */
   readonly reasons: readonly Finding[];
@@ -53,7 +53,7 @@ function readinessByVerdict(cluster: Cluster, node: string, { verdicts, testing 
   }
   const untested = { node, state: 'untested', ageSeconds: undefined, reasons: [], remarks: [] } as const;
   const since = passiveSince(cluster, node);
-  // A node says that it has the test when it is probed.
+  // A node announces its support for the test when it is probed.
   if (!verdict && since !== undefined && !testing.includes(node))
     return { ...untested, remarks: ['its release of xcatha has no readiness test: run xcatha-setup check there'] };
   if (Math.abs(now - (since ?? now)) < firstVerdictSeconds)
@@ -62,7 +62,9 @@ function readinessByVerdict(cluster: Cluster, node: string, { verdicts, testing 
   return { node, state: 'stale', ageSeconds, reasons: [notReportingFinding(node), ...verdict.reasons], remarks: [] };
 }
 
-/** By the reader's own clock, since the nodes' clocks may differ. A clock that was set back must not keep a verdict fresh. */
+/**
+ * The age of a verdict, measured on the reader's clock since clocks may differ. A clock that was set back must not keep a verdict fresh.
+ */
 function ageOf({ at, activeAt }: Verdict, isOwn: boolean, now: number): number {
   return Math.round(Math.abs(now - (isOwn ? at : (activeAt ?? at))));
 }
@@ -80,7 +82,7 @@ export function isVerdictNotDue({ state, reasons }: Readiness): boolean {
   return state === 'untested' && reasons.length === 0;
 }
 
-/** For a node whose test does not run or does not finish. */
+/** The finding for a node whose test does not run or does not finish. */
 export function notReportingFinding(node: string): Finding {
   return { ...warning(`${node} does not report its readiness`, timerAdvice(node)), id: 'nodes-reporting' };
 }

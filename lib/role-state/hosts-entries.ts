@@ -9,16 +9,16 @@ import { writersOf } from '../host/programs/writers';
 import { type Deadline, waitUntil } from '../ocf/deadline';
 import { looksGenerated, mayBeGenerated, nodeLineMatcher } from './makehosts-lines';
 
-// Changes this host's /etc/hosts for the time that it is the management node, and changes it back. Every function throws system errors,
-// and an Error for a file beyond the size limit.
+// Edits this host's /etc/hosts while it is the management node, and reverts the edits afterwards. Every function throws system errors, and
+// an Error if the file exceeds the size limit.
 
-/** Where /etc/hosts is kept as it was, while this node has lines of the management node's. */
+/** Records the original /etc/hosts while this node has the management node's lines. */
 export const hostsRecord = '/var/lib/xcatha/hosts-before.json';
 /** The owner of the block that holds the restored lines. */
 const blockOwner = 'xcat-services';
 /** How long to wait for a program that is writing /etc/hosts, ms. */
 const writingMs = 5000;
-/** About 800,000 lines. The work on them has to fit into the time of a stop. */
+/** About 800,000 lines. Processing them must fit into the stop timeout. */
 const sizeLimitMiB = 32;
 
 /** Written before the change that it describes, so that a crash in between loses nothing. Older releases have the first four fields only. */
@@ -27,13 +27,13 @@ interface HostsRecord {
   readonly lines: readonly string[];
   /** The nodes whose lines makehosts may have changed since. */
   readonly nodes: readonly string[];
-  /** The lines that a start's makehosts has written. */
+  /** The lines that makehosts wrote during a start. */
   readonly made?: readonly string[];
-  /** The lines just before that makehosts, while it runs: any difference is its work, also when we are killed meanwhile. */
+  /** The lines just before that makehosts, set while it runs. Any difference is attributed to makehosts, even if the agent is killed. */
   readonly making?: readonly string[];
-  /** The lines that a start has taken out. */
+  /** The lines that a start has removed. */
   readonly hidden?: readonly string[];
-  /** The lines that a start has put into the block; any other one there is somebody else's. */
+  /** The lines that a start has put into the block. Any other line in it was added by somebody else. */
   readonly restored?: readonly string[];
 }
 
@@ -43,7 +43,7 @@ export function wholeHostsText(): string {
   return readNameFile(hostsFile) ?? '';
 }
 
-/** The same once no program is writing it: makehosts empties the file first. */
+/** Returns the text of /etc/hosts once no program is writing it, because makehosts empties the file first. */
 export async function finishedHostsText(deadline: Deadline): Promise<string> {
   let text = '';
   const isFinished = () => {
@@ -54,7 +54,7 @@ export async function finishedHostsText(deadline: Deadline): Promise<string> {
   return text;
 }
 
-/** The text without the restored lines. */
+/** Returns the text of /etc/hosts without the restored lines. */
 export function hostsText(record = recordedHosts()): string {
   return withoutRestored(wholeHostsText(), record) ?? '';
 }
@@ -65,8 +65,8 @@ function withoutRestored(text: string | undefined, { restored }: Partial<HostsRe
 }
 
 /**
- * Takes the `hidden` lines out of /etc/hosts until the stop, and puts in the `restored` ones in place of those restored earlier. A record
- * that is still there is of a time as management node that ended in a crash, and its lines stay.
+ * Removes the `hidden` lines from /etc/hosts until the stop, and replaces any lines restored earlier by the `restored` ones. A record left
+ * by a crash is extended, so its original lines are kept.
  */
 export async function setRoleLines({
   hidden = [],
@@ -99,7 +99,7 @@ export async function makeNodeLines(nodes: readonly string[], makehosts: () => P
   await writeRecord(hostsRecord, afterMakehosts(record));
 }
 
-/** The record with what makehosts has done since `making`. */
+/** Returns the record updated with the changes that makehosts has made since the `making` snapshot. */
 function afterMakehosts({ making, ...record }: HostsRecord): HostsRecord {
   if (!making) return record;
   const now = hostsText(record).split('\n');
@@ -120,7 +120,7 @@ function afterMakehosts({ making, ...record }: HostsRecord): HostsRecord {
   };
 }
 
-/** Notes the nodes that xCAT knows now: their lines belong to the management node, whoever made them. */
+/** Records the nodes that xCAT knows now. Their lines belong to the management node, whoever wrote them. */
 export async function recordNodes(nodes: readonly string[]): Promise<void> {
   const record = recordedHosts();
   const all = union(record?.nodes ?? [], nodes);
@@ -131,7 +131,7 @@ export function recordedNodes(): readonly string[] {
   return recordedHosts()?.nodes ?? [];
 }
 
-/** Whether /etc/hosts has got lines since the start of which only xCAT can say if they are nodes'. */
+/** Whether /etc/hosts has gained lines since the start that may belong to nodes, which only xCAT can tell. */
 export function hasNewLines(): boolean {
   const record = recordedHosts();
   if (!record) return false;
@@ -149,8 +149,8 @@ export function editHostsPermanently(removed: readonly string[], added: readonly
 }
 
 /**
- * Removes the lines of the management node: the restored ones, and those of xCAT's nodes. `saved` are the lines that the next node is known
- * to get; after a crash that is unknown. Of the others, only those go that makehosts can write again.
+ * Removes the management node's lines: the restored ones, and those of xCAT's nodes. `saved` are the lines that the next node is known to
+ * get; it is undefined after a crash. A line that is not among them is removed only if makehosts can write it again.
  */
 export async function dropRoleLines(saved?: readonly string[]): Promise<void> {
   discardUnfinished(hostsRecord);
@@ -165,8 +165,8 @@ export async function dropRoleLines(saved?: readonly string[]): Promise<void> {
 }
 
 /**
- * A power cut during makehosts leaves the file empty or cut short, perhaps filled up with zeros. Returns the text from before the start
- * then, with the new lines that are left; undefined if the file is whole.
+ * A power cut during makehosts leaves the file empty or truncated, possibly padded with zeros. In that case, returns the text from before
+ * the start plus the surviving new lines. Returns undefined if the file is intact.
  */
 function repairedText({ lines, restored = [], made = [] }: HostsRecord): string | undefined {
   const text = wholeHostsText();
@@ -194,15 +194,15 @@ function recordedHosts(): HostsRecord | undefined {
 }
 
 interface Reversal {
-  /** The lines that a start has taken out. Where that is unknown, any line of a node may be one. */
+  /** The lines that a start has removed. If undefined, any line of a node may have been removed. */
   readonly hidden?: readonly string[] | undefined;
-  /** Whether a line can go without being lost. */
+  /** Whether a line can be removed without losing information. */
   readonly isSafe?: (line: string) => boolean;
 }
 
 /**
- * The hosts text without the lines that name one of `nodes`, are among `made` or have the form of these, and with those lines of `before`
- * again in whose place they stood. What others have added or taken away meanwhile stays so.
+ * Returns the hosts text without the lines that name one of `nodes`, are in `made` or look generated, and puts back the lines of `before`
+ * that they replaced. Other changes made in the meantime are kept.
  */
 export function withoutNodeLines(
   text: string,

@@ -24,7 +24,7 @@ interface History {
 interface KnownHost {
   readonly addresses: readonly string[];
   readonly names: readonly string[];
-  /** A start has added the lines of its own file that are older than the history. */
+  /** A start on this host has already added the lines of its /etc/hosts that predate the history. */
   readonly isChecked: boolean;
 }
 
@@ -32,7 +32,7 @@ interface KnownHost {
 interface Change {
   readonly before: readonly string[];
   readonly after: readonly string[];
-  /** If a start has restored the list: what `outdatedLines` has found. */
+  /** The result of `outdatedLines`. Set only when a start has restored the list. */
   readonly outdated?: readonly string[] | undefined;
 }
 
@@ -49,7 +49,7 @@ export async function extendHistory(
   // An older release saves the list without a history.
   for (const line of before.concat(after, outdated ?? []))
     if (!lines.has(line) && (mayBeGenerated(line) || namesNode(line))) lines.add(line);
-  // A start removes nothing: a line that it leaves out gives way to this host's own entry for the name.
+  // A start removes no node: it leaves a line out only because this host has its own entry for the name.
   if (outdated) for (const line of filterByPairs(before, lostPairs(before, after))) lines.delete(line);
   const isChecked = outdated !== undefined || history.hosts[thisHost()]?.isChecked === true;
   const host = { addresses: [...own.addresses].sort(), names: [...own.names].sort(), isChecked };
@@ -60,7 +60,7 @@ export async function extendHistory(
 }
 
 /**
- * Those of this host's `lines` that the management node has removed or changed: they would win over the `saved` ones.
+ * Returns those of this host's `lines` that have been removed or changed on the management node, and would override the `saved` ones.
  * @throws Failure `storage-*`.
  */
 export async function outdatedLines(
@@ -81,7 +81,7 @@ export async function outdatedLines(
     return entry !== undefined && !hosts.some((host) => staysOnHost(entry, host));
   });
   const former = new Set(history.lines);
-  // A host's first start may find lines that are older than the history. Later ones are by hand: makehosts needs xcatd.
+  // A host's first start may find generated lines that predate the history. Later ones were added by hand, because makehosts needs xcatd.
   const isFirstStart = !history.hosts[thisHost()]?.isChecked;
   const outdated = new Set(candidates.filter((line) => former.has(line) || (isFirstStart && looksGenerated(line))));
   const others = candidates.filter((line) => !outdated.has(line));
@@ -90,7 +90,10 @@ export async function outdatedLines(
   return [...new Set([...outdated, ...removed, ...(await linesOfMovedNodes(others, saved, roleState))])];
 }
 
-/** The lines that give a node another address than the saved one. For other names the host's line counts, so xCAT is asked. */
+/**
+ * Returns the lines that give an xCAT node a different address from the saved one. For other names the host's line wins, so xCAT is asked
+ * for its nodes.
+ */
 async function linesOfMovedNodes(
   lines: readonly string[],
   saved: readonly string[],
@@ -135,7 +138,7 @@ function thisHost(): string {
   return staticHostname() ?? hostname();
 }
 
-/** What a host is known by: its own addresses and names (in lower case), among them those of the management node that it is just now. */
+/** A host's addresses and lower-case names, including those of the management node while it holds that role. */
 export interface OwnNames {
   readonly addresses: ReadonlySet<string>;
   readonly names: ReadonlySet<string>;
@@ -156,10 +159,10 @@ export function ownNames({ master, domain }: SiteTable): OwnNames {
 const everyHosts = /^(127\.|0\.0\.0\.0$|169\.254\.|255\.|22[4-9]\.|23\d\.|::1?$|fe[89ab0]|ff)/i;
 /** But `makehosts -m` gives nodes the link-local address that follows from their MAC. */
 const fromMac = /^fe80::[\da-f]+:[\da-f]*ff:fe[\da-f]{2}:[\da-f]+$/i;
-/** Letters, digits, hyphens and dots: what a name server takes (RFC 1123). makedns fails of any other name in /etc/hosts. */
+/** A valid host name (RFC 1123): letters, digits, hyphens and dots. makedns fails on any other name in /etc/hosts. */
 const hostName = /^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/i;
 
-/** Whether an entry does not move with the management node: it is of this host or of every host, or has an invalid name. */
+/** Whether an entry stays behind when the management node moves: it is about this host, is common to all hosts, or has an invalid name. */
 export function staysOnHost({ address, names }: HostsLine, own: OwnNames): boolean {
   if ((everyHosts.test(address) && !fromMac.test(address)) || own.addresses.has(address)) return true;
   return names.some((name) => !hostName.test(name) || own.names.has(name.toLowerCase()));

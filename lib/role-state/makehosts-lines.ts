@@ -16,12 +16,12 @@ export function mayBeGenerated(line: string): boolean {
   return !line.includes('   ') && anyForm.test(withoutCr(line));
 }
 
-/** Whether a line has the form that people hardly write: a name with its domain and without, and a blank at the end. */
+/** Whether a line has the form that people rarely write by hand: a name with and without its domain, and a trailing space. */
 export function looksGenerated(line: string): boolean {
   return /^[^\s#]+ (?:(\S+) \1\.\S+|([^\s.]+)\.\S+ \2) \r?$/.test(line);
 }
 
-/** Tells whether a line names one of these nodes, in any letter case. */
+/** Returns a test for whether a line names one of these nodes, ignoring case. */
 export function nodeLineMatcher(nodes: readonly string[]): (line: string) => boolean {
   const names = new Set(nodes.map((node) => node.toLowerCase()));
   return (line) => names.size > 0 && namesInLine(line).some((name) => names.has(name));

@@ -10,25 +10,25 @@ import { recordsDirectory } from '../xcat/layout';
 import { readShared, storageLimitMs } from '../xcat/manifest';
 
 /**
- * What belongs to the management node beside xCAT's own data: names that are in no table, root's ssh keys, which console server
- * is in use. Kept in small files on the shared directory that only root can read; their place there is DIRECTORY/.xcatha/luggage.
+ * State of the management node outside xCAT's own data, such as /etc/hosts entries, root's ssh keys and the console server in use. It is
+ * stored in small files that only root can read, in DIRECTORY/.xcatha/luggage on the shared directory.
  */
 export interface RoleState {
   /** The shared directory. */
   readonly directory: string;
-  /** By when all work with it must have ended. */
+  /** The deadline for all operations on it. */
   readonly deadline: Deadline;
-  /** The value of that name, undefined when there is none (or none that can be read). @throws Failure `storage-*`. */
+  /** Returns the named value, or undefined if it is missing or cannot be parsed. @throws Failure `storage-*`. */
   read(name: string): Promise<unknown>;
-  /** Writes a value, whole, unless it is the one that is there. @throws Failure `storage-*`; Error for too large a one. */
+  /** Writes a value atomically, unless it is unchanged. @throws Failure `storage-*`; Error if it is too large. */
   write(name: string, value: unknown): Promise<void>;
-  /** Takes a value away. @throws Failure `storage-*`. */
+  /** @throws Failure `storage-*`. */
   remove(name: string): Promise<void>;
 }
 
 /**
- * The role state, where this node may change it: the shared data is attached, answers, and is owned by this node. Undefined on a
- * node that works on its own data.
+ * Opens the role state if this node may change it: the shared data is attached, responds, and is owned by this node. Returns undefined on a
+ * node that runs on its local data.
  * @throws Failure `storage-*`.
  */
 export async function openRoleState(node: string | undefined, deadline: Deadline): Promise<RoleState | undefined> {
@@ -37,7 +37,7 @@ export async function openRoleState(node: string | undefined, deadline: Deadline
   return roleStateIn(directory, deadline);
 }
 
-/** Where it lies on the shared directory. */
+/** The name `luggage` is part of the stored format, and must not change. */
 export function roleStateDirectory(directory: string): string {
   return join(recordsDirectory(directory), 'luggage');
 }
@@ -57,7 +57,7 @@ export function roleStateIn(directory: string, deadline: Deadline): RoleState {
       const text = `${JSON.stringify(value)}\n`;
       if (text === (await textOf(name))) return;
       const bytes = Buffer.byteLength(text);
-      // What could not be read again must not replace the value that is there.
+      // Never replace the stored value by one that is too large to read back.
       requireSize(pathOf(name), bytes);
       const limitMs = storageLimitMs + Math.floor(bytes / slowestBytesPerMs);
       await onStorage(directory, { op: 'write', path: pathOf(name), text }, deadline, limitMs);
@@ -69,8 +69,8 @@ export function roleStateIn(directory: string, deadline: Deadline): RoleState {
 }
 
 /**
- * Waits until a part of the role state is restored on this node. What cannot be written here becomes one of the `warnings`: the
- * management node works without it, and reports it. Returns whether it was restored. @throws Failure of the work.
+ * Waits for `work`, which restores a part of the role state, and returns whether it succeeded. A local error is added to `warnings`: the
+ * management node runs without that part, and reports it. @throws any Failure of `work`.
  */
 export async function restoreOrWarn(what: string, work: Promise<void>, warnings: string[]): Promise<boolean> {
   try {

@@ -14,16 +14,16 @@ import { readSavedSite } from './saved-site';
 
 const directory = '/root/.ssh';
 const keyNames = ['id_rsa', 'id_ecdsa', 'id_ed25519'] as const;
-/** The keys that compute nodes let in as root; xcatconfig puts there the one of the node that it runs on. */
+/** The keys that compute nodes accept for root. xcatconfig adds the key of the node that it runs on. */
 const authorizedKeys = 'postscripts/_ssh/authorized_keys';
 const savedName = 'root-keys';
-/** Keys that compute nodes do not let in yet. */
+/** Keys that compute nodes do not accept yet. */
 const pendingName = 'root-keys-coming';
 const overrideName = 'ssh-before';
-/** Where it is kept which keys of this node's own wait, while the management node's stand in their place. */
+/** Records which of this node's own keys are set aside while the management node's keys replace them. */
 export const keysRecord = overridesRecordPath(overrideName);
 
-/** A key of root's in its two halves, as the files hold them. */
+/** The contents of a private key file and its .pub file. */
 interface KeyPair {
   readonly private: string;
   readonly public: string;
@@ -33,9 +33,9 @@ type KeyName = (typeof keyNames)[number];
 type KeyPairs = Readonly<Partial<Record<KeyName, KeyPair>>>;
 
 /**
- * Compute nodes accept the root key of the node on which xCAT was first configured, so that the other node cannot log in to them
- * (docs/xcat.md, section 6). So that key moves with the management node: the node that has it saves it, and on the other node it
- * stands in for root's own key meanwhile. A key that compute nodes already accept is left alone.
+ * Compute nodes accept only the root key of the node on which xCAT was first configured (docs/xcat.md, section 6), so that key moves with
+ * the management node. The node that has it saves it; on the other node it replaces root's own key while that node is active. A key that
+ * compute nodes already accept is left alone.
  * @throws Failure `storage-*`; system errors.
  */
 export async function restoreRootKeys(roleState: RoleState, log: Log): Promise<void> {
@@ -73,8 +73,8 @@ export async function saveRootKeys(roleState: RoleState): Promise<void> {
 }
 
 /**
- * Saves new keys of the management node that compute nodes do not accept yet: `updatenode -k` makes them do so later, and changes no
- * file here that would tell. @throws Failure `storage-*`.
+ * Saves new keys of the management node that compute nodes do not accept yet. `updatenode -k` distributes them later, without changing any
+ * local file that could trigger a save. @throws Failure `storage-*`.
  */
 export async function savePendingRootKeys(roleState: RoleState): Promise<void> {
   if (keysAreShared()) return;
@@ -101,14 +101,15 @@ export async function restoreOwnRootKeys(log: Log): Promise<void> {
 }
 
 /**
- * Makes the accepted key permanent on a node that goes on with xCAT on its own disk. Returns the paths where its former key is kept. @throws Failure `storage-*`; system errors.
+ * Makes the accepted key permanent on a node that keeps running xCAT on its own disk. Returns the paths where its previous key is kept.
+ * @throws Failure `storage-*`; system errors.
  */
 export async function makeRootKeysPermanent(roleState: RoleState, log: Log): Promise<string[]> {
   await restoreRootKeys(roleState, log);
   return makeOverridesPermanent(overrideName);
 }
 
-/** Whether a key is among those that compute nodes let in. */
+/** Returns a test for whether compute nodes accept a key. */
 async function authorizedKeyMatcher(roleState: RoleState): Promise<(pair: KeyPair) => boolean> {
   const { installDirectory = '/install' } = await readSavedSite(roleState);
   const words = new Set<string>();
@@ -117,12 +118,12 @@ async function authorizedKeyMatcher(roleState: RoleState): Promise<(pair: KeyPai
     const text = await readShared(attachedSet()?.directory ?? top, join(top, authorizedKeys), roleState.deadline);
     for (const word of text?.split(/\s+/) ?? []) words.add(word);
   }
-  // The key proper: what stands before and behind it (options, type, a comment) may differ.
+  // Compare only the key data: the options, type and comment around it may differ.
   const keyOf = (pair: KeyPair) => pair.public.trim().split(/\s+/)[1] ?? '';
   return (pair) => keyOf(pair) !== '' && words.has(keyOf(pair));
 }
 
-/** A site may have root's directory itself on the shared data. */
+/** A site may have put /root/.ssh itself on the shared data. */
 function keysAreShared(): boolean {
   return currentAttachments().some(({ path }) => `${directory}/`.startsWith(`${path}/`));
 }

@@ -19,19 +19,19 @@ import { nodeLineMatcher } from './makehosts-lines';
 import type { RoleState } from './role-state';
 
 const savedName = 'hosts';
-/** What the set-up has saved, for the first start. */
+/** The entries that the set-up saves for the first start. */
 const firstName = 'names';
 
 interface InitialHostsEntries {
   readonly lines: readonly string[];
-  /** The lines are of the host on which the tables were in use, and include those of makehosts. */
+  /** The lines come from the host on which the tables were in use, and include those of makehosts. */
   readonly fitTables?: boolean;
 }
 
 /**
- * Restores the names in /etc/hosts: the lines that makehosts made, and those of an administrator. DNS and DHCP take all names from
- * there, and silently drop a missing one (docs/xcat.md, section 5). `makehosts` is run always, only where no complete list was saved, or
- * never. `settled`: they were restored here before, and this node has been the management node since.
+ * Restores the entries in /etc/hosts, both those from makehosts and the administrator's. DNS and DHCP take all names from there, and
+ * silently drop a missing one (docs/xcat.md, section 5). With `auto`, makehosts runs only if no complete list was saved. `settled` means
+ * that the entries were already restored here, and this node has been active since.
  * @throws Failure `make-failed`, `storage-*`; Error for too large a file; system errors.
  */
 export async function restoreHostsEntries(
@@ -59,8 +59,8 @@ export async function restoreHostsEntries(
 }
 
 /**
- * The saved lines, and whether those of the nodes are among them; with the nodes, if xCAT had to be asked. On a site that has its nodes
- * in /etc/hosts, makehosts would change the form of their lines, and bring back those that `makehosts -d` has removed.
+ * Returns the saved lines, whether they include those of xCAT's nodes, and the nodes if xCAT had to be asked. makehosts is avoided on a
+ * site that already has its nodes in /etc/hosts: it would reformat their lines, and bring back those that `makehosts -d` removed.
  */
 async function readSavedEntries(
   roleState: RoleState | undefined,
@@ -74,7 +74,7 @@ async function readSavedEntries(
   return { lines, isComplete: lines.some(nodeLineMatcher(nodes)), nodes };
 }
 
-/** Saves the present names for the next node, and returns the saved lines. @throws as restoreNames. */
+/** Saves the present names for the next node, and returns the saved lines. @throws as restoreHostsEntries. */
 export async function saveHostsEntries(site: SiteTable, roleState: RoleState, text?: string): Promise<string[]> {
   return save(text ?? wholeHostsText(), ownNames(site), roleState);
 }
@@ -88,16 +88,16 @@ async function save(
   // A makehosts that was killed has emptied the file.
   if (text === '') return [];
   const before = asLines(await roleState.read(savedName));
-  // Restored lines come first in the file: sorted, they are the same text on each node.
+  // Restored lines come first in the file, so sort to get the same list on each node.
   const after = linesToSave(text, own).sort();
-  // The history first: it must have a line before the list loses it.
+  // Write the history first: it must contain a line before the list loses it.
   await extendHistory({ before: before ?? [], after, outdated }, recordedNodes(), own, roleState);
   if (before?.length !== after.length || after.some((line, at) => line !== before[at]))
     await roleState.write(savedName, after);
   return after;
 }
 
-/** Saves the names of a host with xCAT that has not been the cluster's management node yet. @throws as saveNames. */
+/** Saves the names of a host with xCAT that has not been the cluster's management node yet. @throws as saveHostsEntries. */
 export async function saveInitialHostsEntries(site: SiteTable, roleState: RoleState, fitTables = false): Promise<void> {
   const own = ownNames(site);
   // The other host may start first, and must know which lines are this one's.
@@ -114,8 +114,8 @@ export async function dropHostsEntries(roleState: RoleState): Promise<void> {
 }
 
 /**
- * Writes the management node's names permanently on a node that goes on with xCAT on its own disk. If outdated lines have to go, returns
- * where the former file is kept. @throws as restoreNames.
+ * Writes the management node's entries permanently on a node that keeps running xCAT on its own disk. If outdated lines are removed,
+ * returns the path of a copy of the previous file. @throws as restoreHostsEntries.
  */
 export async function makeHostsEntriesPermanent(site: SiteTable, roleState: RoleState): Promise<string | undefined> {
   const own = ownNames(site);
@@ -133,7 +133,7 @@ function asLines(value: unknown): string[] | undefined {
   return Array.isArray(value) ? value.map(String) : undefined;
 }
 
-/** What of a hosts text the management node takes with it: all entries that speak neither of this host nor of what every host has. */
+/** Returns the lines that move with the management node: all entries except this host's own and those common to all hosts. */
 export function linesToSave(text: string, own: OwnNames): string[] {
   return textLines(text).filter((line) => {
     const entry = parseHostsLine(line);
@@ -141,7 +141,7 @@ export function linesToSave(text: string, own: OwnNames): string[] {
   });
 }
 
-/** The saved lines that a hosts text lacks. A name for which the text has a line of its own stays what it is there. */
+/** Returns the saved lines that are missing from a hosts text. A name that already has a local entry keeps it. */
 export function linesToAdd(text: string, saved: readonly string[], own: OwnNames): string[] {
   const here = text.split('\n');
   const [isHere, isSaved] = [among(here), among(saved)];

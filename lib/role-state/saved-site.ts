@@ -6,10 +6,10 @@ import type { RoleState } from './role-state';
 // node never reads the tables. The set-up saves the first copy, and the active node keeps it current.
 
 const name = 'site';
-/** What this node has saved since it became the active one. */
+/** The run-time record of the settings that this node has saved since it became active. */
 const memory = 'xcat-site-saved';
 
-/** xCAT's defaults where nothing is saved. @throws Failure `storage-*`. */
+/** Returns the saved settings, with xCAT's defaults for any that are missing. @throws Failure `storage-*`. */
 export async function readSavedSite(roleState: RoleState | undefined): Promise<SiteTable> {
   return { ...unknownSite, ...((await roleState?.read(name)) as Partial<SiteTable> | undefined) };
 }
@@ -20,7 +20,7 @@ export async function saveSite(site: SiteTable, roleState: RoleState): Promise<v
   remember(memory, site);
 }
 
-/** The same for the set-up, which leaves no state on the node. @throws Failure `storage-*`. */
+/** Saves the settings for the set-up, without leaving run-time state on the node. @throws Failure `storage-*`. */
 export function saveInitialSite(site: SiteTable, roleState: RoleState): Promise<void> {
   return roleState.write(name, site);
 }

@@ -4,7 +4,7 @@ import { databaseServers, serverEngines, serverPathsOf } from '../xcat/database-
 import { thisDistribution } from '../xcat/distribution';
 import { catalogue, type ServiceName, serviceNames, unitsOf } from './catalogue';
 
-/** What is assumed of this node because its distribution is not in the table, for a person to check; undefined of one that is. */
+/** Describes what is assumed about an unknown distribution, for an administrator to check; undefined for a known one. */
 export function assumptions(): string | undefined {
   const { name, assumed } = thisDistribution();
   if (!assumed) return undefined;
@@ -25,7 +25,7 @@ export function assumptions(): string | undefined {
 
 const memory = 'distribution';
 
-/** Says in the log what is assumed of this node, once in each boot. Throws system errors. */
+/** Logs the assumptions about this node, once per boot. Throws system errors. */
 export function logAssumptions(log: Log): void {
   const { name, assumed } = thisDistribution();
   if (!assumed || recall(memory) === name) return;

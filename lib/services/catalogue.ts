@@ -8,7 +8,7 @@ import { ntp } from './ntp/service';
 import { tftp } from './tftp';
 import { xcatd } from './xcatd';
 
-/** All services by their names: the one list of them, which parameters and texts follow. */
+/** All services by name. Parameters and help texts are derived from this list. */
 export const catalogue = { xcatd, named, dhcpd, conserver, goconserver, http, nfs, ntp, tftp } as const;
 
 export type ServiceName = keyof typeof catalogue;
@@ -24,17 +24,17 @@ export function unitsOf(name: ServiceName): string[] {
   return catalogue[name].units();
 }
 
-/** Whether a service is the management node's own, so that the cluster alone starts and stops it, and no boot. */
+/** Whether a service belongs to the management node, so that only the cluster starts it and it is disabled at boot. */
 export function belongsToRole(name: ServiceName): boolean {
   return name === 'nfs' ? exportsBelongToRole() : catalogue[name].supervisor !== 'node';
 }
 
-/** All units of this node that are the management node's own, in starting order. */
+/** Returns the installed units that belong to the management node, in start order. */
 export function roleUnits(): string[] {
   return serviceNames.filter(belongsToRole).flatMap(unitsOf);
 }
 
-/** All files of a host that xCAT's commands write for its services while it is the management node, and what they put aside. */
+/** Returns the local files that xCAT's commands write for its services, and their .xcatbak backups. */
 export function generatedFiles({ bindConfig }: Pick<SiteTable, 'bindConfig'> = {}): string[] {
   const usual = Object.values(catalogue).flatMap(({ generator: making, data }) => [
     ...(making?.writes ?? []),

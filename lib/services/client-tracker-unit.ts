@@ -4,7 +4,8 @@ import { messageOf } from '../ocf/failure';
 import { running } from './running';
 import { needsNoXcatd, type RequestedServices } from './selection';
 
-// xcatha-clients.service (clients.ts) runs with the network services. The management node works without it, so it fails no action.
+// xcatha-clients.service (client-tracker.ts) runs with the network services. The management node works without it, so its failure never
+// fails an action.
 
 const unit = 'xcatha-clients';
 const stopLimitMs = 3000;

@@ -37,7 +37,7 @@ export async function trackClients(stop: AbortSignal, say: LogLine): Promise<voi
   const reset = resetConnections(inherited, stop, say).then(() => {
     if (!stop.aborted) inherited = [];
   });
-  // Until they are reset they stay listed, in case the management node moves on at once.
+  // Inherited connections stay listed until they are reset, in case the management node moves again at once.
   await Promise.all([reset, trackConnections(list, () => inherited, stop), trackRequests(stop), trackNfs(stop, say)]);
 }
 
@@ -72,7 +72,7 @@ async function trackConnections(
       if (await list.save(connections)) seen = now;
     }
     if (isLast) return;
-    // With many thousand connections, scanning takes a tenth of the time at most.
+    // With many thousands of connections, limit scanning to a tenth of the time.
     isLast = !(await pause(Math.max(connectionsEveryMs, 10 * scanMs), stop));
   }
 }

@@ -12,12 +12,12 @@ import { configurationDirectory } from '../xcat/layout';
 import { readShared } from '../xcat/manifest';
 import { isGeneratedByXcat, runBy, type Service } from './service';
 
-/** What makeconservercf writes. */
+/** Written by makeconservercf. */
 const conserverFile = '/etc/conserver.cf';
-/** What makegocons writes; its first line says so. */
+/** Written by makegocons, which marks it in the first line. */
 const goconserverFile = '/etc/goconserver/server.conf';
 
-/** They have nothing to finish but connections, and wait seconds for BMCs that do not answer. */
+/** The stop timeout is short: console servers have only connections to close, and would wait seconds for unresponsive BMCs. */
 const common = { family: 'consoles', supervisor: 'cluster', politeMs: 200 } as const;
 
 export const conserver: Service = {
@@ -29,13 +29,13 @@ export const conserver: Service = {
   }),
   ...common,
   tcp: [782],
-  // Debian's own package reads another file than the one that makeconservercf writes, as a user that may not see xCAT's key.
+  // Debian's package does not read the file that makeconservercf writes, and runs as a user who cannot read xCAT's key.
   settings: {
     'conserver-server': ['User=root', 'ExecStart=', `ExecStart=/usr/sbin/conserver -d -C ${conserverFile} -p 782`],
   },
   data: { directories: [], files: [conserverFile], accounts: [] },
   generator: { writes: [conserverFile], before: [['makeconservercf']] },
-  // It ends at once when its configuration names no console; xCAT names those of the nodes that have one.
+  // conserver exits at once if its configuration defines no console.
   idleReason: () => (/^\s*console\s/m.test(readLocalFile(conserverFile) ?? '') ? undefined : 'no node has a console'),
   prepare: trustThisNode,
 };
@@ -75,7 +75,7 @@ export type ConsoleServer = keyof typeof consoleServers;
 const names = ['goconserver', 'conserver'] as const;
 
 const savedName = 'console';
-/** What the older xcatha.py noted at its last deactivation: the console server's lines of `ps`. */
+/** Written by xCAT's xcatha.py at its last deactivation: the `ps` lines of the console server. */
 const consoleLock = `${configurationDirectory}/console.lock`;
 
 export function isConsoleServer(name: string): name is ConsoleServer {
@@ -83,8 +83,8 @@ export function isConsoleServer(name: string): name is ConsoleServer {
 }
 
 /**
- * The console server of this management node, undefined where none is installed. Where both are: the one that runs, else the
- * one that last ran on the management node, else the one that this node has a configuration for.
+ * Returns the management node's console server, or undefined if none is installed. If both are installed, prefers the running one, then the
+ * one that last ran on the management node, then the one that this node has a configuration for.
  * @throws Failure `storage-*`.
  */
 export async function consoleServerInUse(
@@ -122,7 +122,10 @@ export async function saveConsoleServer(
   if (name) await roleState.write(savedName, name);
 }
 
-/** Has xCAT write its consoles again. It would also replace the site's list of trusted hosts. @throws Failure `make-failed`; system errors. */
+/**
+ * Runs makeconservercf, and restores the site's list of trusted hosts, which that command overwrites. @throws Failure `make-failed`; system
+ * errors.
+ */
 export async function remakeConserverEntries(deadline: Deadline): Promise<void> {
   const accessBlock = /^access \*[^}]*\}/m;
   const [access] = accessBlock.exec(readLocalFile(conserverFile) ?? '') ?? [];
@@ -137,8 +140,8 @@ export async function remakeConserverEntries(deadline: Deadline): Promise<void> 
 }
 
 /**
- * Has conserver read its configuration where that has changed since it started: on Debian makeconservercf does not tell the server. Open
- * consoles stay.
+ * Reloads conserver if its configuration has changed since it started, because makeconservercf does not do so on Debian. Open consoles stay
+ * connected.
  */
 export function reloadConserverIfChanged(): void {
   const changedAt = (statSync(conserverFile, { throwIfNoEntry: false })?.mtimeMs ?? 0) / 1000;

@@ -6,8 +6,9 @@ import type { SiteTable } from '../xcat/client';
 import type { Service } from './service';
 
 /**
- * Starts a service while a dead node's NFSv4 delegations on its files are recalled. One that only reads them, as named does, serves at
- * once; one that fails meanwhile is started again afterwards. Returns only when they are gone, so that no monitor finds it blocked.
+ * Starts a service while a dead node's NFSv4 delegations on its files are recalled. A service that only reads the files, such as named,
+ * serves at once; one that fails during the recall is started again afterwards. Returns only after the recall, so that no monitor finds the
+ * service blocked.
  */
 export async function startDuringRecall<T>(
   start: () => Promise<T>,

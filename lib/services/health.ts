@@ -26,7 +26,7 @@ import { holderText, xcatdIsStarting, xcatdIsUp, xcatdProblem, xcatdProcesses } 
 /** Time of a monitor reserved for evaluating a request, ms. */
 const verdictMs = 2000;
 
-/** What a resource runs here, as it has to be; `database`: the engine of the parameter of that name. */
+/** The expected state of a resource on this node. `database` is the engine from the parameter of that name. */
 type MonitoredState = Running & { readonly database: string };
 
 /** Leaves out services that now belong to another resource, and those that wait for xcatd or a start to generate their configuration. */
@@ -38,7 +38,7 @@ export function monitoredServices(
   return services.filter(({ name }) => asked.names.includes(name) && !(arePending && unmade.includes(name)));
 }
 
-/** What is wrong with a service by what /proc shows: its processes and ports. Starts no program. */
+/** Checks a service's processes and ports in /proc, without running any program. Returns the problem, if any. */
 export function serviceProblem(
   { name, units }: ServiceInstance,
   { site, tftp }: Pick<Running, 'site' | 'tftp'>,
@@ -54,7 +54,7 @@ export function serviceProblem(
   return portProblem({ name, units }, site, listening) ?? catalogue[name].problem?.();
 }
 
-/** Which port of a service is not held by it, if so. */
+/** Returns a failure if a service does not hold one of its ports. */
 export function portProblem(
   { name, units }: ServiceInstance,
   site: SiteTable,
@@ -106,7 +106,7 @@ async function answerProblem({ site, ...expected }: MonitoredState, limit: Deadl
   return new Failure('master-changed', `${text}: chdef -t site master=${site.master}`);
 }
 
-/** What is wrong with the database that xcatd says it works on, if so. */
+/** Returns a failure if xcatd reports a different database engine or host than expected. */
 export function databaseProblem(
   inUse: DatabaseInUse,
   { database, databaseHost }: Pick<MonitoredState, 'database' | 'databaseHost'>,
@@ -120,9 +120,9 @@ export function databaseProblem(
 }
 
 /**
- * What shows that xcatd does not work on the data that is attached now. Its answers do not: it keeps the table files open that
- * it started with, and answers from them, wherever /etc/xcat leads now (docs/xcat.md, section 4). So its own files are
- * compared with those that are there. @throws Failure `storage-*`.
+ * Returns a failure if xcatd does not use the data that is attached now. Its answers do not reveal that: it keeps its table files open from
+ * its start, wherever /etc/xcat points now (docs/xcat.md, section 4). So its open files are compared with the current ones. @throws Failure
+ * `storage-*`.
  */
 export async function wrongDataProblem(deadline: Deadline): Promise<Failure | undefined> {
   const pids = xcatdProcesses().filter((pid) => commandLine(pid).startsWith('xcatd: '));
@@ -132,7 +132,7 @@ export async function wrongDataProblem(deadline: Deadline): Promise<Failure | un
   }
   const open = new Map(pids.flatMap(openTables));
   const names = [...open.keys()];
-  // The directory itself is asked as well: where xcatd has no table open, storage that hangs would else look like a silent xcatd.
+  // Stat the directory too: if xcatd has no table open, hung storage would otherwise look like an unresponsive xcatd.
   const asked = [configurationDirectory, ...names, ...new Set(open.values())];
   const words = ['/usr/bin/stat', '-L', '--format=%d:%i %n', '--', ...asked];
   const { stdout } = await programOnStorage(configurationDirectory, words, deadline, storageLimitMs);
@@ -148,7 +148,7 @@ export async function wrongDataProblem(deadline: Deadline): Promise<Failure | un
   return new Failure('wrong-data', `xcatd is not using the tables in ${configurationDirectory}: ${what}`);
 }
 
-/** The table files that a process has open, each by its name in /proc, with where xCAT has that table now. */
+/** Returns the table files that a process has open, each as its path in /proc and the table's path in /etc/xcat. */
 function openTables(pid: number): [open: string, table: string][] {
   return openFiles(pid).flatMap(({ fd, target }) => {
     const file = /([^/]+\.sqlite)( \(deleted\))?$/.exec(target)?.[1];
@@ -156,15 +156,16 @@ function openTables(pid: number): [open: string, table: string][] {
   });
 }
 
-/** Time of a monitor reserved for a last look at services that were being restarted, ms. */
+/** Time of a monitor reserved for a final check of services that were being restarted, ms. */
 const finalCheckMs = 3000;
 
 type Problems = ReadonlyMap<ServiceName, Failure>;
 
 /**
- * The state of the services: undefined when all is well. One that is just being restarted, by an administrator, a package or an xCAT
- * command, gets the time of this action: a restart must not count as a failure, since the third within an hour moves the management
- * node. `critical`: the services whose loss is a failure. @throws Failure of one of them; `service-down` for several problems.
+ * Checks the services, and returns undefined if all are healthy. A service that an administrator, a package or an xCAT command is
+ * restarting may take the rest of the action's time: a restart must not count as a failure, since the third within an hour moves the
+ * management node. `critical` names the services whose loss is a failure. @throws the Failure of such a service; `service-down` for several
+ * problems.
  */
 export async function watchServices(
   known: MonitoredState,
@@ -207,7 +208,7 @@ async function withCauses(
   return explained;
 }
 
-/** Whether something is missing, as during a restart; a process that hangs is not. */
+/** Whether the problem could be caused by a restart in progress. A hung process cannot. */
 function isLoss(problem: Failure | undefined): boolean {
   return problem !== undefined && !['xcatd-hung', 'service-hung'].includes(problem.id);
 }
@@ -238,14 +239,16 @@ async function problemsNow(
   );
   const why = well.some(({ name }) => name === 'xcatd') ? problems.get('xcatd') : undefined;
   if (why && (await isDatabaseSilent())) {
-    // One failure, counted once: by the resource that can repair it.
+    // Leave the failure to xcat-db, which can repair it, so that it is counted only once.
     const text = `${why.message}: its database does not answer, which xcat-db handles`;
     problems.set('xcatd', new Failure('xcatd-waits', text));
   }
   return problems;
 }
 
-/** A web server that is asked while the storage hangs waits for it, perhaps beyond SIGKILL, and the stop would then fail. */
+/**
+ * Checks the storage before the web server is queried. On hung storage the server would block, perhaps unkillably, and the stop would fail.
+ */
 async function hungStorage(deadline: Deadline): Promise<Failure | undefined> {
   const words = ['/usr/bin/stat', '-L', '--', `${configurationDirectory}/.`];
   try {
@@ -256,7 +259,7 @@ async function hungStorage(deadline: Deadline): Promise<Failure | undefined> {
   }
 }
 
-/** Problems that neither a restart nor another node would solve: the management node goes on with them. */
+/** Problems that neither a restart nor a failover would solve. They are reported as degraded. */
 const tolerable = ['xcatd-busy', 'xcatd-waits', 'master-changed', 'storage-delayed'];
 
 function verdict(problems: Problems, critical: readonly string[]): Outcome | undefined {
@@ -271,7 +274,7 @@ function verdict(problems: Problems, critical: readonly string[]): Outcome | und
   return { code: ReturnCode.degraded, id: 'service-degraded', reason };
 }
 
-/** What could not be made or restored at the start: the services run without it. */
+/** Returns degraded if the start replaced a configuration, or could not generate or restore something; otherwise success. */
 export function outdatedOutcome({ services, lacking = [], replaced = [] }: Running): Outcome {
   if (replaced.length > 0) return { code: ReturnCode.degraded, id: 'config-replaced', reason: replaced.join('; ') };
   const made = services.filter(({ outdated }) => outdated !== undefined);
@@ -287,8 +290,8 @@ export function outdatedOutcome({ services, lacking = [], replaced = [] }: Runni
 const connectTimeoutMs = 1000;
 
 /**
- * Whether xcatd runs on another node of the cluster too, where it works on that node's own tables: an upgrade of xCAT starts it on
- * every node (docs/xcat.md, section 8). On a node without the role no monitor runs, so the management node looks, over the network.
+ * Returns degraded if xcatd also runs on another cluster node, where it uses that node's local tables. An upgrade of xCAT starts it on
+ * every node (docs/xcat.md, section 8). No monitor runs on a passive node, so the active node checks over the network.
  */
 export async function xcatdElsewhere(
   thisNode: string | undefined,
@@ -303,7 +306,7 @@ export async function xcatdElsewhere(
   const found = others.filter((_node, index) => answers[index]);
   if (found.length === 0) return undefined;
   const names = found.map(({ name }) => name).join(', ');
-  // The advice first: the cluster keeps 128 characters.
+  // The advice comes first, because Pacemaker keeps only 128 characters.
   const reason = `on passive node ${names}, stop xcatd or whatever else listens on its port ${site.xcatdPort}; an upgrade of xCAT starts it`;
   return { code: ReturnCode.degraded, id: 'xcatd-elsewhere', reason };
 }

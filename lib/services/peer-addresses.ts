@@ -10,8 +10,8 @@ import { readNodeRecord, readShared, storageLimitMs } from '../xcat/manifest';
 import { replaceServersInText, type ServerReplacements } from '../xcat/references/replace-servers';
 import type { ServiceData } from './service';
 
-// xCAT names the first address of its own node as boot, log and time server and as gateway, unless its tables say otherwise, and that is
-// never the virtual one. On the next management node those servers are gone.
+// Unless its tables say otherwise, xCAT uses the first address of its host as boot, log and time server and as gateway, never the virtual
+// address. After a failover those addresses belong to the other host, so they are replaced.
 
 /** The own addresses of other nodes, each with the address that takes its place here. */
 export interface FormerHosts {
@@ -41,7 +41,9 @@ export async function formerHostsFor(master: string, { directory, deadline }: Ro
   return { servers: replacedBy([master, ...all]), listeners: replacedBy([...own, ...virtual]) };
 }
 
-/** The files that send new nodes to one of those servers. In the management node's own network they name site.master. */
+/**
+ * Returns the discovery boot files that send new nodes to a peer's address. Those for the main network name site.master, and are skipped.
+ */
 export async function discoveryFiles(
   { discovery = [] }: ServiceData,
   master: string,
@@ -53,7 +55,7 @@ export async function discoveryFiles(
   if (elsewhere.length === 0 || discovery.length === 0) return [];
   const { tftpDirectory = '/tftpboot' } = await readSavedSite(roleState);
   const places = discovery.map((path) => `${directory}${tftpDirectory}${path.replace(/^\/tftpboot/, '')}`);
-  // Called after networks: beside them, thousands of nodes may have files of their own.
+  // Match only the files named after networks: the same directories may hold thousands of per-node files.
   const ofNetworks = ['-regextype', 'posix-extended', '-regex', '.*/([0-9.]+_[0-9]+(\\.\\w+)?|[0-9A-Fa-f]{1,7})'];
   const search = ['-exec', '/bin/grep', '--files-with-matches', '--fixed-strings', ...elsewhere, '{}', '+'];
   const words = ['/usr/bin/find', ...places, '-maxdepth', '1', '-type', 'f', ...ofNetworks, ...search];
@@ -89,7 +91,7 @@ export function afterMove(
   );
 }
 
-/** Statements about the addresses of hosts, not about who serves them. */
+/** Statements that assign addresses to hosts, as opposed to naming servers. */
 const ofHosts = /\b(?:fixed-address|range)\s[^;]*|^[ \t]*(?:lease|host)\s+\S+|"(?:ip-address|pool)"\s*:\s*"[^"]*"/;
 const keaComment = /"comment"\s*:\s*"(?:[^"\\]|\\.)*"/;
 

@@ -13,8 +13,8 @@ import { installedServices, writeServiceRecord } from './required-services';
 import type { Running } from './running';
 import type { RequestedServices, RequiredService } from './selection';
 
-// What one node tells the others about services, in private node attributes: Pacemaker keeps those out of the CIB, so that a change causes
-// no transition. The other node may not have the shared directory mounted.
+// Nodes report their services to each other in private node attributes, because the other node may not have the shared directory mounted.
+// Pacemaker keeps private attributes out of the CIB, so a change causes no transition.
 
 const installedAttribute = 'xcatha-installed-services';
 const runningAttribute = (resource: string) => `xcatha-running-${resource}`;
@@ -87,7 +87,7 @@ function servicesOf(known: Running, asked: RequestedServices): Record<'expected'
   return { expected: [...own, ...missing.filter(isAsked)], running: [...own, ...beside.filter(isAsked)].filter(runs) };
 }
 
-/** Returns whether that is done. Without Pacemaker there is nobody to tell. */
+/** Returns whether the attribute was set. Without Pacemaker there is nothing to set, which counts as success. */
 async function publish(attribute: string, services: readonly RequiredService[], deadline: Deadline): Promise<boolean> {
   if (!pacemakerRuns()) return true;
   const words = services.map(({ name, unit }) => `${name}:${unit}`);

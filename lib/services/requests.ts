@@ -38,7 +38,7 @@ export function runningRequests(): XcatdRequests {
   return { count: requests.length, oldest: requests.slice(0, namedAtMost) };
 }
 
-/** Tells the other node in a private node attribute. Never throws. */
+/** Publishes the requests in a private node attribute for the other node. Never throws. */
 export function publishRequests(requests: XcatdRequests): Promise<void> {
   return setAttribute(attribute, Buffer.from(JSON.stringify(requests)).toString('base64url'), 'private');
 }

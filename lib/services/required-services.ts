@@ -11,11 +11,11 @@ import type { RequestedServices, RequiredService } from './selection';
 import { configuredUnit } from './service-data';
 
 // A resource runs the services that its node has installed. So that none is dropped unnoticed on a node that lacks a package, the role
-// state records which ones it has been running. A site gives a service up with the parameter `except` or `services`.
+// state records which ones it has been running. A site drops a service with the parameter `except` or `services`.
 
 /** What is saved in the role state for each resource. */
 export interface ServiceRecord {
-  /** What its last valid parameters asked for; undefined where an earlier release ran it. */
+  /** The services that its last valid parameters requested. Undefined if an earlier release ran it. */
   readonly asked?: RequestedServices | undefined;
   readonly expected: readonly RequiredService[];
 }
@@ -24,7 +24,10 @@ function recordName(resource: string): string {
   return `resource-${encodeURIComponent(resource)}`;
 }
 
-/** The record of a resource. Earlier releases kept none: what they saved shows DNS, DHCP and consoles. @throws Failure `storage-*`. */
+/**
+ * Reads the record of a resource. Earlier releases kept none, so DNS, DHCP and consoles are inferred from what they saved. @throws Failure
+ * `storage-*`.
+ */
 export async function readServiceRecord(resource: string, roleState: RoleState): Promise<ServiceRecord> {
   const record = withFields<ServiceRecord>(await roleState.read(recordName(resource)), { expected: 'list' });
   if (record) return record;
@@ -57,13 +60,16 @@ export function missingServices(
   return expected.filter(isAsked).filter((one) => !installed.some((other) => isAsked(other) && canRun(other, one)));
 }
 
-/** One console server can replace the other. One DHCP server cannot: xCAT configures only the one that its site table means. */
+/** One console server can replace the other. The DHCP servers cannot, because xCAT configures only the one that the site table selects. */
 function canRun(installed: RequiredService, { name, unit }: RequiredService): boolean {
   if (isConsoleServer(name)) return isConsoleServer(installed.name);
   return installed.name === name && (name !== 'dhcpd' || programOf(installed.unit) === programOf(unit));
 }
 
-/** Those that a start goes on without: not xcatd, and none that the site table has replaced, or leaves to other hosts, by now. */
+/**
+ * Returns the missing services that a start continues without. Excludes xcatd, and any that the site table has since replaced or delegated
+ * to other hosts.
+ */
 export function missingAtStart(
   { expected }: ServiceRecord,
   asked: RequestedServices,

@@ -94,7 +94,8 @@ export async function prepareStart(options: ServiceOptions, context: ActionConte
   const names = asked.names.filter((name) => !missing.some((one) => one.name === name) || isTried(name));
   const ofNfs = await prepareNfs(asked, options.except ?? [], roleState, context);
   const chosen = await chooseServices({ ...asked, names }, roleState, deadline);
-  // The resource that runs xcatd leaves out what another resource runs, whatever the parameters say: two would fight over it.
+  // The resource that runs xcatd skips any service that another resource runs, whatever the parameters say, so that no service has two
+  // owners.
   const others = runsXcatd ? running.all(instance).flatMap((other) => serviceNamesOf(other.services)) : [];
   const own = chosen.filter(({ name }) => !others.includes(name));
   const services = site.master === '' ? own : withChosenDhcp(own, site, log);
@@ -153,7 +154,9 @@ function startBootServers(services: readonly NonXcatdService[], startup: Startup
   };
 }
 
-/** Has xCAT generate the configurations that were not in the shared data; where it must not, the services start on what there is. */
+/**
+ * Has xCAT generate the configurations that were not in the shared data. If that is not allowed, the services start on the existing ones.
+ */
 export async function generateMissingConfig(startup: Startup): Promise<void> {
   const { options, context, retry, roleState, failures } = startup;
   const { deadline, log, instance } = context;
@@ -202,7 +205,7 @@ function hasXcatd({ services }: Startup): boolean {
   return serviceNamesOf(services).includes('xcatd');
 }
 
-/** What an xcatd that runs already says of the site, which may have changed; undefined where none does, as in a takeover. */
+/** Reads the current site table if xcatd already runs. Returns undefined if it does not, as in a takeover. */
 async function currentSite(saved: SiteTable, context: ActionContext): Promise<SiteTable | undefined> {
   if (!xcatdIsUp(saved)) return undefined;
   const told = await readSite(context.deadline).catch(() => undefined);
@@ -210,8 +213,8 @@ async function currentSite(saved: SiteTable, context: ActionContext): Promise<Si
 }
 
 /**
- * Restores the data of services, and notes those whose configuration xCAT has to make. A service that has run since the shared data
- * was attached is left alone.
+ * Restores the services' data, and records those whose configuration xCAT must generate. A service that has been running since the shared
+ * data was attached is left alone.
  */
 async function restoreAll(
   services: readonly NonXcatdService[],
@@ -228,8 +231,8 @@ async function restoreAll(
 }
 
 /**
- * Starts in parallel the services that xCAT need not configure; DHCP once `bootFiles` are served, NFS after DNS. Where one rejects
- * its old configuration, xCAT makes a new one.
+ * Starts in parallel the services that need no new configuration: DHCP once `bootFiles` are served, and NFS after DNS. If a service rejects
+ * its old configuration, regeneration is scheduled.
  */
 async function startAll(
   services: readonly NonXcatdService[],
@@ -274,8 +277,8 @@ async function startAll(
 }
 
 /**
- * For a service that does not start on its old configuration. That is kept, since somebody may have edited it; where it cannot be
- * kept, xCAT must not overwrite it. Returns whether xCAT is to make a new one.
+ * Schedules regeneration for a service that does not start on its old configuration. That configuration may have manual edits, so xCAT must
+ * not overwrite it unless it has been backed up. Returns whether regeneration was scheduled.
  */
 async function scheduleRegeneration(
   service: NonXcatdService,
@@ -312,7 +315,7 @@ async function startXcatdAndConsoles(restored: Promise<void>, startup: Startup):
   }
   const warnings: string[] = [];
   const keys = roleState && restoreOrWarn("root's ssh key", restoreRootKeys(roleState, log), warnings);
-  // The console server needs a running xcatd, not the answers to our questions, which take xCAT's clients a second.
+  // The console server only needs a running xcatd, so it does not wait for the queries that follow, which take a second.
   let consoles: Promise<void> | undefined;
   const startConsoles = () => {
     consoles ??= restored.then(() => startAll(consolesOf(instance), startup));

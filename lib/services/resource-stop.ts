@@ -44,7 +44,7 @@ interface Shutdown {
   /** What is to be stopped: xcatd (one or none), and the other services. */
   readonly xcatd: readonly ServiceInstance[];
   readonly others: readonly ServiceInstance[];
-  /** Those of them that this resource started and that still have processes. */
+  /** The services to stop that this resource started and that still have processes. */
   readonly active: readonly ServiceInstance[];
 }
 
@@ -99,13 +99,13 @@ export async function stopServices(shutdown: Shutdown, isDatabaseSilent: () => P
   const stopXcatd = async () => {
     const requests = xcatd.length > 0 ? runningRequests() : undefined;
     if (requests?.count) context.log.warning(`stopping xcatd while it is running ${requestsText(requests)}`);
-    // When it ends, xcatd waits for its database; where that is silent there is nothing to wait for.
+    // On exit xcatd waits for its database, which is pointless if the database does not respond.
     const hurried = !storageAnswers || (xcatd.length > 0 && (await isDatabaseSilent()));
     return stopAll(xcatd, { ...retry, hurried });
   };
   const failures = (await Promise.all([stopOthers(), stopXcatd()])).flat();
   if (failures.length === 0) failures.push(...(await stopAll(await restartedMeanwhile(others, retry.deadline))));
-  // The cluster fences the node then.
+  // A failed stop makes the cluster fence the node.
   if (failures.length > 0) throw new Failure('services-stay', failures.join('; '));
 }
 

@@ -12,17 +12,17 @@ export const serviceResources = ['xcat-network', 'xcat-services'] as const;
 /** The parameters of the management node's resources, by resource and name. */
 type ResourceParameters = Readonly<Record<string, Readonly<Record<string, string>>>>;
 
-/** What a node needs to take the management node over whole. */
+/** The services that a node needs for a complete takeover. */
 export interface RoleServices {
-  /** What the parameters ask for. */
+  /** The services that the parameters request. */
   readonly asked: readonly ServiceName[];
   /** Those of them that the management node runs. */
   readonly running: readonly RequiredService[];
 }
 
 /**
- * The services of the management node, as `activeNode` reports them. Where there is none, or it has an earlier release, as they are recorded
- * in the shared `directory`, if this node can read that. Undefined where neither tells. Never throws.
+ * Returns the management node's services as `activeNode` reports them. If no node is active, or it runs an earlier release, reads the
+ * record in the shared `directory` if possible. Returns undefined if neither source is available. Never throws.
  */
 export async function roleServices(
   parameters: ResourceParameters,

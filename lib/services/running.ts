@@ -13,46 +13,52 @@ import { readNodeRecord } from '../xcat/manifest';
 import type { ServiceName } from './catalogue';
 import type { RequestedServices, RequiredService, ServiceInstance } from './selection';
 
-/** What a resource of xcat-services runs on this node, or sets out to run: written before the first service is touched. */
+/**
+ * The state of an xcat-services resource on this node, first written before any service is touched. It is stored as JSON, so the keys must
+ * not be renamed.
+ */
 export interface Running {
-  /** This node, by the cluster's name for it. */
+  /** The cluster's name for this node. */
   readonly node?: string | undefined;
   readonly services: readonly ServiceInstance[];
-  /** What the parameters asked for at the start; undefined where an earlier release started the resource. */
+  /** The services that the parameters requested at the start. Undefined if an earlier release started the resource. */
   readonly asked?: RequestedServices;
   /** Services that the management node has been running, and that were not installed here at the start. */
   readonly missing?: readonly RequiredService[];
-  /** Before xcatd is up, as the management node had it on the node before. */
+  /** The site settings. Until xcatd is up, they are the copy that the previous active node saved. */
   readonly site: SiteTable;
   readonly databaseHost: string | undefined;
-  /** The site table names another master than the virtual address: xCAT must make nothing with it. */
+  /** site.master is not the virtual address, so xCAT must not generate any configuration. */
   readonly hasWrongMaster?: boolean;
-  /** The process that starts it, or has started it. */
+  /** The agent process that runs, or ran, the start. */
   readonly starter?: ProcessIdentity | undefined;
-  /** The NFS server ran before the management node came here. */
+  /** The NFS server was already running before this node became active. */
   readonly nfsRanBefore: boolean;
   /**
    * How far the resource that is responsible for NFS has come. `serving`: this node has the current exports and clients, which are saved
    * for the next one. `unmanaged`: it does not take them over.
    */
   readonly nfs?: 'starting' | 'serving' | 'unmanaged';
-  /** Services that wait for xcatd to make their configuration: not yet watched. */
+  /** Services that wait for xcatd to generate their configuration. They are not monitored yet. */
   readonly unmade?: readonly ServiceName[];
-  /** Services with nothing to do here. What xCAT writes for them later is for the next node all the same. */
+  /**
+   * Services that were not started because they have nothing to do. Files that xCAT writes for them later are still saved for the next
+   * node.
+   */
   readonly idle?: readonly ServiceName[];
-  /** The services' directories that lie on the shared data; undefined where an older xcatha started the services. */
+  /** The service directories that are attached to the shared data. Undefined if an earlier release started the services. */
   readonly knowledge?: readonly Attachment[];
-  /** What of the role state could not be restored here, such as on a full disk, and why. */
+  /** Warnings about parts of the role state that could not be restored, for example on a full disk. */
   readonly lacking?: readonly string[];
-  /** What did not start on its configuration, which xCAT has made anew since, and where the former one is kept. */
+  /** Notices about configurations that were regenerated because the service rejected them, with the path of each backup. */
   readonly replaced?: readonly string[];
-  /** The services of those notices. */
+  /** The services whose configuration has already been backed up. */
   readonly backedUp?: readonly ServiceName[];
-  /** The names have been restored: /etc/hosts is now what is saved for the next node. */
+  /** /etc/hosts has been restored, so it may now be saved for the next node. */
   readonly settled: boolean;
   /** xcatd was seen to run its in.tftpd. */
   readonly tftp: boolean;
-  /** Who held the services' ports at the end of the start: what a monitor looks at first. */
+  /** The processes that held the services' ports at the end of the start. A monitor checks these first. */
   readonly listeners: readonly Listener[];
 }
 
@@ -73,12 +79,12 @@ export function servesNfs({ nfs, services }: Running): boolean {
 
 const siteMemory = 'xcat-site';
 
-/** What xcatd has said of the site, and how far it can be relied on. */
+/** The site settings read from xcatd, and whether site.master was wrong. */
 type CachedSite = Required<Pick<Running, 'site' | 'hasWrongMaster'>>;
 
 /**
- * Notes what xcatd has said of the site, with the address that site.master should have. For all resources of the agent: each writes its
- * own memory alone, since another one may be at work on it. @throws Failure `storage-*`; system errors.
+ * Caches the site settings read from xcatd, with site.master corrected if necessary. The cache is shared by all resources of the agent,
+ * because one resource must not write the state of another, whose action may be running. @throws Failure `storage-*`; system errors.
  */
 export async function cacheSiteTable(told: SiteTable, context: ActionContext): Promise<CachedSite> {
   const master = await correctedMaster(told, context);
@@ -91,8 +97,8 @@ export async function cacheSiteTable(told: SiteTable, context: ActionContext): P
 }
 
 /**
- * The address that site.master must have, where it has one that is none of this node's: the virtual address with which the node was
- * set up. Undefined where site.master is right, or nobody has noted what would be.
+ * If site.master is not an address of this node, returns the virtual address that the node was set up with. Returns undefined if
+ * site.master is correct, or no such address is recorded and held.
  */
 async function correctedMaster({ master }: SiteTable, { node, deadline }: ActionContext): Promise<string | undefined> {
   const own = Object.values(networkInterfaces()).flatMap((nic) => nic?.map(({ address }) => address) ?? []);
@@ -102,7 +108,7 @@ async function correctedMaster({ master }: SiteTable, { node, deadline }: Action
   return ip !== undefined && own.includes(ip) ? ip : undefined;
 }
 
-/** Whether xcatd has told of the site since the management node came here. */
+/** Whether the site settings have been read from xcatd since this node became active. */
 export function isSiteCached(): boolean {
   return recall(siteMemory) !== undefined;
 }
@@ -112,7 +118,7 @@ export function forgetSite(): void {
   forgetSavedSite();
 }
 
-/** What a resource runs here, with the site as xcatd has told of it since. */
+/** Returns the state of a resource, updated with the cached site settings. */
 export function recallRunning(resource: string): Running | undefined {
   const known = running.recall(resource);
   return (
@@ -125,15 +131,18 @@ export function isStarting(): boolean {
   return running.all().some(({ starter }) => starter !== undefined && stillRuns(starter));
 }
 
-/** Notes something more of what a resource runs. Throws system errors. */
+/** Merges `change` into the state of a resource, if it has one. Throws system errors. */
 export function updateState(resource: string, change: (known: Running) => Partial<Running>): void {
   const known = running.recall(resource);
   const more = known && change(known);
-  // What has not changed is not written: another resource may be at work on its own memory.
+  // Skip empty changes: the state may be that of another resource, whose action could be writing it.
   if (more && Object.keys(more).length > 0) running.remember(resource, { ...known, ...more });
 }
 
-/** From now on a service is missed when it is gone; undefined: there is nothing for it to do. Throws system errors. */
+/**
+ * Records that a service has started, so that it is monitored from now on. If `started` is undefined, records it as idle. Throws system
+ * errors.
+ */
 export function recordStarted(resource: string, name: ServiceName, started: ServiceInstance | undefined): void {
   updateState(resource, ({ services, unmade = [], idle = [] }) => {
     const now = services.flatMap((one) => (one.name === name ? (started ?? []) : one));

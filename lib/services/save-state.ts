@@ -60,14 +60,14 @@ async function saveOtherChanges({ master }: SiteTable, roleState: RoleState): Pr
   await saveConsoleServer(roleState);
   reloadConserverIfChanged();
   await recordNodes(await definedNodes(deadline));
-  // Last: xcatconfig writes a new key before it has compute nodes let it in.
+  // The keys come last, because xcatconfig writes a new key before it authorizes it.
   await saveRootKeys(roleState);
   await savePendingRootKeys(roleState);
 }
 
 /**
- * Makes all that an xCAT command has written survive a power cut. The command waits for it (flush-hook.ts). Returns the exit code, having
- * said the cause of a failure.
+ * Flushes everything that an xCAT command has written, so that it survives a power cut. The command waits for this (flush-hook.ts). Reports
+ * a failure through `say`, and returns the exit code.
  */
 export async function saveCommandResult(say: (line: string) => void): Promise<number> {
   try {

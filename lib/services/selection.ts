@@ -25,7 +25,7 @@ import type { Service } from './service';
 /** The services that a resource is to run. */
 export interface RequestedServices {
   readonly names: readonly ServiceName[];
-  /** Each of them has to be installed; else those that a node has are meant. */
+  /** If true, every service must be installed. If false, only the installed ones run. */
   readonly areRequired: boolean;
 }
 
@@ -40,7 +40,7 @@ export interface ServiceOptions extends SelectionParameters {
   readonly database: string;
 }
 
-/** Reads the parameters `services` and `except`. Where services are named xcatd is one of them all the same, and tftp goes with dhcpd. */
+/** Evaluates the parameters `services` and `except`. An explicit list always implies xcatd, and dhcpd implies tftp. */
 export function requestedServices({ services = [], except = [] }: SelectionParameters): RequestedServices {
   const areRequired = services.length > 0;
   const named = [...services, 'xcatd', ...(services.includes('dhcpd') ? ['tftp'] : [])];
@@ -50,8 +50,8 @@ export function requestedServices({ services = [], except = [] }: SelectionParam
 }
 
 /**
- * The same for an action. Where one of the two parameters is invalid, the `last` valid ones hold: by the defaults a resource would start
- * and stop services that the site has left out, or that are the other resource's.
+ * Returns the services requested for an action. If either parameter is invalid, the `last` valid selection applies: with the defaults, the
+ * resource would start and stop services that the site has excluded or that belong to the other resource.
  */
 export function requestedForAction(
   values: SelectionParameters,
@@ -81,7 +81,7 @@ export function exceptProblem(text: string): string | undefined {
   return serviceListProblem(text, [...new Set([...serviceNames, ...families])]);
 }
 
-/** What is wrong with a text as a list of services, or of other words. */
+/** Validates a list of words against `known`, by default the service names. Returns the problem, if any. */
 export function serviceListProblem(text: string, known: readonly string[] = serviceNames): string | undefined {
   const unknown = wordsOf(text).find((word) => !known.includes(word));
   return unknown === undefined ? undefined : `unknown service "${unknown}"; there are ${known.join(', ')}`;
@@ -93,11 +93,11 @@ export interface RequiredService {
   readonly unit: string;
 }
 
-/** A service that this node runs, and its units: the one that does its work, then those beside it. */
+/** A service that this node runs, with its units: the main unit first, then any companions. */
 export interface ServiceInstance {
   readonly name: ServiceName;
   readonly units: readonly string[];
-  /** Why no new configuration could be made at the start: it runs on the old one. */
+  /** Why the start could not regenerate the configuration. The service runs on the old one. */
   readonly outdated?: string;
 }
 
@@ -106,8 +106,9 @@ export function serviceNamesOf(services: readonly ServiceInstance[]): ServiceNam
 }
 
 /**
- * The services to run, in starting order: those that were asked for, or that this node has of them; of the two console servers only one.
- * @throws Failure `service-absent` (5) for xcatd, or one that is required, where it is not installed; `storage-*`.
+ * Returns the services to run, in start order: the requested ones, limited to those installed unless they are required, and only one of the
+ * two console servers.
+ * @throws Failure `service-absent` (5) if xcatd or a required service is not installed; `storage-*`.
  */
 export async function chooseServices(
   { names, areRequired }: RequestedServices,
@@ -129,7 +130,7 @@ export async function chooseServices(
   });
 }
 
-/** NFS only where it serves the management node's data. */
+/** NFS counts as present only if it exports the management node's data. */
 function isPresent(name: ServiceName): boolean {
   return unitsOf(name).length > 0 && (name !== 'nfs' || roleIsExported());
 }
@@ -145,8 +146,7 @@ export function withChosenDhcp(services: readonly ServiceInstance[], site: SiteT
 }
 
 /**
- * All services that a stop has to end: both kinds of DHCP and console servers, whichever was started; not those that another
- * resource runs by now.
+ * Returns the services to stop: both DHCP servers and both console servers, whichever was started, but none that another resource now runs.
  */
 export function servicesToStop(
   asked: RequestedServices,
@@ -177,20 +177,20 @@ export function ownedUnits(services: readonly ServiceInstance[]): OwnedUnit[] {
   return [...units].map((unit) => ({ unit, settings: settingsFor(unit) }));
 }
 
-/** Those of them that must not start at boot. */
+/** Returns the names of the units that must be disabled at boot. */
 export function ownedUnitNames(services: readonly ServiceInstance[]): string[] {
   return ownedUnits(services.filter(({ name }) => belongsToRole(name))).map(({ unit }) => unit);
 }
 
 /**
- * Settings for a unit, always the same: a change would need a reload of systemd during a takeover. Services with data on the shared
- * directory are stopped by a signal alone: a stop command would read their configuration there, where the storage may be dead.
+ * Returns the drop-in settings for a unit. They never vary, because a change would need a systemd reload during a takeover. Services with
+ * data on the shared directory are stopped by signal only: a stop command would read their configuration from storage that may be dead.
  */
 function settingsFor(unit: string): string[] {
   const name = serviceNames.find((each) => unitsOf(each).includes(unit));
   const { supervisor, settings, hooks, data, stopsAtOnce }: Partial<Service> = name ? catalogue[name] : {};
   return [
-    // Also after SIGTERM, which is no failure to systemd.
+    // `always` also covers SIGTERM, which systemd does not count as a failure.
     ...(supervisor === 'systemd' ? ['Restart=always', 'RestartSec=1s'] : []),
     ...(data && data.directories.length > 0 ? ['ExecStop='] : []),
     ...(stopsAtOnce ? ['ExecStop=', 'KillSignal=SIGTERM'] : []),

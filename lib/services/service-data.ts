@@ -41,23 +41,23 @@ import type { ServiceData } from './service';
 
 /** What is saved in the role state about the data of a service. */
 interface ServiceDataRecord extends ConfiguredInterfaces {
-  /** The kind of node that xCAT has made the configuration for; undefined: it has yet to be made. */
+  /** The `configFlavour` that xCAT generated the configuration for. Undefined if it has not been generated yet. */
   readonly madeFor?: string;
-  /** The numbers that the files in the directories belong to. */
+  /** The UIDs and GIDs that own the files in the directories. */
   readonly accounts?: Accounts;
   /** The texts of single files, by path. */
   readonly files?: Readonly<Record<string, string>>;
 }
 
-/** The data of a service, where the site table has it. @throws Failure `storage-*`. */
+/** Returns a service's data paths, with the site table's overrides. @throws Failure `storage-*`. */
 async function dataOf(name: ServiceName, roleState: RoleState): Promise<ServiceData | undefined> {
   const { data, dataAt } = catalogue[name];
   return data && { ...data, ...dataAt?.(await readSavedSite(roleState)) };
 }
 
 /**
- * The directories of services that this node has, with their places on the shared one. Those that are `attached` are left out, and not
- * even looked at: the storage behind them may have died.
+ * Returns an attachment for each service directory that exists on this node. Those in `attached` are skipped without being accessed,
+ * because their storage may be dead.
  */
 export function serviceAttachments(
   services: readonly ServiceInstance[],
@@ -70,7 +70,9 @@ export function serviceAttachments(
   );
 }
 
-/** The same, whether this node has them or not. Where one is a link, such as to a larger disk, what it leads to is covered. */
+/**
+ * Like serviceAttachments, but includes directories that do not exist. For a symbolic link, such as to a larger disk, the target is used.
+ */
 function allServiceAttachments(
   services: readonly ServiceInstance[],
   directory: string,
@@ -91,8 +93,8 @@ function allServiceAttachments(
 }
 
 /**
- * Attaches the data of services that a resource is about to start, having noted what will be attached. Returns the services whose
- * configuration is missing or does not fit this node: xCAT has to make it.
+ * Records and then attaches the data of the services that a resource is about to start. Returns the services whose configuration xCAT must
+ * generate, because it is missing or does not fit this node.
  * @throws Failure `storage-*`, `bind`; system errors.
  */
 export async function restoreServiceData(
@@ -145,7 +147,7 @@ async function restoreOne(
   if (sources.length > 0) await remapOwners(accounts, saved.accounts, sources, roleState, log);
   const unflushed = places.filter(({ source }) => data.unflushed?.some((path) => source === `${directory}${path}`));
   if (unflushed.length > 0) {
-    // Where the file system or this node knows no such thing, what is written in the last seconds before a power cut may be lost.
+    // If the file system or this node does not support chattr, a power cut may lose the last seconds of writes.
     const words = ['/usr/bin/chattr', '-R', '+S', ...unflushed.map(({ source }) => source)];
     await programOnStorage(directory, words, deadline, storageLimitMs).catch((error: unknown) => {
       if (error instanceof Failure) throw error;
@@ -182,14 +184,14 @@ async function restoreOne(
   return fits;
 }
 
-/** The files with names of the node that lie in shared directories. */
+/** Returns the host-specific files that are in shared directories. */
 function sharedFiles({ namesNode = [], directories, siteDirectories = [] }: ServiceData): string[] {
   return namesNode.filter((path) => isBelow(path, [...directories, ...siteDirectories]));
 }
 
 /**
- * The note with this node's names for the interfaces, in the texts of all files that change; undefined where they cannot be matched. It is
- * saved before any file, so that a start that is killed renames nothing twice.
+ * Returns the record with the interfaces renamed to this node's in all affected texts, or undefined if they cannot be matched. The record
+ * is saved before any file is written, so that a killed start never renames twice.
  */
 async function withOwnInterfaces(
   name: ServiceName,
@@ -211,7 +213,7 @@ async function withOwnInterfaces(
   return renamed;
 }
 
-/** Directories that were `copied` from this node at the first start lack a subdirectory that the site has made on the other one. */
+/** Creates site directories that exist only on the other node, and so are missing from those `copied` from this node at the first start. */
 async function createSiteDirectories(
   { siteDirectories = [] }: ServiceData,
   copied: readonly Attachment[],
@@ -234,7 +236,7 @@ async function createSiteDirectories(
   }
 }
 
-/** A file that is new on this node goes to the service's group, which has to read it. */
+/** A file that is new on this node gets the service's group, so that the service can read it. */
 async function restoreFile(path: string, text: string, { groups }: Accounts): Promise<void> {
   const isNew = !existsSync(path);
   if (isNew) mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
@@ -243,7 +245,7 @@ async function restoreFile(path: string, text: string, { groups }: Accounts): Pr
   if (isNew && group !== undefined) chownSync(path, 0, group);
 }
 
-/** Notes whose files are in the directories that the site table names, for a first start on another node. @throws Failure `storage-*`. */
+/** Records the owners of the directories that the site table names, for a first start on another node. @throws Failure `storage-*`. */
 export async function recordInitialOwners(roleState: RoleState): Promise<void> {
   for (const name of serviceNames) {
     const data = await dataOf(name, roleState);
@@ -251,14 +253,17 @@ export async function recordInitialOwners(roleState: RoleState): Promise<void> {
   }
 }
 
-/** The directories of services that are on a shared directory and that this node has too: a removal copies them back with the data. @throws Failure `storage-*`. */
+/**
+ * Returns the service directories that exist both on the shared directory and on this node. A removal copies them back with the data.
+ * @throws Failure `storage-*`.
+ */
 export async function sharedServiceDirectories(directory: string, deadline: Deadline): Promise<string[]> {
   const paths = Object.values(catalogue).flatMap(({ data }) => existingPaths(data?.directories));
   const places = await filterBySharedKind('directory', attachmentsOf(directory, paths), directory, deadline);
   return places.map(({ path }) => path);
 }
 
-/** Those of the places that are this on the shared directory. */
+/** Returns the attachments whose source on the shared directory is of the given kind. */
 async function filterBySharedKind(
   kind: 'absent' | 'directory',
   places: readonly Attachment[],
@@ -272,8 +277,9 @@ async function filterBySharedKind(
 }
 
 /**
- * Keeps a configuration that a service does not start on, before xCAT makes a new one: it may hold years of work. `attached`:
- * the directories of services that are in place. Returns where it is, on the shared directory; undefined where there was nothing. @throws Failure `storage-*`.
+ * Backs up a service's configuration, which may have manual edits, before xCAT regenerates it. `attached` lists the attached service
+ * directories. Returns the backup's path on the shared directory, or undefined if there was nothing to back up. @throws Failure
+ * `storage-*`.
  */
 export async function backUpConfiguration(
   { name }: ServiceInstance,
@@ -303,7 +309,9 @@ async function runOnStorage(directory: string, words: string[], deadline: Deadli
   if (code !== 0) throw new Failure('storage-error', `${place}: ${errorLine(stderr)}`);
 }
 
-/** Notes that a service has a configuration for this node. `edit` changes the saved texts of single files. @throws Failure `storage-*`. */
+/**
+ * Records that a service has a configuration for this node. `edit` changes the saved texts of single files. @throws Failure `storage-*`.
+ */
 export async function recordGenerated(
   service: ServiceInstance,
   roleState: RoleState,
@@ -338,12 +346,14 @@ export async function dropDataRecords(roleState: RoleState): Promise<void> {
   for (const name of serviceNames.filter((each) => catalogue[each].data)) await roleState.remove(`service-${name}`);
 }
 
-/** The unit that xCAT has made the configuration of a service for, if it has. @throws Failure `storage-*`. */
+/** Returns the unit that xCAT generated a service's configuration for, if any. @throws Failure `storage-*`. */
 export async function configuredUnit(name: ServiceName, roleState: RoleState): Promise<string | undefined> {
   return (await readDataRecord(roleState, name)).madeFor?.split(' ')[0];
 }
 
-/** Saves single configuration files of services, where xCAT has made them. @throws Failure `storage-*`; system errors. */
+/**
+ * Saves the individual configuration files of services whose configuration xCAT has generated. @throws Failure `storage-*`; system errors.
+ */
 export async function saveServiceFiles(names: readonly ServiceName[], roleState: RoleState): Promise<void> {
   for (const name of names) {
     const data = await dataOf(name, roleState);
@@ -358,8 +368,8 @@ export async function saveServiceFiles(names: readonly ServiceName[], roleState:
 }
 
 /**
- * Copies the data of stopped services to the shared directory where they ran on this node's own disk, as under an older xcatha.
- * `attached`: what a start has attached, which is there already. @throws Failure `storage-*`; system errors.
+ * Copies the data of stopped services to the shared directory if they ran on the local disk, as under an earlier release. Directories in
+ * `attached` are already there. @throws Failure `storage-*`; system errors.
  */
 export async function saveServiceDirectories(
   services: readonly ServiceInstance[],
@@ -387,7 +397,7 @@ export async function detachServiceData(
   await Promise.all(bound.map((one) => detach(one, deadline, log.warning)));
 }
 
-/** What sort of node a configuration is for: another program or distribution has its own. */
+/** Identifies the daemon and directory layout that a configuration is for. It does not fit a node where these differ. */
 function configFlavour({ name, units }: ServiceInstance): string {
   return [units[0], existingPaths(catalogue[name].data?.directories)[0]].join(' ');
 }
@@ -407,7 +417,9 @@ function accountsOf({ accounts }: ServiceData): Accounts {
   return { users: among(users), groups: among(groups) };
 }
 
-/** Files know numbers alone, and the same account may have another one on the next node: nobody works with them meanwhile. */
+/**
+ * Files store numeric UIDs and GIDs, and an account may have a different one on this node. Changes the owners while the service is stopped.
+ */
 async function remapOwners(
   own: Accounts,
   before: Accounts | undefined,

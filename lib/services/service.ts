@@ -8,37 +8,37 @@ import { type Distribution, type UnitNames, unitNames } from '../xcat/distributi
 import { programOf } from './packages';
 
 /**
- * One service of the management node: all that is particular about it. Its name stands in the catalogue. How services are chosen,
- * started, watched and stopped is said once for all of them.
+ * Describes one service of the management node, listed by name in the catalogue. The code that chooses, starts, monitors and stops services
+ * is common to all of them.
  */
 export interface Service {
   /**
-   * What it needs, and the word of the parameter `except` that leaves it out. `network`: only the data and the address; it runs in
-   * xcat-network. `xcatd`: xcatd or its database; it runs in xcat-services. `consoles`: the same for a console server.
+   * The service's dependencies, and the word that excludes it in the parameter `except`. `network` needs only the data and the address, and
+   * runs in xcat-network. `xcatd` and `consoles` (the console servers) need xcatd or its database, and run in xcat-services.
    */
   readonly family: 'network' | 'xcatd' | 'consoles';
   /**
-   * Who acts when it dies. `systemd`: starts it again at once; the cluster acts where that does not help. `cluster`: restarts the
-   * resource, or reports "degraded" where the service is not critical. `node`: the same, but every node wants the service, management
-   * node or not, so it is neither stopped nor kept from starting at boot.
+   * Who recovers the service when it dies. `systemd` restarts it at once, and the cluster acts if that does not help. `cluster` restarts
+   * the resource, or reports degraded if the service is not critical. `node` is like `cluster`, but every node needs the service, so it is
+   * neither stopped nor disabled at boot.
    */
   readonly supervisor: 'systemd' | 'cluster' | 'node';
   /** Its loss is a failure, unless the parameter `critical` says otherwise. */
   readonly critical?: boolean;
-  /** The units of this node that may run it, the one that does its work first; none where it is not installed. */
+  /** Returns its installed units, the main one first. Empty if it is not installed. */
   readonly units: () => string[];
-  /** The units that may run it on a distribution, this node's unless given. */
+  /** Returns the possible names of its main unit on a distribution, by default this node's. */
   readonly candidates: (on?: Distribution) => readonly string[];
   /** Ports that it holds when it is up; of each list, one is enough. */
   readonly tcp?: readonly number[];
   readonly udp?: readonly number[];
-  /** The TCP port that the site table names instead, if it does. */
+  /** Returns the TCP port from the site table, if that overrides `tcp`. */
   readonly portOf?: (site: SiteTable) => number | undefined;
   /** The kernel does its work: its unit has no process, and no process holds its port. */
   readonly inKernel?: boolean;
   /** Lines for the unit's [Service] section while the cluster owns it, by unit name. */
   readonly settings?: Readonly<Record<string, readonly string[]>>;
-  /** More such lines, which run xcatha itself: unlike `settings`, they do not stay after a removal. */
+  /** Further [Service] lines that run xcatha itself. Unlike `settings`, they do not stay after a removal. */
   readonly hooks?: (unit: string) => readonly string[];
   /** While the cluster owns its unit, a stop does not wait for its clients. */
   readonly stopsAtOnce?: boolean;
@@ -46,78 +46,81 @@ export interface Service {
   readonly servesBootFiles?: boolean;
   /** Without the cluster, xcatd provides it. It is therefore never required of a node, and not left running by a removal. */
   readonly replacesXcatdBuiltin?: boolean;
-  /** How long each of its units may take to end by itself, ms; 20 s unless given. */
+  /** How long each of its units may take to stop before it is killed, ms. The default is 20 s. */
   readonly politeMs?: number;
   /** Its data, which moves with the management node. */
   readonly data?: ServiceData;
-  /** What the site table changes in that. */
+  /** Returns the parts of `data` that the site table overrides. */
   readonly dataAt?: (site: SiteTable) => Partial<Omit<ServiceData, 'directories'>>;
-  /** How xCAT makes its configuration from its tables. */
+  /** How xCAT generates its configuration from the tables. */
   readonly generator?: ConfigGenerator;
-  /** What says that other hosts provide it, if so: it is not started, whatever configuration there is. */
+  /** Returns the setting that delegates the service to other hosts, if any. The service is then not started, even if it is configured. */
   readonly externalReason?: (site: SiteTable) => string | undefined;
-  /** Why there is nothing for it to do on this node, if so. */
+  /** Returns why it has nothing to do on this node, if so. */
   readonly idleReason?: () => string | undefined;
-  /** What has to be done before its unit starts. Returns why there is nothing for it to do, if so. */
+  /** Runs before its unit starts. Returns why it has nothing to do, if so. */
   readonly prepare?: (site: SiteTable, deadline: Deadline) => Promise<string | undefined>;
-  /** Units beside the first that are to run when xCAT's commands do not start them. */
+  /** Returns the other units to start when xCAT's commands do not start them. */
   readonly companionUnits?: () => string[];
-  /** What else has to be done once it runs. */
+  /** Runs after its unit has started. */
   readonly afterStart?: (deadline: Deadline, site: SiteTable) => Promise<void>;
-  /** What is wrong with it beside its processes and ports, by local files alone. */
+  /** An additional health check that reads only local files. */
   readonly problem?: () => Failure | undefined;
-  /** Asks one that looks well by its processes and ports: what is wrong with it, if so. Patient for `limitMs`. */
+  /** Sends a request to a service whose processes and ports look healthy, waiting up to `limitMs`. Returns the problem, if any. */
   readonly ask?: (site: SiteTable, deadline: Deadline, limitMs?: number) => Promise<Failure | undefined>;
 }
 
 /** Where a service keeps its data; a node has those of these paths that its distribution uses. */
 export interface ServiceData {
-  /** Directories in which it may write at any time. They lie on the shared data while it runs, under their own names. */
+  /** Directories that it may write to at any time. While it runs, they are bind mounts from the shared data. */
   readonly directories: readonly string[];
   /** Further directories, which the site table names. The set-up shares them, and xcat-shareddata attaches them. */
   readonly siteDirectories?: readonly string[];
-  /** Those of `directories` whose files nobody flushes to the disk. So the kernel does, at each write. */
+  /** Those of `directories` whose files the service does not flush. They get synchronous writes (chattr +S). */
   readonly unflushed?: readonly string[];
-  /** Those of them that systemd makes when it first starts a unit (StateDirectory), by the unit. */
+  /** Those of `directories` that systemd creates when it first starts a unit (StateDirectory), by unit. */
   readonly stateDirectories?: Readonly<Record<string, string>>;
-  /** Files that xCAT's commands write into directories which are not the service's: their text is saved in the role state. */
+  /** Files that xCAT's commands write outside the service's directories. Their text is saved in the role state. */
   readonly files?: readonly string[];
-  /** Its configuration, where that names interfaces and addresses of the node. */
+  /** The configuration files that name the host's interfaces and addresses. */
   readonly namesNode?: readonly string[];
-  /** The parts of it where addresses are servers of nodes; the whole unless given. */
+  /** Matches the parts of those files in which addresses are servers. The default is the whole file. */
   readonly serversIn?: RegExp;
   /** The parts of them that list where the service listens: each host has its own address there. */
   readonly listenersIn?: RegExp;
-  /** Directories of what new nodes boot for their discovery: `mknb` names there the address of its own node in each network. */
+  /** Directories of the boot files for node discovery, where `mknb` writes the host's own address in each network. */
   readonly discovery?: readonly string[];
-  /** The accounts whose files there are. */
+  /** The users and groups that own its files. */
   readonly accounts: readonly string[];
 }
 
-/** xCAT's commands for the configuration of a service. They need xcatd, and take longer the more nodes there are (docs/xcat.md, section 7). */
+/**
+ * xCAT's commands that generate a service's configuration. They need xcatd, and take longer the more nodes there are (docs/xcat.md, section
+ * 7).
+ */
 export interface ConfigGenerator {
   /** The files that they write, wherever a distribution has them (docs/xcat.md, section 5). */
   readonly writes: readonly string[];
-  /** Those that write the configuration, before the unit runs. They start or restart the unit themselves. */
+  /** The commands that write the configuration before the unit runs. They start or restart the unit themselves. */
   readonly before: readonly (readonly string[])[];
-  /** The command with which the program of a unit tests its configuration. */
+  /** Returns the command that validates the configuration of a unit's daemon. */
   readonly test?: (unit: string, site: SiteTable) => readonly string[];
-  /** Those that need the running unit. */
+  /** The commands that need the running unit. */
   readonly after?: readonly (readonly string[])[];
-  /** Why it cannot be made, so that there is nothing for the service to do. */
+  /** Returns why the configuration cannot be generated, in which case the service has nothing to do. */
   readonly impossibleReason?: (site: SiteTable) => string | undefined;
-  /** What xCAT's commands say when there is nothing for it to do. */
+  /** Matches the error that xCAT's commands print when the service has nothing to do. */
   readonly idleMessage?: RegExp;
-  /** It is of use, and runs, also where its configuration could not be made anew. */
+  /** If generation fails, the service is still useful, and is started on its existing configuration. */
   readonly runsOnOldConfig?: boolean;
 }
 
-/** The units of a service: the one that does its work, then those beside it. */
+/** Builds `units` and `candidates` from the names of a service's main unit and its companions. */
 export function runBy(main: UnitNames, ...beside: readonly UnitNames[]): Pick<Service, 'units' | 'candidates'> {
   return { units: () => installedUnits([main, ...beside]), candidates: (on) => unitNames(main, on) };
 }
 
-/** Those of this node; none where the first is not installed. */
+/** Returns the installed unit for each of `names`. Empty if the first is not installed. */
 export function installedUnits(names: readonly UnitNames[]): string[] {
   const units = names.map((each) => installedUnit(unitNames(each).filter(hasSoftware)));
   return units[0] === undefined ? [] : units.filter((unit) => unit !== undefined);
@@ -136,7 +139,7 @@ export function hookCommand(...args: readonly string[]): string {
   return `+/usr/bin/env ${words.join(' ')}`;
 }
 
-/** Whether xCAT has made a configuration: its first line says so. */
+/** Whether xCAT generated a configuration, judging by its first line. */
 export function isGeneratedByXcat(text = ''): boolean {
   return /^#generated by xcat/i.test(text);
 }

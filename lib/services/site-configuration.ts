@@ -39,7 +39,7 @@ export interface SiteConfiguration {
   readonly state: 'serving' | 'edited' | 'unused';
   /** Further files and directories that it names. */
   readonly places: readonly string[];
-  /** One of its texts with other servers. */
+  /** Replaces the servers in the text of one of its files. */
   readonly readdress: (text: string, exchange: ServerReplacements) => string;
 }
 
@@ -53,7 +53,7 @@ const stockZones =
   /^(\.|localhost(\.localdomain)?\.|(0|255|(1\.0\.0\.|0\.0\.)?127)\.in-addr\.arpa\.|[01](\.0){30,31}\.ip6\.arpa\.)$/;
 const stopMs = 20_000;
 
-/** Those of the installed servers. Throws system errors. */
+/** Returns the configurations of the installed servers. Throws system errors. */
 export function siteConfigurations(site: SiteTable): SiteConfiguration[] {
   const all = [
     readNamedSetup(site),
@@ -178,7 +178,10 @@ export function readdressedFiles({ files, readdress }: SiteConfiguration, exchan
   return editedFiles(files, (text) => readdress(text, exchange));
 }
 
-/** Replaces servers in the configuration of a unit. One that runs is stopped meanwhile. @throws Failure `unit-stop`, `unit-start`; system errors. */
+/**
+ * Replaces servers in the configuration of a unit. A running unit is stopped for the change. @throws Failure `unit-stop`, `unit-start`;
+ * system errors.
+ */
 export async function readdressUnit(
   unit: string,
   site: SiteTable,

@@ -49,7 +49,7 @@ export function saveHostKeys(keys: HostKeys | undefined, roleState: RoleState): 
   return keys ? roleState.write(savedName, keys) : roleState.remove(savedName);
 }
 
-/** What `sshDirectory` has to hold. The settings come last: the socket starts only where they exist. */
+/** Returns the files that `sshDirectory` must hold. The settings come last, because the socket starts only if they exist. */
 export function sshFiles({ keys, certificates }: HostKeys, addresses: readonly string[]): Files {
   const files = [
     ...keys.map((text, index) => ({ option: '-h', name: `ssh_host_${index + 1}_key`, text })),
@@ -62,7 +62,7 @@ export function sshFiles({ keys, certificates }: HostKeys, addresses: readonly s
   };
 }
 
-/** What it holds now. */
+/** Returns the files that `sshDirectory` holds now. */
 export function installedSshFiles(): Files {
   return Object.fromEntries(namesIn(sshDirectory).map((name) => [name, readLocalFile(join(sshDirectory, name)) ?? '']));
 }
@@ -107,7 +107,7 @@ export function sshRules(addresses: readonly string[], sshd: SshdSettings): stri
   ].join('\n');
 }
 
-/** How ssh at the virtual addresses stands on this node. */
+/** The state of the ssh service for the virtual addresses on this node. */
 export type SshState =
   | { readonly state: 'no-sshd' | 'masked' | 'no-nft' | 'absent' }
   | { readonly state: 'stopped' | 'serving'; readonly addresses: readonly string[] };

@@ -24,13 +24,13 @@ import { wakeSuspended } from './stop';
 import { runWithRetries, type ServiceContext } from './with-retries';
 import { holderText, orphanedTftp, xcatdProblem, xcatdProcesses, xcatdStopTimeoutMs } from './xcatd';
 
-/** How long a started service may take until its ports are held, and one that ran before until it answers, ms. */
+/** How long a started service may take to bind its ports, and an already running one to answer, ms. */
 const visibleLimitMs = 10_000;
 const answerLimitMs = 2000;
-/** How long units that must not run beside a service may take to end, ms. */
+/** How long conflicting units may take to stop, ms. */
 const endLimitMs = 20_000;
 const testLimitMs = 20_000;
-/** Time of a start reserved for a service whose configuration cannot be made, at most, ms. */
+/** The most time reserved for starting a service on its old configuration if generation fails, ms. */
 const fallbackReserveMs = 25_000;
 
 /** A service other than xcatd. */
@@ -44,8 +44,8 @@ export function isNonXcatd(service: ServiceInstance): service is NonXcatdService
 type ConfigSource = 'asItIs' | 'madeAnew';
 
 /**
- * Starts a service, or finds that there is nothing for it to do (undefined). Returns it with the units that run.
- * @throws Failure `make-failed`, `unit-start` or what is wrong with it.
+ * Starts a service, and returns it with its running units. Returns undefined if it has nothing to do.
+ * @throws Failure `make-failed`, `unit-start`, or the problem found after the start.
  */
 export async function startService(
   service: NonXcatdService,
@@ -82,9 +82,9 @@ async function withDaemonError(
 }
 
 /**
- * Starts a service after xCAT has made its configuration. Success is judged by the running service, not by the exit code alone: xCAT's
- * commands may return 0 on failure (docs/xcat.md, section 5). A service that is useful without a new configuration runs on the
- * present one, and is reported. @throws Failure `make-failed`, or as startService.
+ * Has xCAT generate a service's configuration, and starts the service. Success is judged by the running service, because xCAT's commands
+ * may return 0 on failure (docs/xcat.md, section 5). If generation fails, a service with `runsOnOldConfig` is started on its existing
+ * configuration and marked as outdated. @throws Failure `make-failed`, or as startService.
  */
 async function generateAndStart(
   service: NonXcatdService,
@@ -132,7 +132,7 @@ async function bringUp(
   const unmade = making && (await configure(making, site, deadline));
   const reason = unmade ?? idle?.() ?? (await prepare?.(site, deadline));
   if (reason) return reason;
-  // Before the server itself: Kea sends the name of a lease to its DDNS server only once, by UDP.
+  // Start the companion units first: Kea sends the name of a lease to its DDNS server only once, by UDP.
   if (!making)
     for (const other of beside?.() ?? []) if (service.units.includes(other)) await startUnit(other, deadline);
   if (unitProcesses(unit).length === 0) await startUnit(unit, deadline);
@@ -146,7 +146,7 @@ async function bringUp(
   return undefined;
 }
 
-/** Returns why there is nothing to make, if so. @throws Failure `make-failed`. */
+/** Runs the commands that write the configuration. Returns why there is nothing to generate, if so. @throws Failure `make-failed`. */
 async function configure(making: ConfigGenerator, site: SiteTable, deadline: Deadline): Promise<string | undefined> {
   const reason = making.impossibleReason?.(site);
   if (reason) return reason;
@@ -160,8 +160,8 @@ async function configure(making: ConfigGenerator, site: SiteTable, deadline: Dea
 }
 
 /**
- * Whether a service that has failed to start may have failed because of its configuration. If not, such as where its port is taken, a new
- * one would only lose the site's edits.
+ * Whether a failed start may have been caused by the service's configuration. If not, for example when its port is taken, regenerating
+ * would only lose the site's edits.
  */
 export async function isConfigurationAtFault(
   { name, units: [unit = ''] }: NonXcatdService,
@@ -181,13 +181,13 @@ export async function isConfigurationAtFault(
   return code !== 0 && !timedOut;
 }
 
-/** Stops what must not run beside a service, and the service itself where it was started on this node's own data. */
+/** Stops the units that conflict with a service, and the service itself if it was started on this node's local data. */
 export async function stopConflictingUnits(service: NonXcatdService, deadline: Deadline): Promise<void> {
   const rivals = conflictingUnits(service).filter((rival) => unitProcesses(rival).length > 0);
   for (const other of [...rivals, ...unitsOnLocalData(service)]) await stopUnit(other, deadline, endLimitMs);
 }
 
-/** Units that were started before the shared data was attached: they work on this node's own data. */
+/** Returns the units that were started before the shared data was attached, and so use this node's local data. */
 function unitsOnLocalData({ name, units }: NonXcatdService): readonly string[] {
   if (!belongsToRole(name) || catalogue[name].inKernel) return [];
   return units.filter((unit) => unitProcesses(unit).some(predatesSharedData));
@@ -202,15 +202,16 @@ async function requireServing(service: NonXcatdService, site: SiteTable, deadlin
   if (found) throw new Failure('not-visible', `${service.name} was started, but ${found.message}`);
 }
 
-/** The service with the units that run, which are watched from now on. */
+/** Returns the service with only its running units, which are monitored from now on. */
 function withRunningUnits({ name, units: [first = '', ...others] }: NonXcatdService): ServiceInstance {
   return { name, units: [first, ...others.filter((unit) => unitProcesses(unit).length > 0)] };
 }
 
 /**
- * Starts xcatd and checks that it works on the expected database: it also starts on a passive node's own empty tables. Calls `onUp` when its
- * unit is up, before that is known. `saved` has the ports to expect. Returns what xcatd has said; `databaseHost`: undefined with SQLite.
- * @throws Failure `wrong-data`, or why it does not come up.
+ * Starts xcatd and verifies that it uses the expected database, since it would also start on a passive node's empty local tables. Calls
+ * `onUp` as soon as xcatd listens, before that check. `saved` has the expected ports. Returns the site settings and the database host
+ * (undefined with SQLite).
+ * @throws Failure `wrong-data`, or the reason why xcatd does not start.
  */
 export async function startXcatd(
   database: string,
@@ -248,7 +249,7 @@ async function tryStart(
     const isUp = unblockXcatdStart(startUnit(xcatdUnit, deadline.reserving(stopping).within(patience)));
     await untilListening(saved.xcatdPort, isUp, deadline);
     onUp();
-    // One after the other: xCAT's clients are heavy, and others have waited for xcatd, too.
+    // Query sequentially: xCAT's clients are expensive, and other services have been waiting for xcatd too.
     const questions = databaseInUse(deadline).then(async (inUse) => [inUse, await readSite(deadline)] as const);
     const [answers] = await Promise.all([questions, isUp]);
     return answers;
@@ -260,8 +261,8 @@ async function tryStart(
 }
 
 /**
- * Waits until xcatd takes requests on its port. It does so half a second before its unit is up, which ends the wait as well.
- * Throws what `isUp` throws.
+ * Waits until xcatd listens on its port, which happens half a second before its unit is up, or until the unit is up. Throws what `isUp`
+ * throws.
  */
 async function untilListening(port: number, isUp: Promise<void>, deadline: Deadline): Promise<void> {
   let hasEnded = false;
@@ -273,8 +274,8 @@ async function untilListening(port: number, isUp: Promise<void>, deadline: Deadl
 }
 
 /**
- * Where xcatd is killed while it starts, its in.tftpd stays, and systemd waits for minutes: killed, it lets systemd see the failure.
- * It waits as long for a part of xcatd that is stopped (SIGSTOP): that is continued. Throws what `isStarted` throws.
+ * Keeps systemd from waiting minutes for a broken start. If xcatd is killed while it starts, its leftover in.tftpd is killed too, so that
+ * systemd sees the failure. Stopped xcatd processes (SIGSTOP) are continued. Throws what `isStarted` throws.
  */
 async function unblockXcatdStart(isStarted: Promise<void>): Promise<void> {
   const help = () => {
@@ -297,7 +298,10 @@ async function databaseWaitFailure(deadline: Deadline): Promise<Failure | undefi
   return new Failure('xcatd-waits', `xcatd does not start: it waits for its database${where}; ${advice}`);
 }
 
-/** xcatd asks an older xcatd on its port to step aside and fails obscurely on any other program. @throws Failure `port-taken`. */
+/**
+ * xcatd takes its ports over from an older xcatd, but fails with an obscure error if another program holds them. @throws Failure
+ * `port-taken`.
+ */
 function requireFreePorts({ xcatdPort, installPort }: SiteTable): void {
   const listening = listeningPorts();
   for (const port of [xcatdPort, installPort]) {
@@ -308,8 +312,8 @@ function requireFreePorts({ xcatdPort, installPort }: SiteTable): void {
 }
 
 /**
- * Has xCAT make the configuration of the services that wait for it, whichever resource of this node they belong to. One after the
- * other: in parallel they block each other in xcatd (docs/xcat.md, section 5). Returns these services, each with what failed, if so.
+ * Has xCAT generate the pending configurations of all resources on this node. They run one at a time, because in parallel they block each
+ * other in xcatd (docs/xcat.md, section 5). Returns each service with its error, if any.
  */
 export function generateConfigurations(
   site: SiteTable,
@@ -328,7 +332,7 @@ export function generateConfigurations(
           const made = await (outdated
             ? startOnOldConfig(service, site, outdated, context)
             : generateAndStart(service, site, context));
-          // A configuration that leaves the service nothing to do counts as made too, so the next start does not ask xCAT again.
+          // A configuration that leaves the service idle also counts as generated, so the next start does not ask xCAT again.
           const isMade = made ? made.outdated === undefined : catalogue[service.name].idleReason?.() !== undefined;
           if (isMade && roleState) await recordGenerated(made ?? service, roleState);
           recordStarted(resource, service.name, made);
@@ -369,7 +373,7 @@ async function startOnOldConfig(
   return started && { ...started, outdated };
 }
 
-/** Where the site table names another DHCP server than the saved one that was started, its configuration has to be made. */
+/** Switches to the DHCP server that the site table selects, if the saved settings named the other, and schedules its configuration. */
 export function correctDhcp(site: SiteTable, log: Log): void {
   for (const resource of running.resources()) {
     updateState(resource, ({ services, unmade = [] }) => {
@@ -380,7 +384,7 @@ export function correctDhcp(site: SiteTable, log: Log): void {
   }
 }
 
-/** The services of a resource whose configuration xCAT has yet to make. */
+/** Returns the services of a resource whose configuration xCAT has yet to generate. */
 export function servicesPendingConfig(resource: string): NonXcatdService[] {
   const { services = [], unmade = [] } = running.recall(resource) ?? {};
   return services.filter(isNonXcatd).filter(({ name }) => unmade.includes(name));

@@ -13,10 +13,10 @@ import type { ServiceInstance } from './selection';
 import { runWithRetries, type ServiceContext } from './with-retries';
 import { xcatdConsoleRequests, xcatdProcesses, xcatdWaitingToEnd } from './xcatd';
 
-/** How long a unit may take to end by itself, ms. */
+/** How long a unit may take to stop before it is killed, ms. */
 const usualMs = 20_000;
 const hurriedMs = 5000;
-/** The same for a killed service, ms: systemd only has to be told not to restart it. */
+/** The stop timeout for an already killed service, ms. systemd only has to be told not to restart it. */
 const killedMs = 1000;
 
 /** Stops a service and checks that no process of it is left. @throws Failure `unit-stop` or `xcatd-stays`. */
@@ -26,7 +26,7 @@ export function stopService({ name, units }: ServiceInstance, context: ServiceCo
   const work = async (deadline: Deadline) => {
     // The other units depend on the first one.
     for (const unit of [...units].reverse()) {
-      // An orderly stop writes to the shared data; on dead storage that hangs, even against SIGKILL.
+      // A clean stop writes to the shared data. On dead storage it would hang, and even SIGKILL would not end it.
       const isToKill = context.hurried && worksOnSharedData;
       if (isToKill) await killUnit(unit, deadline);
       const isDeaf = !wakeSuspended(unit);
@@ -41,8 +41,8 @@ export function stopService({ name, units }: ServiceInstance, context: ServiceCo
 }
 
 /**
- * Continues the stopped processes (SIGSTOP) of a unit, so that they react to SIGTERM, or go on with its start. Returns whether all run
- * again: a debugger may hold some.
+ * Continues a unit's stopped processes (SIGSTOP), so that they react to SIGTERM or finish starting. Returns whether all are running again;
+ * a debugger may hold some.
  */
 export function wakeSuspended(unit: string): boolean {
   const suspended = unitProcesses(unit).filter(isSuspended);
@@ -59,15 +59,15 @@ async function speedUpXcatd(isStopped: Promise<void>): Promise<void> {
     for (const pid of xcatdConsoleRequests()) killProcess(pid);
     for (const pid of xcatdWaitingToEnd()) killProcess(pid, 'SIGTERM');
   };
-  // What it cannot do is left to the stop itself, and to the proof that follows.
+  // Errors are ignored: the stop itself and the check after it deal with what is left.
   attempt(help);
   const again = setInterval(() => attempt(help), 50);
   await isStopped.finally(() => clearInterval(again));
 }
 
 /**
- * The services that run again: an xCAT command of a killed start or of an administrator continues in xcatd until that ends, and
- * finally restarts its service. The NFS server is left to run where it ran before.
+ * Returns the services that are running again. An xCAT command from a killed start or an administrator continues inside xcatd until xcatd
+ * exits, and ends by restarting its service. NFS is excluded, because it keeps running if it ran before.
  */
 export async function restartedMeanwhile(
   services: readonly ServiceInstance[],
@@ -79,19 +79,21 @@ export async function restartedMeanwhile(
 }
 
 /**
- * Stops an xcatd that an upgrade of xCAT or an administrator has started on a passive node. It keeps the tables that it started with
- * (docs/xcat.md, section 4), and would answer from them at the virtual address: so it is stopped before address and data are there.
- * Its running requests are not waited for. @throws Failure as stopService.
+ * Stops an xcatd that an xCAT upgrade or an administrator has started on a passive node. It keeps the tables that it started with
+ * (docs/xcat.md, section 4) and would serve them at the virtual address, so it is stopped before the address and data arrive. Running
+ * requests are not waited for. @throws Failure as stopService.
  */
 export async function endXcatdOnOwnData(deadline: Deadline, log: Log): Promise<void> {
-  // One that waits for a database server does not call itself xcatd yet.
+  // An xcatd that is waiting for a database server has not set its process title yet.
   if (xcatdProcesses().length === 0 && unitProcesses(xcatdUnit).length === 0) return;
   log.warning("xcatd is running on this node's local data (started by an upgrade or manually): stopping it");
   const hurry = { deadline, log, retries: 1, retryDelayMs: 0, hurried: true };
   await stopService({ name: 'xcatd', units: [xcatdUnit] }, hurry);
 }
 
-/** xcatd outside its unit (started by hand, or by the script of releases up to 2.17, whose stop returns 0 even when it failed). */
+/**
+ * Kills any xcatd outside its unit: one started by hand, or by the init script of xCAT up to 2.17, whose stop returns 0 even on failure.
+ */
 async function endStrayXcatd(deadline: Deadline): Promise<void> {
   for (const pid of xcatdProcesses()) killProcess(pid);
   if (await waitUntil(() => xcatdProcesses().length === 0, deadline.within(10_000))) return;

@@ -12,7 +12,7 @@ import type { SiteTable } from '../xcat/client';
 import type { Service } from './service';
 import { holderText, runsTftp, tftpPort } from './xcatd';
 
-// xcatd's own TFTP server comes seconds after DHCP and goes before it. This one runs in its place, with the same options.
+// xcatd's own TFTP server starts seconds after DHCP and stops before it. This one replaces it, with the same options.
 
 const unit = 'xcatha-tftp';
 const program = '/usr/sbin/in.tftpd';
@@ -79,8 +79,8 @@ async function configure(site: SiteTable): Promise<void> {
 }
 
 /**
- * The arguments of a server for each address. One that listens on all would answer a request to a virtual address from the node's own,
- * and firmware may ignore that. None where the site's options name the address: a single server runs then.
+ * Returns the arguments for one server on each address. A server listening on all addresses would answer a request to a virtual address
+ * from the node's own, which firmware may ignore. Empty if the site's options name an address; a single server runs then.
  */
 function servers({ tftpFlags = '' }: SiteTable): string[] {
   if (/(^|\s)(-[A-Za-z]*a|--address)/.test(tftpFlags)) return [];

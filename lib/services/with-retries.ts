@@ -7,13 +7,13 @@ import { messageOf } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 import type { ServiceOptions } from './selection';
 
-/** How patiently services are started and stopped. Times in ms. */
+/** The deadline and retry settings for starting and stopping services. Times in ms. */
 export interface ServiceContext {
   readonly deadline: Deadline;
   readonly log: Log;
   readonly retries: number;
   readonly retryDelayMs: number;
-  /** A service to stop gets little time to end by itself. */
+  /** Use a short timeout when stopping a service. */
   readonly hurried?: boolean;
   /** Called when a try has failed and another will follow. */
   readonly onRetry?: () => void;
@@ -60,17 +60,17 @@ interface Retry {
 
 const name = 'retrying';
 
-/** Notes what this process is retrying, if anything, for the status. Never throws: no start may fail because of it. */
+/** Records what this process is retrying, for the status command; undefined clears it. Never throws, so that it cannot fail a start. */
 function recordRetry(text: string | undefined): void {
   try {
     if (text === undefined) forget(name);
     else remember(name, { process: identify(process.pid), text } satisfies Retry);
   } catch {
-    // /run is full: the system log has it.
+    // /run is full. The message is in the system log anyway.
   }
 }
 
-/** What an agent on this node is retrying, in words; undefined where none is. */
+/** Describes what an agent on this node is retrying. Returns undefined if none is. */
 export function retryUnderWay(): string | undefined {
   const retry = withFields<Retry>(recall(name), { text: 'string' });
   return retry?.process && stillRuns(retry.process) ? retry.text : undefined;

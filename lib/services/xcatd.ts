@@ -14,7 +14,7 @@ import type { SiteTable } from '../xcat/client';
 import { xcatdUnit } from '../xcat/layout';
 import { runBy, type Service } from './service';
 
-/** How long xcatd may take to end by itself, ms: it lets a running command finish, and its unit allows 30 s. */
+/** How long xcatd may take to stop before it is killed, ms. It lets a running command finish, and its unit allows 30 s. */
 export const xcatdStopTimeoutMs = 40_000;
 
 export const xcatd: Service = {
@@ -38,14 +38,14 @@ export const xcatdTitles = [
 const lastTitles = [xcatdTitles[0], xcatdTitles[1]];
 
 export const tftpPort = 69;
-/** How long a new xcatd may take until all of it is there, its in.tftpd last, s. */
+/** How long a new xcatd may take to start all its processes, in.tftpd last, in seconds. */
 const startupSeconds = 5;
 
 /**
- * What is wrong with xcatd by what /proc shows: its processes, by title, and its ports. systemd reports the unit as
- * active whichever child has died or is stopped, so it is not asked. As a rule all of them are in the unit; xCAT's own
- * restartxcatd starts a new one where that command runs, which takes the ports over from the old one. `tftp`: it was seen to run its
- * in.tftpd, as it does unless the service tftp has the port or the table servicenode says otherwise.
+ * Checks xcatd's processes, by title, and its ports in /proc. systemd is not asked, because it reports the unit as active even if a child
+ * has died or is stopped. The processes are normally in the unit, but xCAT's restartxcatd starts a new xcatd outside it, which takes over
+ * the ports. `tftp` means that xcatd was seen running in.tftpd, as it does unless the service tftp has the port or the servicenode table
+ * disables it.
  */
 export function xcatdProblem(site: SiteTable, tftp: boolean, listening = listeningPorts()): Failure | undefined {
   const problem = problemAmong(unitProcesses(xcatdUnit), site, tftp, listening);
@@ -113,12 +113,12 @@ export function xcatdWaitingToEnd(): number[] {
   return left.filter((pid) => !(isMain(commandLine(pid)) && left.includes(parentOf(pid) ?? 0)));
 }
 
-/** What starts a new xcatd (until that listens), by systemd or by restartxcatd, or makes its certificates anew. */
+/** Matches the processes that start a new xcatd (through systemd or restartxcatd) until it listens, or that regenerate its certificates. */
 const startupCommands = /^(\S*perl )?(\S*\/)?(xcatconfig( |$)|xcatd -p )|^xcatd: plugin init/;
 
 /**
- * Whether xcatd is just starting, or has just started, so that missing parts may still come. systemd does not know of one that
- * restartxcatd starts.
+ * Whether xcatd is starting or has only just started, so that missing processes may still appear. systemd does not know of a start by
+ * restartxcatd.
  */
 export function xcatdIsStarting(): boolean {
   const since = uptimeSeconds() - startupSeconds;
@@ -140,7 +140,7 @@ export function xcatdProcesses(): number[] {
   return findProcesses((words) => /^xcatd( SSL)?: /.test(words) || isTftp(words));
 }
 
-/** The in.tftpd of xcatd's unit where nothing else is left of it. */
+/** Returns the in.tftpd processes of xcatd's unit if nothing else is left in it. */
 export function orphanedTftp(): number[] {
   const pids = unitProcesses(xcatdUnit);
   return pids.every((pid) => isTftp(commandLine(pid))) ? pids : [];

@@ -11,16 +11,16 @@ import { isActiveHere, type SetupContext } from '../steps/step';
 import type { DatabaseEngine } from '../xcat/layout';
 
 const queryLimitMs = 60_000;
-/** A server may have a long log to recover. */
+/** Generous, because a server may have a long log to replay. */
 const serverLimitMs = 600_000;
 
-/** Why the set-up of the first node refuses its database, if it does. Changes nothing. */
+/** Returns why the first node's database cannot be set up, or undefined. Changes nothing. */
 export async function databaseProblem(context: SetupContext): Promise<string | undefined> {
   const problem = await rightsProblem(context);
   return problem ?? (context.journal.isDone('data') ? undefined : outsideFilesProblem(context));
 }
 
-/** Why the set-up refuses the database's files, if it does. Changes nothing. */
+/** Returns a problem if the database has files outside the shared paths. Changes nothing. */
 export async function outsideFilesProblem(context: SetupContext): Promise<string | undefined> {
   const { attachments, database, engine, manifest } = context;
   const sharedPaths = attachments.map(({ path }) => path);
@@ -46,8 +46,8 @@ async function rightsProblem({ database }: SetupContext): Promise<string | undef
 }
 
 /**
- * A stopped server could not be asked when the plan was made. It is started for a moment, so that a problem shows while xCAT still
- * runs. `beforeStart` lets the caller record the unit, for a rollback after a kill.
+ * Checks a database server that was stopped when the plan was made. The server is started briefly, so that a problem shows while xCAT is
+ * still running. `beforeStart` lets the caller record the unit, for a rollback after a kill.
  * @throws Error with the problem; Failure `unit-start`, `unit-stop`.
  */
 export async function testStoppedServer(
@@ -75,8 +75,8 @@ export function stopTestedServer(unit: string): Promise<void> {
 }
 
 /**
- * The password for xCAT's account in a database server that it is to move to: the first line of a file, else from the
- * environment. Never from the command line, which everybody can see. @throws Refusal when there is none, or not one to use.
+ * Returns the password for xCAT's account on the database server that it migrates to: the first line of `file`, or else an environment
+ * variable. It is never taken from the command line, which all users can see. @throws Refusal if it is missing or invalid.
  */
 export function databasePassword(
   engine: DatabaseEngine,
@@ -90,7 +90,7 @@ export function databasePassword(
       `${engine} needs a password for xCAT's account: give one with --database-password-file FILE, or in the variable ${variable}`,
     ]);
   }
-  // xCAT's own rule (docs/xcat.md, section 3): others would break cfgloc, and the programs that read it.
+  // This is xCAT's own rule (docs/xcat.md, section 3): other characters would break cfgloc and the programs that read it.
   if (!/^[A-Za-z0-9]+$/.test(password)) {
     throw new Refusal([
       `the password for xCAT's account in ${engine} may have letters and digits only: xCAT takes no other`,

@@ -49,14 +49,14 @@ import {
 } from '../site/rules/drbd-admission';
 import { localSet } from '../xcat/manifest';
 
-// What --drbd means on this node, found out before anything is changed.
+// The preflight for --drbd: determines what it involves on this node, before anything is changed.
 
 export interface DrbdSetup {
   readonly part: DrbdPart;
-  /** What the cluster has, or what the first node is about to store there. */
+  /** The record in the CIB, or the one that the first node is about to store there. */
   readonly record: DrbdRecord;
   readonly disk: BlockDevice;
-  /** Of the kernel module: 8 or 9. */
+  /** The major version of the kernel module: 8 or 9. */
   readonly major: number;
   readonly filesystem: FileSystemRequest;
   /** The disk needs meta-data. */
@@ -65,7 +65,7 @@ export interface DrbdSetup {
   readonly isConfigured: boolean;
   /** Pacemaker controls the resource. */
   readonly isRegistered: boolean;
-  /** This host takes the place of one with another name or address, which the other node's resource file still has. */
+  /** This host replaces one with a different name or address, which is still in the other node's resource file. */
   readonly changesPeer: boolean;
   /** The resource file of the active node, with the site's changes, where this node needs one. */
   readonly activeFile: string | undefined;
@@ -73,7 +73,7 @@ export interface DrbdSetup {
   readonly needsFormat: boolean;
 }
 
-/** What the step "drbd" notes. */
+/** What the step "drbd" records in the journal. */
 export interface DrbdMemo {
   readonly set: string;
   readonly part: DrbdPart;
@@ -93,8 +93,8 @@ function refuse(...findings: readonly (Finding | undefined)[]): void {
 }
 
 /**
- * Undefined without --drbd. `interrupted`: the journal of a run that this one continues. `activeFile`: the resource file of the active node,
- * if that has answered. @throws Refusal; Error.
+ * Checks --drbd and returns what has to be set up, or undefined without that option. `interrupted` is the journal of the run being resumed.
+ * `activeFile` is the active node's resource file, if that node has answered. @throws Refusal; Error.
  */
 export async function resolveDrbd(
   options: SetupOptions,
@@ -191,12 +191,12 @@ export function nodesOf({ hosts }: DrbdLayout): string[] {
   return hosts.map(({ node }) => node);
 }
 
-/** The room in the file system that is not made yet. Its own structures and root's reserve take up to an eighth. */
+/** Estimates the free space of the file system before it is created. Its meta-data and root's reserve take up to an eighth. */
 export function spaceAfterFormat({ disk }: DrbdSetup): FreeSpace {
   return { bytes: Math.floor(disk.bytes * 0.875), inodes: undefined };
 }
 
-/** What will be at the shared directory when that file system is mounted. `now`: what is there before. */
+/** Predicts the state of the shared directory once the new file system is mounted. `now` is its current state. */
 export function storageAfterFormat({ record }: DrbdSetup, now: StorageFacts): StorageFacts {
   return { ...now, kind: 'directory', writable: true, mode: 0o755, type: record.fstype, ownFileSystem: undefined };
 }
@@ -207,8 +207,8 @@ export function isMounted({ device }: Pick<FileSystemRequest, 'device'>, directo
 }
 
 /**
- * A disk that DRBD has not attached is blank, or has this data set's meta-data, or is refused. `begun`: the disk on which an interrupted run
- * was writing meta-data; what is there may lack our mark, and is written again.
+ * Checks a disk that DRBD has not attached: it must be blank or have this data set's meta-data. `begun` is the disk to which an interrupted
+ * run was writing meta-data. That may still lack the data set's UUID, so the disk counts as blank.
  */
 export async function examineDisk(
   given: string,
@@ -227,7 +227,7 @@ export async function examineDisk(
   return { isBlank: found === undefined, problem: found };
 }
 
-/** @throws Refusal where a part of the software is missing. */
+/** Returns the major version of the kernel module. @throws Refusal if the module or a program is missing. */
 async function installedMajor(fstype: string): Promise<number> {
   const version = await moduleVersion();
   const major = Number.parseInt(version ?? '8', 10);
@@ -242,7 +242,7 @@ async function installedMajor(fstype: string): Promise<number> {
   return major;
 }
 
-/** Takes the first minor and port that are free here. Other resources of a pair have the same ones on both nodes. */
+/** Creates a record with the first minor and port that are free on this node. Other DRBD resources use the same ones on both nodes. */
 async function newRecord(
   options: SetupOptions,
   { node, clusterNodes }: Cluster,
@@ -293,7 +293,7 @@ function otherDiskProblem(given: string, own: ConfiguredResource | undefined): F
   );
 }
 
-/** Two nodes that do not see each other could both store a record. */
+/** Requires both nodes to be online. Otherwise each could store a record of its own. */
 function offlineProblem(record: DrbdRecord, { situation }: Cluster): Finding | undefined {
   const offline = situation.nodes.find(({ name, online }) => !online && nodesOf(record).includes(name));
   if (!offline) return undefined;
@@ -303,7 +303,7 @@ function offlineProblem(record: DrbdRecord, { situation }: Cluster): Finding | u
   );
 }
 
-/** Options that differ from the first node's. They may be left out. */
+/** Returns a problem for each option that differs from the first node's. Omitted options are accepted. */
 function disagreements({ fstype, mountOptions, drbdAddresses }: SetupOptions, record: DrbdRecord): Finding[] {
   const addresses = record.hosts.map(({ node, ip }) => `${node}=${ip}`);
   const compared = [
@@ -325,7 +325,7 @@ function directoryProblem(directory: string, { cib }: Cluster): Finding | undefi
   return problem(`${filesystemId} mounts ${registered}, not ${directory}`, `give -p ${registered}`);
 }
 
-/** The new file system must not hide anything, nor take the place of one that the cluster has. */
+/** Checks that the new file system neither hides any files nor replaces an existing Filesystem resource. */
 function mountPointProblem(directory: string, filesystem: FileSystemRequest, { cib }: Cluster): Finding | undefined {
   if (findResource(cib, filesystemId))
     return problem(`the cluster has a resource ${filesystemId} already, which --drbd registers`, 'delete or rename it');

@@ -14,12 +14,12 @@ import type { ExtraVip, SetupContext } from '../steps/step';
 import { vipState } from '../vip/state';
 import type { NodeRecord } from '../xcat/manifest';
 
-/** What the addresses are judged by. */
+/** The facts about the node and the cluster against which the addresses are checked. */
 export interface ExtraVipFacts {
   readonly main: VirtualAddress;
   readonly cib: Cib;
   readonly clusterNodes: readonly string[];
-  /** Those of the other nodes. */
+  /** The records of the other nodes. */
   readonly records: readonly NodeRecord[];
   /** This node's addresses, without those that xcatha has started. */
   readonly own: readonly HeldAddress[];
@@ -28,7 +28,7 @@ export interface ExtraVipFacts {
   link(name: string): Promise<{ readonly nic: string; readonly state: string }>;
 }
 
-/** The further virtual addresses that nodes were set up with, each once. */
+/** Returns the extra virtual addresses in the nodes' records, without duplicates. */
 export function recordedExtraVips(records: readonly NodeRecord[]): VirtualAddress[] {
   return withoutRepeats(records.flatMap(({ extraVips = [] }) => extraVips));
 }
@@ -38,8 +38,8 @@ function withoutRepeats(addresses: readonly VirtualAddress[]): VirtualAddress[] 
 }
 
 /**
- * Places the values of --extra-vip on this node, together with the addresses that the pair has already: those in the cluster or, before the
- * group is registered, those of the other nodes. A registered address that is not given again never stops the set-up.
+ * Determines the interface and prefix on this node for each --extra-vip and for the pair's existing addresses: those in the CIB or, before
+ * the group is registered, those in the other nodes' records. A registered address is checked only if it is given again.
  */
 export async function placeExtraVips(texts: readonly string[], surroundings: ExtraVipFacts) {
   const { main, cib, records, own, link } = surroundings;
@@ -75,7 +75,10 @@ export async function placeExtraVips(texts: readonly string[], surroundings: Ext
   return { extraVips, findings: findings.filter((one) => one !== undefined) };
 }
 
-/** The addresses for the cluster's model. A registered one changes only in what is given again; one in the group is the administrator's. */
+/**
+ * Returns the addresses for the cluster model. A registered one changes only if it is given again. One that the administrator registered
+ * under another id is left out.
+ */
 export function addressesToRegister({ extraVips, options, records, node }: SetupContext): VirtualAddress[] {
   const others = records.filter((record) => record.node !== node);
   const given = (options.extraVips ?? []).map((text) => readExtraVip(text).ip);
@@ -86,7 +89,7 @@ export function addressesToRegister({ extraVips, options, records, node }: Setup
   });
 }
 
-/** The interface to register for an address. None where it has another name on another node: the agent then finds it by the network. */
+/** Returns the interface to register for an address, or undefined if its name differs between nodes. The agent then finds it by network. */
 function commonNic(address: ExtraVip, others: readonly NodeRecord[]): string | undefined {
   const nicOn = ({ extraVips = [], addresses = [] }: NodeRecord) =>
     (extraVips.find(({ ip }) => ip === address.ip) ?? addresses.find((own) => virtualAddressIn(own, [address])))?.nic;

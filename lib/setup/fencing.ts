@@ -28,7 +28,7 @@ export async function reviewFencing(
   return [...(options.fences ?? []).flatMap(exposedSecretWarnings), ...fencingWarnings(cib, fences)];
 }
 
-/** Where a device will not have the effect that the administrator expects. */
+/** Returns warnings about devices that will not have the effect that the administrator expects. */
 export function fencingWarnings(cib: Cib, fences: readonly FenceRequest[]): string[] {
   // For --after, this set-up registers the devices ahead of the group.
   const isFromThisSetup = (fence: FenceRequest): boolean =>

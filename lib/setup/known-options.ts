@@ -22,19 +22,19 @@ import { ownAddressBeside } from '../site/rules/extra-vips';
 import { isSetUp, type NodeRecord } from '../xcat/manifest';
 import { pairOptions, pendingTexts } from './pending-options';
 
-// The options that need not be given, because the pair has them already.
+// Fills in the options that were not given from what the pair already has.
 
 type Name = keyof OptionTexts;
 
 export interface KnownOptions {
-  /** Where they are from, to be read after "taken from". */
+  /** Where the options come from, worded to follow "taken from". */
   readonly source: string;
   readonly texts: OptionTexts;
 }
 
 export interface CompletedOptions {
   readonly texts: OptionTexts;
-  /** Those of them that were not given. */
+  /** The options that were filled in, by source. */
   readonly taken: readonly KnownOptions[];
 }
 
@@ -46,14 +46,14 @@ export interface OptionSources {
   readonly cib?: Cib | undefined;
   /** The disk in this node's DRBD resource file. */
   readonly drbdDisk?: string | undefined;
-  /** Those on the shared directory, if that was given. */
+  /** The node records in the shared directory, if that directory was given. */
   readonly records?: readonly NodeRecord[] | undefined;
   readonly held: readonly HeldAddress[];
 }
 
 const lookMs = 30_000;
 
-/** Adds what is known to the given options. `fallback` counts last. Never throws: the set-up reports what cannot be read. */
+/** Adds the known options to the given ones. `fallback` has the lowest priority. Never throws: the set-up reports what cannot be read. */
 export async function completeOptions(given: OptionTexts, fallback?: KnownOptions): Promise<CompletedOptions> {
   const deadline = Deadline.in(lookMs);
   const journal = attempt(() => Journal.read());
@@ -72,7 +72,7 @@ export async function completeOptions(given: OptionTexts, fallback?: KnownOption
   return completeOptionsFrom(given, evidence, fallback);
 }
 
-/** The same from evidence that has been gathered. */
+/** Completes the options from evidence that has already been gathered. */
 export function completeOptionsFrom(
   given: OptionTexts,
   evidence: OptionSources,
@@ -93,14 +93,14 @@ export function completeOptionsFrom(
   return fillIn(given, [...fitted, ...(own ? [{ source: "this node's addresses", texts: { nic: own.nic } }] : [])]);
 }
 
-/** A run continues only with the options that it began with. */
+/** Returns the options of an interrupted run, which can only be resumed with the same ones. */
 function ofInterruptedRun(options: Options): KnownOptions {
   const { databasePasswordFile: file } = options;
   const spent = file !== undefined && !existsSync(file) ? ['databasePasswordFile'] : [];
   return { source: 'the interrupted run', texts: without(optionTextsOf(options), 'dryRun', 'yes', 'json', ...spent) };
 }
 
-/** The best source first. The cluster's configuration comes before all records, since an administrator may have changed it. */
+/** Returns the sources in order of priority. The cluster configuration precedes all records, since an administrator may have changed it. */
 function sourcesOf({ directory }: OptionTexts, { last, cib, drbdDisk, records = [] }: OptionSources): KnownOptions[] {
   const lastRun = "this node's last set-up";
   const disk = cib && readDrbdRecord(cib) && drbdDisk ? [{ source: resourceFile, texts: { drbd: drbdDisk } }] : [];
@@ -129,14 +129,14 @@ function registeredTexts(cib: Cib): OptionTexts | undefined {
   const { ip, nic, hostname, cidr_netmask: netmask } = parameters['xcat-vip'] ?? {};
   const { directory, database } = parameters['xcat-shareddata'] ?? {};
   const drbd = readDrbdRecord(cib)?.device;
-  // That changes nothing in the cluster, and the set-up warns of it.
+  // Passing on --no-fencing changes nothing in the cluster here, and the set-up warns about it.
   const fencing = fencingState(cib).enabled;
   return only({ directory, nic, ip, hostname, netmask, database, drbd, fencing }, ...pairOptions);
 }
 
 /**
- * What a registered group does not tell. Release 3e3a6b7 registered fencing devices without the arbiter, which comes with --fence or
- * --sbd. Their parameters are in the cluster, so they are only named.
+ * Returns the options of the last run that cannot be read from a registered group. Release 3e3a6b7 registered fencing devices without the
+ * arbiter, which --fence or --sbd adds. The devices' parameters are in the CIB, so only their names are returned.
  */
 function stillNeeded({ nic, templates, fences = [], sbd }: Options, cib: Cib): OptionTexts {
   const lacksArbiter = fencingState(cib).enabled && !findResource(cib, arbiterId);
@@ -155,7 +155,7 @@ function ofRecord({ node, directory, nic, ip, hostname, prefix, database, nodes 
   return { source: `the record of ${node} in ${directory}`, texts: only(texts, ...pairOptions) };
 }
 
-/** Options that exclude each other. With one of either side, none of the other is taken. */
+/** Mutually exclusive groups of options. Once an option of one group is set, none of the other is filled in. */
 const exclusiveOptions: readonly (readonly [readonly Name[], readonly Name[]])[] = [
   [['fences', 'sbd'], ['fencing']],
   [['after'], ['device', 'drbd', 'drbdAddresses', 'fstype', 'mountOptions']],
@@ -180,7 +180,7 @@ function fillIn(given: OptionTexts, sources: readonly KnownOptions[]): Completed
   return { texts, taken };
 }
 
-/** One line for the administrator. The parameters of fencing devices are left out. */
+/** Returns the line that tells the administrator which options were filled in. It omits the parameters of fencing devices. */
 export function takenText({ source, texts }: KnownOptions): string {
   const words = Object.entries(texts).flatMap(([name, text]) => {
     const flag = `--${optionKey(name)}`;
@@ -190,7 +190,7 @@ export function takenText({ source, texts }: KnownOptions): string {
   return `taken from ${source}: ${words.join(' ')}`;
 }
 
-/** NODE=AGENT of the text of --fence. */
+/** Returns the NODE=AGENT part of a --fence value. */
 function deviceName(text: string): string {
   return text.replace(/:.*/s, '');
 }

@@ -47,7 +47,7 @@ export async function attachWithLateChanges(
   }
 }
 
-/** Whether the copy has all of the original: it is the same, or has been appended to since. */
+/** Whether the copy contains the whole original: it is identical, or has since been appended to. */
 async function isContained(original: string, copy: string): Promise<boolean> {
   const [before, after] = [statSync(original), statSync(copy)];
   if (after.size > before.size && after.mtimeMs <= before.mtimeMs) return false;

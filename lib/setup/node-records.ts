@@ -4,7 +4,7 @@ import { heartbeatPath } from '../shared-data/owner-record';
 import { removeRecord } from '../steps/copy';
 import { type NodeRecord, nodeRecordPath, readNodeRecord, writeNodeRecord } from '../xcat/manifest';
 
-// What the shared directory has about each node. The node that has it mounted writes these, also for another one.
+// The per-node records in the shared directory. The node that has it mounted writes them, also on behalf of other nodes.
 
 const limitMs = 30_000;
 
@@ -17,7 +17,7 @@ export async function putNodeRecord(directory: string, node: string, record: Nod
     throw new Error(`${path} cannot be read after it was written`);
 }
 
-/** Removes all that is kept about nodes that have left the cluster. @throws Failure as runOk. */
+/** Removes all records of nodes that have left the cluster. @throws Failure as runOk. */
 export async function forgetNodes(directory: string, nodes: readonly string[]): Promise<void> {
   for (const node of nodes) {
     for (const pathOf of [heartbeatPath, reportPath, nodeRecordPath]) await removeRecord(pathOf(directory, node));

@@ -16,7 +16,7 @@ const plainOptions = [
   'templates',
 ] as const;
 
-/** What a set-up must be told. It inherits all other options of the pair from the records on the shared directory. */
+/** The options that a set-up must be given. It inherits the pair's other options from the records in the shared directory. */
 export const pairOptions = [...plainOptions, 'fences', 'sbd', 'fencing'] as const;
 
 /** Whether a --fence has a secret in its text instead of in a file. Such options are not passed on. */
@@ -37,7 +37,7 @@ export function pendingValues(options: Options): Record<string, string> {
   return Object.fromEntries(pairs.filter(([, value]) => value !== undefined));
 }
 
-/** The reverse. */
+/** Converts the values of the property set back to options. */
 export function pendingTexts(values: Readonly<Record<string, string>>): OptionTexts {
   const fences = Object.entries(values).flatMap(([name, text]) => (/^fence-\d+$/.test(name) ? [text] : []));
   return {

@@ -19,8 +19,8 @@ import { restoreUnitLinks } from './steps/unit-links';
 import { units } from './steps/units';
 
 /**
- * The set-up of a node. The first one copies its data, and changes only the copy: until the step "services" its own xCAT is as it was,
- * and taking all back means putting the copy aside.
+ * The steps that set up a node. The first node copies its data and changes only the copy. Its local xCAT is thus untouched until the step
+ * "services", and a rollback only has to move the copy aside.
  */
 export const plan: readonly Step[] = [
   drbd,
@@ -48,8 +48,8 @@ export const plan: readonly Step[] = [
 ];
 
 /**
- * How a node that was set up leaves: the same backwards, but services wait until xCAT works on this node's own data, and the node
- * belongs to the data set until all else is done.
+ * The steps that remove a node: roughly the set-up in reverse, except that services start only once xCAT uses the local data, and the node
+ * leaves the data set last.
  */
 export const removalPlan: readonly RemovalStep[] = [
   removeGroup,
@@ -65,7 +65,7 @@ export const removalPlan: readonly RemovalStep[] = [
   leave,
 ];
 
-/** Those of them that concern this node. */
+/** Returns the removal steps that apply to this node. */
 export function removalSteps(): RemovalStep[] {
   return removalPlan.filter((step) => step.applies?.() ?? true);
 }

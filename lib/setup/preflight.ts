@@ -86,9 +86,10 @@ function refuseProblems(...findings: readonly (Finding | undefined)[]): Finding[
 }
 
 /**
- * Applies the rules to the node, the cluster and the shared directory, changing nothing, and completes the options. Where a step has to
- * make the shared directory visible first, returns that.
- * @throws XcatMissing where that is the only problem; Refusal with every problem found. What depends on a refused part is not examined.
+ * Checks the node, the cluster and the shared directory without changing anything, and builds the context of the set-up. If a preliminary
+ * step must first make the shared directory available, returns that step instead.
+ * @throws XcatMissing if that is the only problem; otherwise Refusal with every problem found. Checks that depend on a failed one are
+ * skipped.
  */
 export async function preflight(
   options: SetupOptions,
@@ -135,7 +136,7 @@ export async function preflight(
   const { node, clusterNodes } = cluster;
   const { manifest, origin } = storage;
   const registered = parameters !== undefined;
-  // A restore stops the group before all else.
+  // A restore stops the group first.
   const activeOn = restore ? undefined : groupNode(cluster);
   const recorded = manifest ? storage.records.filter(({ set }) => set === manifest.set) : (restore?.records ?? []);
   const records = clusterNodes.flatMap((name) => recorded.filter((one) => one.node === name));
@@ -161,7 +162,7 @@ export async function preflight(
   const settled = await tried(() =>
     inheritOptions(drbd ? withDrbd(options, drbd, clusterNodes) : options, living, hosts),
   );
-  // An xcatd that is starting does not answer yet: then the node's record does.
+  // An xcatd that is still starting does not answer; the versions then come from the node's record.
   const ownRecord = records.find((record) => record.node === node);
   const versions =
     problems.length > 0 ? undefined : await tried(() => versionsHere(database, deadline, ownRecord, records));
@@ -178,7 +179,7 @@ export async function preflight(
     { options, cluster, manifest, realDirectory: storage.real, records, interrupted, needed },
     deadline,
   );
-  // Once there is a data set, the step "shares" looks after the site's own paths.
+  // Once a data set exists, the step "shares" handles the site's own paths.
   const attachments = configuredAttachments(directory, standardPaths(database), manifest ? [] : extras.shares);
   const registeredNic = parameters?.['xcat-vip']?.nic;
   const registeredAttach = parameters?.['xcat-shareddata']?.attach as AttachMode | undefined;
@@ -216,11 +217,11 @@ export async function preflight(
   });
   add(...ofExtraVips.filter(isProblem));
   const hasRecord = others.length < records.length;
-  // A record may be that of former hardware of the same name.
+  // The record may belong to replaced hardware with the same name.
   const isNew = !hasRecord || (localSet === undefined && !isBegun);
   if (manifest && isNew) add(...joinProblems(options, manifest, versions, others));
   if (problems.length > 0) throw new Refusal(problems);
-  // The shared data has the nodes that it was copied with, until a management node has worked on it.
+  // Until a management node has run on the shared data, it defines only the nodes that it had when it was copied.
   let unusedNodes: number | undefined;
   if (origin?.nodes !== undefined && !hasRecord && !isBegun && !registered && !options.giveUpOwnData) {
     unusedNodes = (await site.inventory())?.nodes ?? 0;
@@ -307,7 +308,7 @@ export async function preflight(
 /** @throws Refusal; Failure where the cluster does not answer, has no fencing or no resource for --after, or --fence cannot be read. */
 async function examineCluster(site: Site, options: SetupOptions, deadline: Deadline) {
   const answer = await site.cluster();
-  // First, since crm_mon of an old release gives no answer that can be read.
+  // Check the release first, since the output of an old crm_mon cannot be parsed.
   const findings = refuseProblems(
     releaseFinding(valueIfKnown(await site.pacemakerRelease()), valueIfKnown(answer)?.situation.release),
   );
@@ -319,7 +320,7 @@ async function examineCluster(site: Site, options: SetupOptions, deadline: Deadl
   const fences = fencesOf(options, hasWatchdog(cib));
   const parameters = registeredParameters(cib);
   refuseProblems(nodeNamesFinding(corosync));
-  // On a pair that runs, these must not keep the set-up from repairing something else.
+  // On a registered pair these must not block the set-up, which may be repairing something else.
   const safety = [quorumFinding(cib, corosync), options.fencing ? startupFinding(cib) : undefined];
   if (!parameters)
     refuseProblems(...safety, ...conflicts(cib, options.database, options.nodes ?? cluster.clusterNodes));
@@ -342,7 +343,7 @@ async function examineCluster(site: Site, options: SetupOptions, deadline: Deadl
   };
 }
 
-/** Finds the place of the virtual address on this node. @throws Refusal. */
+/** Determines the interface and prefix of the virtual address on this node. @throws Refusal. */
 async function placeVip(site: Site, { ip, nic, netmask }: SetupOptions) {
   const link = await site.link(nic);
   const held = valueOrSkip(await site.addresses());
@@ -358,7 +359,7 @@ function ownAddressesOf(held: readonly HeldAddress[], virtual: readonly { readon
   return own.filter((address) => firstBeside(address) === address).map(({ nic, ip, prefix }) => ({ nic, ip, prefix }));
 }
 
-/** The options that --drbd stands for: the file system on it, on its two nodes. */
+/** Adds the options that --drbd implies: its file system and its two nodes. */
 function withDrbd(
   options: SetupOptions,
   { filesystem, record }: DrbdSetup,

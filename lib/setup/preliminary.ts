@@ -22,18 +22,21 @@ export interface Preliminary {
   readonly title: string;
   readonly finding: StepPlan;
   readonly node: string;
-  /** Set where the directory stays with another node, so that no step follows: what to tell the administrator. */
+  /** The closing message for the administrator. Set only if the directory stays on another node, so that no step follows. */
   readonly conclusion?: string | undefined;
   /** @throws as performPlan. */
   perform(reporter: Reporter, stop: AbortSignal): Promise<void>;
-  /** The other steps were refused. Rolls this one back if it can, and returns the error to report. */
+  /** Called if the other steps were refused. Rolls this one back if possible, and returns the error to report. */
   abandon(refusal: Refusal, reporter: Reporter): Promise<Error>;
 }
 
-/** Longer than the start of any storage, ms. */
+/** Longer than any storage resource takes to start. */
 const startMs = 900_000;
 
-/** Pacemaker starts the resource of --after only when the cluster has a fencing device, or fencing is off. */
+/**
+ * Returns a step that configures fencing first, because Pacemaker starts the --after resource only once there is a fencing device or
+ * fencing is disabled.
+ */
 export async function fencingFirst(options: SetupOptions, { cib, node }: Cluster): Promise<Preliminary> {
   const { after, fencing, nodes } = options;
   const requested = fencesOf(options, hasWatchdog(cib));
@@ -53,12 +56,12 @@ export async function fencingFirst(options: SetupOptions, { cib, node }: Cluster
         reporter.progress(`waiting for ${after}`);
         await clusterAtRest(startMs, stop);
       }),
-    // The storage runs by now, and needs them.
+    // The storage resource is running by now and needs the fencing configuration, so that is not rolled back.
     abandon: async ({ message }) => new Error(`${message}; the change to the cluster's fencing stays`),
   };
 }
 
-/** The step "drbd" by itself. `earlier`: this node's journal, if it has one. @throws Refusal. */
+/** Returns the step "drbd" as a preliminary step. `earlier` is this node's journal, if it has one. @throws Refusal. */
 export async function drbdFirst(
   options: SetupOptions,
   { node }: Cluster,

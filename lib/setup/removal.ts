@@ -31,7 +31,10 @@ import { recordedExtraVips } from './extra-vips';
 
 const lookMs = 60_000;
 
-/** Looks whether the set-up of this node can be removed, changing nothing; undefined when it is not set up. @throws Refusal. */
+/**
+ * Checks that the set-up of this node can be removed, without changing anything. Returns undefined if the node is not set up. @throws
+ * Refusal.
+ */
 export function prepareRemoval(log: Log, withoutStorage = false): Promise<RemovalContext | undefined> {
   return contextOf(log, withoutStorage).catch((error: unknown) => {
     if (!(error instanceof Failure)) throw error;
@@ -40,7 +43,7 @@ export function prepareRemoval(log: Log, withoutStorage = false): Promise<Remova
   });
 }
 
-/** What is given up without the storage, and what this node is left with; one line each. */
+/** Describes what a removal with --without-storage loses, and what this node is left with, one line each. */
 export function lossesOf({ node, directory, set, journal }: RemovalContext): string[] {
   const copied = savedProgress(set)?.paths ?? [];
   const wasFirst = journal.pastMemo('data') !== undefined;
@@ -63,7 +66,7 @@ async function contextOf(log: Log, withoutStorage: boolean): Promise<RemovalCont
   const journal = Journal.read();
   const site = siteQuestions(deadline, journal?.options);
   const set = requiredValue(await site.ownSet());
-  // Also before the node has joined: the run has changed its names, links and services.
+  // This applies even if the node has not joined yet: the run has already changed its names, links and services.
   if (journal?.unfinished) {
     throw new Refusal(['a run of the set-up was interrupted: roll it back first with xcatha-setup rollback']);
   }
@@ -94,7 +97,7 @@ async function contextOf(log: Log, withoutStorage: boolean): Promise<RemovalCont
   const active = registered ? situation.activeNode : undefined;
   const copiedBack = manifest?.set === set ? undefined : requiredValue(await site.copiedBack());
   const noted = savedProgress(set);
-  // The data has been used since by the node that it was copied back to in the end: a removal that was begun here is void.
+  // Another node has used the data since and copied it back, so a removal begun on this node is obsolete.
   const isElsewhere = copiedBack === set && noted?.claim !== owner?.claim;
   const progress = isElsewhere ? undefined : noted;
   const paths = manifest ? await pathsOf(manifest, directory, cib) : standardPaths(database);
@@ -123,7 +126,7 @@ async function contextOf(log: Log, withoutStorage: boolean): Promise<RemovalCont
     isElsewhere,
     replacedBy,
     claim: owner?.claim,
-    // Where all has been copied the shared directory need not be there any more.
+    // Once everything has been copied, the shared directory is no longer needed.
     takesData: own === undefined ? manifest === undefined && progress?.claim !== undefined : holder === node,
     attachments: attachmentsOf(directory, outermost([...(own ? paths : standardPaths(database)), ...services])),
     linked: own ? paths.filter((path) => !own.paths.includes(path)) : [],

@@ -25,15 +25,17 @@ import { notInTablesWarning } from './steps/extra-vips';
 
 export { installCommand as installWords } from '../xcat/installation';
 
-/** A set-up that can be done: nothing has been changed yet. */
+/** A set-up that has passed its checks and has changed nothing yet. */
 export interface PreparedSetup {
   readonly context: SetupContext;
   readonly checked: readonly CheckedStep<Step>[];
-  /** What the administrator should know; it may be intended. */
+  /** Things that the administrator should know, but may have intended. */
   readonly warnings: readonly string[];
 }
 
-/** Keeps a second set-up or rollback off this node while `work` runs. @throws Refusal when one is at work. */
+/**
+ * Runs `work` while holding the lock that excludes other set-ups and rollbacks on this node. @throws Refusal if the lock cannot be taken.
+ */
 export async function withExclusiveLock<T>(work: () => Promise<T>): Promise<T> {
   let release: () => void;
   try {
@@ -51,7 +53,7 @@ export async function withExclusiveLock<T>(work: () => Promise<T>): Promise<T> {
   }
 }
 
-/** What is true when xCAT was installed, before anything else. */
+/** The title of the step that installs xCAT, which precedes all others. */
 export const installTitle = 'xCAT is installed';
 
 /**
@@ -77,7 +79,10 @@ export async function installMissingXcat(
   });
 }
 
-/** Looks at everything, changing nothing; or at what has to be done before the shared directory can be seen. @throws Refusal with all problems. */
+/**
+ * Checks everything and returns the plan, without changing anything. Returns a preliminary step instead if one must first make the shared
+ * directory available. @throws Refusal with all problems.
+ */
 export async function prepare(options: SetupOptions, log: Log): Promise<PreparedSetup | Preliminary> {
   const earlier = journalHere();
   if (earlier?.unfinished && optionsKey(earlier.options) !== optionsKey(options)) {
@@ -105,7 +110,7 @@ function planOf({ restore }: Request): readonly Step[] {
   return restore ? restorePlan : plan;
 }
 
-/** Whether the shared data would come from an xCAT without a single node: right on a new site only. */
+/** Whether the shared data would come from an xCAT that defines no nodes, which is correct only at a new site. */
 export function takesEmptyXcat({ inventory }: SetupContext): boolean {
   return inventory?.nodes === 0;
 }
@@ -123,8 +128,8 @@ function journalHere(): Journal | undefined {
 }
 
 /**
- * Whether the unfinished run has steps that today's cannot continue or undo. The first release changed the first node's own xCAT before
- * it copied the data, partly in steps of the same names: what they noted tells them apart.
+ * Whether the unfinished run has steps that this release can neither resume nor undo. The first release changed the first node's local xCAT
+ * before copying the data, partly in steps with the same ids; their memos tell them apart.
  */
 function hasFormerSteps({ entries, mode, options }: Journal): boolean {
   return entries.some(({ step, memo }) => {
@@ -179,10 +184,9 @@ export function unfinishedSteps(): string[] | undefined {
 }
 
 /**
- * A run that was killed after its last step, before it could record that, is complete: the management node works on its data by now, and
- * only a removal may take that away. The first node's last step is to join, where others register the group. The
- * data of a restore is ready for a registered group earlier. Noted on a dry run too: it is
- * so already.
+ * Marks a run as complete if it was killed between its last step and recording that. The management node uses its data by now, so only a
+ * removal may take it away. The last step that counts is "join" on the first node, "register" on the others, and "deactivate" for a
+ * restore, whose data a registered group can use from then on. A dry run does this too, since it only records what is already true.
  */
 export async function closeFinishedRun(): Promise<void> {
   const journal = journalHere();

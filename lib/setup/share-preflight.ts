@@ -22,7 +22,7 @@ export async function shareProblems(context: SetupContext): Promise<string[]> {
   return [...(await obstacles(context)), ...(await ownerProblems(context)), ...writerProblems(context)];
 }
 
-/** Where the paths that are shared already cannot be attached here. */
+/** Returns why already shared paths cannot be attached on this node. */
 async function obstacles({ directory, shares, newShares, manifest, relayed }: SetupContext): Promise<string[]> {
   const shared = shareAttachments(directory, manifest ? shares.filter((path) => !newShares.includes(path)) : []);
   const detached = shared.filter((attachment) => attachmentState(attachment) !== 'attached');
@@ -49,8 +49,8 @@ async function obstacles({ directory, shares, newShares, manifest, relayed }: Se
 }
 
 /**
- * Files store numeric ids: where an owner has another id on one node, its service cannot read its data there, and another account can.
- * Refused for a path that --share adds and on a node that joins; later, `check` reports it.
+ * Files store numeric UIDs and GIDs. If an owner's id differs between nodes, its service cannot read its data on one of them, and another
+ * account can. This is refused for a path that --share adds and on a joining node; later, `check` reports it.
  */
 async function ownerProblems(context: SetupContext): Promise<string[]> {
   const { directory, node, accounts, records, shares, newShares, options, isNew, origin } = context;
@@ -66,7 +66,7 @@ async function ownerProblems(context: SetupContext): Promise<string[]> {
     if (!(isAdded ? isGiven(path) : isNew && isOfUnit(path))) continue;
     const [program = '', ...words] = ownersCommand([isAdded ? path : source]);
     const owners = parseOwners((await run(program, words, { timeoutMs: walkMs })).stdout);
-    // The names of the node that the files come from count.
+    // The account names on the node that the files come from are authoritative.
     const from = isAdded ? node : origin?.node;
     const nodes = [...others, { node, accounts }].sort(
       (one, other) => Number(other.node === from) - Number(one.node === from),

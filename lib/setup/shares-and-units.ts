@@ -28,7 +28,7 @@ interface ExtrasFacts {
   readonly options: SetupOptions;
   readonly cluster: Cluster;
   readonly manifest: Manifest | undefined;
-  /** Where the shared directory is when all links on the way are followed. */
+  /** The shared directory with all symbolic links resolved. */
   readonly realDirectory: string;
   readonly records: readonly NodeRecord[];
   /** The journal of a run that this one continues. */
@@ -37,7 +37,7 @@ interface ExtrasFacts {
   readonly needed: readonly string[];
 }
 
-/** Adds the options to what the pair has. @throws Refusal. */
+/** Merges --share and --unit with the pair's existing shares and units. @throws Refusal. */
 export async function resolveExtras(found: ExtrasFacts, deadline: Deadline): Promise<Extras & { warnings: string[] }> {
   const { options, cluster, records } = found;
   const { present, linked } = presentShares(found);
@@ -91,7 +91,10 @@ function isAttached(directory: string, path: string): boolean {
   return shareAttachments(directory, [path]).every((attachment) => attachmentState(attachment) === 'attached');
 }
 
-/** The paths that are shared already: by this option, and by an administrator who has added them to the parameter `links`. */
+/**
+ * Returns the paths that are already shared: `present` through --share, and `linked` through an administrator's edit of the parameter
+ * `links`.
+ */
 function presentShares({ options, cluster, manifest, interrupted }: ExtrasFacts): {
   present: string[];
   linked: string[];
@@ -116,19 +119,19 @@ function neededShares({ options, needed }: ExtrasFacts, shares: readonly string[
   return paths.filter((path) => !paths.some((other) => other !== path && isBelow(path, [other])));
 }
 
-/** Why this run cannot share another path. The data comes from the first node, and later from the active node. */
+/** Returns why this run cannot add a shared path, if it cannot. The data must come from the first node or, later, from the active node. */
 function shareObstacle({ cluster, manifest, records }: ExtrasFacts): string | undefined {
   if (!manifest) return undefined;
   const active = groupNode(cluster);
   if (active === undefined) return 'when the management node runs, run the same command on the active node';
   if (active !== cluster.node) return `run the same command on the active node, ${active}, and then here again`;
-  // Its agent would ignore the parameter, and the site's services would work on local data there.
+  // An older agent would ignore the parameter, and the site's services would use local data on that node.
   const outdated = records.filter(({ node, units }) => node !== cluster.node && units === undefined);
   if (outdated.length === 0) return undefined;
   return `upgrade xcatha on ${listText(outdated.map(({ node }) => node))} and run xcatha-setup there, then here again`;
 }
 
-/** The units of the options, by the names that systemd knows them by. One that the pair does not have yet must be installed here. */
+/** Resolves the --unit options to systemd's canonical names. A unit that is new to the pair must be installed on this node. */
 async function givenUnits(
   { units: texts = [], database }: Pick<Options, 'units'> & { readonly database: DatabaseEngine },
   known: readonly SiteUnit[],

@@ -15,17 +15,17 @@ import { attributeOf, deleteAttribute, setAttribute } from '../pacemaker/node-at
 import { recordsDirectory } from '../xcat/layout';
 import { readShared, storageLimitMs } from '../xcat/manifest';
 
-// A stop succeeds on storage that hangs, since the storage may be gone for good. The node may then still have writes in its kernel, which
-// NFS sends when the server answers again, over whatever another node has written by then. So a node that could not release the owner
-// record flushes in the background, and reports when that is done. The next owner waits for the report (late-writes.ts).
+// A stop succeeds on hung storage, since the storage may be gone for good. The node may then still have writes in its kernel, which NFS
+// sends when the server answers again, overwriting whatever another node has written by then. So a node that could not release the owner
+// record flushes in the background, and reports when that is done. The next owner waits for the report (takeover-proof.ts).
 //
-// A report is a fact that stays true: "in this boot, all that was attached before this uptime is written". It goes into a node attribute,
-// which needs no storage, and into a file on the shared directory, which needs no Pacemaker on this node.
+// A report stays true forever: "in this boot, all that was attached before this uptime is written". It goes into a node attribute, which
+// needs no storage, and into a file on the shared directory, which needs no Pacemaker on this node.
 //
-// A stop that releases the record reports too, in the attribute alone: a snapshot or a replica of the storage may bring back a copy of the
-// record that is still held. Such a copy does not show later claims, so the next start on this node withdraws the report.
+// A stop that releases the record also reports, but only in the attribute: a snapshot or a replica of the storage may bring back a copy of
+// the record that is still held. Such a copy does not show later claims, so the next start on this node withdraws the report.
 
-/** That a node has flushed a shared directory. */
+/** A node's report that it has flushed a shared directory. */
 export interface FlushReport {
   readonly boot: string;
   /** In seconds after that boot; 0 where it has had nothing to flush. */
@@ -41,11 +41,11 @@ interface UnreleasedStop {
   readonly hangs: boolean;
 }
 
-/** Set while the storage hangs. Nodes with an earlier release go by this attribute alone. */
+/** Set while the storage hangs. Nodes with an earlier release use only this attribute. */
 const hangingAttribute = 'xcatha-pending-writes';
 const syncLimitMs = 10_000;
 const dayMs = 24 * 3600 * 1000;
-/** How long the report is offered to storage that is still recovering, ms. */
+/** How long to retry storing the report on storage that is still recovering. */
 const storingMs = 30_000;
 const pauseMs = 1000;
 
@@ -81,7 +81,10 @@ export async function reportRelease(directory: string, log: Log): Promise<void> 
   }
 }
 
-/** Before this node claims the directory again. @throws Failure as runOk: with the report in place, it must not write. */
+/**
+ * Withdraws the report before this node claims the directory again. @throws Failure as runOk: the node must not write while the report
+ * stands.
+ */
 export async function withdrawFlushReport(directory: string, deadline: Deadline): Promise<void> {
   if (reportedUpTo(directory) === 0) return;
   const words = ['--name', nameFor('flushed', directory), '--update', `${bootId()}/0`, '--private'];
@@ -122,7 +125,7 @@ export async function notePendingWrites(
   }
 }
 
-/** The background process: flushes, and reports it. It leaves the work to the process of a later stop. */
+/** The background process: flushes, then reports it. It exits if a later stop has started another one. */
 export async function flushPendingWrites(directory: string, node: string): Promise<void> {
   const stop = pendingStop(directory);
   if (!stop) return;
@@ -135,11 +138,11 @@ export async function flushPendingWrites(directory: string, node: string): Promi
   await waitUntil(() => storeReport(directory, node).catch(() => false), Deadline.in(storingMs), pauseMs);
 }
 
-/** Whether all is written now. */
+/** Flushes the file system, and returns whether all writes have reached it. */
 async function flush(directory: string, { device }: UnreleasedStop): Promise<boolean> {
   const words = ['/bin/sync', '--file-system', directory];
   const result = await programOnStorage(directory, words, Deadline.in(syncLimitMs), syncLimitMs).catch(() => undefined);
-  // Without a code it still hangs, or somebody has killed the child.
+  // No exit code means that the storage still hangs, or that the child was killed.
   if (typeof result?.code !== 'number') return false;
   if (result.code === 0 && mountOf(readMounts(), directory)?.device === device) return true;
   // A file system that fails, or was unmounted lazily, cannot be reached by its path, but may still have writes.
@@ -157,7 +160,7 @@ async function storeReport(directory: string, node: string): Promise<boolean> {
   return true;
 }
 
-/** Tells the cluster how this node stands. The probe calls it too: Pacemaker has erased the attributes if it was restarted here. */
+/** Publishes this node's flush state in node attributes. The probe calls it too, because a restart of Pacemaker erases them. */
 export async function publishFlushReport(directory: string): Promise<void> {
   await setAttribute(nameFor('flushed', directory), ownReport(directory), 'private');
   if (pendingStop(directory)?.hangs) await setAttribute(hangingAttribute, '1', 'public');

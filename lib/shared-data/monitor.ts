@@ -12,7 +12,7 @@ import { type DatabaseEngine, recordsDirectory } from '../xcat/layout';
 
 // What xcat-shareddata's monitor examines.
 
-/** How long after a start its services may still need the room that was freed for them, s. */
+/** How long after a start the services may still need the space that was freed for them. */
 const startingSeconds = 50;
 
 /** Refills the reserve. Returns "degraded" where neither disk nor reserve has room for a takeover. @throws Failure `storage-hung`. */
@@ -33,7 +33,7 @@ export async function keepReserve(
 /** Time limit for a write to reach the disk, ms. While a distribution is copied into /install, that takes seconds. */
 const writtenLimitMs = 20_000;
 
-/** Tries to write to the storage. @throws Failure `storage-*`. */
+/** Tries to write to the storage, and returns "degraded" if it is full. @throws Failure `storage-*`. */
 export async function probeWrite(directory: string, deadline: Deadline): Promise<Outcome | undefined> {
   const request = { op: 'probe', directory: recordsDirectory(directory) } as const;
   try {
@@ -67,10 +67,10 @@ export async function pathsOutcome({ directory, attachments }: AttachedSet, dept
   const degraded = (reason: string): Outcome => ({ code: ReturnCode.degraded, id: 'path-replaced', reason });
   const what = `replaced by newer content on the local disk`;
   if (replacements.some(({ size }) => size === 'much')) {
-    // The advice first: the cluster keeps 128 characters.
+    // The advice comes first, because Pacemaker truncates exit reasons to 128 characters.
     return degraded(`copy ${paths} to ${directory}, then move it away: ${what}, too much for a restart to copy`);
   }
-  // Only one of the two monitors fails, since each failure counts.
+  // Only the monitor of depth 0 fails, since each failure raises the fail count.
   if (depth > 0 || replacements.some(({ isGrowing }) => isGrowing)) {
     return degraded(`${paths}: ${what}; a restart copies it into the shared data when it has not changed for 30 s`);
   }

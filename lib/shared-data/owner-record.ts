@@ -2,22 +2,22 @@ import { join } from 'node:path';
 import { recordsDirectory } from '../xcat/layout';
 
 /**
- * The record on the shared directory that says which node has the data attached: the second lock behind the cluster's
- * fencing. Beside it the owner has a sign of life, a file named after it with a sequence number that moves with every monitor:
- * another node sees life without comparing clocks. Who takes the data over removes the former owner's sign first, so that a
- * node whose own one is gone knows that it has lost the data, without reading the record every few seconds.
+ * The record on the shared directory that says which node has the data attached: a second safeguard behind fencing. The owner also has a
+ * heartbeat file, named after it, with a sequence number that every monitor changes, so another node can see that it is alive without
+ * comparing clocks. A node that takes over first removes the former owner's heartbeat file. That owner then notices the loss without
+ * reading the record every few seconds.
  */
 export interface OwnerRecord {
   readonly node: string;
-  /** An owner with this node's name but another boot is this node in an earlier life: certainly dead. */
+  /** The owner's boot id. An owner with this node's name and another boot id has certainly stopped. */
   readonly boot: string;
   readonly claim: string;
-  /** When it was claimed, in seconds after that boot; earlier releases did not say. */
+  /** When it was claimed, in seconds after that boot. Earlier releases did not record it. */
   readonly since?: number;
   readonly state: 'held' | 'released';
-  /** The cluster has it held, as a resource. Of any other owner, such as a set-up, it knows nothing, and can vouch for nothing. */
+  /** A cluster resource holds the claim. The cluster cannot vouch for any other owner, such as a set-up. */
   readonly byCluster?: true;
-  /** Claimed by xcatha-setup, or by an agent that it runs; earlier releases did not say. */
+  /** Claimed by xcatha-setup, or by an agent that it runs. Earlier releases did not record it. */
   readonly bySetup?: true;
 }
 

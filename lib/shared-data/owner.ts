@@ -20,15 +20,15 @@ export function claimant(node: string): Claimant {
 }
 
 /**
- * This node as the owner that an action speaks for: under the cluster's name for it; by hand, under its own name (the kernel's
- * may be the management node's by now).
+ * The identity under which an action claims the data: the cluster's node name or, when run by hand, the static host name. The kernel's host
+ * name may already be the virtual one.
  */
 export function claimantFor(node: string | undefined): Claimant {
   if (node !== undefined) return { ...claimant(node), byCluster: true };
   return claimant(staticHostname() ?? 'localhost');
 }
 
-/** Whether the data is this node's now. @throws Failure `storage-*`. */
+/** Whether this node owns the data now. @throws Failure `storage-*`. */
 export async function owns(directory: string, me: Claimant, deadline: Deadline): Promise<boolean> {
   return isHeldBy(await readOwner(directory, deadline), me);
 }
@@ -38,7 +38,7 @@ export async function readOwner(directory: string, deadline: Deadline): Promise<
   const record = jsonValue(await readShared(directory, ownerRecordPath(directory), deadline)) as
     | OwnerRecord
     | undefined;
-  return typeof record?.node === 'string' ? record : undefined; // writes are whole: another text names nobody
+  return typeof record?.node === 'string' ? record : undefined; // writes are atomic, so a malformed record names no owner
 }
 
 /**
@@ -60,7 +60,7 @@ export async function takeOwnership(
   // Loaded here, and not by every monitor.
   const { drawOnReserve } = await import('./reserve.js');
   await drawOnReserve(directory, database, deadline, log);
-  // No write waits for a lease: the decision would be out of date by then.
+  // Writes must not wait for a lease to expire: the decision to take over would be out of date by then.
   const soon = () => deadline.within(storageLimitMs);
   // The file system's figures may not show that it is full, as under a quota.
   const write = async (path: string, text: string, lastResort?: () => Promise<void>) => {
@@ -72,7 +72,7 @@ export async function takeOwnership(
       await attempt();
     });
   };
-  // The new sign of life comes first.
+  // Write the new heartbeat before the owner record.
   await write(heartbeatPath(directory, me.node), nextHeartbeat(), () => reuseHeartbeatFile(directory, me, soon()));
   if (former && former.node !== me.node) {
     await onStorage(directory, { op: 'remove', path: heartbeatPath(directory, former.node) }, soon(), storageLimitMs);
@@ -95,7 +95,7 @@ async function recallOwnerFiles(directory: string, me: Claimant, deadline: Deadl
   const { measureSpace: measureRoom } = await import('./reserve.js');
   const { node } = (await readOwner(directory, deadline)) ?? me;
   await recallDelegations([ownerRecordPath(directory), heartbeatPath(directory, node)], deadline);
-  // A write delegation delays even a look at the size of a file.
+  // A write delegation delays even a stat of the file.
   await measureRoom(directory, deadline);
 }
 
@@ -116,7 +116,7 @@ async function awaitFormerOwner(
   const { clusterGuarantees: clusterVouches } = await import('../pacemaker/fencing/node-state.js');
   const areBothResources = (other: OwnerRecord) => other.byCluster === true && me.byCluster === true;
   if (await clusterVouches(owner.node, areBothResources(owner) ? 'clear' : 'dead', deadline)) {
-    // A set-up has nobody fenced.
+    // A set-up never requests fencing.
     const proof = await (me.byCluster
       ? awaitRest(directory, owner, deadline, log)
       : proofOfRest(directory, owner, deadline));
@@ -134,7 +134,7 @@ async function awaitFormerOwner(
   return last;
 }
 
-/** Where no file can be made, a former owner's sign of life becomes this node's. */
+/** Renames a former owner's heartbeat file to this node's, for a disk too full to create one. */
 async function reuseHeartbeatFile(directory: string, me: Claimant, deadline: Deadline): Promise<void> {
   const own = heartbeatPath(directory, me.node);
   const others = ['-maxdepth', '1', '-name', 'owner.alive.*', '!', '-path', own];
@@ -147,9 +147,9 @@ function isFree(record: OwnerRecord, me: Claimant): boolean {
 }
 
 /**
- * Watches another owner's sign of life by this node's own clock: it must stand still for the whole time. One that moves may be that of a node
- * that is just letting go, as without fencing a start can come before the other node's stop: a start by the cluster goes on watching
- * while it has time. Returns the owner that was seen last.
+ * Waits until another owner's heartbeat has not changed for the whole timeout, by this node's clock. A live owner may be about to release
+ * the data, since without fencing a start can precede the other node's stop. So a start by the cluster keeps watching while it has time.
+ * Returns the last owner record seen.
  */
 async function waitForSilence(
   directory: string,
@@ -176,7 +176,7 @@ async function waitForSilence(
   let sequence = await readSequence(first);
   let silence = Deadline.in(ownerTimeoutMs);
   while (!silence.passed()) {
-    // A little is kept for saying so.
+    // Leave enough time to report the failure.
     if (deadline.remaining() < Math.min(3 * pauseMs, silence.remaining())) throw refuse(owner, 'which is alive');
     await silence.sleep(pauseMs);
     const now = await readOwner(directory, deadline);
@@ -191,11 +191,11 @@ async function waitForSilence(
 }
 
 /**
- * Shows that this node still lives and owns: moves its sequence number.
- * @throws Failure `owner-lost` when the data is not (or no longer) this node's; `storage-*`.
+ * Advances this node's heartbeat.
+ * @throws Failure `owner-lost` if this node does not own the data; `storage-*`.
  */
 export async function renewOwnership(directory: string, me: Claimant, deadline: Deadline): Promise<void> {
-  // Over the network, closing the file waits until the server has it on its disk, behind all that a copy or backup writes there.
+  // On network storage, closing the file waits until the server has written it, which may queue behind a copy or backup.
   const isFar = isNetworkMount(mountOf(readMounts(), directory));
   const request = { op: 'overwrite', path: heartbeatPath(directory, me.node), text: nextHeartbeat() } as const;
   const { found } = await onStorage(directory, request, deadline, isFar ? 3 * storageLimitMs : storageLimitMs);
@@ -203,8 +203,8 @@ export async function renewOwnership(directory: string, me: Claimant, deadline: 
 }
 
 /**
- * Reads the record itself, which nobody changes without removing the sign of life of the owner before.
- * @throws Failure `owner-lost` when it is not (or no longer) this node's; `storage-*`.
+ * Verifies ownership by reading the record itself. Normally it changes only after the owner's heartbeat file is removed.
+ * @throws Failure `owner-lost` if this node does not own the data; `storage-*`.
  */
 export async function requireOwnership(directory: string, me: Claimant, deadline: Deadline): Promise<void> {
   const record = await readOwner(directory, deadline);
@@ -221,7 +221,7 @@ function ownerLostFailure(directory: string, me: Claimant, record: OwnerRecord |
   return new Failure('owner-lost', `the owner record of ${directory} is ${found}${sign}`);
 }
 
-/** The number only has to differ from the one before. All numbers have one length, since each is written over the last. */
+/** The next heartbeat value, which only has to differ from the last. Its length is fixed, because it overwrites the file in place. */
 function nextHeartbeat(): string {
   return `${uptimeSeconds().toFixed(2).padStart(14, '0')}\n`;
 }
@@ -235,7 +235,7 @@ export async function releaseOwnership(directory: string, me: Claimant, deadline
   try {
     await onStorage(directory, { op: 'write', path, text }, deadline, storageLimitMs);
   } catch (error) {
-    // No record is as good as one that is released, and taking it away needs no room on the disk.
+    // A missing record counts as released, and removing it needs no disk space.
     await onStorage(directory, { op: 'remove', path }, deadline, storageLimitMs).catch(() => Promise.reject(error));
   }
   return true;

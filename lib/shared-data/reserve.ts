@@ -34,14 +34,14 @@ const mib = 1024 * 1024;
 const blocksFile = 'blocks';
 /** A segment of PostgreSQL's log, or MariaDB's temporary tablespace and its small files. */
 const serverMinimum: Amount = { bytes: 16 * mib, inodes: 16 };
-/** How many takeovers a whole reserve lasts for, if the disk is filled again after each. */
+/** How many takeovers a full reserve lasts for, if the disk fills up again after each. */
 const takeovers = 12;
-/** With more room than this, the disk does not fill between two monitors, and the reserve need not burden copies and backups. */
+/** With more free space than this, the disk cannot fill between two monitors, so the reserve stays small to spare copies and backups. */
 const plentyBytes = 32 * 1024 * mib;
 const smallReserveBytes = 2 * mib;
-/** Where blocks can only be had by writing them: so much at a time. */
+/** How much is written at a time where blocks cannot be preallocated. */
 const writtenAtOnceBytes = 16 * mib;
-/** Work on the reserve ends by itself after this time, s: a child that is late would be taken for storage that hangs. */
+/** Each command on the reserve is ended after this time: a child that overruns would be taken for hung storage. */
 const workSeconds = 3;
 /** Closing a file on busy NFS may take much longer than that, ms. */
 const workLimitMs = 15_000;
@@ -52,7 +52,7 @@ export function reserveDirectory(directory: string): string {
   return join(recordsDirectory(directory), 'owner.reserve');
 }
 
-/** Undefined where the directory holds no data set, or its file system does not tell. @throws Failure `storage-hung`. */
+/** Undefined if the directory holds no data set, or its file system reports no figures. @throws Failure `storage-hung`. */
 export async function measureSpace(directory: string, deadline: Deadline): Promise<DiskSpace | undefined> {
   const ask = async (...words: string[]) => (await programOnStorage(directory, words, deadline, storageLimitMs)).stdout;
   const format = '--format=%S %b %f %a %c %d %T';
@@ -81,7 +81,7 @@ export function takeoverNeeds({ sizeBytes }: DiskSpace, database: DatabaseEngine
   return { bytes: forServices + (database === 'sqlite' ? 0 : 1.5 * serverMinimum.bytes), inodes: 32 };
 }
 
-/** How large the reserve should be. It leaves what one takeover needs, and at least half of the room. */
+/** The target size of the reserve. It leaves free what one takeover needs, and at least half of the available space. */
 export function wantedReserve(room: DiskSpace, database: DatabaseEngine): Amount {
   const needs = takeoverNeeds(room, database);
   const share = (all: number, needed: number) => Math.max(0, Math.min(takeovers * needed, all / 2, all - needed));
@@ -122,7 +122,9 @@ export async function drawOnReserve(
   }
 }
 
-/** Brings the reserve towards its size, as far as there is room and time. Only the owner may. @throws Failure `storage-hung`. */
+/**
+ * Moves the reserve towards its target size, as far as space and time allow. Only the owner may call it. @throws Failure `storage-hung`.
+ */
 export async function maintainReserve(
   directory: string,
   room: DiskSpace,
@@ -136,7 +138,7 @@ export async function maintainReserve(
   const missingFiles = Array.from({ length: wanted.inodes }, (_, index) => `inode-${index}`)
     .filter((name) => !present.has(name))
     .slice(0, Math.max(0, wanted.inodes - present.size));
-  // Twice the limit, so that it is not made and dropped by turns.
+  // Shrink only at twice the threshold, so that the reserve does not alternately grow and shrink.
   if (missingBytes < 0 && room.freeUserBytes > 2 * plentyBytes) {
     await work('truncate', `--size=${wanted.bytes}`, '--', path(blocksFile));
   }
@@ -167,12 +169,12 @@ export async function shareRootBlocks(directory: string, account: string, deadli
   if (code !== 0) log.warning(`the remount failed: ${stderr.trim()}`);
 }
 
-/** Whether the room for a database server is there only among the blocks that ext4 keeps for root. */
+/** Whether the space that a database server needs is available only in the blocks that ext4 reserves for root. */
 export function needsRootBlocks(room: DiskSpace, database: DatabaseEngine): boolean {
   return room.type === ext && room.freeUserBytes < Math.min(room.free.bytes, takeoverNeeds(room, database).bytes);
 }
 
-/** `work` runs a program on the storage and returns whether it succeeded; `path` gives that of a file of the reserve. */
+/** `work` runs a program on the storage and returns whether it succeeded; `path` returns the path of a reserve file. */
 function toolsFor(directory: string, deadline: Deadline) {
   return {
     path: (name: string) => join(reserveDirectory(directory), name),

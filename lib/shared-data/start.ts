@@ -76,7 +76,7 @@ export async function selectPaths(
   const request = { op: 'kinds', paths: configured.map(({ source }) => source) } as const;
   const { kinds } = await onStorage(directory, request, deadline, storageLimitMs);
   const ofSet = [...standardPaths(manifest.database), ...manifest.paths];
-  // A further resource of this agent has nothing else to keep running.
+  // An additional resource of this agent has no xCAT to keep running, so a missing path fails its start.
   const holdsXcat = configured.some(({ path }) => path === configurationDirectory);
   const attachments: Attachment[] = [];
   const leftOut: string[] = [];
@@ -95,7 +95,7 @@ export async function selectPaths(
   return { attachments, leftOut };
 }
 
-/** Enters the paths that an administrator has copied and added to `links` by hand. The start goes on where that fails. */
+/** Adds to the manifest the paths that an administrator has copied and added to `links` by hand. The start continues if that fails. */
 export async function recordAddedPaths(
   directory: string,
   { database, paths }: Manifest,
@@ -110,7 +110,7 @@ export async function recordAddedPaths(
   });
 }
 
-/** Where the disk has room, some is reserved for a later takeover; where it is full, the database may use what is left. */
+/** Reserves space for a later takeover if the disk has any. If it is full, lets the database use the blocks reserved for root. */
 export async function prepareDiskSpace(
   directory: string,
   database: DatabaseEngine,
@@ -119,7 +119,7 @@ export async function prepareDiskSpace(
 ): Promise<void> {
   const room = await measureSpace(directory, deadline);
   if (!room) return;
-  // After a start that has drawn on it, or once it is there, the monitor looks after it.
+  // Only create the reserve here. The monitor refills an existing one.
   if (room.reserveBytes === 0) await maintainReserve(directory, room, database, deadline);
   if (serverAccount === undefined || !needsRootBlocks(room, database)) return;
   await shareRootBlocks(directory, serverAccount, deadline, log);

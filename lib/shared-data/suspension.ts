@@ -9,7 +9,7 @@ import { ReturnCode } from '../ocf/return-codes';
 
 /** DRBD notices a silent peer after ping-int and ping-timeout, by default 10.5 s. */
 const noticeMs = 12_000;
-/** Kept from the monitor's time for asking DRBD. */
+/** The part of the monitor's timeout that is reserved for querying DRBD. */
 const drbdQueryMs = 2000;
 
 /** The outcome of a monitor; "degraded" where it fails or hangs while DRBD holds writes back. */

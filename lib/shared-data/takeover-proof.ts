@@ -10,17 +10,17 @@ import { storageLimitMs } from '../xcat/manifest';
 import { flushReportsOf, reportsHanging } from './flush-report';
 import { heartbeatPath, type OwnerRecord, ownerRecordPath } from './owner-record';
 
-// Taking the data over from an owner that has not released it, and may still have writes in its kernel (pendingwrites.ts). Only proof
-// counts: that node was fenced, has rebooted, or has reported a flush. Without proof, Pacemaker is asked to fence it.
+// Taking the data over from an owner that has not released it, and may still have writes in its kernel (flush-report.ts). This needs proof
+// that the node was fenced, has rebooted, or has reported a flush. Without proof, Pacemaker is asked to fence it.
 
 const pauseMs = 500;
 /** How long a node whose storage hangs is given to flush, ms: pending writes arrive at once when the storage answers. */
 const hangingPatienceMs = 5000;
-/** The same for a node that says nothing, ms: it may be flushing, or just joining the cluster. */
+/** How long a node that reports nothing is given: it may be flushing, or just joining the cluster. */
 const silentPatienceMs = 20_000;
 /** Reserved for the last query and the exit reason, ms. */
 const reportingMs = 5000;
-/** A sign of life this long after a fencing is from a later boot, s. Less may be a difference between the clocks. */
+/** A heartbeat this long after a fencing comes from a later boot. A smaller gap may be clock skew. */
 const clockSlackSeconds = 60;
 
 /** Why the owner can no longer write; undefined where that is not known. @throws Failure `storage-*`. */
@@ -37,14 +37,14 @@ export async function proofOwnerStopped(
   if (current && current.boot !== owner.boot && !(await reportsHanging(owner.node, deadline))) return 'it has rebooted';
   const hasFlushed = [current, stored].some((one) => one?.boot === owner.boot && one.upTo > (owner.since ?? 0));
   if (hasFlushed) return 'it has flushed its writes';
-  // The history has whole seconds.
+  // The fencing history has a resolution of one second.
   const isFenced = fencedAt !== undefined && fencedAt + 1 > (await lastKnownAlive(directory, owner, deadline));
   return isFenced ? 'it has been fenced' : undefined;
 }
 
 /**
- * A time at which the owner ran, in seconds since 1970 by this node's clock: a fencing before it says nothing. A file server stamps files
- * by its own clock, so they are compared with a stamp made now. Infinite where that fails.
+ * The last time at which the owner is known to have run, in seconds since 1970 by this node's clock. An earlier fencing proves nothing. A
+ * file server sets timestamps by its own clock, so they are compared with one made now. Returns infinity if that fails.
  */
 async function lastKnownAlive(directory: string, { node }: OwnerRecord, deadline: Deadline): Promise<number> {
   const onFiles = (...words: string[]) => programOnStorage(directory, words, deadline, storageLimitMs);
@@ -96,8 +96,9 @@ export async function awaitOwnerStopped(
 }
 
 /**
- * For an owner that has been silent for owner_timeout. A node whose storage hangs is silent too, so that is enough only where nobody can
- * fence it. `mayFence`: the cluster runs both that owner and this start. @throws Failure `owned`, `storage-*`.
+ * Requires proof that an owner has stopped, after it has been silent for owner_timeout. A node whose storage hangs is silent too, so
+ * silence is enough only if it cannot be fenced. `mayFence`: the cluster runs both that owner and this start. @throws Failure `owned`,
+ * `storage-*`.
  */
 export async function requireSilentOwnerStopped(
   directory: string,

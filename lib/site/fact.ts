@@ -1,34 +1,36 @@
 import { Failure, messageOf } from '../ocf/failure';
 
-/** Thrown where there is nothing to look for, or to judge, on this node now; the message says why. */
+/** Thrown when a fact or check does not apply to this node now. The message says why. */
 export class NotApplicable extends Error {}
 
 /**
- * Something that was looked for, or why it could not be seen. `applies` is false where there is nothing to look for on this node now;
- * `failure` is the error, if it was a Failure.
+ * A value that was collected, or the reason why it could not be. `applies` is false if the fact does not apply to this node now. `failure`
+ * is the error, if it was a Failure.
  */
 export type Fact<T> =
   | { readonly known: T }
   | { readonly why: string; readonly applies?: false; readonly failure?: Failure };
 
-/** The fact, where it is one. @throws NotApplicable or Error saying why it is not known: the check is skipped, or unknown. */
+/** Returns the value of a fact. @throws NotApplicable, which skips the check, or Error, which makes its result unknown. */
 export function valueOrSkip<T>(fact: Fact<T>): T {
   if ('known' in fact) return fact.known;
   throw fact.applies === false ? new NotApplicable(fact.why) : new Error(fact.why);
 }
 
-/** The same for a command that cannot go on without it. @throws the Failure that kept it from being known; else as `known`. */
+/**
+ * Returns the value of a fact that a command cannot do without. @throws the Failure that prevented collecting it, else as `valueOrSkip`.
+ */
 export function requiredValue<T>(fact: Fact<T>): T {
   if ('why' in fact && fact.failure) throw fact.failure;
   return valueOrSkip(fact);
 }
 
-/** The fact, where it is known and there is one. */
+/** Returns the value of a fact, or undefined if it is not known. */
 export function valueIfKnown<T>(fact: Fact<T>): T | undefined {
   return 'known' in fact ? fact.known : undefined;
 }
 
-/** A question that is looked into when it is first asked, and once. */
+/** Returns a function that runs `look` on its first call and caches the result. */
 export function once<T>(look: () => T | Promise<T>): () => Promise<T> {
   let answer: Promise<T> | undefined;
   return () => {
@@ -37,7 +39,7 @@ export function once<T>(look: () => T | Promise<T>): () => Promise<T> {
   };
 }
 
-/** The same for what may be impossible to find out, or not apply: the answer is a fact, or why it is not known. Never throws. */
+/** Like `once`, but returns a Fact: an error becomes the reason why the value is not known. Never throws. */
 export function fact<T>(look: () => T | Promise<T>): () => Promise<Fact<T>> {
   return once(async () => {
     try {
@@ -52,12 +54,12 @@ export function fact<T>(look: () => T | Promise<T>): () => Promise<Fact<T>> {
   });
 }
 
-/** What came of questions, by their names. */
+/** The results of a set of questions, by name. */
 export type Answers<Questions> = {
   readonly [Name in keyof Questions]: Questions[Name] extends () => Promise<infer Answer> ? Answer : never;
 };
 
-/** Asks questions side by side. */
+/** Asks all questions concurrently. */
 export async function answersTo<Questions extends Readonly<Record<string, () => Promise<unknown>>>>(
   questions: Questions,
 ): Promise<Answers<Questions>> {

@@ -10,7 +10,7 @@ export type Severity = (typeof severities)[number];
 
 /** The result of a rule. The set-up and failover refuse because of it; `check` and `status` print it. */
 export interface Finding {
-  /** That of the check that reports it, or of the failover's refusal. */
+  /** The id of the check that reports it, or of the failover's refusal. */
   readonly id?: string;
   readonly severity: Severity;
   /** The values that were seen. */
@@ -34,7 +34,10 @@ export function isProblem(finding: Finding | undefined): finding is Finding {
   return finding?.severity === 'problem';
 }
 
-/** Merges findings: the worst severity, with the evidence and remedies of those that are not ok. If all are, with all evidence. */
+/**
+ * Merges findings into one with the worst severity, and the evidence and remedies of those that are not ok. If all are ok, it has all their
+ * evidence.
+ */
 export function mergeFindings(...findings: readonly (Finding | undefined)[]): Finding {
   const all = findings.filter((one) => one !== undefined);
   const wrong = all.filter(({ severity }) => severity !== 'ok');
@@ -52,7 +55,7 @@ export function findingText({ evidence, remedy }: Pick<Finding, 'evidence' | 're
   return remedy ? `${evidence}: ${remedyText(remedy, shell)}` : evidence;
 }
 
-/** A list for people: a, b and c. */
+/** Formats a list as "a, b and c". */
 export function listText(words: readonly string[]): string {
   return words.length < 2 ? (words[0] ?? 'none') : `${words.slice(0, -1).join(', ')} and ${words.at(-1)}`;
 }

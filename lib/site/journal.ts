@@ -60,7 +60,7 @@ interface JournalData {
   readonly isDataUsed?: true;
   /** What this run did. */
   readonly entries: readonly JournalEntry[];
-  /** What earlier, completed runs did: rolling this one back leaves it alone. */
+  /** What earlier, completed runs did. A rollback of this run does not undo it. */
   readonly past: readonly JournalEntry[];
 }
 
@@ -74,7 +74,7 @@ export class Journal {
     private text: JournalData,
   ) {}
 
-  /** The journal that is there, or undefined. @throws Error when it cannot be understood. */
+  /** Reads the journal; undefined if there is none. @throws Error if it cannot be parsed. */
   static read(path = journalFile): Journal | undefined {
     const text = readLocalFile(path);
     if (text === undefined) return undefined;
@@ -82,12 +82,12 @@ export class Journal {
       const parsed = JSON.parse(text) as JournalData;
       if (parsed.layout === 1 && Array.isArray(parsed.entries)) return new Journal(path, parsed);
     } catch {
-      // Reported below: writes are whole, so this is none of ours.
+      // Reported below. Writes are atomic, so xcatha did not write this file.
     }
     throw new Error(`${path} is not a journal that this version of xcatha-setup can read; move it away`);
   }
 
-  /** Begins a new run in memory, after an `earlier` complete one if there was; it reaches the disk with the first step. */
+  /** Begins a new run in memory, keeping the history of an `earlier` complete one. It is first written to disk with the first step. */
   static begin(
     run: Pick<JournalData, 'options' | 'mode' | 'node' | 'set'>,
     earlier?: Journal,
@@ -129,12 +129,12 @@ export class Journal {
     return this.text.entries.find((entry) => entry.step === step);
   }
 
-  /** What a step noted in an earlier, completed run; of several the first. Earlier versions had a step "xcat". */
+  /** The first memo that a step saved in an earlier, completed run. Earlier releases had a step "xcat". */
   pastMemo<Memo>(step: StepId | 'xcat'): Memo | undefined {
     return this.text.past.find((entry) => entry.step === step)?.memo as Memo | undefined;
   }
 
-  /** What a step noted in all of them. */
+  /** The memos that a step saved in all earlier, completed runs. */
   pastMemos<Memo>(step: StepId): Memo[] {
     return this.text.past.flatMap((entry) => (entry.step === step && entry.memo ? [entry.memo as Memo] : []));
   }
@@ -143,7 +143,7 @@ export class Journal {
     return this.entry(step)?.state === 'done';
   }
 
-  /** Enters that a step begins; what an earlier attempt noted stays. Throws system errors. */
+  /** Records that a step has begun, keeping the memo of an earlier attempt. Throws system errors. */
   async begin(step: StepId): Promise<void> {
     await this.put({ ...this.entry(step), step, state: 'begun' });
   }
@@ -158,7 +158,7 @@ export class Journal {
     await this.write({ ...this.text, isDataUsed: true });
   }
 
-  /** Enters that a step is done. Throws system errors. */
+  /** Records that a step is done. Throws system errors. */
   async finish(step: StepId): Promise<void> {
     await this.put({ ...this.entry(step), step, state: 'done' });
   }
@@ -172,7 +172,10 @@ export class Journal {
     this.remove();
   }
 
-  /** The run is complete; what undo would need is kept, of each step the oldest, but each run may add units. Throws system errors. */
+  /**
+   * Marks the run complete. Keeps the oldest undo data of each step, and all of `units`, since each run may add units. Throws system
+   * errors.
+   */
   async complete(): Promise<void> {
     const { entries, past } = this.text;
     if (entries.length === 0) return;
@@ -200,7 +203,7 @@ export class Journal {
     try {
       rmdirSync(dirname(this.path));
     } catch {
-      // Something else of ours is kept there.
+      // The directory still holds other files of xcatha.
     }
   }
 }

@@ -14,7 +14,7 @@ const stopLimitMs = 60_000;
 const gracefulStopMs = 40_000;
 /** xcatd is up within 3 s (docs/xcat.md, section 1); with a database that is slow to recover it takes longer. */
 const xcatdLimitMs = 120_000;
-/** A database may have a long log to recover, or many pages to write before it ends. */
+/** A database may have a long log to replay, or many pages to write before it stops. */
 const databaseLimitMs = 600_000;
 
 /** The units that hold xCAT's data open. The NFS server also serves this node's own exports, and has no process to wait for. */
@@ -39,7 +39,7 @@ export function bootUnits(database: DatabaseEngine): string[] {
   return [...databaseFor(database).bootUnits(), ...roleUnits()];
 }
 
-/** Stops all of them, the last first and the database after them, each with proof. @throws Failure `unit-stop`, `db-stays`. */
+/** Stops the services in reverse order, then the database, and verifies each stop. @throws Failure `unit-stop`, `db-stays`. */
 export async function stopServices(database: DatabaseEngine, progress: (text: string) => void): Promise<void> {
   for (const unit of unitsWithData().reverse()) {
     if (unitProcesses(unit).length > 0) progress(`stopping ${unit}`);
@@ -53,7 +53,7 @@ export async function stopServices(database: DatabaseEngine, progress: (text: st
   await engine.stop(databaseContext());
 }
 
-/** Starts the database, then xcatd, which has to use it. @throws Failure `unit-start`, `xcatd-silent`, `db-*`; Error when it does not. */
+/** Starts the database, then xcatd. @throws Failure `unit-start`, `xcatd-silent`, `db-*`; Error if xcatd uses another database. */
 export async function startXcatd(database: DatabaseEngine): Promise<void> {
   await databaseFor(database).start(databaseContext());
   const deadline = Deadline.in(xcatdLimitMs);

@@ -17,7 +17,7 @@ import { Refusal } from './refusal';
 import type { Request } from './request';
 import { extrasProblems } from './share-and-unit-options';
 
-/** A command, by the name that rows have for it; `setup` and `failover` are the programs themselves. */
+/** A command, as the option table names it. `setup` and `failover` are the programs without a subcommand. */
 export type CommandName =
   | 'setup'
   | 'generate'
@@ -29,24 +29,24 @@ export type CommandName =
   | 'status'
   | 'failover';
 
-/** One row of the table of options: under the name of each command that has the option, what its help says of it. */
+/** A row of the option table. Each command that accepts the option has a key with its help text. */
 export interface OptionRow extends Partial<Record<CommandName, string>> {
   /**
-   * The option's names, and that of its value, by which bash completes it (packaging/documents/completion.ts). The long name is
-   * also its key in /etc/xcatha.conf.
+   * The option's flags and the name of its value, which selects the bash completion (packaging/documents/completion.ts). The long flag is
+   * also the key in /etc/xcatha.conf.
    */
   readonly flags: string;
   /** It may be given more than once. */
   readonly repeats?: true;
-  /** The only values; the first is the default. */
+  /** The allowed values; the first is the default. */
   readonly choices?: readonly string[];
-  /** What the set-up takes where it is not given. */
+  /** The value that the set-up uses if the option is not given. */
   readonly default?: string | boolean;
-  /** The set-up cannot do without it: what to give. */
+  /** Marks the option as required by the set-up. The text is the advice shown if it is missing. */
   readonly required?: string;
-  /** What is wrong with a text, to be read behind it. Judges the text alone. */
+  /** Returns the problem with a value, worded to follow that value. Must not examine the system. */
   readonly problem?: (text: string) => string | undefined;
-  /** Makes the value of the text; unset: it is the text. */
+  /** Parses the value. Without this, the text is used as it is. */
   readonly read?: (text: string) => unknown;
 }
 
@@ -55,8 +55,8 @@ const tuningHelp =
 const asInSetup = 'as given to xcatha-setup; accepted for compatibility';
 
 /**
- * The options of xcatha-setup and xcatha-failover, in the order of their help: the only place that says what an option is. Help,
- * manual pages, completion and the example of /etc/xcatha.conf are made from it.
+ * The options of xcatha-setup and xcatha-failover, in the order of their help. This is their only definition: help, manual pages,
+ * completion and the example /etc/xcatha.conf are generated from it.
  */
 export const optionTable = {
   format: { flags: '--format <format>', generate: 'the output format', choices: formats },
@@ -137,7 +137,7 @@ export const optionTable = {
     problem: (text) => oneOf('symlink', 'bind')(text.toLowerCase()),
     read: (text: string) => text.toLowerCase(),
   },
-  // What may be wrong with the next two depends on other options: extrasProblems.
+  // The next two depend on other options, so extrasProblems validates them.
   shares: {
     flags: '--share <path>',
     setup:
@@ -159,7 +159,7 @@ export const optionTable = {
     generate: 'the resource that provides the shared directory; ID:promoted for a promotable clone',
     problem: resourceProblem,
   },
-  // What may be wrong with the next five depends on each other: drbdProblems, fileSystemProblems.
+  // The next five depend on each other, so drbdProblems and fileSystemProblems validate them.
   drbd: {
     flags: '--drbd <device>',
     setup: 'a blank disk of this node, to be replicated with DRBD and mounted on the shared directory',
@@ -211,7 +211,7 @@ export const optionTable = {
     problem: pingProblem,
     read: listOf,
   },
-  // Kept as they were given: their secrets stay in their files.
+  // Not parsed here, so that secrets stay in their files.
   fences: {
     flags: '--fence <device>',
     setup: `a fencing device to register, for one node or for all: ${fenceForm}; pass a secret as key=@/file`,
@@ -322,10 +322,10 @@ type TextOf<Row> = Row extends { repeats: true }
 
 type ValueOf<Row> = Row extends { read: (text: string) => infer Value } ? Value : TextOf<Row>;
 
-/** The options as they stand on the command line. */
+/** The options as given on the command line. */
 export type OptionTexts = { readonly [Name in keyof Table]?: TextOf<Table[Name]> };
 
-/** Their values. */
+/** The parsed options. */
 export type Options = { readonly [Name in keyof Table]?: ValueOf<Table[Name]> };
 
 /** What the administrator asked for. What is absent is worked out from the node, the cluster and the nodes that have joined. */
@@ -342,17 +342,17 @@ export interface SetupOptions extends Options {
 
 const rows = Object.entries(optionTable) as [keyof Table, OptionRow][];
 
-/** The names of an option as the help has them: "-v, --vip". */
+/** Returns an option's flags as the help shows them, such as "-v, --vip". */
 export function flagsOf(option: string): string {
   return rows.find(([name]) => name === option)?.[1].flags.replace(/ <.*/, '') ?? option;
 }
 
-/** What an option is called in the file of options: "vip". */
+/** Returns an option's key in /etc/xcatha.conf, such as "vip". */
 export function optionKey(option: string): string {
   return flagsOf(option).replace(/^(-\w, )?--/, '');
 }
 
-/** The values of the options that were given, valid or not. */
+/** Parses the given options without validating them. */
 export function optionValues(texts: OptionTexts): Options {
   return Object.fromEntries(
     rows.flatMap(([name, { read }]) => {
@@ -363,7 +363,7 @@ export function optionValues(texts: OptionTexts): Options {
   );
 }
 
-/** The reverse, for values that a journal has stored. */
+/** Converts parsed options, such as those in a journal, back to their command-line form. */
 export function optionTextsOf(values: Options): OptionTexts {
   return Object.fromEntries(
     rows.flatMap(([name, { repeats }]) => {
@@ -374,12 +374,12 @@ export function optionTextsOf(values: Options): OptionTexts {
   );
 }
 
-/** Whether an option is missing that the set-up cannot do without. */
+/** Whether an option that the set-up requires is missing. */
 export function lacksRequired(texts: OptionTexts): boolean {
   return rows.some(([name, { required }]) => required !== undefined && texts[name] === undefined);
 }
 
-/** Reads the options of the set-up. Judges the texts alone. @throws Refusal naming every bad one. */
+/** Parses and validates the set-up's options without examining the system. @throws Refusal naming every invalid one. */
 export function readOptions(texts: OptionTexts): SetupOptions {
   const problems = rows.flatMap(([name, { required, problem }]) => {
     const flag = `--${optionKey(name)}`;
@@ -405,7 +405,7 @@ export function readOptions(texts: OptionTexts): SetupOptions {
   return values as SetupOptions;
 }
 
-/** What decides what is done to a node, as it is given: two runs with the same were asked for the same. */
+/** Returns the options that determine what is done to a node, as a command line. Two runs with the same key are the same request. */
 export function optionsKey(options: Options & Request): string {
   const names = ['directory', 'nic', 'ip', 'hostname', 'netmask', 'database', 'attach', 'drbd'] as const;
   const given = names.filter((name) => options[name] !== undefined);
@@ -419,12 +419,12 @@ export function optionsKey(options: Options & Request): string {
   );
 }
 
-/** Where no shared storage is: the system's own, and what is gone after a boot. */
+/** Directories that cannot be shared storage: those of the operating system, and those cleared at boot. */
 const systemDirectories = /^\/(bin|boot|dev|etc|lib\d*|proc|run|sbin|sys|tmp|usr|var\/(lock|run|tmp))(?=\/|$)/;
 
 /**
- * Why a directory cannot be the shared one for where it lies. In one of the paths that are to lead to it, it would be copied into
- * itself, and then lead to itself.
+ * Returns why the shared directory cannot be at this location, if it cannot. Inside one of the shared paths, it would be copied into itself
+ * and then linked to itself.
  */
 export function directoryLocationProblem(directory: string): string | undefined {
   const isAround = (own: string) => `${trimSlash(directory)}/`.startsWith(`${own}/`);
@@ -441,7 +441,7 @@ function vipProblem(text: string): string | undefined {
   return family === 4 ? ipProblem(text) : 'must be an IPv4 address such as 10.0.0.100';
 }
 
-/** The name of the engine that a text means; a text that means none stays. */
+/** Returns the canonical name of a database engine. An unknown name is only converted to lower case. */
 function engineNamed(text: string): string {
   const engine = engineOf(text);
   return engine === 'other' ? text.toLowerCase() : engine;
@@ -456,7 +456,7 @@ function resourceProblem(text: string): string | undefined {
   return /^[A-Za-z_][\w.-]*$/.test(id) ? undefined : 'must be the id of a cluster resource';
 }
 
-/** What is wrong with the fencing devices, each by itself and together. */
+/** Returns the problems with the fencing options, individually and in combination. */
 export function fenceProblems({ fences = [], sbd, fencing }: Options): string[] {
   const problems = fences.flatMap((text) => {
     const problem = fenceProblem(text);
@@ -488,7 +488,7 @@ function pingProblem(text: string): string | undefined {
   return bad ? 'must be IP addresses to ping, such as the gateway, separated by commas' : undefined;
 }
 
-/** The words of a list, each once. */
+/** Splits a list and removes duplicates. */
 export function listOf(text: string): string[] {
   return [...new Set(wordsOf(text))];
 }

@@ -12,7 +12,7 @@ export class Refusal extends Error {
   }
 }
 
-/** Nothing but xCAT itself is missing on this node. */
+/** The only problem is that xCAT is not installed on this node. */
 export class XcatMissing extends Refusal {}
 
 /** A step failed, and the run was rolled back except for the leftovers. */
@@ -26,7 +26,7 @@ export class SetupFailure extends Error {
   }
 }
 
-/** The administrator stopped it: what was done stays, to be continued or rolled back. */
+/** The administrator interrupted the run. Its completed steps remain, to be resumed or rolled back. */
 export class Interrupted extends Error {
   constructor(readonly doneSteps: readonly string[]) {
     super('interrupted');

@@ -3,18 +3,18 @@ import { readLocalFile } from '../host/files/local-file';
 import type { ServiceName } from '../services/catalogue';
 import { writeLocalSet } from '../xcat/manifest';
 
-/** How far a removal has got: read again after it was killed. */
+/** The progress of a removal, so that it can resume after being killed. */
 const progressFile = '/var/lib/xcatha/home.json';
 
 /** Which of the data has been copied back to this node's own disk. */
 export interface CopyProgress {
   readonly set: string;
   readonly paths: readonly string[];
-  /** Copied whole, and about to take its place. */
+  /** The path that is completely copied and about to be moved into place. */
   readonly placing?: string;
   /**
-   * The claim on the shared directory under which it was copied. Another one there means that the shared
-   * data has changed since: what was copied back is old then.
+   * The owner's claim on the shared directory at the time of the copy. A different claim means that the shared data has changed since, so
+   * the copy is out of date.
    */
   readonly claim?: string;
   /** The services that were configured for the management node; undefined where there was none. */
@@ -41,7 +41,7 @@ export async function writeCopyProgress(progress: CopyProgress): Promise<CopyPro
   return progress;
 }
 
-/** What a removal on this node has noted, whatever has become of the shared data since. */
+/** The progress that a removal on this node has saved, even if the shared data has changed since. */
 export function savedProgress(set: string): CopyProgress | undefined {
   const text = readLocalFile(progressFile);
   const known = text === undefined ? undefined : (JSON.parse(text) as CopyProgress);

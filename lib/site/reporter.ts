@@ -1,4 +1,4 @@
-/** How a step ended, for the reader. */
+/** The result of a step, as shown to the user. */
 export type StepResult = 'passed' | 'already' | 'unneeded' | 'stopped' | 'failed';
 
 /** Receives the progress of a command that changes the site in steps: a set-up, a removal or a failover. */

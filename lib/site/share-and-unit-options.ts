@@ -5,7 +5,7 @@ import { databaseEngines } from '../xcat/layout';
 import { sharePathProblem } from './rules/shares';
 import { unitRefusal } from './rules/site-units';
 
-/** The options that `extrasProblems` looks at, valid or not. */
+/** The options that `extrasProblems` checks, not yet validated. */
 interface Given {
   readonly directory?: string;
   readonly database?: string;
@@ -13,7 +13,7 @@ interface Given {
   readonly units?: readonly string[];
 }
 
-/** What is wrong with the texts of --share and --unit. */
+/** Returns the problems with the values of --share and --unit. */
 export function extrasProblems(options: Given): string[] {
   const { directory = '', shares = [], units = [] } = options;
   const database = databaseEngines.find((engine) => engine === options.database) ?? 'sqlite';

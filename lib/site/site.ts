@@ -69,15 +69,15 @@ import { orderOf } from './rules/registration';
 export type Role = 'active' | 'passive' | 'plain';
 
 /**
- * All that can be asked of the site, as this node sees it; no answer changes anything. A new question is a line in the list at the end.
- * What it is wrapped in says where the answer is found, and so when there is none: its checks are skipped then.
+ * The facts that can be collected about the site from this node. Collecting them changes nothing. To add one, add a line to the list at the
+ * end. Its wrapper says where the value comes from, and so when it does not apply and its checks are skipped:
  *
- * - `fact`: on this node; `once` for what cannot fail
- * - `ofSetup`: the same, on a node that is set up
- * - `ofXcat`: by xCAT's programs, or at its paths such as /install, which lead to the shared directory on the management node
- * - `ofData`: in xCAT's data, which both nodes see on the shared directory
+ * - `fact`: from this node; `once` if it cannot fail
+ * - `ofSetup`: from this node, if it is set up
+ * - `ofXcat`: from xCAT's programs, or from paths such as /install, which lead to the shared directory on the active node
+ * - `ofData`: from xCAT's data, which both nodes see on the shared directory
  *
- * With a `request`, the answers are for the options of that set-up instead of the registered ones.
+ * With a `request`, the facts are for the options of that set-up instead of the registered ones.
  */
 export function siteQuestions(deadline: Deadline, request?: Request) {
   /** Undefined: no cluster software on this node. */
@@ -85,7 +85,7 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
   const ownSet = fact(readLocalSet);
   /** The data set that this node belongs to. */
   const localSet = once(async () => valueIfKnown(await ownSet()));
-  /** From the cluster, or where none answers, from what was attached here since the boot. */
+  /** Taken from the cluster or, if that does not answer, from what was attached here since boot. */
   const role = once(async (): Promise<Role> => {
     const here = valueIfKnown(await cluster());
     const resources = here?.situation.resources ?? [];
@@ -97,7 +97,7 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
   const registered = once(async () =>
     request ? requestedSettings(request) : configuredSettings(valueIfKnown(await cluster())?.cib),
   );
-  /** The same, but undefined on a node that was never set up and that the group is kept off: it needs nothing of this. */
+  /** Like `registered`, but undefined on a node that was never set up and that the group is banned from. */
   const settings = once(async () => {
     const here = valueIfKnown(await cluster());
     const isBarred = here && findConstraint(here.cib, `${locationPrefix}${here.node}`) !== undefined;
@@ -108,7 +108,10 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
 
   const ofSetup = <T>(look: (settings: Settings) => T | Promise<T>) =>
     fact(async () => look(settingsOrSkip({ settings: await settings() })));
-  /** While the storage hangs, one child waits for it and no second one. `directory`: the shared one, where xCAT's files are on it. */
+  /**
+   * Skipped on the active node while the storage hangs, so that no second child blocks on it. `directory`: the shared directory, if it
+   * holds xCAT's files.
+   */
   const ofXcat = <T>(look: (database: DatabaseEngine, directory: string | undefined) => T | Promise<T>) =>
     fact(async () => {
       const own = await settings();
@@ -124,7 +127,7 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
       return look(database, directory);
     });
 
-  /** Also on the passive node, which cannot read the tables. */
+  /** Also available on the passive node, which cannot read the tables. */
   const siteTable = ofXcat((_, directory) => siteSettings(directory, deadline));
   const tables = ofXcat(() => tableFacts(deadline));
   const fileTables = once(async () => {
@@ -178,11 +181,11 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
     ),
     /** corosync.conf; undefined where there is none. */
     corosync: once(() => readLocalFile(corosyncConf)),
-    /** The process of xcatha-setup that changes this node just now. */
+    /** The PID of the xcatha-setup that is changing this node now. */
     atWork: once(() => lockHolder(lockFile)),
-    /** Whether a run of it was interrupted. */
+    /** Whether a run of xcatha-setup was interrupted. */
     unfinished: fact(() => Journal.read()?.unfinished ?? false),
-    /** Whether a removal copies the data back, running or interrupted. */
+    /** Whether a removal, running or interrupted, has begun to copy the data back. */
     removing: fact(async () => {
       const set = valueOrSkip(await ownSet());
       return set !== undefined && savedProgress(set) !== undefined;
@@ -193,9 +196,9 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
     otherHolder: ofSetup(async (own) =>
       host.otherHolder(own, (await role()) === 'active', valueIfKnown(await cluster())?.situation, deadline),
     ),
-    /** The accounts that this node keeps itself. */
+    /** This node's local users and groups. */
     accounts: fact(localAccounts),
-    /** Whose files are in the shared data. */
+    /** The UIDs and GIDs that own files in the shared data. */
     owners: ofData(async (_, directory) => {
       if (directory === undefined) throw new Error('there is no data set');
       return fileOwners(directory, valueIfKnown(await storage()) ?? {}, deadline);
@@ -228,7 +231,7 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
     room: fact(() => host.localRoom(deadline)),
     tools: fact(toolFacts),
     missingAgents: once(host.missingAgents),
-    /** What is assumed of this distribution; undefined of one that is known. */
+    /** What is assumed about an unknown distribution; undefined for a known one. */
     assumptions: once(assumptions),
     missingOfXcat: once(async () => xcatInstallationProblems((await settings())?.directory ?? '/')),
     versions: ofXcat(async (database) =>
@@ -236,7 +239,7 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
     ),
     cfgloc: ofData(async (_, directory) => parseCfgloc(await cfglocText(directory, deadline))),
     databaseAnswer: ofData((database, directory) => databaseAnswer(database, directory, deadline)),
-    /** Clients of the database without access; looked for where its server runs. */
+    /** The database clients that lack access. Collected on the active node only. */
     withoutAccess: ofXcat(async (database) =>
       (await role()) === 'active' ? clientsWithoutAccess(database, deadline) : [],
     ),
@@ -332,7 +335,7 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
 /** The time to read all tables that name files, apart from the deadline of the other questions. */
 const fileTablesMs = 120_000;
 
-/** The same, and what only a set-up asks: about the xCAT that this node has on its own, and about the requested interface. */
+/** Extends siteQuestions with what only a set-up needs: facts about this node's own xCAT and the requested interface. */
 export function setupQuestions(deadline: Deadline, request: Request) {
   const site = siteQuestions(deadline, request);
   const ownCfgloc = once(() => readLocalFile(cfglocFile) ?? null);
@@ -355,7 +358,7 @@ export function setupQuestions(deadline: Deadline, request: Request) {
     ownCfgloc,
     ownEngine,
     inventory,
-    /** Where this node's xCAT leads out of the standard paths: the first node's own, or that of the management node. */
+    /** The paths outside the standard ones that xCAT uses: this node's own xCAT on the first node, else the management node's. */
     outside: fact(async () => outsidePlaces(await usedPlaces(ownTable), await standardData(), deadline)),
     hostFiles: fact(async () => {
       const limit = Deadline.in(fileTablesMs);
@@ -363,7 +366,7 @@ export function setupQuestions(deadline: Deadline, request: Request) {
     }),
     hostCredentials: fact(async () => hostCredentials({ policy: await ownTable('policy') }, await standardData())),
     mounts: once(readMounts),
-    /** An interface by the kernel's name, with its alias, and the state of its link. */
+    /** The kernel's name for an interface, with and without its alias, and its link state. */
     link: async (name: string) => {
       const text = await kernelNic(name, deadline);
       return { text, nic: splitAlias(text).nic, state: linkState(splitAlias(text).nic) };
@@ -371,12 +374,12 @@ export function setupQuestions(deadline: Deadline, request: Request) {
   };
 }
 
-/** All that the checks judge by. */
+/** All facts that the checks use. */
 export type Facts = Answers<ReturnType<typeof siteQuestions>>;
 
-// What checks presuppose. Each throws NotApplicable, with the reason, where there is no such thing on this node now.
+// Preconditions of checks. Each throws NotApplicable, with the reason, if it does not hold on this node now.
 
-/** What the management node is set up with: not before the set-up. */
+/** Returns the management node's settings. Skips the check before the set-up. */
 export function settingsOrSkip({ settings }: { readonly settings: Settings | undefined }): Settings {
   if (settings) return settings;
   throw new NotApplicable('this node is not set up');
@@ -385,7 +388,7 @@ export function settingsOrSkip({ settings }: { readonly settings: Settings | und
 const notActive = 'this node is not the management node';
 const storageSilent = 'the shared directory does not answer, see storage-answers';
 
-/** What is on the shared directory: not where it is mounted on the other node only, or does not answer, which has a check of its own. */
+/** Returns the facts of the shared directory. Skips the check if it is mounted on the other node only, or does not answer. */
 export function storageOrSkip(look: Pick<Facts, 'settings' | 'storage' | 'cluster' | 'role'>): StorageFacts {
   settingsOrSkip(look);
   const storage = valueIfKnown(look.storage);
@@ -406,21 +409,21 @@ export function isMountedElsewhere({
   return orderOf(cib, groupId) !== undefined || filesystemResources(cib, settings.directory).length > 0;
 }
 
-/** The cluster: not where there is none, or where it does not answer, which has a check of its own. */
+/** Returns the cluster. Skips the check if there is no cluster software, or the cluster does not answer. */
 export function clusterOrSkip({ cluster }: Facts): Cluster {
   if (!('known' in cluster)) throw new NotApplicable('the cluster does not answer, see cluster-running');
   if (cluster.known) return cluster.known;
   throw new NotApplicable('this node has no cluster software');
 }
 
-/** The cluster, with the group registered. */
+/** Returns the cluster. Skips the check unless the group is registered. */
 export function registeredCluster(look: Facts): Cluster {
   const cluster = clusterOrSkip(look);
   if (cluster.situation.resources.length > 0) return cluster;
   throw new NotApplicable('the group g-xcat is not registered');
 }
 
-/** Whether this node is the management node, with all that belongs to it, or the passive node: one that can become it. */
+/** Whether this node is active rather than passive. Skips the check if it is neither, or the group is starting or stopping here. */
 export function isActive(look: Facts): boolean {
   if (look.role === 'active') {
     const cluster = valueIfKnown(look.cluster);
@@ -437,12 +440,12 @@ export function requireActive(look: Facts): void {
   if (!isActive(look)) throw new NotApplicable(notActive);
 }
 
-/** Not in the middle of a set-up, which has a check of its own: what it is about to make is not there yet. */
+/** Skips the check during an unfinished set-up, which setup-finished reports. */
 export function requireFinished({ unfinished }: Facts): void {
   if (valueIfKnown(unfinished)) throw new NotApplicable('a run of xcatha-setup was interrupted, see setup-finished');
 }
 
-/** How long after a start or a probe the cluster may take to begin the next start, s. */
+/** How long the cluster may take after a start or a probe to begin the next start. */
 const pauseSeconds = 10;
 
 /** Whether a resource of the group is just being started or stopped, or is about to. */

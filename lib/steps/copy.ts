@@ -22,20 +22,20 @@ import type { StepIo } from './step';
 type CopyIo = Pick<StepIo, 'progress' | 'stop'>;
 
 const smallMs = 30_000;
-/** A copy takes the time it takes; the administrator sees it move and can stop it. */
+/** In effect no timeout: the administrator sees the progress of a copy and can interrupt it. */
 const copyMs = 7 * 24 * 3600 * 1000;
 
-/** Kept everywhere: owners by number, modes, hard links, holes. */
+/** Preserved on every file system: numeric owners, modes, hard links and sparse files. */
 const rsyncFlags = ['-aHS', '--numeric-ids', '--delete'];
 /**
- * ACLs and extended attributes. The SELinux label is no property of the data but of where it lies, and shared storage may not be able to
- * keep one.
+ * Preserves ACLs and extended attributes, except the SELinux label: that depends on a file's location, and shared storage may not support
+ * it.
  */
 const attributeFlags = ['-AX', '--filter=-x security.selinux'];
 
 /**
- * How rsync copies to or from a place on the shared directory. Each image of a compute node has programs with capabilities, on which it would
- * fail where none can be kept.
+ * Returns the rsync flags for copying to or from `place` in the shared directory. Extended attributes are skipped where the file system
+ * lacks them, because rsync would fail on the file capabilities in compute node images.
  */
 export function rsyncFlagsFor(place: string, mounts = readMounts()): string[] {
   return lacksAttributes(mountOf(mounts, place)?.type) ? rsyncFlags : [...rsyncFlags, ...attributeFlags];
@@ -58,7 +58,7 @@ export function mountFilters(from: string, to: string, mounts: readonly Mount[] 
   return rules.map((rule) => `--filter=${rule}`);
 }
 
-/** For a plan: what a copy of this tree does with the mounts in it. */
+/** Returns the lines of a plan that say what a copy does with the mounts inside `tree`. */
 export function mountsPlan(tree: string, mounts: readonly Mount[] = readMounts()): string[] {
   const top = pathBehindLinks(mounts, tree);
   const pseudo = pseudoMountsBelow(top, mounts);
@@ -73,14 +73,17 @@ export function leftOutText(mount: Mount): string {
   return `skip ${mountText(mount)}: a pseudo file system is mounted there`;
 }
 
-/** Where the copies of a node grow until they are complete. Another node's are no beginning of them: files of one size and time differ. */
+/**
+ * Returns the staging directory for a node's incomplete copies. Each node has its own, because another node's files may differ despite
+ * equal size and time.
+ */
 export function incomingDirectory(directory: string, node: string): string {
   return join(recordsDirectory(directory), 'incoming', node);
 }
 
 /**
- * Ends copies that a set-up which was killed has left running: they would write old data over new. They are known by the
- * place where only copies of ours grow. @throws Failure `copy-stays` when one does not die.
+ * Kills the rsync processes left by a killed set-up, which would overwrite new data with old. They are recognized by the staging directory
+ * in their arguments. @throws Failure `copy-stays` if one survives.
  */
 export async function killOrphanCopies(directory: string): Promise<void> {
   const place = incomingDirectory(directory, '');
@@ -90,7 +93,9 @@ export async function killOrphanCopies(directory: string): Promise<void> {
   throw new Failure('copy-stays', `rsync from an earlier run cannot be killed (process ${orphans().join(', ')})`);
 }
 
-/** Copies a local directory or file below an incoming place; one that this node does not have becomes an empty one. @throws as mirrorTree. */
+/**
+ * Copies a local directory or file into the staging directory `place`. A missing path becomes an empty directory. @throws as mirrorTree.
+ */
 export async function copyTree(path: string, place: string, copying: CopyIo, checksum: boolean): Promise<void> {
   if (isFile(path)) return copyFile(path, await targetIn(place, dirname(path)), basename(path), copying);
   const target = await targetIn(place, path);
@@ -101,13 +106,13 @@ export async function copyTree(path: string, place: string, copying: CopyIo, che
 const incomplete = 23;
 const vanished = 24;
 
-/** With `isLast`, files that could not be copied are an error: no copy follows. */
+/** With `isLast`, no further pass follows, so files that could not be copied are an error. */
 interface Pass {
   readonly checksum?: boolean;
   readonly isLast?: boolean;
 }
 
-/** Copies most of a local directory while others still write to it, so that little is left to do. @throws Failure `command-failed`. */
+/** Pre-copies a local directory while it is still in use, to shorten the final copy. @throws Failure `command-failed`. */
 export async function preCopy(
   path: string,
   place: string,
@@ -122,13 +127,13 @@ export async function preCopy(
     throw new Failure('command-failed', failureText(result));
 }
 
-/** Copies a single file to a name in a directory, with everything kept. @throws Failure `command-failed`. */
+/** Copies a single file to `directory`/`name`, preserving its attributes. @throws Failure `command-failed`. */
 export async function copyFile(from: string, directory: string, name: string, copying: CopyIo): Promise<void> {
   const flags = flagsBetween(from, directory).filter((flag) => flag !== '--delete');
   await runOk('rsync', [...flags, '--checksum', from, join(directory, name)], copyOptions(copying));
 }
 
-/** One of the two is on the shared directory. */
+/** Returns the rsync flags that both file systems support. Either path may be the one in the shared directory. */
 function flagsBetween(from: string, to: string): string[] {
   return rsyncFlagsFor(from).length < rsyncFlagsFor(to).length ? rsyncFlagsFor(from) : rsyncFlagsFor(to);
 }
@@ -148,7 +153,7 @@ function isDirectory(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
 }
 
-/** What has rsync show how far it is. */
+/** The flags that make rsync report its overall progress. */
 const progressFlags = ['--info=progress2', '--no-inc-recursive'];
 
 function copyOptions({ progress, stop }: CopyIo): RunOptions {
@@ -160,10 +165,9 @@ function copyOptions({ progress, stop }: CopyIo): RunOptions {
 }
 
 /**
- * Makes one directory the same as another one, with everything kept, and verifies that nothing differs: by size and time of
- * each file, or with `checksum` by reading all of both. Continues what a killed copy left there.
- * `keepIn`: the name of a directory in `to` where what is replaced or deleted there goes.
- * @throws Failure `command-failed`, `command-timeout`; Error when the copy differs.
+ * Makes `to` an exact copy of `from` and verifies it, by size and modification time or, with `checksum`, by content. Resumes an interrupted
+ * copy. `keepIn` names a directory in `to` that receives the files that are replaced or deleted.
+ * @throws Failure `command-failed`, `command-timeout`; Error if the copy differs.
  */
 export async function mirrorTree(
   from: string,
@@ -193,7 +197,7 @@ export function copyProgress(piece: string): string | undefined {
   return `${percent} %, ${bytesText(Number(bytes.replaceAll(',', '')))}, ${speed}, ${left} left`;
 }
 
-/** Makes the directories above a path's place on the shared directory, with the modes of the local ones. */
+/** Creates the parent directories of `path` below `directory`, with the modes of the local ones. */
 export async function makeParents(path: string, directory: string): Promise<void> {
   for (const parent of parentsOf(path).reverse()) {
     const mode = (statSync(parent, { throwIfNoEntry: false })?.mode ?? 0o755) & 0o7777;
@@ -201,12 +205,12 @@ export async function makeParents(path: string, directory: string): Promise<void
   }
 }
 
-/** Takes them away again, those that are empty. */
+/** Removes the parent directories of `path` below `directory`, if they are empty. */
 export async function removeEmptyParents(path: string, directory: string): Promise<void> {
   for (const parent of parentsOf(path)) await run('rmdir', [join(directory, parent)], { timeoutMs: smallMs });
 }
 
-/** Takes an incoming place away, when all that grew there has been moved. */
+/** Removes a staging directory after its copies have been moved into place. */
 export async function removeIncoming(paths: readonly string[], place: string): Promise<void> {
   for (const path of paths) await removeEmptyParents(path, place);
   for (const empty of [place, dirname(place)]) await run('rmdir', [empty], { timeoutMs: smallMs });
@@ -219,24 +223,24 @@ export function parentsOf(path: string): string[] {
   return parents;
 }
 
-/** Renames a tree within the shared directory. The caller has made sure that nothing is in the way. @throws Failure as runOk. */
+/** Renames a tree within the shared directory. The caller must ensure that `to` does not exist. @throws Failure as runOk. */
 export async function moveTree(from: string, to: string): Promise<void> {
   await runOk('mkdir', ['-p', dirname(to)], { timeoutMs: smallMs });
   await runOk('mv', ['--no-target-directory', from, to], { timeoutMs: smallMs });
 }
 
-/** Whether something is at a place on the shared directory. @throws Failure `storage-*`. */
+/** Whether `place` exists in the shared directory. @throws Failure `storage-*`. */
 export async function existsOnStorage(directory: string, place: string): Promise<boolean> {
   const { kinds } = await onStorage(directory, { op: 'kinds', paths: [place] }, Deadline.in(smallMs), storageLimitMs);
   return kinds[0] !== 'absent';
 }
 
-/** Waits until all that was written to the shared directory's file system is on the storage. @throws Failure as runOk. */
+/** Flushes the shared directory's file system to the storage. @throws Failure as runOk. */
 export async function flushStorage(directory: string): Promise<void> {
   await runOk('sync', ['--file-system', directory], { timeoutMs: 600_000 });
 }
 
-/** Removes a file of ours on the shared directory, or a directory of such; one that is not there is already removed. @throws Failure as runOk. */
+/** Removes one of xcatha's own files or directories from the shared directory, if it exists. @throws Failure as runOk. */
 export async function removeRecord(path: string): Promise<void> {
   await runOk('rm', ['-rf', path], { timeoutMs: smallMs });
 }

@@ -13,14 +13,14 @@ import {
 const renewEveryMs = 3000;
 const ownerTimeoutMs = 30_000;
 /**
- * Two set-ups that begin at the same time may both find no owner and both write their record; no cluster serialises them here.
- * After this time the later record has replaced the other, and both read whose it is.
+ * Nothing serializes set-ups, so two that begin together may both find no owner and both write the record. After this delay the later write
+ * has replaced the earlier one, and both read the same owner.
  */
 const settleMs = 2000;
 
 /**
- * This node's hold on the shared directory while the set-up writes there: the same owner record that the agent keeps, so that
- * neither another set-up nor a management node can start on half a copy. It is renewed in the background.
+ * This node's lease on the shared directory while the set-up writes there. It uses the agent's owner record, so that neither another set-up
+ * nor a management node can start on an incomplete copy. It is renewed in the background.
  */
 export class OwnerLease {
   private timer: NodeJS.Timeout | undefined;
@@ -36,7 +36,7 @@ export class OwnerLease {
     this.me = { ...claimant(node), bySetup: true };
   }
 
-  /** Takes the directory, unless it is held already. @throws Failure `owned`, `storage-*`. */
+  /** Acquires the lease, unless it is already held. @throws Failure `owned`, `storage-*`. */
   async take(): Promise<void> {
     if (this.timer) return this.require();
     const deadline = Deadline.in(ownerTimeoutMs + 15_000);
@@ -48,14 +48,14 @@ export class OwnerLease {
       throw new Failure('owned', `${why}: ${error.message}`);
     });
     this.timer = setInterval(() => {
-      // The copy itself may keep the storage busy for longer than one turn.
+      // The copy may slow the storage so much that a renewal outlasts the interval.
       this.renewal ??= this.renew().finally(() => {
         this.renewal = undefined;
       });
     }, renewEveryMs);
   }
 
-  /** @throws the Failure that ended the hold. */
+  /** Checks that the lease is still held. @throws the Failure with which it was lost. */
   require(): void {
     if (this.lost !== undefined) throw this.lost;
   }
@@ -66,7 +66,7 @@ export class OwnerLease {
     await releaseOwnership(this.directory, this.me, Deadline.in(15_000));
   }
 
-  /** Stops renewing and leaves the record as it is: the run ends here and a later one continues. */
+  /** Stops renewing the lease without releasing it, so that a later run can resume. */
   async pause(): Promise<void> {
     clearInterval(this.timer);
     this.timer = undefined;

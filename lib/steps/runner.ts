@@ -14,13 +14,13 @@ import {
 } from './step';
 import { isDataUsed, rollbackProblem } from './used-data';
 
-/** A step and what it found before anything was done. */
+/** A step and the result of its check. */
 export interface CheckedStep<AStep> {
   readonly step: AStep;
   readonly finding: StepPlan;
 }
 
-/** Lets every step look. @throws Refusal with all problems when a step is impossible, or with why one cannot look. */
+/** Runs the check of every step. @throws Refusal with all problems if a step is impossible, or with the error if a check fails. */
 export async function checkPlan<Context, AStep extends { check(context: Context): Promise<StepPlan> }>(
   steps: readonly AStep[],
   context: Context,
@@ -42,10 +42,10 @@ export function hasWork(checked: readonly CheckedStep<unknown>[]): boolean {
 }
 
 /**
- * Runs the steps of a set-up that have something to do. When one fails, all steps of this run are rolled back, unless a management
- * node has used its data.
- * @throws SetupFailure when a step failed; Interrupted when `stop` was raised, with the steps done so far left standing; Error when
- * all is done but the journal cannot say so.
+ * Runs the steps of a set-up that have something to do. If one fails, all steps of this run are rolled back, unless a management node has
+ * used the data.
+ * @throws SetupFailure if a step failed; Interrupted if `stop` was signalled, in which case completed steps remain; Error if all steps
+ * succeeded but the journal cannot be written.
  */
 export async function performPlan(
   checked: readonly CheckedStep<Step>[],
@@ -62,7 +62,10 @@ export async function performPlan(
   });
 }
 
-/** The same for a part of a run, which stays unfinished. Without `mayUndo` a failure leaves all as it is: later steps stand on these. */
+/**
+ * Like performPlan, but leaves the run unfinished in the journal. Unless `mayUndo` is set, a failure rolls nothing back, because later
+ * steps depend on these.
+ */
 export async function performSteps<Context extends DiskContext>(
   checked: readonly CheckedStep<Step<unknown, Context>>[],
   context: Context,
@@ -79,7 +82,7 @@ export async function performSteps<Context extends DiskContext>(
     await step.run?.({ ...running, context, memo, note: (noted) => journal.note(step.id, noted) });
     await journal.finish(step.id);
   };
-  // The steps claim the data again, and the owner record then no longer shows who has had it.
+  // Record this now: the steps claim the data again, and the owner record then no longer shows who used it.
   if (await isDataUsed(journal)) await journal.noteDataUsed();
   await runInOrder(checked, context, reporter, stop, perform, async (step, error) => {
     if (!step) return interrupted();
@@ -88,7 +91,7 @@ export async function performSteps<Context extends DiskContext>(
     await hold.pause();
     const obstacle = await rollbackProblem(journal);
     if (obstacle !== undefined) return new Error(`${failure}; not rolled back: ${obstacle}`);
-    // One that cannot be taken back alone is continued by the next run.
+    // An interrupted step without an undo of its own is resumed by the next run.
     const undone = stop.aborted ? [step].filter(({ undo }) => undo) : steps;
     const leftovers = await undoSteps(undone, journal, reporter);
     if (!stop.aborted) return new SetupFailure(failure, leftovers);
@@ -114,7 +117,7 @@ export async function performUnjournaled(
   }
 }
 
-/** Runs what a removal has to do. Run again after a failure, it continues there. @throws Error naming the step. */
+/** Runs the steps of a removal. After a failure, the next run resumes at the failed step. @throws Error naming the step. */
 export async function performRemoval(
   checked: readonly CheckedStep<RemovalStep>[],
   context: RemovalContext,
@@ -129,7 +132,10 @@ export async function performRemoval(
   });
 }
 
-/** Does with `perform` what there is to do. `ended` makes the error of a run that ends early: at a step, or stopped before one. */
+/**
+ * Calls `perform` for each step that has something to do. `ended` builds the error if the run ends early: in a step, or interrupted between
+ * steps.
+ */
 async function runInOrder<
   Context extends Pick<SetupContext, 'hold'>,
   AStep extends { title(context: Context): string },
@@ -164,8 +170,8 @@ async function runInOrder<
 }
 
 /**
- * Takes back, last first, those of `steps` that the journal has. Goes on when one cannot be taken
- * back; returns what is left, one sentence each. Only what could be taken back leaves the journal.
+ * Rolls back, in reverse order, those `steps` that are in the journal. A step that cannot be rolled back stays in the journal and does not
+ * stop the others. Returns one message for each such step.
  */
 export async function undoSteps(
   steps: readonly Pick<Step, 'id' | 'name' | 'undo'>[],

@@ -16,9 +16,9 @@ import type { DatabaseEngine } from '../xcat/layout';
 import type { Manifest, NodeRecord, Origin, OwnAddress } from '../xcat/manifest';
 import type { OwnerLease } from './owner-lease';
 
-/** What a step found when it looked. */
+/** The result of a step's check. */
 export type StepPlan =
-  /** All is as it should be. */
+  /** The step's goal is already met. */
   | { readonly state: 'done'; readonly found: string }
   /** There is something to do: descriptions or commands. */
   | { readonly state: 'todo'; readonly plan: readonly string[] }
@@ -27,7 +27,7 @@ export type StepPlan =
   /** It cannot be done: what is wrong, and what to do about it, one sentence each. */
   | { readonly state: 'impossible'; readonly problems: readonly string[] };
 
-/** Makes each of them. */
+/** Constructors for each state. */
 export const StepPlan = {
   done: (found: string): StepPlan => ({ state: 'done', found }),
   todo: (...plan: string[]): StepPlan => ({ state: 'todo', plan }),
@@ -35,13 +35,13 @@ export const StepPlan = {
   impossible: (...problems: string[]): StepPlan => ({ state: 'impossible', problems }),
 };
 
-/** What was found where there is nothing to do. */
+/** Returns the explanation of a step that is done or unneeded, and otherwise an empty string. */
 export function detailOf(finding: StepPlan): string {
   if (finding.state === 'done') return finding.found;
   return finding.state === 'unneeded' ? finding.why : '';
 }
 
-/** A further virtual address in its place on this node. */
+/** An extra virtual address, with its interface and prefix on this node. */
 export interface ExtraVip extends HeldAddress {
   readonly hostname?: string | undefined;
   /** The id of its resource, if the cluster has one. */
@@ -58,15 +58,15 @@ interface NodeContext {
   readonly database: DatabaseEngine;
   /** xCAT's paths, and where the data of each is on the shared directory. */
   readonly attachments: readonly Attachment[];
-  /** What this run and earlier ones have done here. */
+  /** The record of what this run and earlier ones have done on this node. */
   readonly journal: Journal;
-  /** By which this node owns the shared directory: taken before anything is written there. */
+  /** This node's lease on the shared directory. It must be taken before anything is written there. */
   readonly hold: OwnerLease;
 }
 
 /** The site's own paths and units (--share, --unit). */
 export interface Extras {
-  /** The paths beside xCAT's standard ones that are shared when this run ends. */
+  /** The paths other than xCAT's standard ones that are shared when this run ends. */
   readonly shares: readonly string[];
   /** Those of them that this run copies from this node. */
   readonly newShares: readonly string[];
@@ -74,7 +74,7 @@ export interface Extras {
   readonly units: readonly SiteUnit[];
 }
 
-/** What the steps of a set-up work with: the options, completed, and what was found before anything was changed. */
+/** The context of the set-up's steps: the completed options, and the facts gathered before anything was changed. */
 export interface SetupContext extends NodeContext, InheritedOptions, Extras {
   readonly options: SetupOptions;
   readonly drbd?: DrbdSetup | undefined;
@@ -84,9 +84,9 @@ export interface SetupContext extends NodeContext, InheritedOptions, Extras {
   readonly clusterAddresses: readonly string[];
   /** The group is registered. */
   readonly registered: boolean;
-  /** How it attaches the data, where it says: that may have been changed since the nodes were set up. */
+  /** How the registered group attaches the data, if it specifies that. It may have been changed since the nodes were set up. */
   readonly registeredAttach?: AttachMode | undefined;
-  /** It names no interface: each node's agent finds its own. */
+  /** The registered group names no interface, so each node's agent finds its own. */
   readonly findsOwnNic?: boolean;
   /** The node on which the group's virtual address is active. */
   readonly activeOn: string | undefined;
@@ -94,60 +94,60 @@ export interface SetupContext extends NodeContext, InheritedOptions, Extras {
   readonly hasWatchdog?: boolean;
   /** The registration would add xcat-network, the arbiter or a further address. */
   readonly addsLaterResources: boolean;
-  /** What the rules have found that does not stop the set-up. */
+  /** Warnings from the preflight checks. */
   readonly warnings: readonly string[];
-  /** The virtual address in its place on this node. */
+  /** The virtual address, with its interface and prefix on this node. */
   readonly address: HeldAddress;
-  /** The further virtual addresses, likewise: those that were given, and those that the pair has already. */
+  /** The extra virtual addresses: those that were given, and those that the pair already has. */
   readonly extraVips: readonly ExtraVip[];
-  /** What is on the shared directory. */
+  /** The manifest of the data set in the shared directory, if there is one. */
   readonly manifest: Manifest | undefined;
-  /** What the set was made of; undefined where an older xcatha has made it. */
+  /** Where the data set came from; undefined if an older release created it. */
   readonly origin: Origin | undefined;
   readonly owner: OwnerRecord | undefined;
   readonly records: readonly NodeRecord[];
-  /** This host did not belong to the set before: a record of its name may be that of former hardware. */
+  /** This host is new to the data set. A record with its name may belong to replaced hardware. */
   readonly isNew: boolean;
   /** Nodes with a record that have left the cluster, and whose place this new host takes. */
   readonly departed: readonly string[];
-  /** Nodes that corosync no longer has, and Pacemaker does. They are not among `clusterNodes`. */
+  /** Nodes that Pacemaker still knows but corosync does not. They are not in `clusterNodes`. */
   readonly unlisted: readonly string[];
-  /** Set where only the active node has the shared directory mounted: it reads and writes there for this node. */
+  /** Set if only the active node has the shared directory mounted. That node then reads and writes there for this one. */
   readonly relayed?: RelayedView | undefined;
   /** The type of the shared directory's file system, as mountinfo names it. */
   readonly fileSystem: string;
-  /** That file system in words, where it is local to this node: the shared storage is probably not mounted. */
+  /** A description of that file system if it is local to this node, which suggests that the shared storage is not mounted. */
   readonly ownFileSystem: string | undefined;
   readonly mode: Mode;
-  /** The engine that this node's xCAT is on before anything is done. */
+  /** The database engine that this node's xCAT uses before the set-up. */
   readonly engine: DatabaseEngine;
-  /** For the account of xCAT in a database server that it moves to; only there. */
+  /** The password for xCAT's database account; set only if the tables are migrated to a server. */
   readonly databasePassword: string | undefined;
-  /** What this node's xCAT contains, where its data will become the shared data. */
+  /** What this node's xCAT contains; set only if its data will become the shared data. */
   readonly inventory: Inventory | undefined;
-  /** How many nodes the xCAT of a node that joins knows itself: that stays on its disk. */
+  /** The number of nodes that a joining node's local xCAT defines. That data stays on its disk, unused. */
   readonly unusedNodes: number | undefined;
   readonly versions: Versions;
-  /** The accounts that this node keeps itself, and the addresses that stay with it. */
+  /** This node's local accounts and its non-virtual addresses. */
   readonly accounts: Accounts;
   readonly ownAddresses: readonly OwnAddress[];
 }
 
-/** The part of it that is known before the shared directory is mounted. */
+/** The part of the context that is known before the shared directory is mounted. */
 export type DiskContext = Pick<SetupContext, 'options' | 'node' | 'directory' | 'journal' | 'hold' | 'drbd'>;
 
-/** What the steps work with when a node that was set up leaves. */
+/** The context of the removal's steps. */
 export interface RemovalContext extends NodeContext {
   /** The virtual address. */
   readonly ip: string;
   readonly extraVips: readonly VirtualAddress[];
-  /** This node's set on the shared directory; undefined when it was copied back to another node. */
+  /** The manifest of this node's data set; undefined if the set was copied back to another node. */
   readonly manifest: Manifest | undefined;
   /** Paths that an administrator has added to the parameter `links`, and that the manifest does not list yet. */
   readonly linked: readonly string[];
   /** This node's set was copied back to another node. */
   readonly isElsewhere: boolean;
-  /** The set that has replaced it there. */
+  /** The id of the data set that has replaced this node's in the shared directory. */
   readonly replacedBy: string | undefined;
   /** The last claim on the shared directory; see OwnerRecord. */
   readonly claim: string | undefined;
@@ -157,9 +157,9 @@ export interface RemovalContext extends NodeContext {
   readonly withoutStorage?: boolean;
 }
 
-/** What any step has while it does something. */
+/** What a running step uses to report progress and to notice an interruption. */
 export interface StepIo extends Pick<Reporter, 'progress' | 'say' | 'warn'> {
-  /** The administrator wants to stop: a step that takes long ends early, by throwing. */
+  /** Aborted when the administrator interrupts the run. A long step should then throw. */
   readonly stop: AbortSignal;
 }
 
@@ -167,42 +167,39 @@ export interface StepRun<Memo = unknown, Context = SetupContext> extends StepIo 
   readonly context: Context;
   /** What an earlier attempt of this step noted before it was killed; undefined at the first attempt. */
   readonly memo: Memo | undefined;
-  /** Writes to the journal what undo will need. Called before the change that it describes. */
+  /** Writes to the journal what `undo` will need. Must be called before the change that it describes. */
   note(memo: Memo): Promise<void>;
 }
 
 /**
- * One step of the set-up. `check` changes nothing and does not throw for what it finds; `run` can be killed at any instant and
- * run again; `undo` takes back what `run` did, as far as it got, and can be run again too. Both throw what went wrong.
+ * One step of the set-up. `check` changes nothing, and returns the problems that it finds rather than throwing. `run` can be killed at any
+ * moment and run again. `undo` rolls back a complete or partial `run`, and can also be repeated. `run` and `undo` throw on failure.
  */
 export interface Step<Memo = unknown, Context = SetupContext> {
   readonly id: StepId;
   /** A short name, used where there is no context for a title. */
   readonly name: string;
-  /** What is true when the step is done. */
+  /** Describes the state after the step. */
   title(context: Context): string;
   /** False leaves the step out of the plan: it belongs to an option that the site does not use. */
   applies?(context: Context): boolean;
   check(context: Context): Promise<StepPlan>;
-  /** What the step cannot keep. Shown before the first change. */
+  /** Warnings about what the step cannot preserve, shown before the first change. */
   warnings?(context: Context): Promise<string[]>;
   run?(work: StepRun<Memo, Context>): Promise<void>;
   /**
-   * Takes an unfinished run back, by the memo alone: the cluster or the storage may be gone by then. Called where `run` has noted
-   * something: before that it has changed nothing. None where an earlier step takes back all that this one does.
+   * Rolls the step back using only the memo, since the cluster or the storage may be unavailable by then. It is called only if `run` has
+   * written a memo, before which it changes nothing. Omitted if the undo of an earlier step covers this one.
    */
   undo?(work: Pick<StepIo, 'progress' | 'warn'> & { readonly memo: Memo }): Promise<void>;
 }
 
-/**
- * One step of the removal. There is no way back from it: `run` can be killed at any instant and run again, and nothing of the
- * administrator's is deleted.
- */
+/** One step of the removal. It has no undo. `run` can be killed at any moment and run again, and never deletes the administrator's data. */
 export interface RemovalStep {
-  /** Its name for machines. */
+  /** The step's id in machine-readable output. */
   readonly id: string;
   title(context: RemovalContext): string;
-  /** As for a step of the set-up. */
+  /** False leaves the step out of the plan. */
   applies?(): boolean;
   check(context: RemovalContext): Promise<StepPlan>;
   run(work: StepIo & { readonly context: RemovalContext }): Promise<void>;

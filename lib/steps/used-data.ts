@@ -10,8 +10,8 @@ import { type OwnerRecord, readOwner } from '../shared-data/owner';
 import type { Journal } from '../site/journal';
 import { type Manifest, readAnyManifest } from '../xcat/manifest';
 
-// A rollback removes the data set that the run has made. That is right only until a management node has been started on it: from then on
-// it may hold the only copy of someone's work. Earlier releases let Pacemaker start even an unfinished set.
+// A rollback removes the data set that the run created. That is safe only until a management node has been started on it: after that it may
+// hold the only copy of someone's work. Earlier releases let Pacemaker start even an unfinished set.
 
 const limitMs = 30_000;
 
@@ -25,7 +25,7 @@ export async function isDataUsed(journal: Journal): Promise<boolean> {
   return journal.isDataUsed || !(await isOwnClaim(await readOwner(directory, deadline), manifest, journal));
 }
 
-/** Whether the last claim of the data was the run's own. Earlier releases do not say so in the record. */
+/** Whether the run itself made the last claim on the data. Earlier releases do not store that in the owner record. */
 async function isOwnClaim(owner: OwnerRecord | undefined, manifest: Manifest, journal: Journal): Promise<boolean> {
   if (owner?.bySetup) return true;
   if ((owner && owner.node !== journal.node) || running.all().length > 0) return false;

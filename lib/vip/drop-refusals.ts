@@ -5,9 +5,10 @@ import type { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
 import type { VipState } from './state';
 
-// An address arrives before its services and leaves after them. A failure here is only logged: clients are then refused.
+// A virtual address is added before its services start and removed after they stop. In between, refusals are dropped so that clients retry.
+// A failure here is only logged; clients are then refused.
 
-/** Makes clients of these addresses wait for a service that does not listen, for the parameter hold_time from now. */
+/** For the next hold_time, makes clients of these addresses wait instead of being refused when a service does not listen. */
 export async function holdClients(states: readonly VipState[], { deadline, log }: ActionContext): Promise<void> {
   await Promise.all(
     states.map(async ({ address: { ip }, holdMs }) => {
@@ -30,8 +31,8 @@ export async function endHold(ip: string, { deadline, log }: ActionContext): Pro
 // and the kernel ends the suppression by itself, so a killed action leaves nothing blocked.
 
 /**
- * From here on, ports are chosen by the kernel, as for NFS's lockd. They differ on each node, and a client looks up the new port only after
- * a refusal.
+ * The kernel assigns ports from this number up, for example to lockd. They differ between nodes, and a client looks up the new port only
+ * after a refusal.
  */
 const firstDynamicPort = 32_768;
 

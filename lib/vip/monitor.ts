@@ -15,7 +15,7 @@ interface ExpectedAddress {
   readonly prefix: number | undefined;
 }
 
-/** The kernel's name for the parameter nic. It is looked up only for a name that the start has not recorded. */
+/** Returns the kernel's name for the parameter nic. It is looked up only if the start has not recorded it. */
 export async function expectedNic(
   parameter: string | undefined,
   state: VipState | undefined,
@@ -25,7 +25,9 @@ export async function expectedNic(
   return splitAlias(await kernelNic(parameter, deadline)).nic;
 }
 
-/** Whether the address is gone, or without link. A probe needs no reason. @throws Failure `vip-taken`, `vip-elsewhere`. */
+/**
+ * Returns "not running" if the address is gone or has no link; a probe gets no exit reason. @throws Failure `vip-taken`, `vip-elsewhere`.
+ */
 export async function addressProblem(
   { ip, nic, prefix }: ExpectedAddress,
   checkLink: boolean,
@@ -64,7 +66,8 @@ export async function addressConflict(
   { depth, deadline }: ActionContext,
 ): Promise<Outcome | undefined> {
   if (depth < 10 || nic === undefined) return undefined;
-  // The first monitors follow the start at once, and under load the cluster starts nothing else before they have ended.
+  // Skip the check right after the start's own: the first monitors follow at once, and under load the cluster starts nothing else until
+  // they end.
   if (state?.askedAt !== undefined && uptimeSeconds() - state.askedAt < 1) return undefined;
   const { otherHostAnswering } = await import('../host/network/neighbours.js');
   const other = await otherHostAnswering(ip, nic, deadline, true);

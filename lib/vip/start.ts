@@ -26,7 +26,7 @@ interface Options {
   readonly hold_time: number;
 }
 
-/** Chooses the interface, prefix and host name, and records them. @throws Failure `link-down`, or as placeFor and hostnameOf. */
+/** Chooses the interface, prefix and host name, and records them. @throws Failure `link-down`, or as addressPlacement and hostnameOf. */
 export async function planAddress(ip: string, options: Options, context: ActionContext): Promise<VipState> {
   const nic = options.nic === undefined ? undefined : await kernelNic(options.nic, context.deadline);
   const address = addressPlacement(ip, nic, options.cidr_netmask, await heldAddresses(context.deadline));

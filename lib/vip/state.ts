@@ -22,8 +22,8 @@ export interface VipState {
 export const vipState = new ResourceMemory<VipState>('vip', 'xcat-vip', { address: 'object' });
 
 /**
- * What an address sets in this node's name resolution. It yields to the addresses of its family before it, the main one above all: their name
- * would otherwise resolve to it, and the resolver asks only three name servers.
+ * Returns the name resolution settings of an address. Earlier addresses of the same family, above all the main one, take precedence: their
+ * name would otherwise resolve to this address, and the resolver asks only three name servers.
  */
 export function nameSettingsOf({ address, hostname, entry, nameserver = true }: VipState): NameSetting[] {
   const family = vipState.all().filter((other) => familyOf(other.address.ip) === familyOf(address.ip));

@@ -16,7 +16,7 @@ const memory = new ResourceMemory<AttachedSet>('shareddata', 'xcat-shareddata', 
   directory: 'string',
   attachments: 'list',
 });
-/** How long working storage needs at most for one small request, ms; over the network, a server may be busy with a copy. */
+/** The longest that healthy storage needs for one small request. A network server (`far`) may be busy with a copy. */
 const quickMs = { near: 2000, far: 5000 };
 
 /** What a resource of xcat-shareddata attached on this node since this boot; written before the first path is touched. */
@@ -24,7 +24,7 @@ export interface AttachedSet {
   readonly boot: string;
   readonly directory: string;
   readonly attachments: readonly Attachment[];
-  /** Since when all of it is attached, in seconds after boot; undefined until then, and where an older xcatha attached it. */
+  /** When all paths were attached, in seconds after boot; undefined until then, or if an earlier release attached them. */
   readonly since?: number | undefined;
   /** Configured paths that stay local, because their data has never been copied to the shared directory. */
   readonly leftOut?: readonly string[] | undefined;
@@ -32,14 +32,14 @@ export interface AttachedSet {
   readonly adding?: Attachment | undefined;
 }
 
-/** Remembers what a resource is about to attach, or that all of it is attached since a moment. Throws system errors. */
+/** Records what a resource is about to attach, or with `since`, that it has attached all of it. Throws system errors. */
 export function rememberAttached(resource: string, set: Omit<AttachedSet, 'boot'>): void {
   memory.remember(resource, { boot: bootId(), ...set });
 }
 
 /**
- * Whether a process began before the shared data was attached here. Then it may work on this node's own data: its open
- * files stay open, wherever the paths lead now (docs/xcat.md, section 4). False where the time of attaching is not known.
+ * Whether a process started before the shared data was attached here. If so, it may still have this node's local files open, wherever the
+ * paths lead now (docs/xcat.md, section 4). False if the time of attaching is not known.
  */
 export function predatesSharedData(pid: number): boolean {
   const since = attachedSet()?.since;
@@ -56,12 +56,12 @@ export function forgetAttached(resource: string): void {
   memory.forget(resource);
 }
 
-/** All that is attached here since this boot, by whichever resources, or by all but the given one. */
+/** The sets that resources have attached here since boot, except that of the resource `exceptFor`. */
 export function attachedSets(exceptFor?: string): AttachedSet[] {
   return memory.all(exceptFor).filter((set) => set.boot === bootId());
 }
 
-/** The set that xCAT itself is on: where several are attached, the one with its configuration. */
+/** The set that xCAT uses: if several are attached, the one with its configuration directory. */
 export function attachedSet(): AttachedSet | undefined {
   const sets = attachedSets();
   const holds = ({ attachments }: AttachedSet) => attachments.some(({ path }) => path === configurationDirectory);
@@ -73,8 +73,8 @@ export function currentAttachments(): Attachment[] {
 }
 
 /**
- * Keeps xCAT off this node's own data: the local tables of a passive node are empty, and xcatd would start on them and answer 0
- * to everything (docs/xcat.md, section 4). On a node that was never set up there is nothing to compare with.
+ * Keeps xCAT from running on this node's local data: a passive node's tables are empty, and xcatd would start on them and report success
+ * for everything (docs/xcat.md, section 4). A node that was never set up only gets a warning.
  * @throws Failure `data-not-attached`.
  */
 export function requireSharedData(log: Log): void {
@@ -83,7 +83,7 @@ export function requireSharedData(log: Log): void {
     log.warning(`this node was not set up by xcatha-setup: taking ${configurationDirectory} as it is`);
     return;
   }
-  // Newer content in the place of another path waits for a restart of xcat-shareddata, and keeps nobody from the tables.
+  // Newer content that has replaced another path waits for a restart of xcat-shareddata, and does not affect the tables.
   const isMissed = (one: Attachment) => one.path === configurationDirectory || replacementAt(one) === undefined;
   const detached = set ? notAttached(set.attachments).filter(isMissed) : [{ path: configurationDirectory }];
   if (detached.length === 0) return;
@@ -91,7 +91,7 @@ export function requireSharedData(log: Log): void {
   throw new Failure('data-not-attached', `${what} on this node is not the shared data; start xcat-shareddata first`);
 }
 
-/** Holds a database server back from data that would stay behind when the management node moves. @throws Failure `data-not-shared`. */
+/** Keeps a database server from using data that would not move with the management node. @throws Failure `data-not-shared`. */
 export function requireOnSharedData(path: string): void {
   const shared = currentAttachments().map((attachment) => attachment.path);
   if (shared.length === 0 || isBelow(path, shared)) return;
@@ -99,7 +99,7 @@ export function requireOnSharedData(path: string): void {
   throw new Failure('data-not-shared', text);
 }
 
-/** A path as programs may know it: by its own name, and by that of its place on the shared directory. */
+/** The names under which programs may know a path: its own, and its location on the shared directory. */
 export function namesOfPath(path: string): string[] {
   const attachment = currentAttachments().find((candidate) => isBelow(path, [candidate.path]));
   return attachment ? [path, `${attachment.source}${path.slice(attachment.path.length)}`] : [path];
@@ -110,7 +110,7 @@ export function attachedPlaces(): string[] {
   return currentAttachments().flatMap(({ path, source }) => [path, source]);
 }
 
-/** Whether the shared directory answers at once, or each of several; true where none is attached. */
+/** Whether every attached shared directory answers promptly; true if none is attached. */
 export async function sharedStorageAnswers(): Promise<boolean> {
   const questions = attachedSets().map(({ directory }) => {
     const limit = quickMs[isNetworkMount(mountOf(readMounts(), directory)) ? 'far' : 'near'];

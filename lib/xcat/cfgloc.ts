@@ -5,7 +5,7 @@ import { databaseServers, type ServerEngine, serverEngines } from './database-se
 import { configurationDirectory, type DatabaseEngine } from './layout';
 import { readShared } from './manifest';
 
-/** Where xCAT writes down how it reaches its database. */
+/** The file that tells xCAT how to connect to its database. */
 export const cfglocFile = `${configurationDirectory}/cfgloc`;
 
 export interface DatabaseLocation {
@@ -18,7 +18,7 @@ export interface DatabaseLocation {
   readonly flaw?: string;
 }
 
-/** How a database server is reached, and as whom. The password is for the client program alone: never for a message. */
+/** The connection parameters of a database server. Pass the password only to the client program, never into a message. */
 export interface DatabaseConnection {
   readonly host: string;
   readonly port: number;
@@ -27,7 +27,7 @@ export interface DatabaseConnection {
   readonly password: string;
 }
 
-/** Reads the text of cfgloc, leaving the password where it is; a file that is not there (null) means SQLite. */
+/** Parses the text of cfgloc, without the password. A missing file (null) means SQLite. */
 export function parseCfgloc(text: string | null): DatabaseLocation {
   const source = sourceOf(text);
   const flaw = flawOf(text ?? '');
@@ -45,7 +45,10 @@ export function requireUsable({ flaw }: DatabaseLocation): void {
 /** The drivers of Perl's DBI, whose names are case-sensitive. */
 const drivers = ['SQLite', 'Pg', 'mysql', 'MariaDB'];
 
-/** xCAT passes the first line to DBI as it is, but for the LF. The line has a password, so it is never quoted. */
+/**
+ * Why xCAT cannot use the file: it passes the first line to DBI unchanged, except for the LF. Messages never quote the line, which has a
+ * password.
+ */
 function flawOf(text: string): string | undefined {
   const [first = ''] = /^[^\n]*\n?/.exec(text) ?? [];
   const form = encodingProblem(first);
@@ -87,7 +90,7 @@ function sourceOf(text: string | null): string {
   return lineOf(text ?? '').split('|')[0] ?? '';
 }
 
-/** The line that was meant, however the file was saved. Of UTF-16 that was read as UTF-8, the ASCII characters are left. */
+/** The intended line, whatever the file's encoding and line endings. UTF-16 that was read as UTF-8 is reduced to its ASCII characters. */
 function lineOf(text: string): string {
   const lines = textLines(text.includes('\0') ? text.replace(/[\0\uFFFD\uDCFE\uDCFF]/g, '') : text).map((line) =>
     line.trim(),
@@ -99,7 +102,7 @@ function settingOf(source: string, name: string): string | undefined {
   return new RegExp(`[:;]${name}=([^;]+)`, 'i').exec(source)?.[1];
 }
 
-/** The engine that a word means in cfgloc, in the output of `lsxcatd -d` or to people; in any capitals. */
+/** The engine for a name used in cfgloc, in the output of `lsxcatd -d` or by users. Case is ignored. */
 export function engineOf(word: string): DatabaseLocation['engine'] {
   const name = word.toLowerCase();
   const isMeant = (engine: ServerEngine) => [engine, ...databaseServers[engine].aliases].some((one) => one === name);

@@ -12,9 +12,9 @@ import { storageLimitMs } from './manifest';
 const commandLimitMs = 15_000;
 
 /**
- * Runs an xCAT command under a time limit: it has none of its own, and hangs with xcatd or its database (docs/xcat.md, section 2). All
- * of them read root's certificate on the shared directory, so that on dead storage they would never end: none is started there, and one
- * that the storage died under counts as the child that waits for it. @throws Failure `storage-*`.
+ * Runs an xCAT command with a timeout: it has none of its own, and hangs if xcatd or the database does (docs/xcat.md, section 2). Every
+ * command reads root's certificate from the shared directory, and would block forever on hung storage. So the storage is tested first, and
+ * a command that gets stuck later is recorded as the child that waits for it. @throws Failure `storage-*`.
  */
 export async function xcat(command: string, args: readonly string[], options: RunOptions): Promise<CommandResult> {
   const directory = attachedSet()?.directory;
@@ -29,23 +29,23 @@ export async function xcat(command: string, args: readonly string[], options: Ru
 }
 
 /**
- * Runs one of xCAT's make commands. It may take minutes with some thousand nodes (docs/xcat.md, section 7), and xcatd goes on with
- * it when we are killed: so only the deadline of the action ends the wait. @throws Failure `make-failed`.
+ * Runs one of xCAT's make commands, limited only by the action's deadline. It may take minutes with thousands of nodes (docs/xcat.md,
+ * section 7), and xcatd continues it even if the client is killed. @throws Failure `make-failed`.
  */
 export async function make([command = '', ...args]: readonly string[], deadline: Deadline): Promise<void> {
   const result = await xcat(command, args, { deadline, timeoutMs: deadline.remaining() });
   if (result.code !== 0) throw new Failure('make-failed', failureText(result));
 }
 
-/** For how long xcatd may neither take up nor end a request until it counts as hung, ms: with others at work, and alone with ours. */
+/** xcatd counts as hung if it neither accepts nor finishes a request for this long: `busy` with other requests, `idle` with only ours. */
 const standstillMs = { busy: 30_000, idle: 15_000 };
 
 /** From this many requests on, xcatd counts as full: it serves some 64 at a time, unless site.xcatmaxconnections says otherwise. */
 const fullRequestCount = 60;
-/** A full xcatd still works as long as one of its requests is younger than this, s. */
+/** A saturated xcatd counts as working while one of its requests is younger than this. */
 const freshSeconds = 600;
 
-/** Whether xcatd takes no further request only because it is full, not because it hangs. */
+/** Whether xcatd accepts no more requests because it is at its connection limit, rather than hung. */
 function isSaturated(requests: readonly number[]): boolean {
   const since = uptimeSeconds() - freshSeconds;
   return requests.length >= fullRequestCount && requests.some((pid) => (processStartTime(pid) ?? 0) > since);
@@ -57,9 +57,9 @@ function requestsUnderWay(): number[] {
 }
 
 /**
- * Puts a question to xcatd, for as long as the caller has time. xcatd serves some 64 requests at a time and lets the others wait
- * (site.xcatmaxconnections): with consoles whose BMCs do not answer, or while many nodes boot, for half a minute and longer
- * (docs/xcat.md, section 2). That is busy; hung is one that neither takes up a request nor ends one, though it could.
+ * Sends a request to xcatd and waits until the deadline. xcatd serves about 64 requests at a time and queues the rest
+ * (site.xcatmaxconnections), for half a minute or more while many nodes boot or consoles wait for unreachable BMCs (docs/xcat.md, section
+ * 2). That counts as busy. It counts as hung if it has capacity, but neither accepts nor finishes a request.
  * @throws Failure `xcatd-hung`, `xcatd-busy`, `storage-*`.
  */
 async function ask(command: string, args: readonly string[], deadline: Deadline): Promise<CommandResult> {
@@ -143,7 +143,7 @@ export async function readTable(table: string, deadline: Deadline): Promise<Row[
   return rowsIn(answer, table);
 }
 
-/** How long a command may take that has no xcatd to ask and loads all plugins itself, ms. */
+/** The timeout of a command that runs without xcatd and loads all plugins itself. */
 const bypassMs = 30_000;
 
 /** The rows of one of SQLite's tables while no xcatd runs. @throws Failure `xcat-table`. */
@@ -174,11 +174,11 @@ export function parseTable(text: string): Row[] {
   return rows.map((row) => Object.fromEntries(header.map((column, index) => [column, row[index] ?? ''])));
 }
 
-/** What of the site table the services depend on. */
+/** The settings of xCAT's site table that the services depend on. */
 export interface SiteTable {
   readonly master: string;
   readonly domain?: string | undefined;
-  /** Which DHCP server xCAT works with: auto, isc or kea, where it says. */
+  /** The DHCP server that xCAT uses, if set: auto, isc or kea. */
   readonly dhcpBackend?: string | undefined;
   /** Whether other hosts provide the site's DNS and DHCP. */
   readonly externalDns?: boolean;
@@ -201,7 +201,7 @@ export interface SiteTable {
 /** The port that xCAT's clients connect to, whatever site.xcatdport says, unless XCATHOST names another (docs/xcat.md, section 2). */
 export const defaultXcatdPort = 3001;
 
-/** Before anybody knows, with xCAT's usual ports. */
+/** The defaults until the site table has been read, with xCAT's standard ports. */
 export const unknownSite: SiteTable = { master: '', xcatdPort: defaultXcatdPort, installPort: 3002 };
 
 /** @throws as readTable. */
@@ -242,8 +242,8 @@ export function isSet(value = ''): boolean {
 }
 
 /**
- * The nodes that xCAT knows; none when xcatd does not say. By the table, since `nodels` into a pipe may print a part of them
- * and end with 0 (seen with 200 nodes on a busy xCAT 2.19). @throws Failure `storage-*`.
+ * The nodes defined in xCAT; empty if xcatd does not answer. This reads the table, because `nodels` into a pipe may print only some of them
+ * and still exit 0 (seen with 200 nodes on a busy xCAT 2.19). @throws Failure `storage-*`.
  */
 export async function definedNodes(deadline: Deadline): Promise<string[]> {
   const answer = await xcat('tabdump', ['nodelist'], { deadline });
@@ -255,7 +255,7 @@ export async function serviceNodes(deadline: Deadline): Promise<string[]> {
   const rows = await readTable('servicenode', deadline);
   const named = rows.filter(isEnabled).flatMap(({ node }) => node || []);
   if (named.length === 0) return [];
-  // Groups too: what remains is names.
+  // The table may name groups, which nodels expands.
   const answer = await xcat('nodels', [named.join(',')], { deadline });
   return answer.stdout.split('\n').filter((name) => /^[\w.-]+$/.test(name));
 }

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { isEnabled, type Row } from './client';
 
-// The settings by which xCAT keeps data elsewhere than in its standard directories (docs/xcat.md, section 6).
+// The settings that make xCAT keep data outside its standard directories (docs/xcat.md, section 6).
 
 /** A path in one of xCAT's tables. */
 export interface NamedPlace {

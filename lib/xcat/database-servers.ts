@@ -10,14 +10,14 @@ export interface ServerPaths {
   readonly shared: readonly string[];
 }
 
-/** What everybody needs to know of a database server that xCAT can use; lib/database knows how it is run. */
+/** The basic properties of a database server that xCAT can use. lib/database has the code that runs it. */
 interface DatabaseServer {
   /** For messages. */
   readonly title: string;
-  /** What else it is called, in lower case: by xCAT in cfgloc, and by people. */
+  /** Its other names, in lower case, as used in cfgloc or by users. */
   readonly aliases: readonly string[];
   readonly port: number;
-  /** On a distribution that nobody has described they are looked for. */
+  /** The paths for each distribution family. On an unknown one they are detected. */
   readonly places: Readonly<Record<Exclude<DistributionFamily, 'unknown'>, ServerPaths>> & {
     readonly unknown: () => ServerPaths;
   };
@@ -46,7 +46,7 @@ export function findMariadb(isConfigured = existsSync('/etc/mysql')): ServerPath
   return isConfigured ? mariadbWithConfig : mariadbDataOnly;
 }
 
-/** The one list of them, which parameters, options and texts follow. */
+/** The supported database servers. Parameters, options and messages are derived from this list. */
 export const databaseServers = {
   postgresql: {
     title: 'PostgreSQL',

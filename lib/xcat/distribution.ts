@@ -1,46 +1,46 @@
 import { type OsRelease, osRelease } from '../host/os-release';
 
-/** Distributions that name their units alike, and keep databases in the same places; `unknown`: nobody has described it. */
+/** Distributions that have the same unit names and database paths. `unknown` is any that is not in the table below. */
 export type DistributionFamily = 'debian' | 'redHat' | 'suse' | 'unknown';
 
 /**
- * What a unit is called, without `.service`: the same everywhere, or by distribution. The first that is installed is the one.
- * `unknown` has every name that xCAT itself looks for, in its order (docs/xcat.md, section 9).
+ * The possible names of a unit, without `.service`: one list, or one for each family. The first installed name is used. `unknown` lists
+ * every name that xCAT itself looks for, in xCAT's order (docs/xcat.md, section 9).
  */
 export type UnitNames = readonly string[] | Readonly<Record<DistributionFamily, readonly string[]>>;
 
-/** What a unit is called on a distribution, this node's unless given. */
+/** Returns the possible names of a unit on a distribution, by default this node's. */
 export function unitNames(names: UnitNames, { family, assumed }: Distribution = thisDistribution()): readonly string[] {
   return 'debian' in names ? names[assumed ? 'unknown' : family] : names;
 }
 
-/** The two DHCP servers that xCAT can work with, by its own names for them. */
+/** The two DHCP servers that xCAT supports, as site.dhcpbackend names them. */
 export type DhcpBackend = 'isc' | 'kea';
 
-/** All that differs between distributions for us. */
+/** The properties that differ between distributions. */
 export interface Distribution {
   /** For messages, such as `Debian 12`. */
   readonly name: string;
-  /** Its family, or that of a distribution that it is made from. */
+  /** Its family, or that of the distribution it is derived from. */
   readonly family: DistributionFamily;
-  /** Not in the table: units are looked for under all names. */
+  /** This release is not in the table, so units are looked up under all known names. */
   readonly assumed: boolean;
-  /** The DHCP server that xCAT takes where site.dhcpbackend does not say. */
+  /** The DHCP server that xCAT uses if site.dhcpbackend is not set. */
   readonly dhcp: DhcpBackend;
 }
 
 /** A distribution, or several that are alike. */
 interface DistributionEntry {
-  /** ID in os-release, in any capitals. */
+  /** ID in os-release, case-insensitive. */
   readonly ids: readonly string[];
-  /** The VERSION_IDs that are known to be as described; of others, and where there is none, that is assumed. */
+  /** The VERSION_IDs that this entry is known to describe. Any other version counts as `assumed`. */
   readonly versions?: RegExp;
   readonly family: Exclude<DistributionFamily, 'unknown'>;
-  /** The first release on which xCAT takes Kea for DHCP; none: it takes ISC dhcpd (docs/xcat.md, section 9). */
+  /** The first release on which xCAT defaults to Kea. Without it, xCAT defaults to ISC dhcpd (docs/xcat.md, section 9). */
   readonly keaFrom?: number;
 }
 
-/** The distributions that xCAT is run on. Those that are made from one of them are taken to be like it. */
+/** The distributions that xCAT runs on. Derivatives are treated like their parent. */
 const table: readonly DistributionEntry[] = [
   { ids: ['debian'], versions: /^1[23]$/, family: 'debian' },
   { ids: ['ubuntu'], versions: /^2[24]\.04$/, family: 'debian', keaFrom: 22.04 },
@@ -58,7 +58,7 @@ export function thisDistribution(): Distribution {
   return here;
 }
 
-/** The distribution that an os-release means. */
+/** Identifies a distribution from its os-release fields. */
 export function distributionOf({ id, like, version }: OsRelease): Distribution {
   const own = rowOf(id);
   const relative = [own, ...like.map(rowOf)].find((row) => row !== undefined);

@@ -10,7 +10,7 @@ import { Failure } from '../ocf/failure';
 import { xcat } from './client';
 import { attachmentsOf, configurationDirectory, xcatdUnit } from './layout';
 
-/** Why xCAT counts as not installed on this node; undefined where it is. */
+/** Returns why xCAT counts as not installed on this node, or undefined if it is installed. */
 export function notInstalledReason(): string | undefined {
   if (!existsSync('/opt/xcat/bin/lsxcatd') && !existsSync('/opt/xcat/bin/tabdump')) {
     return 'xCAT is not installed (no /opt/xcat)';
@@ -18,7 +18,7 @@ export function notInstalledReason(): string | undefined {
   return installedUnit([xcatdUnit]) ? undefined : `xCAT's server is not installed (no ${xcatdUnit} unit)`;
 }
 
-/** What is missing of an installed and configured xCAT on this node, each with what to do; empty when it is all there. */
+/** Returns a message with advice if xCAT is not installed or not configured on this node; otherwise an empty list. */
 export function xcatInstallationProblems(sharedDirectory: string): string[] {
   const missing = notInstalledReason();
   if (missing !== undefined) {
@@ -26,14 +26,14 @@ export function xcatInstallationProblems(sharedDirectory: string): string[] {
     return [`${missing}: ${advice}`];
   }
   const isAttached = notAttached(attachmentsOf(sharedDirectory, [configurationDirectory])).length === 0;
-  // On the shared directory the manifest says what is there, and looking would touch storage that may be dead.
+  // Do not look into an attached directory: the manifest lists its contents, and the storage may be dead.
   if (isAttached || hasTables(configurationDirectory)) return [];
-  // Killed between putting the directory aside and putting the link in its place.
+  // An attach was killed after it had moved the directory aside and before it created the link.
   if (!existsSync(configurationDirectory) && hasTables(asidePath(configurationDirectory))) return [];
   return [`xCAT is installed but not configured (no tables in ${configurationDirectory}): run xcatconfig -i first`];
 }
 
-/** Whether xCAT has been configured in a directory: tables of SQLite, or the place of a database server. */
+/** Whether a directory holds a configured xCAT: SQLite tables, or a cfgloc that names a database server. */
 function hasTables(directory: string): boolean {
   return existsSync(join(directory, 'site.sqlite')) || existsSync(join(directory, 'cfgloc'));
 }
@@ -41,16 +41,15 @@ function hasTables(directory: string): boolean {
 /** Where xCAT's build puts its version: `'Version '    . '2.19.0' . ' (git commit …`. */
 const versionFile = '/opt/xcat/lib/perl/xCAT/Version.pm';
 
-/** The version in the text of that file. */
+/** Extracts the version from the text of `versionFile`. */
 export function versionIn(text: string): string | undefined {
   return /'Version '\s*\.\s*'(\d[^'\s]*)'/.exec(text)?.[1];
 }
 
 /**
- * The version of the xCAT on this node, for example 2.17.0; undefined when it does not say. From its file where that tells it:
- * a command has to wait for xcatd and its database, which may be at the virtual address, and that on no node yet. Without a
- * running xcatd the client answers itself (XCATBYPASS), which takes a second longer; so it does while xcatd comes up or goes
- * down, as it may just after a run that was killed.
+ * Returns the xCAT version on this node, such as 2.17.0, or undefined if it is unknown. The version file is tried first, because a command
+ * has to wait for xcatd and its database, which may be at a virtual address that is not up yet. If xcatd does not run, or is starting or
+ * stopping (as after a killed run), the client runs with XCATBYPASS, which takes a second longer.
  */
 export async function xcatVersion(deadline: Deadline): Promise<string | undefined> {
   const written = versionIn(readLocalFile(versionFile) ?? '');
@@ -64,14 +63,14 @@ async function versionFrom(env: Readonly<Record<string, string>>, deadline: Dead
   return /^Version\s+(\S+)/m.exec(answer.stdout)?.[1];
 }
 
-/** The word for "go-xcat where it is there, else the packages of the configured repositories". */
+/** The value that means: use go-xcat if it is installed, otherwise the package manager. */
 const automatically = 'auto';
 
 const installMs = 3_600_000;
 
 const goXcat = ['go-xcat', '--yes', 'install'];
 
-/** What installs xCAT: the first of them that a node has. */
+/** The commands that install xCAT. The first one available on the node is used. */
 const installers: readonly string[][] = [
   goXcat,
   ['apt-get', '--yes', 'install', 'xcat'],
@@ -80,7 +79,7 @@ const installers: readonly string[][] = [
   ['zypper', '--non-interactive', 'install', 'xCAT'],
 ];
 
-/** What is wrong with the text of an installing command: it is run without a shell. */
+/** Validates an install command, which is run without a shell. Returns the problem, if any. */
 export function installProblem(text: string): string | undefined {
   if (text === automatically) return undefined;
   if (/[|&;<>()$`"'\\*?[\]{}~#\n]/.test(text))
@@ -88,18 +87,18 @@ export function installProblem(text: string): string | undefined {
   return /^\/?[\w.]/.test(text) ? undefined : `must be a command with its arguments, or ${automatically}`;
 }
 
-/** The words that install xCAT on this node: those of the command, else what this node has for it. */
+/** Returns the argument list that installs xCAT: `command` split into words, or for `auto` the first available installer. */
 export function installCommand(command: string = automatically): string[] {
   if (command !== automatically) return command.trim().split(/\s+/);
   return installers.find(([program = '']) => isInstalled(program)) ?? goXcat;
 }
 
-/** What a command that loads packages may have to know of the network, from the administrator's own environment. */
+/** The proxy variables that the installer inherits from the administrator's environment. */
 const networkVariables = /^((https?|ftp|no)_proxy|(HTTPS?|NO)_PROXY)$/;
 
 /**
- * Installs xCAT, telling each line that the command prints. What it has installed stays, whatever comes of it: the packages'
- * own tools take it away. @throws Failure `command-failed`, `command-timeout`, `missing-program`.
+ * Installs xCAT and passes the command's output to `progress`. Installed packages are never rolled back; the package manager can remove
+ * them. @throws Failure `command-failed`, `command-timeout`, `missing-program`.
  */
 export async function installXcat(
   [program = '', ...args]: readonly string[],

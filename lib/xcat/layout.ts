@@ -27,7 +27,7 @@ export function attachmentsOf(directory: string, paths: readonly string[]): Atta
   return paths.map(trimSlash).map((path) => ({ path, source: join(directory, path) }));
 }
 
-/** The same for a site's own paths. They are always bind mounts: programs that replace a file would silently replace a link. */
+/** Like attachmentsOf, for a site's own paths. They are always bind mounts: programs that replace a file would silently replace a link. */
 export function shareAttachments(directory: string, paths: readonly string[]): Attachment[] {
   return attachmentsOf(directory, paths).map((attachment) => ({ ...attachment, by: 'bind' }));
 }

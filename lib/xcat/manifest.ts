@@ -12,7 +12,8 @@ import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { type DatabaseEngine, recordsDirectory } from './layout';
 
-// What the set-up writes down: of the data and of each node on the shared directory, and on each node which data it is for.
+// The records that the set-up writes: on the shared directory, about the data set and each node; on each node, which data set it belongs
+// to.
 
 /** The time limit for one small read or write on the shared directory, in ms. */
 export const storageLimitMs = 5000;
@@ -45,7 +46,7 @@ export function manifestPath(directory: string): string {
   return join(recordsDirectory(directory), 'manifest.json');
 }
 
-/** The manifest of a set that was copied back to a node is renamed to this; the copy that stays no longer counts as a set. */
+/** The manifest is renamed to this once the data has been copied back to a node. The remaining files no longer count as a data set. */
 export function copiedBackPath(directory: string): string {
   return join(recordsDirectory(directory), 'manifest-taken-home.json');
 }
@@ -56,7 +57,7 @@ export async function readManifest(directory: string, deadline: Deadline): Promi
   return manifest?.unfinishedOn === undefined ? manifest : undefined;
 }
 
-/** The same, also for a data set that is not finished. @throws as readManifest. */
+/** Like readManifest, but also returns the manifest of an unfinished data set. @throws as readManifest. */
 export function readAnyManifest(directory: string, deadline: Deadline): Promise<Manifest | undefined> {
   return readAsManifest(directory, manifestPath(directory), deadline);
 }
@@ -91,12 +92,12 @@ export async function addToManifest(directory: string, paths: readonly string[],
   await writeManifest(directory, { ...manifest, paths: [...new Set([...manifest.paths, ...paths])] }, deadline);
 }
 
-/** What a node that has joined says of itself on the shared directory, so that the others can be compared with it. */
+/** What a node records about itself on the shared directory when it joins, for comparison with the other nodes. */
 export interface NodeRecord {
   readonly node: string;
   readonly set: string;
   readonly xcatVersion: string;
-  /** The distribution with its major release, such as `debian 12`; nodes that joined by an older xcatha did not say. */
+  /** The distribution with its major release, such as `debian 12`. Earlier releases did not record it. */
   readonly distribution?: string;
   /** The version of the database server, as far as its data depends on it; none with SQLite. */
   readonly databaseVersion?: string;
@@ -109,7 +110,7 @@ export interface NodeRecord {
   readonly extraVips?: readonly VirtualAddress[] | undefined;
   readonly database: string;
   readonly attach: AttachMode;
-  /** The storage resource that the group has to follow, and the nodes it may run on, where the administrator said so. */
+  /** The storage resource that the group must follow (--after), if one was given. */
   readonly after?: string | undefined;
   /** What the cluster is to mount at the shared directory. */
   readonly filesystem?:
@@ -123,10 +124,10 @@ export interface NodeRecord {
   readonly tuneCluster?: boolean | undefined;
   /** The site's own units (--unit). Undefined where the node's xcatha knows neither them nor --share. */
   readonly units?: readonly { readonly name: string; readonly critical: boolean }[];
-  /** Its own accounts, by which it reads the numbers of files, and its own addresses; an older xcatha did not say. */
+  /** The node's local accounts, which map UIDs and GIDs to names, and its own addresses. Earlier releases did not record them. */
   readonly accounts?: Accounts;
   readonly addresses?: readonly OwnAddress[];
-  /** When it joined, by its own clock: seconds since 1970; nodes that joined by an older xcatha did not say. */
+  /** When it joined, in seconds since 1970 by its own clock. Earlier releases did not record it. */
   readonly joined?: number;
 }
 
@@ -142,7 +143,7 @@ export async function readNodeRecord(
 ): Promise<NodeRecord | undefined> {
   const text = await readShared(directory, nodeRecordPath(directory, node), deadline);
   const record = jsonValue(text) as NodeRecord | undefined;
-  return record?.node === node ? record : undefined; // one that is damaged was not written by us: the node has to join again
+  return record?.node === node ? record : undefined; // a damaged record counts as missing, so the node has to join again
 }
 
 /** @throws Failure `storage-*`. */
@@ -150,7 +151,7 @@ export function writeNodeRecord(directory: string, record: NodeRecord, deadline:
   return writeShared(directory, nodeRecordPath(directory, record.node), record, deadline);
 }
 
-/** The numbers of the accounts that own something in a tree, root aside. */
+/** The UIDs and GIDs, other than root's, that own files in a tree. */
 export interface FileOwners {
   readonly users: readonly number[];
   readonly groups: readonly number[];
@@ -164,14 +165,14 @@ export interface NamedInterfaces {
   readonly dhcp: string;
   /** site.dnsinterfaces, if set. */
   readonly dns?: string;
-  /** networks.mgtifname of the networks that the management node is in. Kea goes by them where the site does not say. */
+  /** networks.mgtifname of the networks that the management node is in. Kea uses them if site.dhcpinterfaces is not set. */
   readonly networks: readonly string[];
 }
 
-/** What the data of a set was when it was taken, for nodes that join: how much it is, and what it needs of every host. */
+/** Describes the data when it was first copied, for nodes that join: where it came from, its size, and what it needs of every host. */
 export interface Origin {
   readonly node: string;
-  /** How many nodes xCAT knew; undefined where it did not say. */
+  /** How many nodes xCAT defined; undefined if that could not be read. */
   readonly nodes?: number;
   readonly owners: FileOwners;
   readonly interfaces: NamedInterfaces;
@@ -181,7 +182,7 @@ export function originPath(directory: string): string {
   return join(recordsDirectory(directory), 'origin.json');
 }
 
-/** Undefined where an older xcatha has taken the data. @throws Failure `storage-*`. */
+/** Undefined if an earlier release created the data set. @throws Failure `storage-*`. */
 export async function readOrigin(directory: string, deadline: Deadline): Promise<Origin | undefined> {
   const origin = jsonValue(await readShared(directory, originPath(directory), deadline));
   return withFields<Origin>(origin, { node: 'string', owners: 'object', interfaces: 'object' });
@@ -210,7 +211,7 @@ export function isSetUp(): boolean {
   return existsSync(localSetFile);
 }
 
-/** Enters this node into a set, or into none. Throws system errors. */
+/** Records which data set this node belongs to; undefined removes the record. Throws system errors. */
 export async function writeLocalSet(set: string | undefined): Promise<void> {
   if (set === undefined) return removeFile(localSetFile);
   mkdirSync(dirname(localSetFile), { recursive: true, mode: 0o755 });

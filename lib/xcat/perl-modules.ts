@@ -7,7 +7,7 @@ import type { DatabaseEngine } from './layout';
 
 const directory = '/opt/xcat/lib/perl';
 const daemon = '/opt/xcat/sbin/xcatd';
-/** A larger file is no Perl source. */
+/** A larger file is not Perl source. */
 const maxSourceBytes = 4_000_000;
 /** Without one of these, xcatd does not start or answers no request. */
 const essential = ['DBI', 'IO::Socket::SSL', 'XML::Simple', 'JSON'];
@@ -19,8 +19,8 @@ const drivers: Readonly<Record<DatabaseEngine, readonly [string, ...string[]]>> 
 };
 
 /**
- * The Perl modules that xcatd uses on this node: the essential ones, and those that xCAT's code names and that load here. No plugin is
- * loaded, because some open tables when they are. @throws Error if Perl does not run.
+ * Returns the Perl modules that xcatd uses on this node: the essential ones, and those that xCAT's code names and that load here. Plugins
+ * are not loaded, because some of them open tables at load time. @throws Error if Perl does not run.
  */
 export async function modulesInUse(database: DatabaseEngine, deadline: Deadline): Promise<string[]> {
   const sources = ['xCAT', 'xCAT_plugin', 'xCAT_monitoring'].flatMap((place) =>

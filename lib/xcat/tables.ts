@@ -5,9 +5,9 @@ import { Failure } from '../ocf/failure';
 import { isSet, type Row, xcat } from './client';
 import { keyColumnOf } from './references/schema';
 
-// What xCAT's tables have to say for a management node that moves, and how the set-up changes and makes them.
+// The values that xCAT's tables need for a management node that fails over, and the commands that change and create tables.
 
-/** One attribute that does not say what it has to. */
+/** An attribute with its current value and the value that it needs. */
 export interface AttributeChange {
   readonly table: string;
   /** The key of the row, such as the name of a network, node or group; empty for the site. */
@@ -17,13 +17,13 @@ export interface AttributeChange {
   readonly wanted: string;
 }
 
-/** What xCAT replaces by the address of the server that a node sees: also of a service node. */
+/** xCAT replaces this keyword by the address of the management node or service node, as seen from the node. */
 export const xcatmasterKeyword = '<xcatmaster>';
 
 /**
- * Site attributes that do not name the virtual address and should. Other name servers beside it stay, and with site.externaldns, or with
- * service nodes that answer for their nodes, only `ownAddresses` are wrong. dhcpinterfaces must not name the virtual address's alias (eth0:0)
- * for the interface itself: makedhcp finds no network there.
+ * Returns the site attributes that should name the virtual address but do not. Other name servers listed beside it are kept. With
+ * site.externaldns, or with service nodes that serve DNS, only `ownAddresses` are replaced. dhcpinterfaces must name the interface and not
+ * the virtual address's alias (eth0:0), on which makedhcp finds no network.
  */
 export function wrongSiteAttributes(
   site: readonly Row[],
@@ -52,7 +52,7 @@ export function wrongSiteAttributes(
   });
 }
 
-/** A list of servers with `other`, if anything, in place of this node's own addresses and names, which are given in small letters. */
+/** Replaces this node's own addresses and names (given in lower case) by `other` in a list of servers. An empty `other` removes them. */
 function exchanged(servers: string, ownAddresses: readonly string[], other: string): string {
   const all = servers.split(',').map((each) => each.trim());
   const isOwn = (each: string) => ownAddresses.includes(each.toLowerCase());
@@ -60,15 +60,15 @@ function exchanged(servers: string, ownAddresses: readonly string[], other: stri
   return [...new Set(all.map((each) => (isOwn(each) ? other : each)))].filter(Boolean).join(',');
 }
 
-/** Whether an address is in a network of xCAT's table, which writes a mask dotted, or as /24; without one, a network is its address alone. */
+/** Whether an address is in a row of the networks table. The mask is dotted or of the form /24; without one, /32 is assumed. */
 export function networkContains({ net, mask = '' }: Row, address: string): boolean {
   return net !== undefined && isIPv4(address) && sameNetwork(net, address, prefixLength(mask.replace('/', '')) ?? 32);
 }
 
 /**
- * The networks whose tftpserver has to change: the one that holds the virtual address names it, and none names an address of this very
- * node, which would stay behind when the management node moves. Nothing at all means the management node as another network sees it, and
- * any other server is none of ours.
+ * Returns the networks whose tftpserver must change. The network of the virtual address must name that address, and no network may name
+ * this node's own address, which does not move in a failover. In other networks an empty value already means the management node, and any
+ * other server is left alone.
  */
 export function wrongTftpServers(
   networks: readonly Row[],
@@ -85,8 +85,8 @@ export function wrongTftpServers(
 }
 
 /**
- * The other servers of networks that are an address of this very node, and would stay behind when the management node moves: in lists
- * the one address is exchanged. Nodes of a network without the virtual address may not reach it.
+ * Returns the other server attributes of networks that name this node's own address, which does not move in a failover. In a list, only
+ * that address is replaced. Networks without the virtual address do not get it, because their nodes may not reach it.
  */
 export function wrongServers(
   networks: readonly Row[],
@@ -99,9 +99,9 @@ export function wrongServers(
     const here = {
       dhcpserver: vip,
       nameservers: isHome ? vip : xcatmasterKeyword,
-      // It has to be in the network itself: makedhcp refuses any other.
+      // The gateway must be in the network itself, or makedhcp refuses it.
       gateway: home === row ? vip : xcatmasterKeyword,
-      // Of these, none at all means the management node as that network sees it.
+      // For these two, an empty value means the management node as seen from that network.
       ntpservers: isHome ? vip : '',
       logservers: isHome ? vip : '',
     };
@@ -114,9 +114,9 @@ export function wrongServers(
 }
 
 /**
- * The group of all nodes needs an xcatmaster: without one, xCAT writes the first address that it has in a node's network into what the node
- * boots and installs from, and that is this host's own. Not where service nodes, or servers of some groups, are told already; nor where nodes
- * (`hosts`: their addresses) are in another network of this host, from which they may not reach the virtual address.
+ * Returns the change that gives the group `all` an xcatmaster. Without one, xCAT writes this host's own address into the nodes' boot and
+ * install files. No change is made if service nodes or other xcatmasters are already configured, or if nodes (`hosts` has their addresses)
+ * are in another network of this host, from which they may not reach the virtual address.
  */
 export function missingMaster(
   networks: readonly Row[],
@@ -134,7 +134,7 @@ export function missingMaster(
     (row) => !networkContains(row, vip) && ownAddresses.some((own) => networkContains(row, own)),
   );
   const addresses = hosts.flatMap(({ ip }) => ip ?? []).filter(isIPv4);
-  // Addresses may stand there as an expression, whose nodes can be anywhere, or only in /etc/hosts.
+  // The hosts table may give addresses as an expression, whose nodes can be anywhere, or they may be only in /etc/hosts.
   const mayHoldNodes = (row: Row) =>
     hosts.length === 0
       ? Boolean(row.dynamicrange)
@@ -174,16 +174,16 @@ function* freePriorities(taken: readonly string[]): Generator<string, never> {
   }
 }
 
-/** The command that gives an attribute its value; an empty one takes it away. */
+/** Returns the command that sets an attribute. An empty value clears it. */
 export function changeCommand({ table, object, attribute, wanted }: Omit<AttributeChange, 'found'>): string[] {
   const change = `${attribute}=${wanted}`;
   if (table === 'site') return ['chdef', '-t', 'site', change];
   if (table === 'networks') return ['chdef', '-t', 'network', '-o', object, change];
-  // Of a node or a group, whichever it is.
+  // chtab works for both nodes and groups.
   return ['chtab', `${keyColumnOf(table)}=${object}`, `${table}.${change}`];
 }
 
-/** Runs that command. Needs a running xcatd. @throws Failure `xcat-change`. */
+/** Sets an attribute. Needs a running xcatd. @throws Failure `xcat-change`. */
 export function changeAttribute(
   place: Pick<AttributeChange, 'table' | 'object' | 'attribute'>,
   value: string,
@@ -203,12 +203,12 @@ async function runChange([command = '', ...args]: readonly string[], deadline: D
   if (answer.code !== 0) throw new Failure('xcat-change', `xCAT refused a change: ${failureText(answer)}`);
 }
 
-/** A hundred tables on a busy disk. ms. */
+/** Enough time to create a hundred tables on a busy disk, ms. */
 const limitMs = 300_000;
-/** Logs, which xCAT's own programs leave behind too when it moves to another database. */
+/** The log tables, which xCAT's own tools also skip when they migrate to another database. */
 const logs = ['auditlog', 'eventlog'];
 
-/** The names of xCAT's tables but the logs, as the xcatd that runs knows them. @throws Failure `xcat-dump`. */
+/** Returns the names of xCAT's tables, except the logs, from the running xcatd. @throws Failure `xcat-dump`. */
 export async function tableNames(deadline: Deadline): Promise<string[]> {
   const answer = await xcat('tabdump', [], { deadline });
   const names = answer.stdout.split('\n').filter((name) => /^\w+$/.test(name) && !logs.includes(name));
@@ -217,9 +217,9 @@ export async function tableNames(deadline: Deadline): Promise<string[]> {
 }
 
 /**
- * Makes tables in the database that `location` (cfgloc's line) names, empty, as this release of xCAT wants them. chtab makes each
- * table that it is to work on, and needs no xcatd; what it is to delete here is in none. @throws Failure `xcat-dump`, also when
- * `stop` is raised.
+ * Creates empty tables with this xCAT release's schema in the database that `location` (the line of cfgloc) names. chtab creates every
+ * table that it is given and needs no xcatd, so it is asked to delete a row that does not exist. @throws Failure `xcat-dump`, also when
+ * `stop` is aborted.
  */
 export async function createTables(
   names: readonly string[],
@@ -227,7 +227,7 @@ export async function createTables(
   deadline: Deadline,
   stop: AbortSignal,
 ): Promise<void> {
-  // In the environment, which root alone can read: the line has the password.
+  // The location contains the password, so pass it in the environment, which only root can read.
   const options = { deadline, timeoutMs: limitMs, env: { XCATCFG: location }, stop };
   const result = await xcat('chtab', ['-d', 'disable=nothing-is-so', ...names], options);
   if (result.code !== 0) throw new Failure('xcat-dump', failureText(result));

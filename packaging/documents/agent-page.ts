@@ -58,12 +58,12 @@ function actionEntry({ name, timeout, interval, depth }: AdvertisedAction): stri
   return entry(bold(name), `${often}Timeout: ${italic(`${timeout}s`)}.`);
 }
 
-/** One paragraph in one line: the sources break theirs where it suits them. */
+/** Joins a paragraph into one line, since the line breaks in the source are arbitrary. */
 function singleLine(text: string): string {
   return plain(text.replace(/\s+/g, ' ').trim());
 }
 
-/** The rows below one heading of docs/exit-reasons.md. Throws when there are none: the page and the program have parted. */
+/** Returns the rows below one heading of docs/exit-reasons.md. Throws if there are none, which means that the document is out of date. */
 function exitReasons(markdown: string, heading: string): string[] {
   const section = markdown.split(/^## /m).find((part) => part.startsWith(`${heading}\n`)) ?? '';
   const rows = section.split('\n').filter((line) => line.startsWith('| `'));

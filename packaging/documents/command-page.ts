@@ -2,7 +2,7 @@ import type { EventEmitter } from 'node:events';
 import type { Command, Option } from 'commander';
 import { bold, entry, example, italic, type Page, plain } from './roff';
 
-/** The manual page of a program, from the very object that reads its command line. */
+/** Builds a program's manual page from the Command that parses its command line. */
 export function commandPage(command: Command): Page {
   const name = command.name();
   const lines = [
@@ -45,7 +45,7 @@ function subcommand(command: Command): string[] {
   ];
 }
 
-/** As a sentence; a name such as xCAT keeps its small letter. */
+/** Capitalises a text and ends it with a full stop. A name such as xCAT keeps its lower-case initial. */
 function sentence(text: string): string {
   if (/^[a-z][A-Z]/.test(text)) return `${text}.`;
   return `${text.charAt(0).toUpperCase()}${text.slice(1)}${/\.$/.test(text) ? '' : '.'}`;
@@ -59,10 +59,10 @@ function withoutStop(text: string): string {
   return plain(text.replace(/\.$/, ''));
 }
 
-/** What a program's help says behind its options: examples, notes, exit codes. */
+/** Returns the help text that follows the options: examples, notes and exit codes. */
 function textAfterOptions(command: Command): string {
   let text = '';
-  // A Command is one, as its documentation says, but its types do not.
+  // Command is documented to be an EventEmitter, but its types do not say so.
   const emitter = command as unknown as EventEmitter;
   const write = (piece: string) => {
     text += piece;
@@ -72,8 +72,8 @@ function textAfterOptions(command: Command): string {
 }
 
 /**
- * The same as sections of a manual page. Blocks are parted by empty lines; a line "Word:" alone, or "Words: text", opens a
- * section; lines that are indented twice are typed, once are said about what follows.
+ * Converts help text to manual page sections. Empty lines separate blocks, and "Word:" or "Words: text" opens a section. A line indented
+ * twice is an example; a line indented once describes what follows.
  */
 function sectionsOf(text: string): string[] {
   return text.split(/\n\s*\n/).flatMap((block) => {
@@ -97,7 +97,7 @@ function paragraph(lines: readonly string[]): string[] {
   return page;
 }
 
-/** "Exit codes" are parted by semicolons: each gets a line of its own. */
+/** Splits a list of exit codes at its semicolons, into one entry for each code. */
 function codes(line: string): string[] {
   return line.split(/(?<=;)\s+(?=\d\d? )/).flatMap((part, at) => {
     const [, code, text] = /^(\d\d?) (.*)$/.exec(part) ?? [];

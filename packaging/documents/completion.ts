@@ -1,7 +1,7 @@
 import type { Command, Option } from 'commander';
 import { definition as shareddata } from '../../agents/xcat-shareddata';
 
-/** What bash offers behind an option, by the name of its value: words, or the command that makes them. */
+/** The bash code that completes an option's value, by the name of the value. */
 const offers: Readonly<Record<string, string>> = {
   directory: 'compopt -o dirnames; COMPREPLY=()',
   file: 'compopt -o default; COMPREPLY=()',
@@ -22,7 +22,7 @@ function oneOf(parameter: 'database' | 'attach'): string {
   return (shareddata.parameters[parameter].oneOf ?? []).join(' ');
 }
 
-/** The bash completion of a program, from the very object that reads its command line. */
+/** Builds a program's bash completion from the Command that parses its command line. */
 export function completion(command: Command): string {
   const name = command.name();
   const commands = command.commands.map((one) => one.name());

@@ -3,7 +3,7 @@ import { configFile, settableOptions } from '../../lib/cli/config-file';
 import { sizeLimit } from '../../lib/host/files/text-file';
 import { bold, entry, italic, type Page, plain } from './roff';
 
-/** What the options of the command line do not say of the file. */
+/** The rules of the file's format. */
 const introduction = [
   `Options of xcatha-setup can be set in ${configFile}, or in the file given with --config.`,
   'Each line is "key = value"; keys are the long options without their hyphens, and options without a value take yes or no.',
@@ -14,7 +14,7 @@ const introduction = [
   'It must be owned by root and not be writable by group or others. If it contains a password, only root should be able to read it.',
 ];
 
-/** An example of the file: every key, commented out, with what the help says of it. */
+/** Returns an example file with every key commented out, each with its help text. */
 export function configExample(command: Command): string {
   const about = introduction.map((line) => `# ${line}`);
   const keys = settableOptions(command).flatMap((option) => [
@@ -46,7 +46,7 @@ function keyValue(option: Option): string {
   return /<([^>]*)>/.exec(option.flags)?.[1] ?? 'yes';
 }
 
-/** What it says, and of which command where the program itself does not have it. */
+/** Returns an option's description, prefixed by its subcommand if it is not an option of the program itself. */
 function optionDescription(option: Option, program: Command): string {
   if (program.options.includes(option)) return option.description;
   const owner = program.commands.find(({ options }) => options.includes(option));

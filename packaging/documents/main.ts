@@ -14,9 +14,9 @@ import { document } from './roff';
 import { wizard } from './wizard';
 
 /**
- * Writes what is installed beside the program and says what the program is: manual pages, completion, an example of the
- * file of options, the crm shell's wizard. All of it is made from the tables that the program itself runs on.
- * Usage: node build/js/packaging/documents/main.js TOP TARGET, with the top of the source tree; SOURCE_DATE_EPOCH dates the pages.
+ * Generates the manual pages, bash completion, example configuration file and crm shell wizard from the program's own option and parameter
+ * tables.
+ * Usage: node build/js/packaging/documents/main.js TOP TARGET, where TOP is the root of the source tree. SOURCE_DATE_EPOCH dates the pages.
  */
 function main([top = '.', target = 'build/share']: readonly string[]): void {
   const setup = setupCommand();
@@ -38,7 +38,7 @@ function main([top = '.', target = 'build/share']: readonly string[]): void {
   put('crmsh/scripts/xcat-mn/main.yml', wizard(join(top, 'crm-templates')));
 }
 
-/** The day of the sources: a page made twice from the same ones is the same. */
+/** Returns the date from SOURCE_DATE_EPOCH, for reproducible builds, or else today's. */
 function date(): string {
   const epoch = Number(process.env.SOURCE_DATE_EPOCH ?? Number.NaN);
   return new Date(Number.isFinite(epoch) ? epoch * 1000 : Date.now()).toISOString().slice(0, 10);

@@ -1,4 +1,4 @@
-/** A text as roff prints it word for word. */
+/** Escapes a text so that roff prints it literally. */
 export function plain(text: string): string {
   return text
     .replace(/\\/g, '\\e')
@@ -6,7 +6,7 @@ export function plain(text: string): string {
     .replace(/^([.'])/gm, '\\&$1');
 }
 
-/** The same where it is typed: hyphens and quotes that can be copied from the page. */
+/** Like `plain`, for text that users type: hyphens and quotes stay ASCII, so that they can be copied from the page. */
 export function typed(text: string): string {
   return plain(text).replace(/-/g, '\\-').replace(/'/g, '\\(aq').replace(/\^/g, '\\(ha').replace(/~/g, '\\(ti');
 }
@@ -19,31 +19,31 @@ export function italic(text: string): string {
   return `\\fI${typed(text)}\\fR`;
 }
 
-/** A text in which `words between backquotes` are typed ones. */
+/** Formats a text, with `words between backquotes` in bold. */
 export function prose(text: string): string {
   const parts = text.split(/`([^`]*)`/);
   const line = parts.map((part, at) => (at % 2 === 1 ? bold(part) : plain(part))).join('');
   return line.replace(/^([.'])/, '\\&$1');
 }
 
-/** An entry of a list: what it is about, and what is to be said of it. */
+/** Formats a list entry as a tagged paragraph. */
 export function entry(title: string, text: string): string[] {
   return ['.TP', title, ...(text === '' ? ['\\&'] : text.split('\n'))];
 }
 
-/** An example that is shown as it is typed. */
+/** Formats an example verbatim. */
 export function example(lines: readonly string[]): string[] {
   return ['.PP', '.RS 4', '.EX', ...lines.map(typed), '.EE', '.RE'];
 }
 
-/** A manual page: its name, section, and lines. `date` as 2026-11-25. */
+/** A manual page without its header and footer. */
 export interface Page {
   readonly name: string;
   readonly section: number;
   readonly lines: readonly string[];
 }
 
-/** What stands above and below every page. */
+/** The data for a page's header and footer. `date` has the form 2026-11-25. */
 export interface PageMetadata {
   readonly date: string;
   readonly release: string;
@@ -51,7 +51,7 @@ export interface PageMetadata {
   readonly others: readonly Page[];
 }
 
-/** A page as man reads it. */
+/** Renders a complete page as roff. */
 export function document({ name, section, lines }: Page, { date, release, others }: PageMetadata): string {
   const names = others.map((other) => `${bold(other.name)}(${other.section})`);
   const all = [...lines, '.SH SEE ALSO', names.join(',\n')];
@@ -59,7 +59,7 @@ export function document({ name, section, lines }: Page, { date, release, others
   return `${[title, '.nh', '.ad l', ...folded(all.filter(isNeeded))].join('\n')}\n`;
 }
 
-/** A new paragraph needs no saying behind a heading, or before another one. */
+/** False for a redundant .PP: one that follows a heading or another .PP, or precedes a heading, a paragraph or the end. */
 function isNeeded(line: string, at: number, lines: readonly string[]): boolean {
   return (
     line !== '.PP' || !(/^\.(SH|SS|PP)/.test(lines[at - 1] ?? '') || /^\.(SH|SS|PP|TP)/.test(lines[at + 1] ?? '.SH'))
@@ -74,12 +74,12 @@ function folded(lines: readonly string[]): string[] {
   return lines.flatMap((line) => {
     if (line === '.EX' || line === '.EE') isExample = line === '.EX';
     if (isExample || line.startsWith('.')) return [line];
-    // A line that began with one of these would be a request; the first one is escaped already.
+    // A line that begins with a dot or an apostrophe would be a roff request. The first line is already escaped.
     return wrapped(line, width).map((part, at) => (at === 0 ? part : part.replace(/^[.']/, '\\&$&')));
   });
 }
 
-/** A text in lines of at most `width`. */
+/** Wraps a text into lines of at most `width` characters. */
 export function wrapped(text: string, width: number): string[] {
   const lines: string[] = [];
   for (const word of text.split(' ')) {

@@ -10,8 +10,8 @@ const asked = ['ip', 'directory', 'nic', 'hostname', 'netmask', 'database', 'att
 const storage = 'after';
 
 /**
- * The crm shell's wizard (`crm script run xcat-mn`), which Hawk shows too: it registers the group as `xcatha-setup generate` writes
- * it, with places for what it asks for.
+ * Builds the crm shell wizard (`crm script run xcat-mn`), which Hawk shows too. It registers the same group as `xcatha-setup generate`,
+ * with placeholders for the values that it asks for.
  */
 export function wizard(templates: string): string {
   const places = Object.fromEntries(asked.map((option) => [option, placeholder(optionKey(option))]));
@@ -31,7 +31,7 @@ export function wizard(templates: string): string {
     ...withOptionalSections(render(model, 'crm', templates))
       .trim()
       .split('\n')
-      // The wizard's lines go on where the next one is indented further.
+      // In a wizard, indentation continues a line, so the backslashes are dropped.
       .map((line) => (line === '' ? '' : `      ${line.replace(/ \\$/, '')}`)),
   ];
   return `${lines.join('\n')}\n`;
@@ -44,7 +44,7 @@ function placeholder(name: string): string {
   return `{{${name}}}`;
 }
 
-/** The agents' own row of what a group's option sets: the first one that has it. */
+/** Returns the definition of the first agent parameter that an option sets. */
 function parameterOf(option: keyof GroupOptions, options: GroupOptions): Parameter | undefined {
   for (const definition of resourceDefinitions) {
     const given = givenParameters(definition, options).find(({ value }) => value === options[option]);
@@ -66,7 +66,10 @@ function parameterLines(option: (typeof asked)[number] | typeof storage, row: Pa
   ];
 }
 
-/** What may be left out is written only where it was given: a parameter, all of an agent's, and the lines about the storage. */
+/**
+ * Wraps the optional parts in conditional sections: each optional parameter, a `params` clause with only such a parameter, and the storage
+ * lines.
+ */
 function withOptionalSections(text: string): string {
   const unquoted = text.replace(/"(\{\{[\w-]+\}\})"/g, '$1');
   const parameters = unquoted.replace(/ (\w+)=\{\{([\w-]+)\}\}/g, (setting, _parameter, name: string) =>

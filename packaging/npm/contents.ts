@@ -4,7 +4,7 @@ export interface Contents {
   readonly links: Readonly<Record<string, string>>;
 }
 
-/** The program that is behind all agents and commands. */
+/** The executable that all agents and commands link to. */
 export const programPath = 'lib/xcatha/xcatha';
 
 /** The list of contents: in the package, and on a node where `xcatha-install` has put them in place. */

@@ -14,7 +14,7 @@ import { basename, dirname, join } from 'node:path';
 import { removeFile, replaceFile } from '../../lib/host/files/atomic-file';
 import { type Contents, contentsPath, pathsOf, programPath } from './contents';
 
-/** Nothing was changed, and the message says why. */
+/** An error raised before anything was changed. */
 export class Refusal extends Error {}
 
 /** Directories below /usr that hold only xcatha's files. */

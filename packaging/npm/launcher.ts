@@ -9,8 +9,8 @@ import { Installation } from './installation';
 const needNoAgents = ['--help', '-h', 'help', '--version', 'generate', 'check', 'status', 'internal'];
 
 /**
- * The file behind npm's commands. It lies beside the package's program, and hands over to the copy in /usr where there is one: what the
- * set-up registers must be what the installed agents can run.
+ * The entry point of the npm package's commands. It runs the copy in /usr if there is one, because the set-up must register only what the
+ * installed agents can run.
  */
 async function main(called: string, args: readonly string[]): Promise<void> {
   const name = basename(called);
@@ -24,7 +24,7 @@ async function main(called: string, args: readonly string[]): Promise<void> {
   const state = new Installation(source).state();
   if (state === 'current' || state === 'different') {
     if (state === 'different') say("warning: running the version in /usr, not npm's: run xcatha-install to replace it");
-    // The program tells by this path which command it is, and where its files are.
+    // The program uses this path to determine which command it is and where its files are.
     process.argv[1] = join('/usr/sbin', name);
     load(join('/usr', programPath));
   } else if (args.some((arg) => needNoAgents.includes(arg))) {

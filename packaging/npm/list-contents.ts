@@ -4,7 +4,7 @@ import { filesBelow } from '../packages/common';
 import { type Contents, contentsPath } from './contents';
 
 /**
- * Prepares a tree that `make install` has made for npm: lists what is in it, and leaves the symbolic links to the list.
+ * Prepares a tree from `make install` for npm: writes the list of contents, and deletes the symbolic links, which the list records.
  * Usage: node build/js/packaging/npm/list-contents.js STAGE/usr
  */
 function main(usr: string): void {

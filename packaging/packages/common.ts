@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { packageRelease } from './package-release';
 
-/** What packages say of themselves. */
 export interface PackageMetadata {
   readonly version: string;
   /** What follows the version after a hyphen. */
@@ -12,7 +11,7 @@ export interface PackageMetadata {
   readonly summary: string;
   readonly description: string;
   readonly license: string;
-  /** The licence's own text. */
+  /** The full text of the licence. */
   readonly licenseText: string;
   readonly changelog: string;
   /** The shell script that refuses a processor on which the self-contained executable cannot run. */
@@ -23,7 +22,7 @@ const description = `xcatha makes an xCAT management node highly available on tw
 database, xcatd, DNS, DHCP and consoles. The package contains the Pacemaker resource agents, xcatha-setup, which prepares the hosts and
 registers the resources, and xcatha-failover. Installing it starts no services, and upgrading it does not interrupt them.`;
 
-/** Reads them from package.json and the documents. Throws when the changelog does not begin with this version. */
+/** Reads the metadata from package.json and the documents. Throws if the changelog does not begin with this version. */
 export function readPackageMetadata(top: string): PackageMetadata {
   const read = (name: string) => readFileSync(join(top, name), 'utf8');
   const { version, description: summary, license } = JSON.parse(read('package.json')) as Record<string, string>;
@@ -41,7 +40,7 @@ export function readPackageMetadata(top: string): PackageMetadata {
 /** A way to run the program: the self-contained executable, or the script for Node. */
 export type Runtime = 'bun' | 'node';
 
-/** Something that the program needs, and what the package that has it is called. */
+/** A dependency, with the names of the packages that provide it. */
 interface Dependency {
   readonly what: string;
   readonly deb: string;
@@ -64,10 +63,10 @@ const needs: readonly Dependency[] = [
   { what: 'hostname', deb: 'hostname', rpm: 'hostname' },
 ];
 
-/** What one of the runtimes needs beside that. What the executable links against, rpm finds out itself. */
+/** The additional dependencies of each runtime. rpm detects the executable's shared libraries itself. */
 const runtimeNeeds: Readonly<Record<Runtime, readonly Dependency[]>> = {
   bun: [{ what: 'the C library', deb: 'libc6', rpm: 'glibc' }],
-  // By what the package says it provides: Red Hat's own version has an epoch, which any is newer than that has none.
+  // Require nodejs(engine): Red Hat's nodejs package has an epoch, so any version of it would satisfy `nodejs >= 20`.
   node: [{ what: 'Node', deb: 'nodejs (>= 20)', rpm: '(nodejs(engine) >= 20 or nodejs20 or nodejs22)' }],
 };
 
@@ -76,15 +75,15 @@ export function dependencies(runtime: Runtime, kind: 'deb' | 'rpm'): string[] {
   return [...new Set([...needs, ...runtimeNeeds[runtime]].map((need) => need[kind]))];
 }
 
-/** What makes it more comfortable. */
+/** Optional packages, for `Recommends:`. */
 export const recommended: Readonly<Record<'deb' | 'rpm', string>> = {
   deb: 'crmsh | pcs, nftables',
   rpm: '(pcs or crmsh), nftables',
 };
 
 /**
- * The shell's words with which a package refuses to go from a node that is set up: the agents would be gone under the cluster's
- * hands, which fences a node whose resources it cannot stop.
+ * The shell code that refuses to remove the package from a node that is set up. Without the agents the cluster could not stop the
+ * resources, and would fence the node.
  */
 export const removalGuard = `  if [ -e /var/lib/xcatha/set.json ]; then
     echo "xcatha: this node is set up: without the agents the cluster could not stop the management node and would fence it" >&2
@@ -92,22 +91,22 @@ export const removalGuard = `  if [ -e /var/lib/xcatha/set.json ]; then
     exit 1
   fi`;
 
-/** Everything below a directory, by the paths in it, sorted. */
+/** Returns the sorted relative paths of everything below a directory. */
 export function allBelow(top: string): string[] {
   return readdirSync(top, { recursive: true, encoding: 'utf8' }).sort();
 }
 
-/** The same without directories. */
+/** Like allBelow, without directories. */
 export function filesBelow(top: string): string[] {
   return allBelow(top).filter((name) => !lstatSync(join(top, name)).isDirectory());
 }
 
-/** The same bytes for the same text, whenever they are made. */
+/** Compresses reproducibly: the output has no timestamp. */
 export function gzipped(text: string | Buffer): Buffer {
   return gzipSync(text, { level: 9 });
 }
 
-/** Runs one of the system's tools. Throws with its last words, or with the package that has it. */
+/** Runs a system tool and returns its output. The error has the tool's last lines of stderr, or names the package to install. */
 export function runSystemTool(program: string, args: readonly string[], packageName: string): string {
   const result = spawnSync(program, args, { encoding: 'utf8' });
   if (result.error) throw new Error(`${program} is needed (package ${packageName}): ${result.error.message}`);

@@ -13,10 +13,9 @@ import {
   runSystemTool,
 } from './common';
 
-/** Who answers for a package that was made from these sources. */
 const maintainer = 'The xcatha authors <xcatha@localhost>';
 
-/** What only some sites have a use for: duplicates of an IPv6 address are looked for. */
+/** ndisc6 detects duplicate IPv6 addresses, which only some sites need. */
 const suggested = ['ndisc6'];
 
 /** Makes the package of the tree at `stage`; returns its path. */
@@ -40,7 +39,7 @@ export function makeDeb(facts: PackageMetadata, runtime: Runtime, stage: string,
   return file;
 }
 
-/** The control file of the Debian package. `installedKiB` is what it takes on the disk. */
+/** Returns the control file. `installedKiB` is the package's size on disk. */
 function controlFile(facts: PackageMetadata, runtime: Runtime, architecture: string, installedKiB: number): string {
   const fields: readonly (readonly [string, string])[] = [
     ['Package', 'xcatha'],
@@ -64,7 +63,7 @@ function installationScript({ cpuCheck }: PackageMetadata): string {
   return cpuCheck.replace('\n', '\n[ "$1" = abort-upgrade ] && exit 0\n');
 }
 
-/** What is asked before the package goes: dpkg says `remove`, or `upgrade` when a newer one follows. */
+/** The prerm script. dpkg passes `remove`, or `upgrade` when another version replaces this one. */
 const removalScript = `#!/bin/sh
 set -e
 if [ "$1" = remove ]; then
@@ -72,12 +71,11 @@ ${removalGuard}
 fi
 `;
 
-/** The version with the package's own number. */
 function debianVersion({ version, release }: PackageMetadata): string {
   return `${version}-${release}`;
 }
 
-/** Debian's own file about the licence. */
+/** Returns the copyright file in Debian's machine-readable format. */
 function copyrightFile({ license, licenseText }: PackageMetadata): string {
   const text = licenseText.trimEnd().split('\n');
   const body = text.map((line) => (line.trim() === '' ? ' .' : ` ${line}`)).join('\n');
@@ -91,7 +89,7 @@ ${body}
 `;
 }
 
-/** The sums of the files, as dpkg keeps them. */
+/** Returns the contents of DEBIAN/md5sums. */
 function sumsOf(top: string): string {
   const files = filesBelow(top).filter((name) => !name.startsWith('DEBIAN/') && lstatSync(join(top, name)).isFile());
   const sum = (name: string) =>
@@ -101,7 +99,7 @@ function sumsOf(top: string): string {
   return files.map((name) => `${sum(name)}  ${name}\n`).join('');
 }
 
-/** What the files take on a disk, KiB. */
+/** Returns the size of the files on disk, in KiB. */
 function sizeOf(top: string): number {
   return filesBelow(top).reduce((sum, name) => sum + Math.ceil(lstatSync(join(top, name)).size / 1024), 0);
 }

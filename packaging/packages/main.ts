@@ -5,7 +5,7 @@ import { makeDeb } from './debian';
 import { makeRpm } from './rpm';
 
 /**
- * Makes a package of a tree that `make install DESTDIR=…` has made, by the system's own tools.
+ * Builds a package with the system's own tools, from a tree that `make install DESTDIR=…` has staged.
  * Usage: node build/js/packaging/packages/main.js deb|rpm bun|node STAGE TARGET
  */
 function main([kind, runtime, stage = '', target = '']: readonly string[]): void {

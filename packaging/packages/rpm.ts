@@ -33,13 +33,13 @@ export function makeRpm(facts: PackageMetadata, runtime: Runtime, stage: string,
   return file;
 }
 
-/** What stands in the tree, by its path on the host. */
+/** An entry of the staged tree, with its path on the target host. */
 interface PackagedFile {
   readonly path: string;
   readonly kind: 'file' | 'document' | 'directory';
 }
 
-/** Directories that belong to the package alone, with all that is in them, and go with it. */
+/** Directory trees that only this package owns, and that are removed with it. */
 const ownTrees = [
   '/usr/lib/xcatha',
   '/usr/lib/ocf/resource.d/xcat',
@@ -53,8 +53,8 @@ function isOwn(directory: string): boolean {
 }
 
 /**
- * The spec of the RPM package. The tree at `stage` is taken as it is: it is built already, and stripping would take from the
- * executable what Bun has appended to it.
+ * Returns the RPM spec. The tree at `stage` is packaged unchanged: it is already built, and stripping the executable would remove the code
+ * that Bun appended to it.
  */
 function specFile(facts: PackageMetadata, runtime: Runtime, stage: string, files: readonly PackagedFile[]): string {
   const lines = [

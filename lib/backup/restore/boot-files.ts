@@ -20,13 +20,13 @@ interface Target {
   readonly directory: string;
   /** The paths that come from this node's own disk, and may be years old. */
   readonly copied: readonly string[];
-  /** That of this node. */
+  /** The xCAT version on this node. */
   readonly xcatVersion: string;
 }
 
 /**
- * Puts the backup's files into the copied paths. An old boot file that tells a node to install itself would erase that node at its next
- * boot, so those are removed first, as is all that the site had deleted by the time of the backup. @throws Error.
+ * Extracts the backup's files into the copied paths. Old boot files that tell a node to install are removed first, because they would erase
+ * it at its next boot. So is everything that the site had deleted by the time of the backup. @throws Error.
  */
 export async function renewBootFiles(
   { path, backup, kept }: Restore,
@@ -57,7 +57,7 @@ export async function renewBootFiles(
   if (warning) warn(warning);
 }
 
-/** All in a directory but the `spared` paths and the directories above them. */
+/** Lists the entries in a directory, except the `spared` paths and their parents. */
 function entriesExcept(directory: string, spared: readonly string[]): string[] {
   if (spared.includes(directory)) return [];
   return readdirSync(directory, { withFileTypes: true }).flatMap((entry) => {
@@ -67,7 +67,7 @@ function entriesExcept(directory: string, spared: readonly string[]): string[] {
   });
 }
 
-/** A node that was set to install when the backup was made has probably been installed since. @throws Error. */
+/** Returns a warning if boot files tell nodes to install: those nodes have probably been installed since the backup. @throws Error. */
 export async function reinstallWarning(tftpDirectory: string): Promise<string | undefined> {
   if (!existsSync(tftpDirectory)) return undefined;
   const files = (await filesMatching([installState], [tftpDirectory])).sort();
@@ -77,7 +77,7 @@ export async function reinstallWarning(tftpDirectory: string): Promise<string | 
   return `nodes are set to install, which erases them at their next network boot (${names.join(', ')}${more}): see nodels all chain.currstate, and run nodeset NODES boot for those that are installed by now`;
 }
 
-/** A site with petitboot has more `paths` than fit into the arguments of one command. */
+/** Runs a command on `paths` through xargs, because a site with petitboot has too many for one command line. */
 function runWithXargs(words: readonly string[], paths: readonly string[]): Promise<CommandResult> {
   const input = paths.map((path) => `${path}\0`).join('');
   return run('xargs', ['--null', '--no-run-if-empty', ...words, '--'], { input, timeoutMs: archiveMs });

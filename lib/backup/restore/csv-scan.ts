@@ -1,9 +1,9 @@
 import { createReadStream } from 'node:fs';
 
-/** More than the line with the names of a table's columns. */
+/** Enough to hold the header line of any table. */
 const headLength = 65_536;
 
-/** Measures the output of tabdump piece by piece: a table of 100,000 nodes takes twenty times its size when it is parsed. */
+/** Scans the output of tabdump as a stream. Parsing a table of 100,000 nodes would take twenty times its size in memory. */
 export class CsvScan {
   /** The beginning of the text. */
   head = '';
@@ -32,7 +32,7 @@ export class CsvScan {
     }
   }
 
-  /** Without the header and empty lines. */
+  /** The number of rows, not counting the header and empty lines. */
   get rows(): number {
     return Math.max(0, this.endedLines - (this.isLineEmpty ? 1 : 0));
   }

@@ -34,7 +34,7 @@ export function restoreOf({ options }: SetupContext): Restore {
   return options.restore;
 }
 
-/** The context for the paths that are copied from this node. */
+/** Returns the context restricted to the paths that are copied from this node. */
 export function localPathsContext(context: SetupContext): SetupContext {
   const restore = restoreOf(context);
   const isOwn = (path: string) => !isBelow(path, [...restoredPaths(restore), ...restore.kept]);
@@ -42,7 +42,9 @@ export function localPathsContext(context: SetupContext): SetupContext {
   return { ...context, attachments, shares: context.shares.filter(isOwn) };
 }
 
-/** The set-up's step "data" for those paths. A server's data directory is among them: the dump is loaded into the copy. */
+/**
+ * The step "data" for the paths copied from this node. They include a database server's data directory, into whose copy the dump is loaded.
+ */
 export const copyLocalData: Step<DataMemo> = {
   ...data,
   title: ({ node, directory }) => `what the backup lacks is copied from ${node} to ${directory}`,
@@ -61,7 +63,7 @@ export const copyLocalData: Step<DataMemo> = {
   async run(work) {
     const { context, memo, say } = work;
     const { directory } = context;
-    // The step would delete it, and it may have the only copy of root's ssh key.
+    // The step would delete the role state directory, which may hold the only copy of root's ssh key.
     if (memo === undefined && (await existsOnStorage(directory, roleStateDirectory(directory)))) {
       const kept = join(recordsDirectory(directory), 'kept', `luggage-${Date.now()}`);
       await moveTree(roleStateDirectory(directory), kept);
@@ -74,11 +76,11 @@ export const copyLocalData: Step<DataMemo> = {
 interface FilesMemo {
   readonly directory: string;
   readonly node: string;
-  /** Paths that have been, or are just being, put into their places. */
+  /** Paths that have been, or are being, moved into place. */
   readonly placed: readonly string[];
 }
 
-/** Extracts the archives beside their places, and then renames each path into its own. */
+/** Extracts the archives into a staging directory, and then renames each path into place. */
 export const restoreFiles: Step<FilesMemo> = {
   id: 'restore-files',
   name: 'the files of the backup',
@@ -131,7 +133,7 @@ export const restoreFiles: Step<FilesMemo> = {
     await writeManifest(directory, { ...manifestOf(context), unfinishedOn: node }, Deadline.in(smallMs));
   },
 
-  /** No management node has worked on these files, and the backup still has them. */
+  /** Deleting is safe: no management node has used these files, and the backup still has them. */
   async undo({ memo: { directory, node, placed } }) {
     if (attachedSet()) throw new Error(`${directory} is still attached`);
     await removeStaging(stagingPlace(directory, node));
@@ -193,13 +195,13 @@ async function removeTree(place: string): Promise<void> {
 
 const limitMs = 30_000;
 
-/** The step "restore-files", whose undo deletes only what nothing has worked on. */
+/** The step "restore-files", with an undo that keeps the files if xCAT may have used them. */
 export const guardedFiles: typeof restoreFiles = {
   ...restoreFiles,
   async undo(work) {
     const { directory, node, placed } = work.memo;
     if (!(await isOwnData({ directory, node, moved: placed }))) return;
-    // First, so that nothing starts on the half that a killed rollback leaves.
+    // Remove the manifest first, so that nothing starts on the partial data that a killed rollback leaves.
     await removeRecord(manifestPath(directory));
     const wasAttached = (await readOwner(directory, Deadline.in(limitMs)))?.byCluster;
     if (wasAttached && !attachedSet()) await setAside(directory, placed, work.warn);
@@ -207,7 +209,10 @@ export const guardedFiles: typeof restoreFiles = {
   },
 };
 
-/** The run's own xcatd has answered at the virtual address, and still does after a kill: someone may have worked with it. */
+/**
+ * Keeps the restored files aside. The run's xcatd has answered at the virtual address, and still does after a kill, so someone may have
+ * changed them.
+ */
 async function setAside(directory: string, paths: readonly string[], warn: (text: string) => void): Promise<void> {
   const kept = join(recordsDirectory(directory), 'kept', `restore-${Date.now()}`);
   // Without the directories above them, such as /root, the paths might be readable by others.

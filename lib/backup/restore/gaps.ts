@@ -15,7 +15,7 @@ import type { Restore } from './source';
 
 const lookMs = 600_000;
 
-/** For the plan. `copied`: the paths that come from the disk of `node`. */
+/** Returns the plan's warnings about what the backup lacks. `copied` are the paths that come from the disk of `node`. */
 export function gapWarnings({ path, backup, kept }: Restore, copied: readonly string[], node: string): string[] {
   const { trees = [], leftOut = [] } = backup?.siteFiles ?? {};
   const taken = (what: string, paths: readonly string[]) =>
@@ -38,7 +38,7 @@ export function gapWarnings({ path, backup, kept }: Restore, copied: readonly st
   ];
 }
 
-/** Runs while xCAT works on the restored data. It only warns: the rest of the data is needed all the same. */
+/** Lists missing files while xCAT runs on the restored data. It only warns, since the rest of the data is needed anyway. */
 export const listMissing: Step = {
   id: 'restore-missing',
   name: 'the search for missing files',

@@ -14,7 +14,7 @@ import { needsActivation } from '../../setup/steps/activation';
 import { type SetupContext, type Step, StepPlan } from '../../steps/step';
 import { attachedSet } from '../../xcat/attached';
 
-// Where the hosts are still set up, the cluster's configuration stays as it is. The group is only stopped for the time of the restore.
+// If the hosts are still set up, the cluster configuration is kept, and the group is only stopped during the restore.
 
 /** Longer than the stop timeouts of all resources together, ms. */
 const stopMs = 900_000;
@@ -27,7 +27,7 @@ function changeRole(...words: string[]): Promise<unknown> {
 
 const allowStart = () => changeRole('--delete-parameter', 'target-role');
 
-/** Pacemaker keeps trying to start the group, and would find half of the data. */
+/** Stops the group. Otherwise Pacemaker would keep trying to start it, on partly restored data. */
 export const stopGroup: Step<{ readonly wasStopped: boolean }> = {
   id: 'stop-group',
   name: `the stop of ${groupId}`,
@@ -78,7 +78,10 @@ export const startGroup: Step = {
   },
 };
 
-/** For a new cluster: the site's own resources, which the backup has only for reference. Fencing is the set-up's precondition. */
+/**
+ * On a new cluster, returns a warning for each of the site's own resources, which the backup has only for reference. Fencing devices are
+ * skipped, since the set-up already requires fencing.
+ */
 export async function unrestoredResources({ options: { restore } }: SetupContext): Promise<string[]> {
   const file = join(restore?.path ?? '', 'cib.xml');
   const saved = restore?.backup && readLocalFile(file);

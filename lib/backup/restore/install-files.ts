@@ -7,14 +7,14 @@ import { isBelow, isThere } from '../../host/files/paths';
 import { run, runOk } from '../../host/programs/run';
 import { flushStorage, removeEmptyParents } from '../../steps/copy';
 
-// Puts extracted files in their places among the host's own, and takes that back. A `staging` or `copies` directory has each file under
-// its absolute path. Copies are not kept beside the originals, where a wildcard or a *.d directory would pick them up.
+// Installs extracted files among the host's own, and rolls that back. The `staging` and `copies` directories hold each file under its
+// absolute path. Copies are not kept beside the originals, where a wildcard or a *.d directory would pick them up.
 
 export interface FileChanges {
   /** Files, links and whole directories that the host lacks. */
   readonly created: string[];
   readonly replaced: string[];
-  /** Those that differ, and stay as they are. */
+  /** Paths that differ from the backup but are left unchanged. */
   readonly refused: string[];
 }
 
@@ -43,7 +43,7 @@ export async function changesFor(staging: string, { fixed, skipped }: ProtectedP
   return changes;
 }
 
-/** Through another user's link, root would write that user's files into any directory. */
+/** Only root's own links are followed. Another user's link could make root write that user's files into any directory. */
 function isTrustedLink(path: string, own: Stats, skipped: readonly string[]): boolean {
   if (!own.isSymbolicLink() || own.uid !== process.getuid?.()) return false;
   return isSkipped(path, skipped) || (statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false);
@@ -55,7 +55,7 @@ async function isSame(savedPath: string, saved: Stats, path: string, own: Stats)
   return !saved.isFile() || (await sha256(savedPath)) === (await sha256(path));
 }
 
-/** Each file appears whole, and only when the copy of its predecessor is on the disk. @throws Error. */
+/** Installs each file atomically, after a copy of the file that it replaces has been flushed to disk. @throws Error. */
 export async function installFiles(
   { created, replaced }: FileChanges,
   staging: string,
@@ -67,14 +67,17 @@ export async function installFiles(
     await copy(path, copies + path, '--archive', stop);
   }
   if (replaced.length > 0) await flushStorage(copies);
-  // Without the SELinux label, which the new place decides.
+  // The SELinux label is not copied, since it depends on the new location.
   for (const path of [...created, ...replaced])
     await copy(staging + path, path, '--preserve=mode,ownership,timestamps,links', stop);
   const fileSystems = new Map([...created, ...replaced].map((path) => [lstatSync(path).dev, dirname(path)]));
   for (const directory of fileSystems.values()) await flushStorage(directory);
 }
 
-/** Takes putBack back as far as it got. Returns the paths that stay because they were modified after `since`. @throws Error. */
+/**
+ * Rolls back a complete or partial installFiles. Returns the paths that are left alone because they were modified after `since`. @throws
+ * Error.
+ */
 export async function rollBackFiles(
   { created, replaced }: FileChanges,
   copies: string,

@@ -84,7 +84,10 @@ function copiesPlace(context: SetupContext): string {
   return freeName(join(stateDirectory, `replaced-by-${basename(restoreOf(context).path)}`));
 }
 
-/** A site may have edited xCAT's own templates. Those of another release would not fit. */
+/**
+ * Returns the paths that a restore must not change. /opt/xcat is restored only onto the same xCAT release: a site may have edited its
+ * templates, but those of another release would not work.
+ */
 function limitsOf(context: SetupContext): ProtectedPaths {
   const { directory, attachments, versions } = context;
   const isSameXcat = restoreOf(context).backup?.versions.xcatVersion === versions.xcatVersion;
@@ -94,13 +97,13 @@ function limitsOf(context: SetupContext): ProtectedPaths {
   };
 }
 
-/** A synclist or zone may name root's ssh keys. They move with the management node, and come from its records. */
+/** Drops root's ssh keys, which a synclist or zone may name. They move with the management node and are restored from its records. */
 function dropRootKeys(): void {
   const directory = join(staging, 'root/.ssh');
   for (const name of namesIn(directory)) if (/^\.?id_(rsa|ecdsa|ed25519)\b/.test(name)) rmSync(join(directory, name));
 }
 
-/** The saved UID of a user whom this host does not know may be somebody else's here. */
+/** Gives root the files of users who have no account on this host, where their saved UID may belong to someone else. */
 async function disownUnknownUsers({ context, warn }: StepRun<LocalMemo>): Promise<void> {
   const homes = Object.entries(restoreOf(context).backup?.siteFiles?.homes ?? {});
   const known = await homesOf(

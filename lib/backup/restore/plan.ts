@@ -18,7 +18,7 @@ function onlyIf(condition: (context: SetupContext) => boolean, step: Step): Step
   return { ...step, applies: (context) => condition(context) && (step.applies?.(context) ?? true) };
 }
 
-/** A step that replaces the tables must not do so once a management node has worked on them. */
+/** Wraps a step that replaces the tables, so that it is refused once a management node has used them. */
 function unlessUsed(step: Step): Step {
   const check = async (context: SetupContext): Promise<StepPlan> => {
     const found = await step.check(context);
@@ -28,7 +28,7 @@ function unlessUsed(step: Step): Step {
   return { ...step, check };
 }
 
-/** What takes the place of a step of the set-up. */
+/** The steps that replace set-up steps in a restore. */
 const variants: Partial<Record<StepId, (step: Step) => readonly Step[]>> = {
   // Until it is stopped, the group itself may hold the address.
   'vip-free': (step) => [onlyIf(isNewPair, step), stopGroup],
@@ -50,14 +50,17 @@ export const restorePlan: readonly Step[] = [
   startGroup,
 ];
 
-/** The step has looked at this node's own server. The restored one has yet to admit the service nodes, which only xcatd knows. */
+/**
+ * Corrects the result of the step "database", which checked this node's own server. The restored server has yet to admit the service nodes,
+ * which only xcatd knows.
+ */
 function withAccess(found: StepPlan, context: SetupContext): StepPlan {
   const isPending = context.database !== 'sqlite' && needsActivation(context) && !context.journal.isDone('database');
   if (!isPending || found.state === 'impossible' || isFromDump(context)) return found;
   return StepPlan.todo(`grant the nodes and service nodes access to ${context.database}`);
 }
 
-/** As on a node that joins, the host keys are those on the shared directory. */
+/** Makes the step use the host keys in the shared directory, as on a joining node. */
 function withSavedKeys(step: Step): Step[] {
   const run: Step['run'] = async (work) => step.run?.({ ...work, context: { ...work.context, mode: 'join' } });
   return [{ ...step, run }];

@@ -31,7 +31,7 @@ import { type Restore, type RestoreSource, restoredPaths } from './source';
 const lookMs = 60_000;
 const failureMs = 120_000;
 
-/** `show` is called with what was not given. @throws Refusal. */
+/** Returns the set-up options for a restore. `show` is called with the options that were filled in. @throws Refusal. */
 export async function restoreOptions(
   source: RestoreSource,
   given: OptionTexts,
@@ -56,7 +56,7 @@ async function clusterNow(): Promise<Cluster> {
   return requiredCluster(await siteQuestions(Deadline.in(lookMs)).cluster());
 }
 
-/** Just after the loss, the cluster has yet to notice it and to detach the data, which hides this node's own. @throws Refusal. */
+/** Waits for the cluster to notice that the data is lost and to detach it, since it hides this node's local data. @throws Refusal. */
 async function awaitFailure(options: SetupOptions): Promise<void> {
   const { manifest, ownFileSystem } = requiredValue(await siteQuestions(Deadline.in(lookMs), options).storage());
   if (manifest || ownFileSystem !== undefined) return;
@@ -65,14 +65,14 @@ async function awaitFailure(options: SetupOptions): Promise<void> {
   throw new Refusal([`the lost data is still attached on this node: stop it first (${remedyText({ stop: groupId })})`]);
 }
 
-/** A registered pair keeps its options. New hosts get those of the backup. */
+/** Returns the fallback options. A registered pair keeps its own; new hosts get those of the backup. */
 async function otherOptions(
   { backup }: RestoreSource,
   given: OptionTexts,
   { cib }: Cluster,
 ): Promise<KnownOptions | undefined> {
   const registered = registeredParameters(cib)?.[shareddata.name];
-  // The node records of a backup have the rest.
+  // The node records in a backup supply the remaining options.
   if (registered)
     return backup ? undefined : { source: shareddata.name, texts: { attach: registered.attach ?? 'symlink' } };
   if (!backup) return undefined;
@@ -81,7 +81,7 @@ async function otherOptions(
   // A disk is formatted only if the administrator names it.
   const isSameStorage = isSameDirectory && (drbd === undefined) === (given.drbd === undefined) && !given.device;
   const storage = isSameStorage ? Object.entries({ drbdAddresses, after, device, fstype, mountOptions }) : [];
-  // xCAT comes back without waiting for the site's other software.
+  // Skip units that are not installed, so that xCAT can be restored before the site's other software.
   const local = await localUnits(
     units.map((text) => readUnit(text).name),
     Deadline.in(lookMs),
@@ -93,7 +93,7 @@ async function otherOptions(
   };
 }
 
-/** What an interrupted run has found out. The set-up refuses to continue one with another source. @throws as examine. */
+/** Returns what an interrupted restore determined. The set-up refuses to resume it with a different source. @throws as examine. */
 async function resume(source: RestoreSource, options: SetupOptions, journal: Journal): Promise<Restore> {
   const site = siteQuestions(Deadline.in(lookMs), options);
   const [cluster, storage] = [requiredCluster(await site.cluster()), requiredValue(await site.storage())];
@@ -143,7 +143,7 @@ async function examine(source: RestoreSource, options: SetupOptions): Promise<Re
   return { ...source, set, shares, kept, records };
 }
 
-/** Asked before the first change, which may be the formatting of a disk. @throws Error. */
+/** Checks that the installed server can load the dump. Called before the first change, which may be formatting a disk. @throws Error. */
 export async function dumpProblems(
   { path, backup }: RestoreSource,
   versions: () => Promise<Fact<Versions>>,
@@ -155,7 +155,7 @@ export async function dumpProblems(
   return problem ? [`the database dump in ${path} cannot be loaded: ${problem}`] : [];
 }
 
-/** These options are in xCAT's tables and certificates, in cfgloc, and on the compute nodes. */
+/** Refuses changes to the options that are stored in xCAT's tables and certificates, in cfgloc, and on the compute nodes. */
 function differences({ options: saved }: BackupIndex, options: SetupOptions): string[] {
   return (['ip', 'hostname', 'database'] as const)
     .filter((name) => options[name] !== undefined && options[name] !== saved[name])

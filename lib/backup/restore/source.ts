@@ -9,15 +9,15 @@ import { CsvScan } from './csv-scan';
 /** What a restore reads. */
 export interface RestoreSource {
   readonly path: string;
-  /** Undefined for a directory of dumpxCATdb. */
+  /** Undefined if the source is a directory written by dumpxCATdb. */
   readonly backup?: BackupIndex | undefined;
 }
 
-/** A source, and what a restore has found out before it began. The journal keeps it for a run that continues. */
+/** A source, plus what the restore determined before it began. The journal stores it so that the run can be resumed. */
 export interface Restore extends RestoreSource {
-  /** The id of the data set, where the nodes of a pair expect a certain one. */
+  /** The id of the data set, if the nodes of an existing pair expect a particular one. */
   readonly set?: string | undefined;
-  /** The paths of the data set beside xCAT's standard ones. */
+  /** The data set's paths other than xCAT's standard ones. */
   readonly shares: readonly string[];
   /** Paths that the source lacks and that are on the shared directory already. They stay as they are. */
   readonly kept: readonly string[];
@@ -80,12 +80,12 @@ async function openDump(path: string): Promise<RestoreSource> {
   return { path };
 }
 
-/** A dump has no checksums, so only a file that tabdump cannot have written is recognised. */
+/** Returns the problem with a dumped table. A dump has no checksums, so this only detects files that tabdump cannot have written. */
 function csvProblem({ head, hasNul, isCut, rows }: CsvScan, table: string): string | undefined {
   if (head === '') return 'is empty: the dump may have failed';
   if (!/^#/.test(head) || hasNul || /^.*\r[^\n]/.test(head))
     return 'does not begin with the # line of tabdump: if it was edited, save it as plain text without a byte order mark';
-  // tabrestore ignores quotes there.
+  // tabrestore ignores quotes in the header.
   if (!/^#[\w"]+(,[\w"]+)*[^\S\n]*(\n|$)/.test(head))
     return 'must have only the names of the columns in its first line, separated by commas';
   if (isCut) return 'ends in the middle of a row';

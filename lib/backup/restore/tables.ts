@@ -23,7 +23,7 @@ import { dumpedTables, vitalTables } from './source';
 const serverMs = 1_800_000;
 const tableMs = 3600_000;
 
-/** Whether the configuration of the server that was backed up is of use to this node's. */
+/** Whether this node has the same distribution and database version as the backup, so that the saved server configuration applies. */
 export function isSameServer(context: SetupContext): boolean {
   const { distribution, databaseVersion } = restoreOf(context).backup?.versions ?? {};
   return distribution === context.versions.distribution && databaseVersion === context.versions.databaseVersion;
@@ -49,7 +49,7 @@ export const serverDump: Step<{ readonly database: DatabaseEngine; readonly sett
     if (database === 'sqlite') return;
     const [provision, setting] = [provisionFor(database), trialSetting(context)];
     await note({ database, setting });
-    // That also ends the load of a run that was killed.
+    // This also ends a load left running by a killed run.
     await stopServices(database, progress);
     await runAgent(shareddata, 'start', setting);
     const server = await provision.before(Deadline.in(serverMs));
@@ -101,7 +101,7 @@ export const csvDump: Step = {
   },
 };
 
-/** tabrestore does not check its COMMIT (docs/xcat.md, section 2). */
+/** Restores a table and verifies its row count, because tabrestore does not check its COMMIT (docs/xcat.md, section 2). */
 async function restoreTable(table: string, file: string, stop: AbortSignal): Promise<void> {
   const deadline = Deadline.in(tableMs);
   const result = await xcat('tabrestore', [file], { deadline, timeoutMs: tableMs, stop });

@@ -11,7 +11,7 @@ import { isVerdictNotDue } from '../../readiness/verdict';
 import { valueIfKnown } from '../../site/fact';
 import { siteQuestions } from '../../site/site';
 
-/** The last request of each passive node that the active node has answered, and when, in seconds after boot. */
+/** For each passive node, the last request that the active node answered, and when (in seconds since boot). */
 export interface Answered {
   readonly activeSince: number;
   readonly nodes: Readonly<Record<string, { readonly id: string; readonly uptime: number; readonly isStale?: true }>>;
@@ -34,7 +34,7 @@ export async function answerRequests({ activeSince, last, fresh, silent }: Work,
   if (!cluster || !settings || cluster.situation.activeNode !== cluster.node) return;
   if (!last) await withdrawReadiness(deadline);
   const nodes = { ...last?.nodes };
-  // No node tests while a resource is stopped, so each gets time after the next start.
+  // No node runs the test while a resource is stopped, so each gets a grace period after the next start.
   const excused = silent.length > 0 ? (await readReadiness(cluster, deadline)).filter(isVerdictNotDue) : [];
   const overdue = silent.filter((name) => !excused.some(({ node }) => node === name));
   for (const [node, known] of Object.entries(nodes).filter(([name]) => overdue.includes(name))) {
@@ -43,7 +43,7 @@ export async function answerRequests({ activeSince, last, fresh, silent }: Work,
   }
   const requests = [...fresh].filter(([node]) => node !== cluster.node);
   for (const [node, { id }] of requests) nodes[node] = { id, uptime: uptimeSeconds() };
-  // Saved first: an answer that fails is not repeated by every run, but at the next request.
+  // Save first, so that a failed answer is retried at the next request rather than on every run.
   await saveState('answered', { activeSince, nodes } satisfies Answered);
   if (requests.length === 0) return;
   const needs = await publishNeeds(settings, deadline);

@@ -5,7 +5,7 @@ import { NotApplicable } from '../../site/fact';
 import type { Finding } from '../../site/finding';
 import { checkNamed } from '../inspect';
 
-/** The checks of `xcatha-setup check` that decide on a passive node's readiness. */
+/** The checks of `xcatha-setup check` that determine whether a passive node is ready. */
 const checks = [
   'agents-installed',
   'room-here',
@@ -24,7 +24,7 @@ const checks = [
   'nodes-credentials',
   'nodes-forwarding',
 ];
-/** Of these only a problem counts: their warnings do not hinder a takeover. */
+/** For these checks only a problem counts: their warnings do not prevent a takeover. */
 const checksForProblems = ['tools-installed', 'selinux', 'names-resolution'];
 
 type Rule = (look: ReadinessFacts) => Finding[];
@@ -41,7 +41,7 @@ function ofCheck(id: string, counted: readonly Finding['severity'][]): Rule {
   return (look) => [judge(look)].filter(({ severity }) => counted.includes(severity));
 }
 
-/** Why this node is not ready. A rule that cannot be judged is a reason too. */
+/** Returns the reasons why this node is not ready. A rule that cannot be evaluated also counts as a reason. */
 export async function reasonsNotReady(questions: Questions): Promise<Finding[]> {
   const answers = new Map<PropertyKey, unknown>();
   const reasons = new Map<string, Finding>();
@@ -59,8 +59,8 @@ class Unanswered extends Error {
 }
 
 /**
- * Asks only the questions that a rule reads: the others cost time, and some would query the database or the virtual address. A rule is a
- * pure function, so it is run again after each answer.
+ * Evaluates a rule, gathering only the facts that it reads: the others cost time, and some would query the database or the virtual address.
+ * A rule is a pure function, so it is simply run again after each missing fact has been fetched.
  */
 async function evaluateRule(rule: Rule, questions: Questions, answers: Map<PropertyKey, unknown>): Promise<Finding[]> {
   const look = new Proxy({} as ReadinessFacts, {

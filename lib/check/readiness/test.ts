@@ -21,12 +21,12 @@ import { siteQuestions } from '../../site/site';
 import { attachedSet } from '../../xcat/attached';
 import { reasonsNotReady } from './judge';
 
-/** A period of the active node's timer, and time for its work. */
+/** How long to wait for an answer: one period of the active node's timer, plus time for its work. */
 const answerMs = 70_000;
 
 /**
- * Tests this passive node and publishes the verdict. Nothing is tested or published while the group does not run on another node, or
- * xcatha-setup runs here: the findings would be about work in progress. @throws Failure as runOk.
+ * Tests this passive node and publishes the verdict. Does nothing unless the group runs on another node, or while xcatha-setup runs here,
+ * because the findings would describe a transient state. @throws Failure as runOk.
  */
 export async function testReadiness(
   last: Verdict | undefined,
@@ -66,21 +66,21 @@ function summary(reasons: readonly Finding[]): string {
   return reasons.length === 0 ? 'yes' : `no: ${[...new Set(reasons.map(({ id }) => id))].join()}`;
 }
 
-/** Whether a node has a release with the readiness test. */
+/** Whether the node runs a release that has the readiness test. */
 async function hasTest(node: string, deadline: Deadline): Promise<boolean> {
   return ((await attributeOf(node, supportAttribute, deadline)) ?? (await readNeeds(node, deadline))) !== undefined;
 }
 
 interface Parties {
   readonly activeNode: string;
-  /** One with an earlier release is not waited for. */
+  /** False if the active node runs an earlier release, in which case no answer is awaited. */
   readonly canAnswer: boolean;
   /** This node's address in the network of the virtual one. */
   readonly own: string | undefined;
   readonly virtual: string;
 }
 
-/** Asks the active node for its needs, its time and probes of the firewall. */
+/** Asks the active node to publish its requirements and its time, and to send packets that test this node's firewall. */
 async function exchange(
   { activeNode, canAnswer, own, virtual }: Parties,
   last: Verdict | undefined,
@@ -97,7 +97,7 @@ async function exchange(
     await publishRequest({ id, address: obstacle ? undefined : address }, deadline);
     const activeAt = canAnswer ? await awaitAnswer(activeNode, id, deadline) : undefined;
     const needs = await readNeeds(activeNode, deadline);
-    // An incomplete test must not clear a fault, unless no later one could.
+    // Keep the last result, because an incomplete test must not clear a fault. Drop it if the firewall cannot be tested at all.
     let blocked = address ? (last?.blocked ?? []) : [];
     if (activeAt === undefined || !needs) {
       const what = needs
@@ -134,12 +134,15 @@ async function exchange(
   }
 }
 
-/** How far a clock is at least ahead of another one, which showed `other` at some moment between `from` and `to`. */
+/**
+ * Returns the smallest possible offset of the local clock from another clock, which showed `other` at some local time between `from` and
+ * `to`. Positive if the local clock is ahead.
+ */
 export function minimumClockOffset(from: number, to: number, other: number): number {
   return Math.max(0, from - other) + Math.min(0, to - other);
 }
 
-/** The active node's time, if it answers. */
+/** Waits for the active node's answer, and returns the time on its clock. Returns undefined if it does not answer. */
 async function awaitAnswer(activeNode: string, id: string, deadline: Deadline): Promise<number | undefined> {
   let activeAt: number | undefined;
   const isOver = async () => {

@@ -3,40 +3,43 @@ import type { Notice } from '../../cluster/state/log';
 import type { FencingEvent } from '../../cluster/state/situation';
 import { epochSecondsOf, localTime, localTimeOf } from '../../pacemaker/time';
 
-/** A moment of a move. */
+/** One event in the timeline of a move. */
 export interface MoveEvent {
   /**
-   * How it began: `lost` (a node has left the cluster), `failed` (a resource), `asked` (the first stop), `begun` (where nothing
-   * before the first start is known). Then `fenced`, `stopped`, and what is up again: `address`, `data`, `DNS`, `database`, `xcatd`.
+   * The first event is `lost` (a node left the cluster), `failed` (a resource failed), `asked` (the first stop began) or `begun` (nothing
+   * is known before the first start). Then come `fenced`, `stopped`, and each part that is up again: `address`, `data`, `DNS`, `database`,
+   * `xcatd`.
    */
   readonly event: string;
-  /** In seconds since 1970; undefined where the cluster does not remember it, as of what was restarted since. */
+  /** Unix time. Undefined if the cluster no longer has it, for example because the resource has been restarted since. */
   readonly at: number | undefined;
-  /** Whether that has parts of a second. */
+  /** Whether `at` has sub-second precision. */
   readonly exact: boolean;
 }
 
-/** How the management node came to where it is. */
+/** How the management node came to run on the active node. */
 export interface LastMove {
-  /** When its first resource was started there, in seconds since 1970. */
+  /** Unix time at which the group's first resource was started there. */
   readonly at: number;
-  /** Where it was before; undefined where it is not known, or it was nowhere. */
+  /** The previous active node. Undefined if it is unknown, or there was none. */
   readonly from: string | undefined;
   readonly to: string;
   readonly why: string;
-  /** What took how long, in order. */
+  /** The timeline of the move. */
   readonly course: readonly MoveEvent[];
 }
 
 const first = 'xcat-vip';
 const last = 'xcat-services';
-/** What happened longer than this before a start has not led to it, s: stopping everything takes minutes at most. */
+/** An event longer than this before a start is not its cause: stopping the whole group takes minutes at most. */
 const windowSeconds = 900;
-/** After a fencing there is nothing left to stop: the group starts as soon as its storage is there, s. */
+/**
+ * The longest delay from a fencing to the start that it causes. Nothing is left to stop, so the group starts as soon as its storage is up.
+ */
 const fencingSeconds = 300;
-/** The cluster begins at once to stop what has failed or is to move, s. */
+/** The longest delay from a failure or a move request to the first stop. The cluster reacts immediately. */
 const causeSeconds = 30;
-/** Why a group that is well leaves a node, by what is noticed of that. */
+/** The reasons why a healthy group leaves a node, by kind of log notice. */
 const departures: Partial<Record<Notice['what'], string>> = {
   standby: 'was put in standby',
   leaving: 'was shut down cleanly, or Pacemaker was stopped there',
@@ -44,8 +47,8 @@ const departures: Partial<Record<Notice['what'], string>> = {
 };
 
 /**
- * How the management node came to the node where it is active, as far as there is evidence: what failed, was fenced or was requested
- * between its previous start and this one. `members`: the resources of the group, a site's own too. Undefined where no start is on record.
+ * Reconstructs how the management node came to the active node, from the failures, fencings and requests between its previous start and
+ * this one. `members` lists the group's resources, including the site's own. Returns undefined if no successful start is on record.
  */
 export function lastMove(
   history: readonly OperationRecord[],
@@ -61,7 +64,7 @@ export function lastMove(
     ({ resource }) => members.includes(resource) || milestones.some(([id]) => id === resource),
   );
   const is = (one: OperationRecord, task: string, resource: string) => one.task === task && one.resource === resource;
-  // The log has a gap before that, in which the group may have been anywhere.
+  // The log has a gap before Pacemaker started on this node, during which the group may have run anywhere.
   const began = notices.findLast((one) => one.what === 'began' && one.at <= at && one.at >= at - windowSeconds);
   const previous = latest(own.filter((one) => is(one, 'start', first) && one.code === 0 && one.ended < at));
   const isRecent = (time: number) => time <= at && time >= (began?.at ?? at - windowSeconds);
@@ -85,19 +88,19 @@ export function lastMove(
     own.filter((one) => is(one, 'stop', first) && before(one.since) && wasThere(one.node) && mayCount(one)),
   );
   const here = latest(failures.filter((one) => one.node === active && one.task !== 'start' && mayCount(one)));
-  // What was stopped or has failed after a fencing shows that the group ran again meanwhile.
+  // A stop or a failure after a fencing shows that the group has run again since, so that fencing is not the cause.
   const since = Math.max(at - fencingSeconds, previous?.since ?? 0, stop?.since ?? 0, here?.since ?? 0);
   const fenced = [...fencing, ...loggedFencing(notices)].find(({ target, status, at: text }) => {
     const ended = epochSecondsOf(text);
-    // A node of which something is known since had come back before: the start did not take anything over from it.
+    // If the target has run an operation since it was fenced, it had rejoined, and this start was not a takeover from it.
     const isBack = history.some((one) => one.node === target && one.since > ended && one.since <= at);
     return target !== active && status === 'success' && ended <= at && ended >= since && !isBack;
   });
   if (fenced) return move(fenced.target, ...explainFencing(fenced, own.filter(hasFailed), notices));
-  // What failed here after the stop there had come here before: it was restarted since.
+  // A failure here after the last stop means that the group had already arrived, and was then restarted in place.
   const restarted = here !== undefined && here.since > (stop?.since ?? 0);
   const elsewhere = latest(failures.filter(({ node }) => node !== active));
-  // It was to leave, and came back since it could not start there.
+  // The group left this node, and came back because it could not start on the other one.
   const cameBack = stop?.node === active && elsewhere !== undefined && elsewhere.since > stop.since;
   if (stop && !restarted && !cameBack) {
     const [why, beginning] = explainDeparture(stop, active, own, failures, notices);
@@ -110,12 +113,15 @@ export function lastMove(
   return move(undefined, `cause unknown: nothing is on record ${gap}`, []);
 }
 
-/** The start of xcat-network brings no DNS where named does not run, nor at the first start, when xCAT has yet to configure it. */
+/**
+ * Removes the DNS event. Starting xcat-network provides no DNS if named is not in use, nor at the first start, before xCAT has configured
+ * it.
+ */
 export function withoutDns(move: LastMove): LastMove {
   return { ...move, course: move.course.filter(({ event }) => event !== 'DNS') };
 }
 
-/** The newest first. The log keeps what `stonith_admin --cleanup --history` removes. */
+/** Returns the fencing events in the log, newest first. The log keeps those that `stonith_admin --cleanup --history` removes. */
 function loggedFencing(notices: readonly Notice[]): FencingEvent[] {
   return notices
     .toReversed()
@@ -126,14 +132,14 @@ function loggedFencing(notices: readonly Notice[]): FencingEvent[] {
     );
 }
 
-/** A probe may find that it does not run (7); 190 is "degraded". */
+/** Whether an operation failed. "Degraded" (190) is not a failure, nor is "not running" (7) from a probe. */
 function hasFailed({ code, interval }: OperationRecord): boolean {
   return code !== 0 && code !== 190 && !(code === 7 && interval === 0);
 }
 
 const failed = (failure: OperationRecord) => moveEventOf('failed', failure);
 
-/** Why a node was fenced, and what came before the start elsewhere. The cluster's log distinguishes a lost node from a failed stop. */
+/** Returns why a node was fenced, and the events before the takeover. The cluster's log distinguishes a lost node from a failed stop. */
 function explainFencing(
   event: FencingEvent,
   failures: readonly OperationRecord[],
@@ -148,7 +154,7 @@ function explainFencing(
   const isCause = ({ node, task, reason }: OperationRecord) =>
     (node === target && task === 'stop') || reason.startsWith(`[owned] ${target} may still write`);
   const failure = latest(failures.filter((one) => isCause(one) && isShortlyBefore(one.ended)));
-  // A node that is fenced for a failure is lost as well, by the fencing.
+  // A node that is fenced for a failure is also logged as lost, so the failure takes precedence.
   const ownReason = failure ? failureText(failure) : lost ? 'the cluster had lost it' : 'cause unknown';
   const why = client === 'pacemaker-controld' ? ownReason : `${client} asked for it`;
   const beginning = failure ? [failed(failure)] : lost ? [{ event: 'lost', at: lost.at, exact: lost.exact }] : [];
@@ -158,7 +164,7 @@ function explainFencing(
   ];
 }
 
-/** Why the group has left a node without being fenced, and what came before the start elsewhere. */
+/** Returns why the group left a node that was not fenced, and the events before the next start. */
 function explainDeparture(
   stop: OperationRecord,
   to: string,
@@ -167,7 +173,7 @@ function explainDeparture(
   notices: readonly Notice[],
 ): [why: string, beginning: readonly MoveEvent[]] {
   const asked = firstStopOf(history, stop);
-  // A later one than that was not what began it, and an earlier one had been dealt with.
+  // The cause lies just before the first stop: a later event cannot have triggered it, and an older one had already been handled.
   const isCause = (time: number) => time <= asked.since + 1 && time >= asked.since - causeSeconds;
   const failure = latest(failures.filter(({ node, ended }) => node === stop.node && isCause(ended)));
   const request = notices.findLast((one) => isCause(one.at) && requestText(one, stop.node, to) !== undefined);
@@ -179,14 +185,14 @@ function explainDeparture(
   ];
 }
 
-/** The stop with which the departure began that ended with this one: they follow one another, with no start between them. */
+/** Returns the first stop in the unbroken sequence of stops that ends with `next`. */
 function firstStopOf(history: readonly OperationRecord[], next: OperationRecord): OperationRecord {
   const own = history.filter(({ node }) => node === next.node);
   const before = latest(own.filter(({ task, since }) => since < next.since && (task === 'stop' || task === 'start')));
   return before?.task === 'stop' && next.since - before.ended < causeSeconds ? firstStopOf(history, before) : next;
 }
 
-/** How a notice explains a move; undefined where it does not. */
+/** Describes how a notice explains a move. Returns undefined if it does not. */
 function requestText({ what, subject }: Notice, from: string, to: string): string | undefined {
   const leadsAway = (subject.startsWith('cli-prefer-') && from !== to) || subject.endsWith(`-on-${from}`);
   if (what === 'constraint') return leadsAway ? `moved by an administrator (${subject})` : undefined;
@@ -198,7 +204,7 @@ function failureText({ resource, task, node, reason, code }: OperationRecord): s
   return `${task} of ${resource} failed on ${node}: ${reason || `return code ${code}`}`;
 }
 
-/** What clients have again when a resource has started. */
+/** What the start of each resource restores for clients. */
 const milestones: readonly (readonly [resource: string, event: string])[] = [
   ['xcat-vip', 'address'],
   ['xcat-shareddata', 'data'],
@@ -206,22 +212,22 @@ const milestones: readonly (readonly [resource: string, event: string])[] = [
   ['xcat-db', 'database'],
   ['xcat-services', 'xcatd'],
 ];
-/** Those that start one after the other; xcat-network only waits for the data. */
+/** The resources that start in sequence. xcat-network waits only for the data. */
 const chain = milestones.map(([id]) => id).filter((id) => id !== 'xcat-network');
 
-/** Between one start and the next: the cluster decides, and looks at the one before. What comes later was started again since, s. */
+/** The longest gap between consecutive starts, for the scheduler and the previous resource's first monitor. A later start is a restart. */
 const pauseSeconds = 60;
 
-/** What was up again when, after the group's first start on a node at `at`. */
+/** Returns when each part came up, after the group began to start on `node` at `at`. */
 function milestonesOf(history: readonly OperationRecord[], node: string, at: number): MoveEvent[] {
-  // Before there was xcat-network, xcat-services had DNS too.
+  // In releases without xcat-network, xcat-services also ran DNS.
   const hasNetwork = history.some(({ resource }) => resource === 'xcat-network');
   const starts = history
     .filter((one) => one.node === node && one.task === 'start' && one.code === 0 && one.since >= Math.floor(at))
     .sort((one, other) => one.since - other.since);
   const startOf = (id: string) =>
     starts.find(({ resource }) => resource === (id === 'xcat-network' && !hasNetwork ? 'xcat-services' : id));
-  // The cluster writes a reload down as a start, which is later than that of a resource behind it.
+  // Pacemaker records a reload as a start. It can be recognized by being later than the start of a dependent resource.
   const isReload = ({ since }: OperationRecord, id: string) =>
     chain.slice(chain.indexOf(id) + 1).some((next) => chain.includes(id) && since > (startOf(next)?.since ?? since));
   let lastUp = at;
@@ -236,12 +242,12 @@ function milestonesOf(history: readonly OperationRecord[], node: string, at: num
   return moments.sort((one, other) => place(one) - place(other));
 }
 
-/** When an operation ended. */
+/** Returns an event at the time when the operation ended. */
 function moveEventOf(event: string, { ended, exact = false }: Pick<OperationRecord, 'ended' | 'exact'>): MoveEvent {
   return { event, at: ended, exact };
 }
 
-/** When each moment was, counted from the first one: with parts of a second only where all of it is known to them. */
+/** Returns the seconds from the first event to each event, with a decimal only if all known times have sub-second precision. */
 export function elapsedSeconds(course: readonly MoveEvent[]): (string | undefined)[] {
   const isExact = course.every(({ at, exact }) => exact || at === undefined);
   const start = course[0]?.at ?? 0;

@@ -43,23 +43,23 @@ import { startObstacles, unfinishedData } from '../../site/rules/unfinished-data
 import { isGroupInTransition, isMountedElsewhere, siteQuestions } from '../../site/site';
 import { lastMove, withoutDns } from './last-move';
 
-/** No status takes longer than this, ms. */
+/** The overall timeout for gathering the status. */
 const statusMs = 45_000;
 const backupRecordMs = 5000;
 
 /** `running`: all resources are started on one node. `partly`: some are. `unknown`: no cluster answers, or their node awaits fencing. */
 export type GroupState = 'running' | 'partly' | 'stopped' | 'unregistered' | 'unknown';
 
-/** Something that holds the cluster up, and what to do about it. */
+/** Something that blocks the cluster, and what to do about it. */
 type Note = Pick<Finding, 'evidence' | 'remedy'>;
 
-/** All that the status shows. */
+/** Everything that `status` shows. */
 export type StatusReport = ReturnType<typeof buildStatusReport>;
 
-/** What the report is made of. */
+/** The facts from which the report is built. */
 export type StatusFacts = Awaited<ReturnType<typeof statusFacts>>;
 
-/** Asks what the status shows, changing nothing. Never throws. */
+/** Gathers the facts for the status, and changes nothing. Never throws. */
 export async function statusFacts() {
   const {
     cluster,
@@ -98,7 +98,7 @@ export async function statusFacts() {
       const directory = valueIfKnown(await storage())?.manifest && (await registered())?.directory;
       return directory ? readLastBackup(directory, Deadline.in(backupRecordMs)).catch(() => undefined) : undefined;
     }),
-    /** What this node has logged of the cluster. */
+    /** The cluster's log on this node. */
     log: once(async () => {
       const cib = valueIfKnown(await cluster())?.cib;
       return cib ? clusterLog(cib, new Date()) : emptyLog;
@@ -106,7 +106,7 @@ export async function statusFacts() {
   });
 }
 
-/** Puts the facts together. Never throws. */
+/** Builds the report from the facts. Never throws. */
 export function buildStatusReport(found: StatusFacts) {
   const { cluster, settings, log, storage } = found;
   const facts = valueIfKnown(cluster);
@@ -114,13 +114,13 @@ export function buildStatusReport(found: StatusFacts) {
   const owner = valueIfKnown(storage)?.owner;
   const history = mergeHistory(facts ? operations(facts.cib) : [], log);
   const situation = facts?.situation;
-  // `since`: when the last start was done where it runs, in seconds since 1970; none when a reload hides it.
+  // `since` is the Unix time at which the resource finished starting on its current node. It is undefined if a reload hides the start.
   const members = (situation?.resources ?? []).map(({ id, role, nodes: [node], managed }) => {
     const isSettled = node !== undefined && !isInTransition({ role });
     return { id, role, node, since: isSettled ? startOf(history, id, node) : undefined, managed };
   });
   const activeNode = situation?.activeNode;
-  // Also where not all resources are started.
+  // The group's node, even if not all resources are started.
   const place = activeNode ?? members[0]?.node;
   const isLost = situation?.nodes.some(({ name, unclean }) => name === place && unclean);
   const isLeaving = isLost || members.some((member) => isStopped(member, place, history));
@@ -144,13 +144,13 @@ export function buildStatusReport(found: StatusFacts) {
           ids,
         );
   return {
-    /** This node, by its name in the cluster. */
+    /** This node's name in the cluster. */
     thisNode: facts?.node,
     state,
-    /** Why the state is unknown, where it is. */
+    /** Why the state is unknown, if it is. */
     clusterProblem: isLost ? `it ran on ${place}, which has failed and is not yet fenced` : noAnswer,
     activeNode,
-    /** When it came there: the first resource was started, in seconds since 1970. What was restarted since shows in the resources. */
+    /** Unix time at which the first resource was started on the active node. `members` shows later restarts. */
     since: state === 'running' && starts.length > 0 ? Math.min(...starts) : undefined,
     address: settings?.ip,
     hostname: settings?.hostname,
@@ -167,20 +167,20 @@ export function buildStatusReport(found: StatusFacts) {
       role,
       node,
     })),
-    /** Those of this node, when it is the management node. */
+    /** This node's services, if it is the active node. */
     services: valueIfKnown(found.services) ?? [],
     directory: settings?.directory,
     owner: owner && { node: owner.node, state: owner.state },
     /** Pacemaker mounts the directory on the active node only, so this one sees neither the data nor its owner. */
     mountedElsewhere: isMountedElsewhere(found),
     replication: facts?.replications.map((one) => replicationReport(facts, one)) ?? [],
-    /** Why the shared directory cannot be looked at, where it cannot. */
+    /** Why the shared directory cannot be read, if it cannot. */
     storageProblem: settings && !('known' in storage) ? storage.why : undefined,
     lastMove: move && running && !running.some(({ name }) => name === 'named') ? withoutDns(move) : move,
-    /** Where this node can read the shared directory. */
+    /** Known only if this node can read the shared directory. */
     lastBackup: found.lastBackup,
     retry: facts && members.length > 0 ? retryState(facts, found) : undefined,
-    /** What the cluster remembers of fencing, the newest first. */
+    /** The cluster's fencing history, newest first. */
     fencing,
     /** Resources that run and report that they are degraded. */
     degraded: degraded.map(({ resource, node, reason }) => `${resource} on ${node}: ${reason}`),
@@ -189,7 +189,7 @@ export function buildStatusReport(found: StatusFacts) {
       ...failed.map((one) => `${localTimeOf(one.at)}: ${failedText(one)}`),
       ...(facts ? overwrittenFailures(facts, history) : []),
     ],
-    /** What holds the cluster up: an agent that is retrying, or settings of an administrator. */
+    /** What blocks the cluster, such as an agent that is retrying or an administrator's setting. */
     notes: [
       ...interruptedRun(found),
       ...(missing.length > 0 ? [{ evidence: `this node lacks ${packagesText(missing)}` }] : []),
@@ -296,13 +296,15 @@ function notesOf(cluster: Cluster, found: StatusFacts): Note[] {
   ];
 }
 
-/** That the group waits for its storage, or what is wrong with the DRBD copies of the online nodes, unless `said` has it already. */
+/**
+ * Reports that the group is waiting for its storage, or else the problems of the online nodes' DRBD copies, except those already in `said`.
+ */
 function storageNotes(cluster: Cluster, said: Finding | undefined): Note[] {
   const { allResources, activeNode } = cluster.situation;
   const starting = allResources.filter(
     ({ id, role }) => /^(Starting|Promoting)$/.test(role) && storageIds(cluster.cib).includes(id.replace(/:\d+$/, '')),
   );
-  // Until then DRBD's state says nothing about what the group waits for.
+  // While the storage is starting, DRBD's state does not show what the group is waiting for.
   if (activeNode === undefined && starting.length > 0) {
     const texts = starting.map(({ id, role, nodes }) => `${id} is ${role.toLowerCase()} on ${nodes.join(' and ')}`);
     return [{ evidence: `it starts when its storage is up: ${texts.join(', ')}` }];
@@ -319,7 +321,10 @@ function fencingGaps({ cib, clusterNodes }: Cluster, { corosync = '', fenceTrait
   return fencingState(cib).enabled ? clusterNodes.flatMap((node) => fencingGap(fencing, node, corosync) ?? []) : [];
 }
 
-/** A constraint belongs to its move until the group is settled. xcatha-failover clears its own, which would also expire. */
+/**
+ * Describes a move constraint. It counts as part of a running move until the group has settled. xcatha-failover clears its own constraints,
+ * which also expire.
+ */
 function moveNote({ id, resource, way, node, ends }: MoveConstraint, cluster: Cluster): Note {
   const move = `a move ${way === 'to' ? 'to' : 'away from'} ${node} is under way`;
   if (isGroupInTransition(cluster)) return { evidence: `${move} (${id})` };

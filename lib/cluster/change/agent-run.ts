@@ -7,20 +7,20 @@ import { Failure } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/return-codes';
 import type { ResourceDefinition } from '../configuration/resources';
 
-/** What is added to an action's own limit: the agent answers before it, with a reason. */
+/** Added to an action's timeout, so that the agent can report its own reason before it is killed. */
 const graceMs = 5000;
 
-/** What an agent is run with where it is not the cluster that runs it. */
+/** The environment for running an agent outside Pacemaker. */
 export interface AgentEnvironment {
-  /** This node's name in the cluster, where it is known. */
+  /** This node's name in the cluster, if known. */
   readonly node: string | undefined;
-  /** Set by the set-up, whose agents alone may start the data set before it is finished. */
+  /** Set by the set-up, which alone may start the agents on an unfinished data set. */
   readonly isTrial?: true;
-  /** By resource and name. */
+  /** Parameter values, by resource and parameter name. */
   readonly parameters: Record<string, Record<string, string>>;
 }
 
-/** An agent beside this very program: PREFIX/lib/ocf/resource.d/xcat of PREFIX/lib/xcatha/xcatha. */
+/** Returns the agent's path in this installation: under PREFIX/lib/ocf/resource.d/xcat if the program is PREFIX/lib/xcatha/xcatha. */
 function agentFile({ type }: ResourceDefinition): string {
   return join(dirname(programFile()), '..', 'ocf', 'resource.d', 'xcat', type);
 }
@@ -32,8 +32,8 @@ export function agentCommand(definition: ResourceDefinition, action: string): st
 }
 
 /**
- * Runs an agent's own action as the cluster would, with these parameters and the time that the agent advertises. A
- * monitor is a probe: is it active here? Returns the return code. @throws Failure `agent-failed` for any but 0 and, of a monitor, 7 and 190.
+ * Runs an agent's action as Pacemaker would, with these parameters and the timeout that the agent advertises. A monitor runs as a probe.
+ * Returns the return code. @throws Failure `agent-failed` for any code but 0, or 7 and 190 from a monitor.
  */
 export async function runAgent(
   definition: ResourceDefinition,
@@ -52,7 +52,7 @@ export async function runAgent(
     ...(isTrial && { XCATHA_TRIAL: '1' }),
     ...Object.fromEntries(given.map(([name, value]) => [`OCF_RESKEY_${name}`, value])),
   };
-  // As in the cluster, one at a time: whoever has started another one may have been killed.
+  // Run one action at a time, as Pacemaker does. An earlier start or stop may still be running if its caller was killed.
   const others = () => findProcesses((words) => words.includes(`${agentFile(definition)} st`));
   await waitUntil(() => others().length === 0, Deadline.in(limitMs));
   const result = await run(agentFile(definition), [action], { env, timeoutMs: limitMs + graceMs });
@@ -66,7 +66,7 @@ export async function runAgent(
   throw new Failure('agent-failed', reasonIn(result.stderr) ?? failureText(result));
 }
 
-/** The line that an agent leaves for the cluster, without its mark. */
+/** Returns the agent's exit reason, without the `ocf-exit-reason:` prefix. */
 export function reasonIn(stderr: string): string | undefined {
   const mark = 'ocf-exit-reason:';
   const line = stderr.split('\n').findLast((candidate) => candidate.startsWith(mark));

@@ -7,20 +7,20 @@ import { failureText } from '../../host/programs/run';
 import { Failure } from '../../ocf/failure';
 import { type ClusterAccess, runTool, runToolOk } from '../../pacemaker/access';
 
-/** Where the CIB is kept as it was before a change. */
+/** Where the CIB is backed up before each change. */
 export const backupDirectory = '/var/lib/xcatha';
 
-/** A copy of the configuration, which tools may work on in as many steps as they need. */
+/** A temporary copy of the CIB, which tools can change in any number of steps. */
 export interface Draft {
   /** Reads and writes the copy. */
   readonly access: ClusterAccess & { readonly cibFile: string };
-  /** Puts a text into a file beside the copy and returns its path. */
+  /** Writes a file in the copy's directory, and returns its path. */
   writeFile(name: string, text: string): string;
 }
 
 /**
- * Lets `work` change a copy of the configuration and returns the difference as a patch: empty when there is none. The
- * copy is private, since fencing devices have passwords, and gone afterwards. @throws Failure what `work` throws.
+ * Lets `work` change a copy of the CIB, and returns the difference as a patch, which is empty if nothing changed. The copy holds fencing
+ * passwords, so it is private and is deleted afterwards. @throws Failure as `work` does.
  */
 export async function draftPatch(
   before: string,
@@ -37,7 +37,7 @@ export async function draftPatch(
     const original = writeFile('before.xml', before);
     const cibFile = writeFile('after.xml', before);
     await work({ access: { ...access, cibFile, home: directory }, writeFile });
-    // Without versions, as the shells do it: the status section of a running cluster changes all the time.
+    // Omit the CIB version, as crm and pcs do: it changes constantly with the status section of a running cluster.
     const args = ['--original', original, '--new', cibFile, '--no-version'];
     const result = await runTool('crm_diff', args, { ...access, cibFile });
     if (result.code === 0) return '';
@@ -53,12 +53,12 @@ export async function merge(draft: Draft, xml: string): Promise<void> {
   await runToolOk('cibadmin', ['--modify', '--xml-pipe'], draft.access, { input: xml });
 }
 
-/** What crm_verify says when it has warnings alone, in the words of Pacemaker 2.0, 2.1, 3.0.0 and 3.0.2. */
+/** Matches crm_verify's output when it found only warnings, as worded by Pacemaker 2.0, 2.1, 3.0.0 and 3.0.2. */
 const onlyWarned = /^(crm_verify: )?Warnings found|^Configuration (invalid \(with warnings\)|may need attention)/m;
 
 /**
- * Checks a draft as the cluster would. Warnings are accepted: crm_verify also warns of the moment, of a node that is
- * down or a lost quorum. @throws Failure `cib-invalid` with what crm_verify says.
+ * Validates a draft with crm_verify. Warnings are accepted, because they include transient conditions such as an offline node or lost
+ * quorum. @throws Failure `cib-invalid` with crm_verify's errors.
  */
 export async function verifyDraft(draft: Draft): Promise<void> {
   const result = await runTool('crm_verify', ['--verbose', '--xml-file', draft.access.cibFile], draft.access);
@@ -75,7 +75,7 @@ export async function applyPatch(patch: string, access: ClusterAccess): Promise<
   await runToolOk('cibadmin', ['--patch', '--xml-pipe'], access, { input: patch });
 }
 
-/** Keeps the configuration as it was, in a file for root alone, and returns its path. Throws system errors. */
+/** Saves the CIB in a file that only root can read, and returns its path. Throws system errors. */
 export function backUpCib(before: string, directory: string): string {
   ensureDirSync(directory, 0o700);
   const path = join(directory, `cib-${new Date().toISOString().replace(/[:.]/g, '-')}.xml`);

@@ -12,9 +12,12 @@ import { namesAny } from './unregister';
 
 // The changes to the CIB that --drbd needs besides the registration.
 
-/** Stores the record, unless the cluster has one. Returns the one that counts, which may be another node's. @throws Failure `cluster-refused`. */
+/**
+ * Stores the record unless the cluster already has one. Returns the stored record, which may be another node's. @throws Failure
+ * `cluster-refused`.
+ */
 export async function claimDrbd(record: DrbdRecord, access: ClusterAccess = {}): Promise<DrbdRecord> {
-  // All nodes apply changes to the CIB in one order, and --create fails for an id that exists.
+  // This is race-free: all nodes apply CIB changes in the same order, and --create fails if the id exists.
   const refusal = await createPropertySet(drbdRecordId, drbdRecordValues(record), access).catch(
     (error: unknown) => error,
   );
@@ -30,12 +33,15 @@ export async function updateDrbdRecord(record: DrbdRecord, access: ClusterAccess
   });
 }
 
-/** Deletes the record if it is that of this data set. @throws Failure `cluster-down`, `cluster-refused`. */
+/** Deletes the record if it belongs to this data set. @throws Failure `cluster-down`, `cluster-refused`. */
 export async function dropDrbdRecord(set: string, access: ClusterAccess = {}): Promise<void> {
   await dropPropertySet(drbdRecordId, set, access);
 }
 
-/** The DRBD clone and the file system on it, after all constraints on them, such as the one that DRBD's fence handler has set. */
+/**
+ * Returns, in deletion order, all constraints on the DRBD clone and its file system (including those of DRBD's fence handler), then the two
+ * resources.
+ */
 export function drbdObjects(cib: Cib): XmlElement[] {
   const clone = findResource(cib, drbdCloneId);
   if (!clone) return [];

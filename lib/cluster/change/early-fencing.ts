@@ -13,8 +13,8 @@ export function waitsForFencing(cib: Cib): boolean {
 }
 
 /**
- * Registers fencing devices ahead of the group, in one atomic step; without any, turns fencing off. The arbiter and the levels come with
- * the group. Returns the file with the previous CIB. @throws Failure `cluster-refused`, `value-altered`.
+ * Registers fencing devices before the group, in one atomic step, or turns fencing off if there are none. The arbiter and the levels are
+ * registered later, with the group. Returns the path of the CIB backup. @throws Failure `cluster-refused`, `value-altered`.
  */
 export async function registerFencing(
   fences: readonly FenceRequest[],

@@ -3,11 +3,11 @@ import { type Device, isArbiterId } from '../../pacemaker/fencing/devices';
 import { type Level, levelElements, readFencing } from '../../pacemaker/fencing/topology';
 import { xmlText } from '../configuration/quoting';
 
-// Changes to fencing levels and devices that the cluster has already. They cannot be loaded from a template, which would replace them whole.
+// Changes to existing fencing levels and devices. These cannot be loaded from a template, which would replace the whole object.
 
-/** What has to be done to the CIB, and the same in words. */
+/** The edits to make to the CIB, with their descriptions. */
 export interface Edits {
-  /** One line each; none: all is there already. */
+  /** One line describing each change. Empty if the CIB is up to date. */
   readonly changes: string[];
   /** Elements to delete. */
   readonly outdated: XmlElement[];
@@ -15,7 +15,7 @@ export interface Edits {
   readonly merges: string[];
 }
 
-/** Notes how the cluster's topology differs from the wanted one, and returns the levels that are new. */
+/** Adds to `edits` the changes from the cluster's topology to the wanted one, and returns the new levels. */
 export function editLevels(wanted: readonly Level[], cib: Cib, edits: Edits): Level[] {
   const present = readFencing(cib).levels;
   const targetText = ({ by, target }: Level): string =>
@@ -40,7 +40,7 @@ export function levelXml({ id, devices }: Level): string {
   return `<fencing-level id="${id}" devices="${xmlText(devices.join(','))}"/>`;
 }
 
-/** Notes what the cluster's devices lack to work behind the arbiter. Nothing that they have is changed. */
+/** Adds to `edits` the settings that the cluster's devices need in order to work behind the arbiter. Existing settings are not changed. */
 export function editDevices(wanted: readonly Device[], cib: Cib, edits: Edits): void {
   for (const present of readFencing(cib).devices) {
     const device = wanted.find(({ id }) => id === present.id);
@@ -64,7 +64,7 @@ export function arbiterResources(cib: Cib): XmlElement[] {
   return primitives(cib).filter(({ attributes: { id = '', type } }) => isArbiterId(id) && type === 'fence_xcatha');
 }
 
-/** The parameters that editDevices has added, which go when the arbiter goes. */
+/** Returns the parameters that editDevices has added. They are removed together with the arbiter. */
 export function addedParameters(cib: Cib): XmlElement[] {
   return primitives(cib).flatMap((device) =>
     nvpairsOf(device, 'instance_attributes').filter(

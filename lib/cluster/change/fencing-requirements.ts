@@ -16,7 +16,7 @@ import { registeredParameters } from '../state/group';
 export interface FencingRequest {
   readonly fences?: readonly FenceRequest[] | undefined;
   readonly noFencing?: boolean | undefined;
-  /** The nodes that can run the group; unset: all that an earlier --nodes has not left out. */
+  /** The nodes that can run the group. Default: all that an earlier --nodes has not excluded. */
   readonly nodes?: readonly string[] | undefined;
   /** Nodes that are about to be removed from the cluster. */
   readonly unlisted?: readonly string[] | undefined;
@@ -28,7 +28,7 @@ export interface ExaminedFencing {
   readonly fences: readonly FenceRequest[];
 }
 
-/** Asks the fence agents about themselves, and makes sure that each node can be fenced. @throws Failure `fence-unknown`, `no-fencing`. */
+/** Reads the fence agents' meta-data, and verifies that each node can be fenced. @throws Failure `fence-unknown`, `no-fencing`. */
 export async function examineFencing(cib: Cib, request: FencingRequest): Promise<ExaminedFencing> {
   const existing = readFencing(cib, await inspectDevices(cib));
   const inspected = (request.fences ?? []).map((fence) =>
@@ -44,7 +44,10 @@ export async function examineFencing(cib: Cib, request: FencingRequest): Promise
   return { existing, fences };
 }
 
-/** Pacemaker accepts a device that cannot work, and finds out when it is needed. @throws Failure `fence-unknown`. */
+/**
+ * Adds the agent's traits, and rejects a device that cannot work. Pacemaker would accept it, and fail only when it has to fence. @throws
+ * Failure `fence-unknown`.
+ */
 async function withTraits(fence: FenceRequest): Promise<FenceRequest> {
   const { node, agent, params } = fence;
   const traits = await inspectDevice(fence);
@@ -59,7 +62,7 @@ async function withTraits(fence: FenceRequest): Promise<FenceRequest> {
   return { ...fence, traits };
 }
 
-/** The data is on shared storage: without fencing two nodes may write it. @throws Failure `no-fencing`. */
+/** Requires that every node can be fenced, because otherwise two nodes could write to the shared storage. @throws Failure `no-fencing`. */
 export function requireFencing(cib: Cib, planned: Fencing, nodes: readonly string[], corosync: string): void {
   const { enabled, offBy } = fencingState(cib);
   if (!enabled) throw withoutFencing(`fencing is turned off in the cluster (${offBy}=false)`, 'turn it on');

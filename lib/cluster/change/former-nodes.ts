@@ -32,7 +32,10 @@ export function objectsOfFormerNodes(cib: Cib, nodes: readonly string[]): XmlEle
   ];
 }
 
-/** Deletes them in one atomic step. Returns the backup of the configuration; undefined where there were none. @throws Failure `cluster-*`. */
+/**
+ * Deletes those objects in one atomic step. Returns the path of the CIB backup, or undefined if there was nothing to delete. @throws
+ * Failure `cluster-*`.
+ */
 export async function deleteObjectsOfFormerNodes(
   nodes: readonly string[],
   access: ClusterAccess = {},

@@ -4,7 +4,9 @@ import { type Connectivity, pingId } from '../configuration/model';
 /** The ping agent's default, which release 3e3a6b7 used. */
 const formerName = 'pingd';
 
-/** The network check as this cluster needs it: where the site's own rules depend on its former attribute, that stays, with its scale. */
+/**
+ * Adapts the ping resource to this cluster. If the site's own rules read its former attribute, that attribute and its multiplier are kept.
+ */
 export function withSiteAttribute(wanted: Connectivity, cib: Cib): Connectivity {
   const writers = primitives(cib).filter(
     (resource) =>

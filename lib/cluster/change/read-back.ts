@@ -8,7 +8,8 @@ import { render } from '../configuration/render';
 import type { GroupOptions } from '../configuration/resources';
 import { draftPatch } from './draft';
 
-// A password that is altered on its way into the CIB shows only when a node has to be fenced. So what was written is read back.
+// Reads fencing devices back after writing them. Otherwise a password that was altered on its way into the CIB would be noticed only when a
+// fencing fails.
 
 /** The parameters of a requested device that the CIB has with another value, or not at all. */
 export function differingParameters({ node, params }: FenceRequest, cib: Cib): string[] {
@@ -16,7 +17,7 @@ export function differingParameters({ node, params }: FenceRequest, cib: Cib): s
   return Object.keys(params).filter((name) => stored[name] !== params[name]);
 }
 
-/** Makes sure that the CIB has these devices as they were requested. No value is quoted. @throws Failure `value-altered`. */
+/** Verifies that the CIB has these devices exactly as requested. The error contains no values. @throws Failure `value-altered`. */
 export function requireValues(fences: readonly FenceRequest[], cib: Cib): void {
   for (const fence of fences) {
     const id = fenceId(fence.node);

@@ -44,23 +44,23 @@ import { unitPrefix } from '../configuration/site-units';
 import { arbiterResources, type Edits, editDevices, editLevels } from './fencing-changes';
 import { withSiteAttribute } from './ping-attribute';
 
-/** What is found out while the model is compared with the cluster. */
+/** The differences collected while the model is compared with the CIB. */
 interface Notes extends Edits {
-  /** What the administrator has set differently, and stays. */
+  /** The administrator's settings that differ from the model, and are kept. */
   readonly kept: string[];
 }
 
-/** The model as it is to be loaded into this very cluster, and how that differs from what is there. */
+/** The model to load into this cluster, and how it differs from the current CIB. */
 export interface Reconciled extends Notes {
   readonly model: ClusterModel;
-  /** Nothing of ours is registered yet. */
+  /** Whether the group is not registered yet. */
   readonly isNew: boolean;
 }
 
 /**
- * Takes over what the administrator has set on our objects: meta attributes and the times and attributes of operations
- * belong to the administrator once they are registered, and only missing ones are added. Parameters that were given are set, all others stay.
- * @throws Failure `id-taken` when one of our ids belongs to something else, `partly-registered`.
+ * Merges the administrator's settings on our objects into the model. Once registered, meta attributes and the times and attributes of
+ * operations belong to the administrator, so only missing ones are added. Parameters that were given are set; all others are kept. @throws
+ * Failure `id-taken` when one of our ids belongs to something else, `partly-registered`.
  */
 export function reconcile(model: ClusterModel, cib: Cib): Reconciled {
   const notes: Notes = { changes: [], kept: [], outdated: [], merges: [] };
@@ -111,7 +111,10 @@ export function reconcile(model: ClusterModel, cib: Cib): Reconciled {
   return { model: merged, isNew: group === undefined, ...notes };
 }
 
-/** @throws Failure unless the cluster has all of our resources, each in its place, or none of them: `id-taken`, `partly-registered`. */
+/**
+ * Requires that the cluster has either all of our resources, each in the right place, or none. @throws Failure `id-taken`,
+ * `partly-registered`.
+ */
 function requireWholeGroup(model: ClusterModel, cib: Cib, group: XmlElement | undefined): void {
   if (group && group.name !== 'group') throw idTaken(model.id, `a ${group.name}`);
   const found = model.resources.flatMap((resource) => ownResource(resource, cib) ?? []);
@@ -132,7 +135,7 @@ function requireWholeGroup(model: ClusterModel, cib: Cib, group: XmlElement | un
   );
 }
 
-/** The resource in the cluster that has this id. @throws Failure `id-taken` where that is something else. */
+/** Returns the registered resource with this id, if any. @throws Failure `id-taken` if the id belongs to something else. */
 function ownResource({ id, type: wanted }: Resource, cib: Cib): XmlElement | undefined {
   const found = findResource(cib, id);
   if (!found) return undefined;
@@ -164,12 +167,15 @@ function mergeResource(resource: Resource, live: XmlElement, notes: Notes): Reso
   };
 }
 
-/** In a group that was registered without it, xcat-services has run its services too. */
+/**
+ * If the group was registered without xcat-network, xcat-services has been running those services, so the new resource inherits its
+ * parameters.
+ */
 function mergeNetwork(wanted: NetworkResource, groupMeta: SettingSet, cib: Cib, notes: Notes): NetworkResource {
   const { resource, meta, afterData, withData, stopsLast } = wanted;
   const live = findResource(cib, resource.id);
   if (!live) notes.changes.push(`add resource ${resource.id} beside the group, where ${withData['with-rsc']} is`);
-  // Of a new resource its constraints go without saying.
+  // The constraints of a new resource are not listed as separate changes.
   const about = live ? notes : { ...notes, changes: [] };
   mergeConstraint(afterData, orderText, cib, about);
   mergeConstraint(withData, colocationText, cib, about);
@@ -179,7 +185,7 @@ function mergeNetwork(wanted: NetworkResource, groupMeta: SettingSet, cib: Cib, 
     return { ...wanted, resource: mergeResource(resource, live, notes), meta: kept };
   }
   const former = findResource(cib, services.name);
-  // What an administrator has told the group about failures holds here too.
+  // The administrator's failure settings on the group apply to this resource too.
   const told = groupMeta.settings.filter(({ name }) => name in failureMeta);
   const settings = [...meta.settings, ...told].map(({ name, value }) => [name, value]);
   return {
@@ -202,7 +208,7 @@ function mergeAddress(wanted: AddressResource, cib: Cib, notes: Notes): AddressR
   return { ...wanted, resource: mergeResource(resource, live, notes), meta: kept };
 }
 
-/** A unit can be made critical later. Only an administrator takes that back. */
+/** A registered unit can be made critical later. Only the administrator can make it non-critical again. */
 function mergeUnit(wanted: UnitResource, cib: Cib, notes: Notes): UnitResource {
   const { resource, critical, orders, colocation } = wanted;
   const live = stockResource(resource, cib);
@@ -242,7 +248,7 @@ function setParameters(resource: Resource, live: XmlElement, notes: Notes): Sett
   const settings = wanted.map(({ name, value }) => {
     const { id: ownId = `${id}-${name}`, value: before } = pairOf(name) ?? {};
     const isTheirs = before !== undefined && resource.initial.includes(name);
-    // One directory, however it is spelled: a change would restart the group.
+    // A trailing slash does not make it another directory, and changing the value would restart the group.
     const isSame = before !== undefined && trimSlash(before) === trimSlash(value);
     if (before === undefined) notes.changes.push(`set ${resource.id} ${name}=${value}`);
     else if (isTheirs && before !== value) notes.kept.push(`${resource.id} ${name}=${before}`);
@@ -252,7 +258,7 @@ function setParameters(resource: Resource, live: XmlElement, notes: Notes): Sett
   return { id, settings };
 }
 
-/** An operation is the same one by its id, or by its name, depth and role: its times may have been changed, and so may its id. */
+/** Matches an operation by its id, or else by name, depth and role, because the administrator may have changed its times and its id. */
 function mergeOperation(resource: string, wanted: Operation, live: readonly XmlElement[], notes: Notes): Operation {
   const same =
     live.find((op) => op.attributes.id === wanted.id) ??
@@ -293,7 +299,10 @@ function mergeSettings(wanted: SettingSet, live: XmlElement, setName: string, ti
   return { id, settings };
 }
 
-/** A device that is there belongs to the administrator and is not loaded again. Its parameters are not shown: they may be passwords. */
+/**
+ * Whether a device still has to be registered. An existing one belongs to the administrator, and is not loaded again. Parameters are not
+ * shown, because they may be passwords.
+ */
 function isNewFence({ device, node }: FenceDevice, cib: Cib, notes: Notes): boolean {
   const live = findResource(cib, device.id);
   if (live && live.attributes.class !== 'stonith') throw idTaken(device.id, `a ${live.name}`);
@@ -306,7 +315,10 @@ function nodeText(node: string): string {
   return node === everyNode ? 'every node' : node;
 }
 
-/** Release 3e3a6b7 decided a tie by this property and this priority of the group. Without that priority, the property is the site's own. */
+/**
+ * Returns the priority-fencing-delay that release 3e3a6b7 set to break ties, together with a priority on the group. Without that priority,
+ * the property is the site's own.
+ */
 function formerDelay(cib: Cib): XmlElement | undefined {
   const group = findResource(cib, groupId);
   const delay = propertyEntry(cib, 'priority-fencing-delay');
@@ -390,7 +402,7 @@ function stockResource({ id, type }: Resource, cib: Cib): XmlElement | undefined
 
 /** Properties that are set already stay, except that fencing is turned off on explicit request. */
 function mergeProperties(wanted: SettingSet, cib: Cib, notes: Notes): SettingSet {
-  // Where both are set, Pacemaker 3.0.2 goes by the new name.
+  // If both are set, Pacemaker 3.0.2 uses the new name.
   const fencing = ['fencing-enabled', 'stonith-enabled'];
   const there = fencing.flatMap((name) => propertyEntry(cib, name) ?? [])[0]?.attributes;
   const named = wanted.settings.map((one) =>
@@ -429,7 +441,7 @@ function pairText(pair: XmlElement): string {
 
 type Attributes = XmlElement['attributes'];
 
-/** A constraint of ours follows the request; without a request, the present one stays. */
+/** Replaces one of our constraints if it differs from the wanted one. If none is wanted, an existing one is kept. */
 function mergeConstraint(
   wanted: Constraint | undefined,
   textOf: (attributes: Attributes, rule?: Attributes) => string,
@@ -461,7 +473,7 @@ function mergeLocations(wanted: readonly Constraint[] | undefined, cib: Cib, not
   for (const location of wanted) mergeConstraint(location, locationText, cib, notes);
 }
 
-// Constraints in words, ours and the cluster's.
+// Descriptions of constraints, for both the model's and the CIB's.
 
 function orderText(attributes: Attributes): string {
   const { first, then, next = then, 'first-action': action = 'start', kind = 'Mandatory' } = attributes;
@@ -479,7 +491,7 @@ function preferenceText({ rsc, node = 'nodes by a rule', score = 'by a rule' }: 
   return `location: ${rsc} prefers ${node} (score ${score})`;
 }
 
-/** In the cluster the attribute that decides stands in a rule. */
+/** In the CIB, score-attribute is on the constraint's rule. */
 function connectivityText({ rsc, 'score-attribute': own = 'nothing' }: Attributes, rule?: Attributes): string {
   return `location: ${rsc} prefers nodes with a higher ${rule?.['score-attribute'] ?? own}`;
 }

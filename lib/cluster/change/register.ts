@@ -24,13 +24,15 @@ export interface RegistrationRequest extends Omit<ClusterOptions, 'storage' | 'd
   readonly withDrbd?: boolean | undefined;
   /** The resource that provides the shared directory: RESOURCE or RESOURCE:promoted. */
   readonly after?: string | undefined;
-  /** The nodes that are set up for the group: it never runs on any other node, remote ones included. Unset: nothing is said of nodes. */
+  /**
+   * The nodes that are set up for the group. It is banned from all others, including remote nodes. If unset, the bans are left unchanged.
+   */
   readonly nodes?: readonly string[] | undefined;
   /** Nodes that are about to be removed from the cluster, and need no ban. */
   readonly unlisted?: readonly string[] | undefined;
   /** A site's own templates. */
   readonly templates?: string | undefined;
-  /** What a new group is made with, instead of the shell that is installed (crm before pcs, else cibadmin). */
+  /** The tool that creates a new group. Default: crm if installed, else pcs, else cibadmin. */
   readonly shell?: Shell;
 }
 
@@ -38,29 +40,30 @@ export type Shell = 'crm' | 'pcs' | 'cibadmin';
 
 /** What registering would do now. */
 export interface RegistrationPlan {
-  /** What is added or changed, one line each; none: everything is there, and registering does nothing. */
+  /** One line for each addition or change. Empty if the cluster is up to date. */
   readonly changes: readonly string[];
-  /** What the administrator has set otherwise, and keeps. */
+  /** The administrator's settings that differ from ours, and are kept. */
   readonly kept: readonly string[];
-  /** What the change is made with; undefined when there is none. */
+  /** The tool that makes the change. Undefined if nothing changes. */
   readonly shell: Shell | undefined;
-  /** The configuration before, for the backup. */
+  /** The current CIB, for the backup. */
   readonly before: string;
-  /** The difference, as cibadmin --patch takes it; empty when there is none. */
+  /** The patch for cibadmin --patch. Empty if nothing changes. */
   readonly patch: string;
 }
 
 export interface RegistrationResult {
   readonly changed: boolean;
   readonly plan: RegistrationPlan;
-  /** The file that has the configuration as it was. */
+  /** The path of the CIB backup. */
   readonly backup?: string;
 }
 
 /**
- * Finds out what registering would change, without changing anything: a copy of the configuration is worked on.
- * @throws Failure `bad-option` (2), `cluster-down`, `missing-program` (5), `nodes-unnamed`, `no-fencing`, `id-taken`,
- * `partly-registered`, `after-unknown`, `after-fencing`, `after-not-promotable`, `fence-unknown`, `value-altered`, `cluster-refused`, `cib-invalid`, `bad-template` (2).
+ * Determines what registering would change, by working on a copy of the CIB.
+ * @throws Failure `bad-option` (2), `cluster-down`, `missing-program` (5), `nodes-unnamed`, `no-fencing`, `id-taken`, `partly-registered`,
+ * `after-unknown`, `after-fencing`, `after-not-promotable`, `fence-unknown`, `value-altered`, `cluster-refused`, `cib-invalid`,
+ * `bad-template` (2).
  */
 export async function planRegistration(
   request: RegistrationRequest,
@@ -72,7 +75,7 @@ export async function planRegistration(
   if (access.cibFile === undefined) requireNodeNames(readLocalFile(corosyncConf) ?? '');
   requireSymmetry(cib);
   const { existing, fences } = await examineFencing(cib, request);
-  // What a group that is there follows was accepted once.
+  // The storage resource of a registered group was accepted then, so it is not checked against the directory again.
   const directory = registeredParameters(cib) ? undefined : request.options.directory;
   const storage = request.after === undefined ? undefined : resolveStorage(request.after, cib, directory);
   const notOn =
@@ -84,10 +87,10 @@ export async function planRegistration(
   if (changes.length === 0) return { changes, kept, shell: undefined, before: cib.text, patch: '' };
   let shell: Shell = 'cibadmin';
   const patch = await draftPatch(cib.text, access, async (draft) => {
-    // Pacemaker 3 warns of the old names of roles, which an old schema asks for, and crmsh 5 refuses what is warned of.
+    // An old schema requires the old role names. Pacemaker 3 warns about them, and crmsh 5 refuses a configuration with such warnings.
     const trouble = (storage?.promoted && storage.oldRoles) || drbd?.oldRoles;
     const added = fences.filter(({ node }) => !findResource(cib, fenceId(node)));
-    // What is there beside the group may have an administrator's settings, and pcs does not make it twice.
+    // Existing resources outside the group may have an administrator's settings, and pcs refuses to create them again.
     const isAllNew = carried.isNew && ![arbiterId, drbdId, filesystemId, pingId].some((id) => findResource(cib, id));
     if (isAllNew) shell = request.shell ?? (trouble ? 'cibadmin' : await installedShell(draft.access));
     // pcs takes everything as arguments, which every user can see.
@@ -101,8 +104,8 @@ export async function planRegistration(
 }
 
 /**
- * Registers the group, in one atomic step; does nothing when it is registered like this already. The configuration as it
- * was is kept in `backups` first. @throws Failure as planRegistration, and `not-registered` when the cluster does not show it afterwards.
+ * Registers the group in one atomic step, after saving the CIB in `backups`. Does nothing if the cluster is up to date. @throws Failure as
+ * planRegistration, and `not-registered` if the cluster does not show the change afterwards.
  */
 export async function register(
   request: RegistrationRequest,
@@ -118,7 +121,7 @@ export async function register(
   );
   const left = (await planRegistration(request, access)).changes;
   if (refusal !== undefined) {
-    // The other node may have registered the group in the same moment: then all is well.
+    // The refusal is harmless if the other node has registered the group at the same moment.
     if (left.length > 0) throw refusal;
     return { changed: false, plan, backup };
   }
@@ -134,15 +137,15 @@ export async function register(
   return { changed: true, plan, backup };
 }
 
-/** What is registered anew would start nowhere, fencing devices included. @throws Failure `opt-in`. */
+/** Refuses an opt-in cluster, in which new resources, including fencing devices, would start nowhere. @throws Failure `opt-in`. */
 export function requireSymmetry(cib: Cib): void {
   const found = optInCluster(cib);
   if (found) throw new Failure('opt-in', `${found.evidence}: ${remedyText(found.remedy)}`);
 }
 
 /**
- * A new group is made by the shell that the site uses, which checks it in its own way. An existing one is always changed by
- * cibadmin, which merges: the shells' own update replaces objects whole, and with them what an administrator has added.
+ * Loads the model into the draft. A new group is created with the site's cluster shell, which applies its own checks. An existing one is
+ * always changed with cibadmin, which merges: the shells replace whole objects, and would drop what an administrator has added.
  */
 async function load(carried: Reconciled, shell: Shell, draft: Draft, templates: string | undefined): Promise<void> {
   // A merge would leave attributes of the old constraint on the new one, such as its role.
@@ -153,7 +156,7 @@ async function load(carried: Reconciled, shell: Shell, draft: Draft, templates: 
   const format = shell === 'cibadmin' ? 'cib' : shell;
   const file = draft.writeFile(`group.${format}`, render(carried.model, format, templates));
   const [program, ...args] = {
-    // What crmsh warns of anywhere in the configuration would be asked about; the draft is judged afterwards.
+    // Without --force, crmsh prompts about warnings anywhere in the configuration. The draft is verified afterwards.
     crm: ['crm', '--force', 'configure', 'load', 'update', file] as const,
     pcs: ['sh', file, draft.access.cibFile] as const,
     cib: ['cibadmin', '--modify', '--allow-create', '--xml-file', file] as const,

@@ -10,8 +10,8 @@ export async function setParameter(resource: string, name: string, value: string
 }
 
 /**
- * Has the cluster stop resources, or lets it start them again, and waits for that. Without --force, crm_resource would change the
- * target-role of a resource's group where that has one. @throws Failure `cluster-refused`.
+ * Stops resources through their target-role, or lets them start again, and waits for the cluster. Without --force, crm_resource would
+ * change the target-role of a resource's group, if that has one. @throws Failure `cluster-refused`.
  */
 export async function setStopped(resources: readonly string[], isStopped: boolean): Promise<void> {
   const change = isStopped

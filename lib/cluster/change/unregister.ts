@@ -15,7 +15,7 @@ import { applyPatch, backUpCib, backupDirectory, draftPatch, merge } from './dra
 import { addedParameters, arbiterResources, levelXml } from './fencing-changes';
 
 export interface UnregistrationRequest {
-  /** Stop the group first, waiting until this deadline. Without one a group that runs is refused. */
+  /** If set, the group is stopped first, by this deadline. Otherwise a running group is refused. */
   readonly stopBy?: Deadline;
   readonly backups?: string;
 }
@@ -27,9 +27,10 @@ export interface UnregistrationResult {
 }
 
 /**
- * Takes the group out of the cluster in one atomic step, with every constraint on it and all that was registered for it. Fencing
- * devices and `fs-xcat` stay. Fencing levels that put devices in an order lose only the arbiter.
- * @throws Failure `group-shared`, `group-running`, `cluster-wait` when it does not stop in time, `id-taken`, `cluster-down`, `cluster-refused`.
+ * Removes the group from the cluster in one atomic step, with every constraint on it and everything that was registered for it. Fencing
+ * devices and `fs-xcat` stay. Fencing levels that define an order of devices lose only the arbiter.
+ * @throws Failure `group-shared`, `group-running`, `cluster-wait` when it does not stop in time, `id-taken`, `cluster-down`,
+ * `cluster-refused`.
  */
 export async function unregister(
   request: UnregistrationRequest = {},
@@ -53,7 +54,7 @@ export async function unregister(
   return { removed: objects.map((object) => object.attributes.id ?? ''), backup };
 }
 
-/** What unregister would remove: constraints first, so that none names what is gone. @throws Failure `id-taken`. */
+/** Returns what unregister would remove. Constraints come first, so that none refers to a deleted resource. @throws Failure `id-taken`. */
 export function ownedObjects(cib: Cib): XmlElement[] {
   const group = findGroup(cib);
   const beside = findResource(cib, network.name);
@@ -79,7 +80,7 @@ export function ownedObjects(cib: Cib): XmlElement[] {
     group,
   ].filter((element) => element !== undefined);
   if (about.length + resources.length === 0) return [];
-  // With another value they belong to an administrator, and also where nothing else is ours.
+  // A property belongs to the administrator if it has another value, or if nothing else of ours is registered.
   const properties = Object.entries(tuningProperties).flatMap(([name, value]) => {
     const entry = propertyEntry(cib, name);
     return entry?.attributes.value === value ? [entry] : [];
@@ -87,7 +88,7 @@ export function ownedObjects(cib: Cib): XmlElement[] {
   return [...about, ...resources, ...properties];
 }
 
-/** Resources that an administrator has added to the group would be removed with it: a sentence with advice, undefined where there are none. */
+/** Returns a message with advice if an administrator has added resources to the group, because they would be removed with it. */
 export function foreignResourcesProblem(cib: Cib): string | undefined {
   const group = findGroup(cib);
   const foreign = (group ? descendants(group, 'primitive') : [])
@@ -106,7 +107,7 @@ function requireNoForeignResources(cib: Cib): void {
   if (problem !== undefined) throw new Failure('group-shared', problem);
 }
 
-/** The topology without the arbiter. None is left where it was made for the arbiter alone, and puts no devices in any order. */
+/** Returns the topology without the arbiter. It is empty if the levels existed only for the arbiter, and define no order of devices. */
 function remainingLevels(cib: Cib): Level[] {
   const { levels } = readFencing(cib);
   const isPlain = (level: Level): boolean =>
@@ -127,7 +128,7 @@ function isOurs(constraintId: string): boolean {
   return [orderId, colocationId].includes(constraintId) || constraintId.startsWith(locationPrefix);
 }
 
-/** The clone that --ping made, or what an administrator has made of it. */
+/** Returns the clone that --ping created, or the primitive if an administrator has taken it out of the clone. */
 function pingResource(cib: Cib): XmlElement | undefined {
   const ping = findResource(cib, pingId);
   if (ping?.attributes.type !== 'ping') return undefined;

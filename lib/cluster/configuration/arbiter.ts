@@ -15,8 +15,8 @@ import type { FenceRequest } from './fencing';
 // What a cluster's fencing becomes when the requested devices and the arbiter are registered.
 
 /**
- * How Pacemaker treats the arbiter. A refusal is not retried at once: by then the node may have joined again, and would be taken for
- * one that failed to stop a resource. And while the arbiter waits for the network, other actions of it can run in parallel.
+ * Pacemaker's settings for the arbiter. Its actions may run in parallel, because one may be waiting for the network. A refusal is not
+ * retried immediately: by then the target may have rejoined, and would be mistaken for a node that failed to stop a resource.
  */
 const arbiterHandling = { pcmk_action_limit: '-1', pcmk_off_retries: '1' };
 
@@ -63,7 +63,7 @@ function arbitrated(before: Fencing, requested: readonly string[]): Fencing {
   return { ...fencing, devices: [...others, ...[...ids].sort().map((id) => ({ ...arbiterOf(id), params }))] };
 }
 
-/** The parameters of the arbiter that follow from the rest of the fencing. */
+/** Returns the arbiter's parameters that depend on the rest of the fencing configuration. */
 function arbiterParameters(fencing: Fencing, arbiter: Device): Record<string, string> {
   // Without this limit Pacemaker would also ask it about nodes that have no level.
   const hosts = arbitratedNodes(fencing)?.join(',');
@@ -71,11 +71,11 @@ function arbiterParameters(fencing: Fencing, arbiter: Device): Record<string, st
   return { ...arbiterHandling, ...(listed && { pcmk_host_list: listed }), ...missingHeadStart(fencing, arbiter) };
 }
 
-/** What is left of the head start for the device to cut the power, at least, ms. */
+/** The minimum part of the active node's head start that must remain for the device to cut the power. */
 const leastMarginMs = 5000;
 
 /**
- * The arbiter's parameters that are too small, with the values that they need. The management node wins a tie only if the other node
+ * Returns the arbiter's parameters that are too small, with the values that they need. The active node wins a tie only if the other node
  * waits longer than any fencing delay, and the other node can fence only if Pacemaker lets the arbiter wait that long.
  */
 export function missingHeadStart(fencing: Fencing, arbiter: Device): Record<string, string> {
@@ -100,7 +100,7 @@ export function requestedDevice({ node, agent, params, traits }: FenceRequest): 
   const sbdTime = secondsText(Math.max(sbdMs ?? 0, 60_000));
   const defaults = {
     ...(!knowsNode && { pcmk_host_list: node }),
-    // fence_sbd has a limit of its own, in seconds.
+    // fence_sbd also has its own timeout, in seconds.
     ...(sbdMs !== undefined && { pcmk_reboot_timeout: sbdTime, power_timeout: sbdTime.replace('s', '') }),
   };
   return { ...device, params: { ...defaults, ...params }, providesUnfencing: device.traits.needsUnfencing };

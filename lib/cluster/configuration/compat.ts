@@ -4,7 +4,10 @@ import { ReturnCode } from '../../ocf/return-codes';
 // A site's copy of the templates may be older than parts of the configuration. Without those parts nothing would run DNS or DHCP, so they
 // are taken from xcatha's own template.
 
-/** Each later block, by its opening tag, and the text that it goes in front of. A block that occurs twice has two places. */
+/**
+ * For each block added since the first templates: its opening tag, and the line before which it is inserted. A block that occurs twice has
+ * two such lines.
+ */
 type Additions = readonly (readonly [tag: string, ...before: string[]])[];
 
 const locations = '{{#each locations}}';
@@ -35,7 +38,7 @@ const additions = {
 } as const satisfies Readonly<Record<string, Additions>>;
 
 /**
- * A site's template, with the blocks of `current` whose variables it never uses, except those that are `unneeded`. `file` is for messages.
+ * Returns a site's template with its missing blocks copied from `current`, except those that are `unneeded`. `file` is for messages.
  * @throws Failure `bad-template` (2).
  */
 export function upgradeTemplate(

@@ -22,7 +22,7 @@ export function linkOfTag(text: string): string | undefined {
   return name === undefined || /^\.{0,2}$/.test(name) ? undefined : `/dev/disk/by-${kind}/${name}`;
 }
 
-/** Undefined where the opening quote is not closed at the very end, as in a whole line of blkid's output. */
+/** Removes enclosing quotes. Returns undefined if the opening quote is not closed at the very end, as in a whole line of blkid's output. */
 function unquoted(written: string): string | undefined {
   if (!/^["']/.test(written)) return written;
   const [, double, single] = /^(?:"((?:[^"\\]|\\.)*)"|'([^']*)')$/.exec(written) ?? [];
@@ -46,7 +46,7 @@ function decoded(value: string): Bytes {
     });
 }
 
-/** Text that could as well be part of an ordinary label, as in LVM-VM-01, stays as it is. */
+/** Decodes blkid's M-x notation. Text that could be part of an ordinary label, as in LVM-VM-01, is left unchanged. */
 function fromMetaNotation(text: string): Bytes {
   const bytes = text.replace(/M-(?:\^([@-_])|\\?([ -~]))/g, (_whole: string, control?: string, plain = '') =>
     String.fromCharCode(0x80 + (control === undefined ? plain.charCodeAt(0) : control.charCodeAt(0) - 0x40)),
@@ -57,12 +57,12 @@ function fromMetaNotation(text: string): Bytes {
 function linkName(kind: string, value: Bytes): string | undefined {
   if (!kind.endsWith('uuid')) return udevEncoded(value);
   if (!/^[\w.:-]+$/.test(value)) return undefined;
-  // Real UUIDs and partition ids are in lower case there. The serial numbers of FAT and NTFS, which pass for UUIDs, are not.
+  // udev writes real UUIDs and partition ids in lower case, but not the serial numbers that FAT and NTFS use as UUIDs.
   const isLowerCase = kind === 'partuuid' || /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i.test(value);
   return isLowerCase ? value.toLowerCase() : value;
 }
 
-/** A UTF-8 sequence by its form, or else one byte that udev does not allow in a name. */
+/** Matches what looks like a UTF-8 sequence, or else one byte that udev does not allow in a name. */
 const unsafe = /[\xc0-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf7][\x80-\xbf]{3}|[^\w#+.:=@-]/g;
 
 /** udev keeps letters, digits, #+-.:=@_ and valid UTF-8, and writes every other byte as \xNN. */

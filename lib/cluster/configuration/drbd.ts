@@ -21,7 +21,7 @@ export interface DrbdTexts {
   readonly after?: string | undefined;
 }
 
-/** What is wrong with these texts, one sentence each that names the option. */
+/** Validates the DRBD options. Returns one message for each problem, naming the option. */
 export function drbdProblems({ drbd, drbdAddresses = [], fstype, device, after }: DrbdTexts): string[] {
   if (drbd === undefined) return drbdAddresses.length > 0 ? ['--drbd-address requires --drbd'] : [];
   const problems: string[] = [];

@@ -21,7 +21,7 @@ export function readExtraVip(text: string): VirtualAddress {
   return { ip: canonicalIp(ip), prefix: netmask === undefined ? undefined : prefixLength(netmask), nic, hostname };
 }
 
-/** What is wrong with the values of --extra-vip, each by itself and together with the other options. */
+/** Validates the values of --extra-vip, individually and against the other options. */
 export function extraVipProblems(options: {
   readonly extraVips?: readonly string[];
   readonly ip?: string;
@@ -62,7 +62,7 @@ export function isExtraVipId(id: string): boolean {
   return id.startsWith(`${vip.name}-`) && familyOf(id.slice(vip.name.length + 1).replaceAll('-', ':')) !== undefined;
 }
 
-/** The resource with this id. The host name and the name server are those of the main address. */
+/** Returns the definition of the resource with this id. It leaves the host name and the name server to the main address. */
 export function extraVipDefinition(id: string): ResourceDefinition {
   return { ...vip, name: id, preset: { set_hostname: 'false', set_nameserver: 'false' } };
 }

@@ -7,37 +7,38 @@ import { sbdDisks, sbdFiles } from '../fencing/traits';
 import { remedyText } from '../remedy';
 import { whyUnstorable } from './quoting';
 
-/** A fencing device that is to be registered: what makes sure that a node is off. */
+/** A fencing device to register. */
 export interface FenceRequest {
-  /** Whom it fences: a node, or `all`. */
+  /** The target: a node, or `all`. */
   readonly node: string;
   /** The fence agent, such as fence_ipmilan. */
   readonly agent: string;
   readonly params: Readonly<Record<string, string>>;
   /** The names of the parameters that must not appear in any program's arguments. */
   readonly secrets?: readonly string[] | undefined;
-  /** Unset: the agent has not been asked. */
+  /** Unset until the agent's meta-data has been read. */
   readonly traits?: Traits | undefined;
 }
 
-/** How one is written. */
+/** The syntax of --fence. */
 export const fenceForm = 'NODE=AGENT:key=value,key=value';
 
 /** The keys of passwords, which must be given in a file. */
 const passwordKey = /^(passwd|password|pass|snmp_auth_passwd|snmp_priv_passwd|token|secret_?key)$/i;
 
-/** All keys under which fence agents take a secret. Scripts may write the others directly. */
+/** All parameters in which fence agents take a secret. Those that are not passwords may be given directly, for use in scripts. */
 const secretKey = /pass(wd|word)?$|token$|secret|api_?key$|^community$/i;
 
-/** What is wrong with a text as a fencing device. */
+/** Returns the syntax error in a --fence value, if any. */
 export function fenceProblem(text: string): string | undefined {
   const parsed = parseFence(text);
   return typeof parsed === 'string' ? parsed : undefined;
 }
 
 /**
- * Reads the text of a fencing device; `key=@/file` is the first line of that file.
- * @throws Failure `bad-option` (2): a text of another form, a file that cannot be read or that others can read, a value that the CIB cannot hold.
+ * Parses a --fence value. `key=@/file` takes the value from the first line of that file.
+ * @throws Failure `bad-option` (2) for a syntax error, a file that is unreadable or that others can read, or a value that the CIB cannot
+ * hold.
  */
 export function readFence(text: string): FenceRequest {
   const parsed = parseFence(text);
@@ -54,7 +55,7 @@ export function readFence(text: string): FenceRequest {
   return { ...parsed, params: Object.fromEntries(params), ...(secrets.length > 0 && { secrets }) };
 }
 
-/** Warnings of secrets that the text of a fencing device has itself. */
+/** Returns a warning for each secret that is written directly in a --fence value. */
 export function exposedSecretWarnings(text: string): string[] {
   const parsed = parseFence(text);
   if (typeof parsed === 'string') return [];
@@ -66,7 +67,7 @@ export function exposedSecretWarnings(text: string): string[] {
     );
 }
 
-/** Values that reach the CIB intact, but not the device: the stock fence agents strip them. */
+/** Returns a warning for each value that reaches the CIB intact, but from which the stock fence agents strip quotes or spaces. */
 export function strippedValueWarnings({ node, params }: FenceRequest): string[] {
   return Object.entries(params).flatMap(([key, value]) => {
     const quoted = /^".*"$/s.test(value.trimEnd()) ? ['is enclosed in double quotes'] : [];
@@ -76,8 +77,8 @@ export function strippedValueWarnings({ node, params }: FenceRequest): string[] 
 }
 
 /**
- * The device with its values as they were given, or what is wrong with the text. A password is never written there itself: what
- * stands on a command line can be seen by everybody.
+ * Returns the device with its values as given, or an error message. A literal password is rejected, because every user can see a command
+ * line.
  */
 function parseFence(text: string): FenceRequest | string {
   const [, node, agent, rest] = /^([\w.-]+)=([\w.-]+)(?::(.*))?$/s.exec(text) ?? [];
@@ -100,13 +101,13 @@ function parseFence(text: string): FenceRequest | string {
   return { node, agent, params };
 }
 
-/** Splits at commas, except at one that is escaped or stands in a quoted value. Blanks after a comma are dropped. */
+/** Splits at commas that are neither escaped nor inside a quoted value. Spaces after a comma are dropped. */
 function pairsOf(text: string): string[] {
   const pair = /(?:^|,)\s*([^=,]*=(?:"[^"]*"|'[^']*')(?=,|$)|(?:\\,|[^,])*)/g;
   return [...text.matchAll(pair)].map(([, found = '']) => found);
 }
 
-/** What is wrong with devices taken together: a node that has two. */
+/** Returns an error message if two devices are given for the same node. */
 export function secondDeviceProblem(texts: readonly string[]): string | undefined {
   const nodes = texts.map((text) => text.split('=')[0] ?? '');
   const twice = nodes.find((node, index) => nodes.indexOf(node) !== index);
@@ -128,8 +129,8 @@ function badFence(text: string): Failure {
 }
 
 /**
- * The fencing device of SBD (storage-based death): the disks of this node's own configuration of it, which fence every node.
- * @throws Failure `fence-unknown` where SBD is not configured here, or works without disks.
+ * Returns the SBD (storage-based death) fencing device for all nodes, with the disks from this node's SBD configuration.
+ * @throws Failure `fence-unknown` if SBD is not configured here, or is diskless.
  */
 export function sbdFence(read: (file: string) => string | undefined = readTextFile): FenceRequest {
   const file = sbdFiles.find((candidate) => read(candidate) !== undefined);
@@ -142,8 +143,8 @@ export function sbdFence(read: (file: string) => string | undefined = readTextFi
 }
 
 /**
- * The devices that the options name, with their secrets as the files have them now. Diskless SBD needs no device: where the cluster has
- * it, the rule for all fencing decides whether it is enough. @throws Failure `bad-option`, `fence-unknown`.
+ * Returns the devices that the options name, with their secrets read from the files. Diskless SBD needs no device; the general fencing
+ * check decides whether it is sufficient. @throws Failure `bad-option`, `fence-unknown`.
  */
 export function fencesOf(
   { fences = [], sbd }: { fences?: readonly string[]; sbd?: boolean },

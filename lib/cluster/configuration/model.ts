@@ -21,21 +21,21 @@ import {
 import { type SiteUnit, unitResourceId, unitTimeouts } from './site-units';
 import type { FileSystemRequest, Storage } from './storage';
 
-/** What else a site decides about the cluster around the group. */
+/** The site's options for the cluster, other than the parameters of the group's resources. */
 export interface ClusterOptions {
   /** The further virtual addresses. */
   readonly addresses?: readonly VirtualAddress[] | undefined;
   /** The resource that provides the shared directory. */
   readonly storage?: Storage | undefined;
-  /** The file system that is registered with the group to provide it, instead of `storage`. */
+  /** A file system to register with the group for the shared directory, instead of `storage`. */
   readonly filesystem?: FileSystemRequest | undefined;
   /** That file system is on DRBD, which is registered too. `oldRoles`: as in Storage. */
   readonly drbd?: { readonly oldRoles: boolean } | undefined;
-  /** Turns fencing off, in so many words. */
+  /** Turns fencing off, on explicit request. */
   readonly noFencing?: boolean | undefined;
   /** Sets `tuningProperties`. */
   readonly tuneCluster?: boolean | undefined;
-  /** The nodes that the group never runs on; unset: nothing is said of nodes. */
+  /** The nodes from which the group is banned. If unset, the bans are left unchanged. */
   readonly notOn?: readonly string[] | undefined;
   /** The preferred node of the group. */
   readonly prefer?: string | undefined;
@@ -78,14 +78,14 @@ export interface Resource {
   readonly id: string;
   readonly type: string;
   readonly params: SettingSet;
-  /** Names of those that it is registered with, and that are the administrator's from then on. */
+  /** The parameters that are set only at registration, and belong to the administrator afterwards. */
   readonly initial: readonly string[];
-  /** Options that were given and equal the agent's default: written only where the cluster has another value. */
+  /** Options that were given with the agent's default value. They are written only if the cluster has another value. */
   readonly givenDefaults: readonly Setting[];
   readonly operations: readonly Operation[];
 }
 
-/** A constraint, by its attributes in the CIB, but with `next` for `then`: what has a `then` is taken for a promise. */
+/** A constraint's attributes as in the CIB, except that `then` is called `next`: JavaScript treats an object with a `then` as a promise. */
 export interface Constraint {
   readonly id: string;
   readonly [attribute: string]: string;
@@ -99,17 +99,17 @@ export interface ClusterModel {
   readonly network: NetworkResource;
   readonly addresses: readonly AddressResource[];
   readonly units: readonly UnitResource[];
-  /** What mounts the shared directory, where that is registered with the group. */
+  /** The resource that mounts the shared directory, if it is registered with the group. */
   readonly filesystem: Resource | undefined;
   readonly filesystemMeta: SettingSet;
   readonly drbd: Drbd | undefined;
-  /** The group starts after the storage, */
+  /** Starts the group after the storage. */
   readonly order: Constraint | undefined;
-  /** and runs where that is. */
+  /** Keeps the group on the node that has the storage. */
   readonly colocation: Constraint | undefined;
   /**
-   * One for every node to keep off, where xcatha has not set the group up and xcatd would come up on tables of its own; undefined: nothing
-   * was said of nodes, and what the cluster has stays.
+   * Bans from each node that is not set up, where xcatd would start on its local tables. If undefined, the cluster's bans are left
+   * unchanged.
    */
   readonly locations: readonly Constraint[] | undefined;
   /** Weaker than the group's stickiness. */
@@ -124,17 +124,20 @@ export interface ClusterModel {
 export const groupId = 'g-xcat';
 export const orderId = 'g-xcat-after-storage';
 export const colocationId = 'g-xcat-with-storage';
-/** With the node's name behind it. */
+/** The id prefix of the group's bans. The node's name follows. */
 export const locationPrefix = 'g-xcat-not-on-';
-/** The same for the network resource: it would not run there without the group, but be probed. */
+/** The id prefix of the network resource's bans. Without them it would not run on such a node either, but would be probed there. */
 export const networkLocationPrefix = `${network.name}-not-on-`;
-/** The resource that looks at the network; around it is its clone. */
+/** The primitive inside the ping clone. */
 export const pingId = 'xcat-ping';
 /** The resource that mounts the shared directory, where xcatha-setup registers that too. */
 export const filesystemId = 'fs-xcat';
 export const provider = 'xcat';
 
-/** An action on each of these resources, by the id of the group for its members. Without resources: on the group. */
+/**
+ * Returns a remedy that applies an action to each of these resources, using the group's id for its members. With no resources, it applies
+ * to the group.
+ */
 export function forResources(action: (id: string) => Action, resources: readonly string[]): Remedy {
   const named = new Set(resources.map((id) => (id === network.name || isExtraVipId(id) ? id : groupId)));
   return joinRemedies([...(named.size > 0 ? named : [groupId])].map(action), ' and ');
@@ -145,8 +148,8 @@ export function cleanupOf(resources: readonly string[]): Remedy {
 }
 
 /**
- * Stays where it is when the other node comes back; restarts in place twice before it moves; failures expire after an hour,
- * which is longer than any of its actions. target-role, is-managed and maintenance are the administrator's: never here.
+ * A resource moves after its third failure. Failures expire after an hour, which is longer than any action's timeout. Never add
+ * target-role, is-managed or maintenance: they belong to the administrator.
  */
 export const failureMeta = { 'failure-timeout': '1h', 'migration-threshold': '3' };
 const groupMeta = { ...failureMeta, 'resource-stickiness': '100' };
@@ -164,7 +167,6 @@ export const tuningProperties = {
   'stonith-max-attempts': '1000',
 } as const satisfies Readonly<Record<string, string>>;
 
-/** Builds the model. */
 export function buildModel(options: GroupOptions, surroundings: ClusterOptions = {}): ClusterModel {
   const { filesystem, noFencing, notOn, prefer, fences = [], existing = defaultFencing, ping } = surroundings;
   const fencing = plannedFencing(existing, fences);
@@ -186,7 +188,7 @@ export function buildModel(options: GroupOptions, surroundings: ClusterOptions =
     filesystem: filesystem && buildFilesystem(filesystem, options.directory),
     filesystemMeta: settingSet(`${filesystemId}-meta_attributes`, {
       'failure-timeout': failureMeta['failure-timeout'],
-      // With the group stopped, a preference would move the disk away from a removal that is reading it.
+      // Without stickiness, a node preference would move the disk away once the group has stopped, while a removal is still reading it.
       ...(drbd && { 'resource-stickiness': groupMeta['resource-stickiness'] }),
       [retryAttribute]: 'true',
     }),
@@ -224,15 +226,16 @@ export function buildModel(options: GroupOptions, surroundings: ClusterOptions =
 export type NetworkResource = ReturnType<typeof buildNetwork>;
 
 /**
- * The resource for DNS, DHCP and the like, and what binds it to the shared data. It follows the data, not the other way round. Still, everything moves when it fails for good on a node: when Pacemaker places the
- * data it also counts failures of resources colocated with it. Where it can run on no node, the others keep running without it.
+ * Builds the resource for DNS, DHCP and similar services, with its constraints on the shared data. It follows the data, not the reverse.
+ * Everything still moves if it fails permanently on a node, because Pacemaker counts the failures of colocated resources when it places the
+ * data. If it can run on no node, the others keep running without it.
  */
 function buildNetwork(options: GroupOptions) {
   const { name: id } = network;
   const data = shareddata.name;
   return {
     resource: buildOwn(network, options),
-    // A site's default for all resources would hold the group where it is, too.
+    // Overrides a site's default stickiness, which would add to that of the group.
     meta: settingSet(`${id}-meta_attributes`, { ...failureMeta, 'resource-stickiness': '0' }),
     afterData: { id: `${id}-after-data`, first: data, next: id },
     withData: { id: `${id}-with-data`, rsc: id, 'with-rsc': data },
@@ -290,7 +293,7 @@ function buildAddress([id, params]: readonly [string, Record<string, string>]) {
   };
 }
 
-/** Monitors come first, as pcs sorts them: all formats give the same CIB. */
+/** Lists the monitors first, as pcs does, so that all formats give the same CIB. */
 function advertisedOperations(actions: ResourceDefinition['actions']) {
   const advertised = ['monitor', 'start', 'stop'].flatMap((name) => actions.filter((action) => action.name === name));
   return advertised.map(
@@ -298,7 +301,7 @@ function advertisedOperations(actions: ResourceDefinition['actions']) {
   );
 }
 
-/** A resource with an agent of ours. */
+/** Builds a resource that uses one of our agents. */
 function buildOwn(definition: ResourceDefinition, options: GroupOptions): Resource {
   const { name: id, type, preset, actions } = definition;
   const given = givenParameters(definition, options);
@@ -312,7 +315,7 @@ function buildOwn(definition: ResourceDefinition, options: GroupOptions): Resour
   };
 }
 
-/** Any resource. Its parameters are sorted by name, as pcs sorts them. */
+/** Builds a resource. Its parameters are sorted by name, as pcs sorts them. */
 function buildResource(
   id: string,
   type: string,
@@ -334,7 +337,7 @@ function buildResource(
   };
 }
 
-/** By name. */
+/** Sorts the entries by name. */
 export function sortedByName(values: Readonly<Record<string, string>>): Record<string, string> {
   return Object.fromEntries(Object.entries(values).sort(([one], [other]) => (one < other ? -1 : 1)));
 }
@@ -347,8 +350,8 @@ export function settingSet(id: string, values: Readonly<Record<string, string>>)
 export type FenceDevice = ReturnType<typeof buildFence>;
 
 /**
- * A fencing device for one node, or for all nodes. `keptOff` is the id of the constraint that it never runs on its own node, since a node
- * cannot reliably fence itself. A device that provides unfencing has none: its node needs it to unfence itself.
+ * Builds a fencing device for one node, or for all nodes. `keptOff` is the id of the constraint that bans it from its target, since a node
+ * cannot reliably fence itself. A device that provides unfencing has no such ban, because the target needs it to unfence itself.
  */
 function buildFence({ node, agent, secrets = [] }: FenceRequest, fencing: Fencing) {
   const id = fenceId(node);
@@ -363,11 +366,11 @@ function buildFence({ node, agent, secrets = [] }: FenceRequest, fencing: Fencin
   };
 }
 
-/** A device that fences nobody and is asked before the others: it decides whether a node may fence another one. */
+/** A fencing device that fences no node. It runs before the other devices, and decides whether this node may fence the target. */
 export interface Arbiter {
   /** The arbiter, then its copies for further levels. */
   readonly devices: readonly Resource[];
-  /** The whole topology; once the model is carried over, the levels that are new. */
+  /** The whole topology. After the model has been reconciled with the CIB, only the new levels. */
   readonly levels: readonly Level[];
   /** The devices behind it, with the settings that they need there. */
   readonly guarded: readonly Device[];
@@ -395,15 +398,15 @@ function buildArbiter(
 
 export type Connectivity = ReturnType<typeof buildConnectivity>;
 
-/** A cloned resource that counts which of these addresses each node reaches, and the rule that prefers who reaches more. */
+/** Builds a ping clone that counts how many of these addresses each node reaches, and the rule that prefers the node with the most. */
 function buildConnectivity(addresses: readonly string[]) {
-  // The name: a site's own ping resource has the agent's usual one, pingd. The multiplier: more than any preference and the stickiness
-  // that a site gives all resources, so that who reaches one address more gets the group.
-  // And dampen: longer than the monitor's interval and one look, so that an address which all nodes lose, or get back, moves nothing.
+  // name: a site's own ping resource would use the default, pingd.
+  // multiplier: exceeds any preference and default stickiness, so that reaching one more address decides the placement.
+  // dampen: exceeds the monitor's interval plus one run, so that nothing moves when all nodes lose or regain an address.
   const host_list = addresses.join(' ');
   const params = { dampen: '20s', host_list, multiplier: '10000', name: pingId, timeout: '2' };
   return {
-    // How long a gateway may take is the administrator's to say.
+    // The administrator may change how long a gateway has to answer.
     ping: {
       ...buildResource(pingId, 'ping', params, [['monitor', '10s', '60s']]),
       initial: ['timeout'] as readonly string[],
@@ -414,7 +417,7 @@ function buildConnectivity(addresses: readonly string[]) {
   };
 }
 
-/** The resource that mounts the shared directory; the times are those that the agent Filesystem itself suggests. */
+/** Builds the resource that mounts the shared directory, with the timeouts that the Filesystem agent advertises. */
 function buildFilesystem({ device, type, options }: FileSystemRequest, directory: string): Resource {
   const params = { device, directory, fstype: type, ...(options === undefined ? {} : { options }) };
   return buildResource(filesystemId, 'Filesystem', params, [
@@ -427,8 +430,9 @@ function buildFilesystem({ device, type, options }: FileSystemRequest, directory
 export type Drbd = ReturnType<typeof buildDrbd>;
 
 /**
- * LINBIT's agent in a promotable clone, and what binds the file system to the promoted instance. Each monitor renews the node's promotion
- * score. That of the promoted instance also lifts a ban that DRBD's fence handler has left, once both disks are up to date.
+ * Builds a promotable clone of LINBIT's agent, and the constraints that tie the file system to the promoted instance. Each monitor renews
+ * the node's promotion score. Once both disks are up to date, the promoted instance's monitor also lifts a ban left by DRBD's fence
+ * handler.
  */
 function buildDrbd(oldRoles: boolean) {
   const [promoted, unpromoted] = oldRoles ? ['Master', 'Slave'] : ['Promoted', 'Unpromoted'];

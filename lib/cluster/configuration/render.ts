@@ -8,17 +8,17 @@ import { upgradeTemplate } from './compat';
 import { buildModel, type ClusterModel, type Constraint, provider, type Resource } from './model';
 import { quoting, whyCrmAlters, whyUnstorable, xmlText } from './quoting';
 
-/** The shapes of the three formats. */
+/** The template file of each format. */
 const templateFiles = { crm: 'group.crm', pcs: 'group.pcs', cib: 'group.xml' } as const;
 
 export type Format = keyof typeof templateFiles;
 
-/** The formats, in the order in which they are named to people. */
+/** The formats, in the order in which messages list them. */
 export const formats = Object.keys(templateFiles) as readonly Format[];
 
 /**
- * Writes the model down in one format, by the template of that format in the directory `templates`; unset: xcatha's own.
- * @throws Failure `bad-option` (2) for a value that would not arrive unchanged, `bad-template` (2), `no-templates` (5).
+ * Renders the model with the format's template from the directory `templates`, by default xcatha's own.
+ * @throws Failure `bad-option` (2) for a value that would not reach the CIB unchanged, `bad-template` (2), `no-templates` (5).
  */
 export function render(model: ClusterModel, format: Format, templates?: string): string {
   const problem = valueProblem(model, format);
@@ -27,12 +27,12 @@ export function render(model: ClusterModel, format: Format, templates?: string):
   const current = (): string => readTemplate(join(templateDirectory(), templateFiles[format]));
   const fill = (text: string): string => fillTemplate(text, scopeOf(model, format), quoting[format], file);
   const template = readTemplate(file);
-  // First as it is, so that an error has the line number that the file has.
+  // Fill the template before upgrading it, so that an error reports the file's real line number.
   fill(template);
   const lists = { addresses: model.addresses, units: model.units, drbds: model.drbd ? [model.drbd] : [] };
   const unneeded = Object.entries(lists).flatMap(([name, list]) => (list.length === 0 ? [name] : []));
   const filled = fill(upgradeTemplate(template, current, format, file, unneeded));
-  // pcs adds it by itself.
+  // pcs adds provides=unfencing itself.
   if (format !== 'pcs' && model.fences.some(({ meta }) => meta.settings.length > 0) && !filled.includes('provides')) {
     const advice = 'copy the fences block from the template shipped with xcatha';
     throw new Failure(
@@ -68,8 +68,8 @@ export function valueProblem(model: ClusterModel, format: Format): string | unde
 }
 
 /**
- * Fills every template once, before any of them is needed: which one that will be depends on the cluster's shell, and on
- * whether the group is there. @throws Failure `bad-template`, `no-templates`.
+ * Checks all templates in advance by filling each one. Which is needed later depends on the cluster shell, and on whether the group exists.
+ * @throws Failure `bad-template`, `no-templates`.
  */
 export function checkTemplates(templates?: string, withDrbd = false): void {
   const everything = {
@@ -88,8 +88,8 @@ export function checkTemplates(templates?: string, withDrbd = false): void {
 }
 
 /**
- * The templates that belong to the running program: PREFIX/share/xcatha/crm-templates of PREFIX/lib/xcatha/xcatha, or
- * crm-templates/ at the top of the source tree of build/js/xcatha.js. Never the current directory.
+ * Returns the running program's template directory: PREFIX/share/xcatha/crm-templates for PREFIX/lib/xcatha/xcatha, or the source tree's
+ * crm-templates/ for build/js/xcatha.js. It never depends on the current directory.
  * @throws Failure `no-templates` (5).
  */
 export function templateDirectory(): string {
@@ -113,15 +113,15 @@ function readTemplate(file: string): string {
   }
 }
 
-/** Every part of an object ends in a backslash in the template; the last one of an object has nothing to continue. */
+/** Removes the line continuation from the last line of each crm object. In the template, every line of an object has one. */
 function endContinuations(text: string): string {
   return text.replace(/ \\\n(?=\n|$)/g, '\n');
 }
 
-/** What a template can name: texts, true or false, and lists of the same. */
+/** The variables of a template: strings, booleans, and lists of nested scopes. */
 type Scope = Readonly<Record<string, unknown>>;
 
-/** These names are what a site's own templates use. */
+/** Returns the template variables. Sites' own templates depend on these names. */
 export function scopeOf(model: ClusterModel, format: Format): Scope {
   const { drbd, preference, arbiter, connectivity, network } = model;
   return {
@@ -205,7 +205,7 @@ export function scopeOf(model: ClusterModel, format: Format): Scope {
     connectivities: connectivity
       ? [{ id: connectivity.rule.id, resource: connectivity.rule.rsc, attribute: connectivity.rule['score-attribute'] }]
       : [],
-    // Whether there are any: xcat-network always has some.
+    // Always true, because xcat-network always has constraints.
     constraints: true,
     propertySet: model.properties.id,
     properties: model.properties.settings,
@@ -238,9 +238,9 @@ function resourceScope({ id, type, params, operations }: Resource, format?: Form
 }
 
 /**
- * Fills a template: `{{name}}` is a value, written by `quote`; `{{#each list}}…{{/each}}` repeats, `{{#if name}}…{{/if}}` keeps when
- * there is something of that name; `{{! text }}` speaks to the template's reader only. A tag alone on its line leaves no line
- * behind. `file` is for messages. This is not Handlebars, which reads `\{{name}}` and `${x:-{{name}}}` in a site's template differently.
+ * Fills a template. `{{name}}` inserts a value, quoted by `quote`; `{{#each list}}…{{/each}}` repeats; `{{#if name}}…{{/if}}` is kept if
+ * the value is true or not empty; `{{! text }}` is a comment. A block or comment tag alone on its line leaves no empty line. `file` is for
+ * messages. Handlebars is not used, because it reads `\{{name}}` and `${x:-{{name}}}` in a site's template differently.
  * @throws Failure `bad-template` (2) naming file and line.
  */
 export function fillTemplate(text: string, scope: Scope, quote: (value: string) => string, file: string): string {
@@ -271,7 +271,7 @@ interface Tag {
 
 type Node = Tag | string;
 
-/** A tag with, when it stands alone on its line, the whole line; a plain value keeps its line. */
+/** Matches a tag. For a block or comment tag that is alone on its line, the match includes the whole line. */
 const tagPattern =
   /(?<=^|\n)[ \t]*\{\{(?<alone>!(?:(?!\}\}).)*|#\w+\s+[^{}]*|\/\w+)\}\}[ \t]*(?:\n|$)|\{\{(?<inline>!(?:(?!\}\}).)*|[^{}]*)\}\}/gs;
 

@@ -6,7 +6,7 @@ import { familyOf, netmaskProblem } from '../../host/network/ip-address';
 import type { AgentDefinition } from '../../ocf/agent';
 import { type Parameter, parameterProblem } from '../../ocf/parameters';
 
-/** A resource of the management node: what its agent offers, under the resource's own name. */
+/** A resource of the management node: its agent's definition, with the resource's own name. */
 export interface ResourceDefinition extends AgentDefinition {
   /** The agent. */
   readonly type: string;
@@ -26,12 +26,12 @@ export const vip = defineResource(vipAgent);
 export const shareddata = defineResource(shareddataAgent);
 export const db = defineResource(dbAgent);
 /**
- * xcatd and the consoles. The parameter `except` leaves the rest to another resource. Agents of earlier versions do not have it: so
- * adding it restarts nothing, an old agent on the other node ignores it, and the administrator keeps the list of services.
+ * xcatd and the consoles. `except` leaves the other services to xcat-network. It is a separate parameter that earlier agents lack, so
+ * adding it restarts nothing, an old agent on the other node ignores it, and the administrator's list of services is kept.
  */
 export const services = defineResource(servicesAgent, { except: 'network' });
 /**
- * DNS, DHCP and the like. They need the address and the data alone, so they are not in the group, where each resource waits for
+ * DNS, DHCP and similar services. They need only the address and the data, so they are outside the group, where each resource waits for
  * those before it and is restarted with them.
  */
 export const network = defineResource(servicesAgent, { except: 'xcatd,consoles' }, 'xcat-network');
@@ -42,10 +42,10 @@ export const groupResources: readonly ResourceDefinition[] = [vip, shareddata, d
 /** All resources of the management node, in an order in which they can start one after the other. */
 export const resourceDefinitions: readonly ResourceDefinition[] = [vip, shareddata, network, db, services];
 
-/** The agents behind them. */
+/** The agents of these resources. */
 export const agentDefinitions: readonly AgentDefinition[] = [vipAgent, shareddataAgent, dbAgent, servicesAgent];
 
-/** What a site decides about its group. The texts are those of the agents' parameters; an absent one is the agent's default. */
+/** The site's options for the group, as values of the agents' parameters. An absent one means the agent's default. */
 export interface GroupOptions {
   readonly ip: string;
   readonly directory: string;
@@ -58,7 +58,7 @@ export interface GroupOptions {
   readonly shareList?: string | undefined;
 }
 
-/** The resources that each option sets a parameter of: defined here only. */
+/** The resources on which each option sets a parameter. */
 const destinations: Readonly<Record<keyof GroupOptions, readonly ResourceDefinition[]>> = {
   ip: [vip],
   netmask: [vip],
@@ -71,7 +71,7 @@ const destinations: Readonly<Record<keyof GroupOptions, readonly ResourceDefinit
   shareList: [shareddata],
 };
 
-/** The parameter has the option's name, but for two. */
+/** Returns the name of the parameter that an option sets. */
 function parameterOf(option: keyof GroupOptions): string {
   if (option === 'netmask') return 'cidr_netmask';
   return option === 'shareList' ? 'shares' : option;
@@ -83,7 +83,7 @@ const optionNames = Object.keys(destinations) as (keyof GroupOptions)[];
 export interface GivenParameter {
   readonly name: string;
   readonly value: string;
-  /** The value is what the agent takes anyway, so that it needs no line of its own. */
+  /** Whether the value is the agent's default, and so need not be written. */
   readonly isDefault: boolean;
 }
 
@@ -110,10 +110,10 @@ export function parametersFor(options: GroupOptions): Record<string, Record<stri
   );
 }
 
-/** The options as they came, before anything is known of them. */
+/** The options as given, before validation. */
 export type GroupOptionTexts = { readonly [K in keyof GroupOptions]?: string | undefined };
 
-/** What is wrong with the options, judged by the texts alone and by the agents' own rules. */
+/** Validates the options by the agents' own parameter rules, without looking at the host. */
 export function optionProblems(options: GroupOptionTexts) {
   return optionNames.flatMap((option) => {
     const text = options[option]?.trim();

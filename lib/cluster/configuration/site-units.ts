@@ -2,14 +2,14 @@
 export interface SiteUnit {
   /** Without `.service`. */
   readonly name: string;
-  /** The management node moves when it cannot run on a node. */
+  /** Whether the management node moves if this unit cannot run on the active node. */
   readonly critical: boolean;
 }
 
-/** The ids of their resources begin with this. */
+/** The prefix of the units' resource ids. */
 export const unitPrefix = 'xcat-unit-';
 
-/** The timeouts of their operations, s. By default systemd waits 90 s for a start, and for a stop 90 s after each of two signals. */
+/** Operation timeouts in seconds. By default systemd waits 90 s for a start, and for a stop 90 s after each of two signals. */
 export const unitTimeouts = { monitor: 100, start: 100, stop: 200 } as const;
 
 export function unitResourceId(name: string): string {
@@ -21,7 +21,7 @@ export function readUnit(text: string): SiteUnit {
   return { name: text.replace(/(\.service)?(:critical)?$/, ''), critical: text.endsWith(':critical') };
 }
 
-/** What is wrong with the text alone. */
+/** Returns the syntax error in a --unit value, if any. */
 export function unitTextProblem(text: string): string | undefined {
   const { name } = readUnit(text);
   const type = /\.(socket|target|timer|path|mount|automount|swap|slice|scope|device)$/.exec(name)?.[1];
@@ -30,7 +30,7 @@ export function unitTextProblem(text: string): string | undefined {
   return 'must be the name of a systemd service, optionally followed by :critical';
 }
 
-/** Each unit once, where it was named first. It is critical if any mention says so. */
+/** Removes duplicates, keeping each unit's first position. A unit is critical if any of its entries is. */
 export function mergeUnits(units: readonly SiteUnit[]): SiteUnit[] {
   return [...new Set(units.map(({ name }) => name))].map((name) => ({
     name,

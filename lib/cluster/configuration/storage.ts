@@ -10,11 +10,11 @@ export interface Storage {
   readonly id: string;
   /** It is a promotable clone (DRBD), and the group runs where it is promoted. */
   readonly promoted: boolean;
-  /** The cluster's configuration has a schema that knows only the old names of the roles. Unset: it is not so. */
+  /** Whether the CIB's schema knows only the old role names, Master and Slave. */
   readonly oldRoles?: boolean;
 }
 
-/** Reads the text of `--after`, RESOURCE or RESOURCE:promoted, where no cluster can be asked. @throws Failure `bad-option` (2). */
+/** Parses `--after`, RESOURCE or RESOURCE:promoted, without consulting the cluster. @throws Failure `bad-option` (2). */
 export function readStorage(text: string): Storage {
   const refuse = (problem: string) => new Failure('bad-option', `--after ${text}: ${problem}`, ReturnCode.arguments);
   const [, id, role] = /^([A-Za-z_][\w.-]*)(:promoted)?$/.exec(text) ?? [];
@@ -33,12 +33,12 @@ export interface FileSystemRequest {
   readonly options?: string | undefined;
 }
 
-/** The texts of these options. */
+/** The file system options, as given. */
 type FileSystemTexts = {
   readonly [option in 'device' | 'drbd' | 'fstype' | 'mountOptions' | 'after']?: string | undefined;
 };
 
-/** What is wrong with these texts, one sentence each that names the option. */
+/** Validates the file system options. Returns one message for each problem, naming the option. */
 export function fileSystemProblems({ device, drbd, fstype, mountOptions, after }: FileSystemTexts): string[] {
   const problems: string[] = [];
   if (device !== undefined && !isDevice(device)) {
@@ -69,7 +69,7 @@ function isDevice(text: string): boolean {
   return isDeviceTag(text) ? linkOfTag(text) !== undefined : /^(\/[^\s,]+|[^\s:,/]+:\/[^\s,]*)$/.test(text);
 }
 
-/** Reads them; undefined where none was given. Call fileSystemProblems first. */
+/** Returns the file system that the options describe, if any. Call fileSystemProblems first. */
 export function fileSystemOf({ device, fstype, mountOptions }: FileSystemTexts): FileSystemRequest | undefined {
   if (device === undefined || fstype === undefined) return undefined;
   return withDevicePath({ device, type: fstype, ...(mountOptions === undefined ? {} : { options: mountOptions }) });
@@ -80,12 +80,12 @@ export function withDevicePath(filesystem: FileSystemRequest): FileSystemRequest
   return { ...filesystem, device: linkOfTag(filesystem.device) ?? filesystem.device };
 }
 
-/** The arguments of mount(8) that mount it for the time of the set-up. */
+/** Returns the arguments of mount(8) for the temporary mount during the set-up. */
 export function mountArguments({ device, type, options }: FileSystemRequest, directory: string): string[] {
   return ['-t', type, ...(options === undefined ? [] : ['-o', options]), device, directory];
 }
 
-/** The same as a command to type. */
+/** Returns the mount command, quoted for a shell. */
 export function mountCommand(filesystem: FileSystemRequest, directory: string): string {
   return ['mount', ...mountArguments(filesystem, directory)].map(shellWord).join(' ');
 }

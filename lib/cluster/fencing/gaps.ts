@@ -11,7 +11,7 @@ import {
 } from '../../pacemaker/fencing/topology';
 import { type Remedy, remedy } from '../remedy';
 
-// Whether a node can be fenced. The set-up refuses by this rule, and `check` and `status` report it.
+// Determines whether a node can be fenced. If not, the set-up refuses, and `check` and `status` report it.
 
 /** What is wrong with a node's fencing, and how to correct it. */
 export interface FencingGap {
@@ -56,7 +56,7 @@ export function fencingGap(fencing: Fencing, node: string, corosync: string): Fe
   return { evidence, remedy: levels.length > 0 ? remedy`${addDevice}, and give it a fencing level` : addDevice };
 }
 
-/** Where a device reports success without having fenced the node. */
+/** Detects a configuration in which a device would report success without having fenced the node. */
 function falseSuccess(fencing: Fencing, node: string, used: readonly Device[]): FencingGap | undefined {
   const levels = levelsFor(fencing, node);
   const empty = levels.find((level) => succeedsWithoutFencing(fencing, level));

@@ -25,7 +25,7 @@ import {
 /** A dot matches every node name. */
 const anyNode = '.';
 
-/** Pacemaker has no higher index. */
+/** The highest level index that Pacemaker allows. */
 const lastIndex = 9;
 
 /** The devices of each level, in order. */
@@ -51,12 +51,12 @@ function withArbiter(level: Level, arbiter: string): Level {
   return { ...level, devices: level.devices.map((id) => (isArbiterId(id) ? arbiter : id)) };
 }
 
-/** The levels for the same target, with this one. */
+/** Returns all levels with the same target as this one, including itself. */
 function siblingsOf(levels: readonly Level[], { by, target }: Level): Level[] {
   return levels.filter((level) => level.by === by && level.target === target);
 }
 
-/** Here and below, the arbiter and its copies all have the same id. */
+/** Plans the levels. In this function and those that it calls, all copies of the arbiter have the same id. */
 function arrange(fencing: Fencing, requested: readonly string[]): Level[] {
   const repaired = { ...fencing, levels: fencing.levels.flatMap((level) => repair(fencing, level)) };
   const needsPattern = requested.includes(everyNode) && repaired.levels.every(({ by }) => by === 'target');
@@ -79,7 +79,7 @@ function arrange(fencing: Fencing, requested: readonly string[]): Level[] {
   return [...repaired.levels.filter(({ id }) => !own.some((level) => level.id === id)), ...own, ...common];
 }
 
-/** How a node is to be fenced; empty where that is left as it is. */
+/** Returns the devices of each level that a node should have, or an empty list to leave its levels unchanged. */
 function orderFor(fencing: Fencing, node: string, requested: readonly string[]): Order {
   const levels = levelsFor(fencing, node);
   const devices = devicesFor(fencing, node, requested);
@@ -97,7 +97,7 @@ function orderFor(fencing: Fencing, node: string, requested: readonly string[]):
   return order.sort((one, other) => Number(one.includes(watchdogId)) - Number(other.includes(watchdogId)));
 }
 
-/** A node that the cluster asks the arbiter about needs a level as much as one that gets a device now. */
+/** A node needs levels if it gets a device now, or if Pacemaker would ask the arbiter to fence it. */
 function needsLevels(fencing: Fencing, node: string, requested: readonly string[]): boolean {
   const arbiter = deviceOf(fencing, arbiterId);
   return (
@@ -105,10 +105,13 @@ function needsLevels(fencing: Fencing, node: string, requested: readonly string[
   );
 }
 
-/** kdump has to come before anything that cuts the power. The storage is cut off only where the power cannot be. */
+/** kdump must come before anything that cuts the power. Storage fencing is only a fallback for power fencing. */
 const kindOrder: readonly DeviceKind[] = ['kdump', 'power', 'storage', 'watchdog'];
 
-/** The devices that can fence a node, in the order in which to try them. Of one kind: its own, the one for all nodes, then the site's. */
+/**
+ * Returns the devices that can fence a node, in the order in which to try them. Within one kind, the node's own device comes first, then
+ * the one for all nodes, then the site's.
+ */
 function devicesFor({ devices }: Fencing, node: string, requested: readonly string[]): Device[] {
   const preferred = [fenceId(node), fenceId(everyNode)];
   const fits = (device: Device): boolean =>
@@ -134,7 +137,7 @@ export function needsArbiter({ kind }: Device): boolean {
   return kind === 'power' || kind === 'storage';
 }
 
-/** Puts an order into a node's present levels, and into new ones after them. */
+/** Assigns the device lists of `order` to a node's existing levels, and appends new levels for the rest. */
 function place(node: string, order: Order, present: readonly Level[], { levels }: Fencing): Level[] {
   const offset = (present.at(-1)?.index ?? 0) - present.length + 1;
   const newLevel = (index: number): Omit<Level, 'devices'> => {
@@ -149,15 +152,15 @@ function place(node: string, order: Order, present: readonly Level[], { levels }
     .filter(({ index }) => index <= lastIndex);
 }
 
-/** Whether the set-up has made a level, going by its id. */
+/** Whether the set-up created a level, judging by its id. */
 export function isGenerated({ id }: Level): boolean {
   return /^fence-.+-level-\d(-1)*$/.test(id);
 }
 
-/** A level with the arbiter in front, and a device after it. It is dropped when no device is left for it. */
+/** Repairs a level so that it has the arbiter first and a real device after it. Drops the level if no device is available for it. */
 function repair(fencing: Fencing, level: Level): Level[] {
   if (!isArbitrated(level)) return [level];
-  // One missing device of several is not dropped: the others may cut only one of two power supplies.
+  // If one of several devices is missing, it stays listed: the others may cut only one of two power supplies.
   if (hasDevice(fencing, level)) {
     const others = level.devices.filter((id) => id !== arbiterId);
     return [succeedsWithoutFencing(fencing, level) ? { ...level, devices: [arbiterId, ...others] } : level];
@@ -170,7 +173,7 @@ function repair(fencing: Fencing, level: Level): Level[] {
     .filter(({ id }) => !siblings.some(({ devices }) => devices.includes(id)));
   const [best] = spare;
   if (level !== firstEmpty || best === undefined) return [];
-  // For the same reason, several devices of the site all have to succeed.
+  // Several of the site's power devices go into one level, because each may cut only one power supply.
   const isEnough = [fenceId(node), fenceId(everyNode)].includes(best.id);
   const together = isEnough ? [] : spare.filter((device) => device.kind === 'power' && !isSbd(device));
   return [{ ...level, devices: [arbiterId, ...(together.length > 0 ? together : [best]).map(({ id }) => id)] }];
@@ -180,7 +183,7 @@ function hasDevice(fencing: Fencing, { devices }: Level): boolean {
   return fencing.devices.some((device) => devices.includes(device.id) && actsOnTarget(device));
 }
 
-/** The nodes that the arbiter is to be asked about; undefined where it must not be limited. */
+/** Returns the nodes for the arbiter's pcmk_host_list, or undefined if it must apply to all nodes. */
 export function arbitratedNodes(fencing: Fencing): string[] | undefined {
   const levels = fencing.levels.filter(isArbitrated);
   if (levels.some(({ by, target }) => by === 'target-pattern' && target === anyNode)) return undefined;

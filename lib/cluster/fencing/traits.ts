@@ -4,7 +4,7 @@ import { run } from '../../host/programs/run';
 import { type Cib, descendants, isTrue, parseXml } from '../../pacemaker/cib';
 import { type Device, isSbd, readDevices, type Traits } from '../../pacemaker/fencing/devices';
 
-// What the CIB does not say about a fencing device: its agent's meta-data does, and for SBD the disk.
+// Properties of a fencing device that are not in the CIB. They come from its agent's meta-data, and for SBD from the disk.
 
 const timeoutMs = 20_000;
 
@@ -29,7 +29,7 @@ export async function traitsIn(metadata: string): Promise<Traits> {
   return { cutsStorage, needsUnfencing: cutsStorage && isTrue(on?.on_target) };
 }
 
-/** Without a parameter, external/sbd takes the disks of SBD's own configuration. */
+/** Reads the msgwait of a device's SBD disks. If no parameter names them, external/sbd uses those in SBD's own configuration. */
 async function msgwaitOf({ devices, sbd_device: disk }: Device['params']): Promise<number | undefined> {
   const disks = (devices ?? disk)?.split(/[,;]/).map((one) => one.trim()) ?? sbdDisks();
   const args = disks.filter((one) => one !== '').flatMap((one) => ['-d', one]);

@@ -8,7 +8,7 @@ export interface DegradedResult {
   readonly reason: string;
 }
 
-/** What monitors have published in node attributes, because their first result may not be 190 (lib/pacemaker/deferred-degraded.ts). */
+/** Returns the degraded results that monitors have published in node attributes, because a monitor's first result must not be 190. */
 export function deferredResults({ configuration }: Cib): DegradedResult[] {
   const nodes = configuration.parent ? descendants(configuration.parent, 'node_state') : [];
   return nodes.flatMap((state) =>

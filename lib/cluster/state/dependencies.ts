@@ -7,7 +7,7 @@ function neededResources(cib: Cib): XmlElement[] {
     .flatMap(edgesOf)
     .map((edge) => edge.map((id) => topLevel(findResource(cib, id ?? ''))));
   const needed = new Set([findResource(cib, groupId)]);
-  // A set also visits what is added meanwhile.
+  // Iterating over a Set also visits the elements added during the loop.
   for (const resource of needed) {
     for (const [dependent, other] of edges) if (resource && dependent === resource) needed.add(other);
   }
@@ -36,7 +36,7 @@ export function neededPrimitives(cib: Cib): XmlElement[] {
   );
 }
 
-/** The Filesystem and DRBD primitives among them. */
+/** The Filesystem and DRBD primitives that the group needs. */
 export function storagePrimitives(cib: Cib): XmlElement[] {
   return neededPrimitives(cib).filter(({ attributes: { type } }) => type === 'Filesystem' || type === 'drbd');
 }
@@ -45,7 +45,7 @@ export function storageIds(cib: Cib): string[] {
   return storagePrimitives(cib).map(({ attributes: { id = '' } }) => id);
 }
 
-/** The same with the groups and clones that they are in, which a constraint may name too. */
+/** The ids of the storage primitives and of their enclosing groups and clones, which a constraint may also name. */
 export function storageAndParents(cib: Cib): string[] {
   return storagePrimitives(cib).flatMap((one) => [one, topLevel(one)].flatMap((each) => each?.attributes.id ?? []));
 }

@@ -4,8 +4,8 @@ import { readDrbdAddress } from '../configuration/drbd';
 import { readPropertySet } from '../property-set';
 
 /**
- * What the first node has decided about DRBD. The second node needs it before it can read the shared directory, so it is kept in the CIB,
- * as a property set of its own. Only one node can create that set, which makes it the first.
+ * The DRBD settings that the first node has chosen. The second node needs them before it can read the shared directory, so they are stored
+ * in a property set in the CIB. Only one node can create that set, and that node is the first.
  */
 export interface DrbdRecord extends DrbdLayout {
   /** The id of the data set. */
@@ -32,7 +32,7 @@ export function drbdRecordValues(record: DrbdRecord): Record<string, string> {
   return Object.fromEntries(given.map(([name, value]) => [name, String(value)]));
 }
 
-/** Undefined where no node has been set up with --drbd. */
+/** Returns undefined if no node has been set up with --drbd. */
 export function readDrbdRecord(cib: Cib): DrbdRecord | undefined {
   const values = readPropertySet(cib, drbdRecordId);
   if (!values) return undefined;

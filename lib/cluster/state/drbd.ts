@@ -31,7 +31,7 @@ export function drbdClones(cib: Cib): DrbdClone[] {
   });
 }
 
-/** Pacemaker's name of the role, or its name before 2.1. */
+/** Whether a role is Promoted or Promoting, or Master as before Pacemaker 2.1. */
 export function isPromoted(role: string | undefined): boolean {
   return /^(Promot(ed|ing)|Master)$/.test(role ?? '');
 }
@@ -43,7 +43,7 @@ export function isPromoted(role: string | undefined): boolean {
 export function fenceConstraint(cib: Cib, { id, resource }: DrbdClone, node: string): string | undefined {
   const constraint =
     findConstraint(cib, `drbd-fence-by-handler-${resource}-${id}`) ??
-    // The handler's option --id-prefix replaces the beginning.
+    // The handler's option --id-prefix can change the beginning of the id.
     constraints(cib).find(({ attributes }) => attributes.rsc === id && attributes.id?.endsWith(`-${resource}-${id}`));
   const exceptions = constraint ? descendants(constraint, 'expression') : [];
   const entry = listedNodes(cib).find(({ attributes }) => attributes.uname === node);
@@ -71,7 +71,7 @@ export function unmonitoredRoles({ primitive }: DrbdClone): string[] {
   return ['Promoted', 'Unpromoted'].filter((role) => !monitored.includes(role));
 }
 
-/** The kinds of constraint that should tie something to the promoted instance, and do not. */
+/** Returns which constraints on the promoted instance are missing: `order`, `colocation`, or both. */
 export function missingPromotionConstraints(cib: Cib, { id }: DrbdClone): string[] {
   const sets = constraints(cib)
     .flatMap((constraint) => descendants(constraint, 'resource_set'))

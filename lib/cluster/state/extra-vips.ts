@@ -14,7 +14,7 @@ export function extraVipResources(cib: Cib): XmlElement[] {
   });
 }
 
-/** Their addresses, each with the id of its resource. */
+/** The further virtual addresses, each with the id of its resource. */
 export function registeredExtraVips(cib: Cib): (VirtualAddress & { readonly id: string })[] {
   return extraVipResources(cib).flatMap((resource) => {
     const { ip, cidr_netmask: netmask, nic, hosts_entry: hostname } = valuesOf(resource, 'instance_attributes');
@@ -25,7 +25,7 @@ export function registeredExtraVips(cib: Cib): (VirtualAddress & { readonly id: 
   });
 }
 
-/** Their parameters, by resource and name. */
+/** The parameters of the further addresses' resources, by resource and name. */
 export function registeredExtraVipParameters(cib: Cib): Record<string, Record<string, string>> {
   return Object.fromEntries(
     extraVipResources(cib).map((one) => [one.attributes.id, valuesOf(one, 'instance_attributes')]),

@@ -60,11 +60,11 @@ export function retriedResources(cib: Cib): string[] {
 /** A constraint that a move of the group or of one of its resources has set (cli-prefer, cli-ban), whichever tool made it. */
 export interface MoveConstraint {
   readonly id: string;
-  /** What is to move. */
+  /** The resource to move. */
   readonly resource: string;
   readonly way: 'to' | 'from';
   readonly node: string;
-  /** When it expires, in seconds since 1970; undefined for one that stays. */
+  /** Unix time at which it expires. Undefined if it is permanent. */
   readonly ends: number | undefined;
 }
 
@@ -80,7 +80,7 @@ export function moveConstraints(cib: Cib): MoveConstraint[] {
   return moveElements(cib).map(readConstraint);
 }
 
-/** With a lifetime, the node is in a rule that expires. */
+/** Parses a move constraint. One with a lifetime names its node in a rule, next to the expiry date. */
 function readConstraint(constraint: XmlElement): MoveConstraint {
   const { id = '', rsc: resource = '', node } = constraint.attributes;
   const expression = descendants(constraint, 'expression').find(({ attributes }) => attributes.attribute === '#uname');
@@ -95,13 +95,13 @@ function readConstraint(constraint: XmlElement): MoveConstraint {
   };
 }
 
-/** A node from which a constraint bans the group for good; that of a move is not one. */
+/** A constraint that permanently bans the group from a node. Move constraints do not count. */
 export interface LocationBan {
   readonly id: string;
   readonly node: string;
 }
 
-/** All of them, on the group or on the given resources. */
+/** Returns all permanent bans of the given resources, by default of the group. */
 export function bans(cib: Cib, resources: readonly string[] = [groupId]): LocationBan[] {
   const moves = moveElements(cib);
   return constraints(cib)
@@ -115,7 +115,7 @@ export function isSameMove(one: Pick<MoveConstraint, 'resource' | 'way' | 'node'
   return one.resource === other.resource && one.way === other.way && one.node === other.node;
 }
 
-/** Somebody else's move, as a sentence that says what can be done about it. */
+/** Describes another move that is in the way, and what to do about it. */
 export function otherMoveText({ id, resource, way, node }: MoveConstraint): string {
   const move = `another move of ${resource} ${way === 'to' ? 'to' : 'away from'} ${node} (${id})`;
   const advice = `clear it with ${remedyText({ clear: resource })}`;

@@ -1,22 +1,22 @@
 import { type Cib, childrenOf, descendants, type XmlElement } from '../../pacemaker/cib';
 import { groupResources } from '../configuration/resources';
 
-/** The last operation of its kind that the cluster remembers of a resource on a node. */
+/** One operation on a resource on a node. The CIB records only the latest of each kind. */
 export interface OperationRecord {
   readonly node: string;
   readonly resource: string;
   /** start, stop, monitor, ... */
   readonly task: string;
-  /** Of a recurring operation, in ms; 0 for one that is done once. */
+  /** In ms for a recurring operation, otherwise 0. */
   readonly interval: number;
   readonly code: number;
   /** The exit reason of the agent; may be empty. */
   readonly reason: string;
-  /** When the operation that had this result was begun, in seconds since 1970. */
+  /** Unix time at which the operation with this result began. */
   readonly since: number;
   /** When it ended. */
   readonly ended: number;
-  /** Whether both times have parts of a second: the CIB has whole ones, the log may have better. */
+  /** Whether both times have sub-second precision. The CIB has whole seconds; the log may be more precise. */
   readonly exact?: boolean;
 }
 
@@ -24,8 +24,8 @@ export interface OperationRecord {
 const lifecycleTasks = ['start', 'stop', 'monitor', 'promote', 'demote', 'reload-agent', 'reload'];
 
 /**
- * What the cluster remembers of each resource on each node, in the status section of the CIB. A node that was fenced or left
- * has no history any more.
+ * Returns the completed operations of each resource on each node, from the CIB's status section. A node that was fenced or has left has no
+ * history.
  */
 export function operations(cib: Cib): OperationRecord[] {
   return allOperations(cib).filter(({ task, code }) => lifecycleTasks.includes(task) && code !== pendingCode);
@@ -41,7 +41,7 @@ function allOperations(cib: Cib): OperationRecord[] {
   );
 }
 
-/** The status section stands beside the configuration. */
+/** Returns the node_state elements of the status section, which is a sibling of the configuration. */
 function nodeStates({ configuration }: Cib): XmlElement[] {
   return configuration.parent ? descendants(configuration.parent, 'node_state') : [];
 }
@@ -91,22 +91,22 @@ export function isFailureOutdated(
 ): boolean {
   const own = history.filter(({ resource, node }) => resource === said.resource && node === said.node);
   const isSame = ({ task, interval }: OperationRecord) => task === 'monitor' && interval === said.interval;
-  // Two degraded monitors take turns in one entry, so the CIB may have been read while it held the other one's result.
+  // Two degraded monitors overwrite the same entry in turn, so the CIB may have been read while it held the other one's result.
   const failed = own.filter(({ task, interval, code }) => task === 'monitor' && interval > 0 && code !== 0);
   const last = Math.max(0, ...(failed.some(isSame) ? failed.filter(isSame) : failed).map(({ since }) => since));
   return own.some((one) => one.code === 0 && one.since > last && (one.task === 'start' || isSame(one)));
 }
 
-/** The one that was begun last. */
+/** Returns the operation that began last. */
 export function latest(operations: readonly OperationRecord[]): OperationRecord | undefined {
   return operations.toSorted((one, other) => other.since - one.since)[0];
 }
 
 /**
- * The starts of the group's resources on a node, in the group's order, of those that have not been stopped there since. The cluster
- * writes a reload down as a start of that moment, in the place of the true one (Pacemaker: "these operations indicate the final
- * state"). Resources start one after the other, so a start that is later than that of a resource behind it was a reload, and an earlier
- * one counts, where it is known. For the last resource nothing tells them apart.
+ * Returns the starts of the group's resources on a node, in the group's order, omitting those stopped there since. Pacemaker records a
+ * reload as a new start, which replaces the real one ("these operations indicate the final state"). Resources start in sequence, so a start
+ * that is later than that of the next resource was a reload, and an earlier start is used if one is known. For the last resource, the two
+ * cannot be told apart.
  */
 export function groupStarts(history: readonly OperationRecord[], node: string): OperationRecord[] {
   const found: OperationRecord[] = [];

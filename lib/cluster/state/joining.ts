@@ -4,7 +4,7 @@ import { Deadline, waitUntil } from '../../ocf/deadline';
 import { thisNode } from '../../pacemaker/access';
 import { clusterState } from '../../pacemaker/crm-mon';
 
-/** Enough for a node that is alone, and elects itself after `dc-deadtime`. */
+/** Long enough for a lone node to elect itself DC after `dc-deadtime`. */
 const joinSeconds = 60;
 
 /**

@@ -4,16 +4,16 @@ import { run } from '../../host/programs/run';
 import { type Cib, listedNodes } from '../../pacemaker/cib';
 import { type OperationRecord, parseOperation, pendingCode } from './history';
 
-/** Something that led to a move, or is a part of it. */
+/** A logged event that caused a move, or is part of one. */
 export interface Notice {
   /** In seconds since 1970. */
   readonly at: number;
-  /** Whether it has parts of a second: libqb before 2.0 writes none. */
+  /** Whether `at` has sub-second precision, which libqb before 2.0 does not log. */
   readonly exact: boolean;
   /**
-   * `joined`, `lost`: the node has joined the cluster, or was lost. `fenced`: it is known to be off. `leaving`: its cluster software ends in order.
-   * `standby`: it was put in standby. `unreachable`: it does not reach the network. `constraint`: a move has set one.
-   * `began`: the cluster software has started on the node that writes the log. `registered`: the group was added to the configuration.
+   * `joined`, `lost`: the node joined the cluster, or was lost. `fenced`: it was fenced. `leaving`: Pacemaker is shutting down cleanly
+   * there. `standby`: it was put in standby. `unreachable`: it cannot reach the network. `constraint`: a move set a constraint. `began`:
+   * Pacemaker started on the node that writes the log. `registered`: the group was added to the configuration.
    */
   readonly what:
     | 'began'
@@ -32,19 +32,19 @@ export interface Notice {
 }
 
 /**
- * What Pacemaker has written into its log on this node. Each node logs each change of the CIB, so that both tell of the whole cluster:
- * to the millisecond, and also what the CIB has forgotten by a later operation, a cleanup or a reboot.
+ * The contents of Pacemaker's log on this node. Every node logs every CIB change, so either node's log covers the whole cluster. It has
+ * millisecond times, and keeps what the CIB loses to a later operation, a cleanup or a reboot.
  */
 export interface ClusterLog {
   /** The newest first. */
   readonly operations: readonly OperationRecord[];
-  /** In their order. */
+  /** The oldest first. */
   readonly notices: readonly Notice[];
 }
 
 export const emptyLog: ClusterLog = { operations: [], notices: [] };
 
-/** What the CIB remembers, with the log's better times, and behind that what the log alone has, the newest first. */
+/** Returns the CIB's operations with the log's more precise times, followed by those that are only in the log, newest first. */
 export function mergeHistory(
   remembered: readonly OperationRecord[],
   { operations: logged }: ClusterLog,
@@ -60,7 +60,7 @@ export function mergeHistory(
   return [...better, ...logged.filter((one) => !better.includes(one))];
 }
 
-/** Where all distributions have it. */
+/** The same on all distributions. */
 const directory = '/var/log/pacemaker';
 /** The lines that parseLog reads, for grep. */
 const relevantLines = [
@@ -99,7 +99,7 @@ function nodeNames(cib: Cib): ReadonlyMap<string, string> {
 }
 
 const daySeconds = 86_400;
-/** Between the end of an operation by its node's clock and the entry in the log of another one, s. */
+/** The tolerance between an operation's end time on its own node and the time at which another node logs it. */
 const logDelaySeconds = 3;
 
 const notices: readonly (readonly [Notice['what'], RegExp])[] = [
@@ -109,7 +109,7 @@ const notices: readonly (readonly [Notice['what'], RegExp])[] = [
   ['fenced', /^Peer (\S+) was terminated \((\w+)\) by (.+?) on behalf of ([^.@: ]+)/],
   ['leaving', /^Setting shutdown\[(\S+)\].*: .* -> [1-9]/],
   ['standby', /^Setting standby\[(\S+)\].*: .* -> (?:on|true)\b/],
-  // pingd: in sets that an older version has registered, or a site itself.
+  // pingd is the attribute that an older release or the site itself has configured.
   ['unreachable', /^Setting (?:pingd|xcat-ping)\[(\S+)\].*: .* -> 0\b/],
   ['constraint', /^\+\+ .*<rsc_location id="(cli-(?:ban|prefer)-(?:g-)?xcat[^"]*)"/],
   ['registered', /^\+\+ .*<group id="g-xcat"()/],
@@ -117,7 +117,7 @@ const notices: readonly (readonly [Notice['what'], RegExp])[] = [
   ['standby', /^\+ .*\[@id='nodes-(\d+)-standby'\]: .*@value=(?:on|true)\b/],
 ];
 
-/** Reads lines of the log. They have no year: the latest possible one is taken. */
+/** Parses lines of the log. They have no year, so the latest possible one is assumed. */
 export function parseLog(text: string, names: ReadonlyMap<string, string>, now: Date): ClusterLog {
   const found: Notice[] = [];
   const replay = new Replay(names);
@@ -127,7 +127,7 @@ export function parseLog(text: string, names: ReadonlyMap<string, string>, now: 
     const at = parseLogTime(time, now);
     const exact = time.includes('.');
     replay.see(said, at, exact);
-    // Each daemon logs who has joined.
+    // Every daemon logs membership changes. Use only those of the controller.
     if (daemon !== 'controld' && /^Node /.test(said)) continue;
     for (const [what, pattern] of notices) {
       const [, subject, ...details] = pattern.exec(said) ?? [];
@@ -138,7 +138,7 @@ export function parseLog(text: string, names: ReadonlyMap<string, string>, now: 
   return { operations: replay.done.reverse(), notices: found };
 }
 
-/** An entry of an operation (lrm_rsc_op) as it was last, and when the operation began, where that is logged and it has not ended. */
+/** The latest state of an lrm_rsc_op entry. `begun` is the logged start time of an operation that is still pending. */
 interface Entry {
   readonly attributes: Readonly<Record<string, string>>;
   readonly begun: number | undefined;
@@ -158,14 +158,17 @@ class Replay {
     const isUnderWay = Number(attributes['rc-code']) === pendingCode;
     const before = this.entries.get(key);
     this.entries.set(key, { attributes, begun: isUnderWay ? at : undefined });
-    // When a node joins, or another one leads the cluster, what is known already is logged once more.
+    // Known results are logged again when a node joins or the DC changes.
     if (isUnderWay || before?.attributes['call-id'] === attributes['call-id']) return;
     const known = parseOperation(node, (attributes.operation_key ?? '').replace(/_[a-z-]+_\d+$/, ''), attributes);
     if (Math.abs(at - known.ended) < logDelaySeconds)
       this.done.push({ ...known, since: before?.begun ?? known.since, ended: at, exact });
   }
 
-  /** The node and all attributes of the entry that a change makes (as an element) or changes (some attributes). */
+  /**
+   * Returns the node and all attributes of the entry that a logged change creates (as a whole element) or modifies (as a list of
+   * attributes).
+   */
   private entryIn(said: string): [node: string, attributes: Entry['attributes']] | undefined {
     const whole = /^\+\+ .*<lrm_rsc_op (id=.*)\/>/.exec(said)?.[1];
     if (whole !== undefined) {
@@ -183,7 +186,7 @@ class Replay {
 
 const months = 'Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec'.split(' ');
 
-/** `Dec 17 12:36:23.198`, in this node's own time, in seconds since 1970. */
+/** Converts a local time such as `Dec 17 12:36:23.198` to Unix time. */
 function parseLogTime(text: string, now: Date): number {
   const [, month = '', day, hour, minute, second] = /^(\w+) +(\d+) (\d+):(\d+):([\d.]+)$/.exec(text) ?? [];
   const inYear = (year: number) =>

@@ -19,7 +19,7 @@ export function essentialIds(cib: Cib): string[] {
   ].filter((id) => findResource(cib, id));
 }
 
-/** Those, and all others that serve the management node. */
+/** The essential primitives, and all others that serve the management node. */
 export function relatedIds(cib: Cib): string[] {
   const helpers = primitives(cib).filter(
     ({ attributes }) => attributes.class === 'stonith' || attributes.id === pingId,

@@ -16,7 +16,7 @@ export function registeredUnits(cib: Cib): RegisteredUnit[] {
   });
 }
 
-/** How a unit of the site is now. */
+/** The current state of a site's unit. */
 export interface UnitState extends RegisteredUnit {
   readonly role: string;
   readonly node: string | undefined;

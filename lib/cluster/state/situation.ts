@@ -16,7 +16,7 @@ export interface Situation extends ClusterState {
   readonly allResources: readonly ResourceStatus[];
   /** The resources of the site's own units. */
   readonly units: readonly ResourceStatus[];
-  /** The node on which all of them are started. */
+  /** The node on which all of `resources` are started. */
   readonly activeNode: string | undefined;
 }
 
@@ -26,8 +26,8 @@ export function failedText({ resource, task, node, reason, meaning }: FailedActi
 }
 
 /**
- * Everything at once, stopped resources included. A resource whose start has not ended is `Starting`: crm_mon calls one `Started` while a
- * monitor on the node that it came from is on record as pending too, as after one that said "degraded".
+ * Returns the state of the cluster, including stopped resources. A resource with a pending start gets the role `Starting`. crm_mon reports
+ * it as `Started` if a monitor on its previous node is also recorded as pending, as happens after a degraded result.
  * @throws Failure `cluster-down`, `unreadable-xml`.
  */
 export async function clusterSituation(access: ClusterAccess = {}): Promise<Situation> {
@@ -47,7 +47,7 @@ export function situationOf(state: ClusterState): Situation {
   const addresses = state.resources.filter(({ id, group }) => isExtraVipId(id) && group !== groupId);
   if (resources.length > 0) resources.splice(1, 0, ...addresses);
   const beside = state.resources.find(({ id, group }) => id === network.name && group !== groupId);
-  // It starts after the data.
+  // List xcat-network after the data, in start order.
   if (beside && resources.length > 0)
     resources.splice(resources.findIndex(({ id }) => id === shareddata.name) + 1, 0, beside);
   const units = state.resources.filter(({ id }) => id.startsWith(unitPrefix));
@@ -62,12 +62,12 @@ function activeNodeOf(resources: readonly ResourceStatus[]): string | undefined 
   return resources.every(isThere) ? first : undefined;
 }
 
-/** Whether it is started, and well as far as the cluster knows: a start that has failed leaves the role `Started` until the cluster stops it. */
+/** Whether a resource is started and has not failed. After a failed start, the role remains `Started` until the cluster stops it. */
 export function isStarted({ role, failed }: ResourceStatus): boolean {
   return role === 'Started' && !failed;
 }
 
-/** Whether it is just being started, stopped or moved. */
+/** Whether a resource is being started, stopped or moved. */
 export function isInTransition({ role }: { readonly role: string }): boolean {
   return /ing$/.test(role);
 }

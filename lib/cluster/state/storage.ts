@@ -3,10 +3,10 @@ import { type Cib, descendants, findResource, isTrue, nvpairsOf, valuesOf, type 
 import { readStorage, type Storage } from '../configuration/storage';
 
 /**
- * Reads the text of `--after` and looks in the cluster what it names: a promotable clone means its promoted instance, with
- * or without `:promoted`; the primitive inside a clone means the clone, which is what constraints are put on.
- * @throws Failure `bad-option` (2), `after-unknown` when there is no such resource, `after-fencing`, `after-not-promotable`,
- * `after-below` when the cluster mounts `directory` by another resource.
+ * Parses `--after` and resolves it in the CIB. A promotable clone means its promoted instance, with or without `:promoted`. A primitive
+ * inside a clone means the clone, because constraints must name that.
+ * @throws Failure `bad-option` (2), `after-unknown` when there is no such resource, `after-fencing`, `after-not-promotable`, `after-below`
+ * when another resource mounts `directory`.
  */
 export function resolveStorage(text: string, cib: Cib, directory?: string): Storage {
   const wanted = readStorage(text);
@@ -42,7 +42,7 @@ function isResource(element: XmlElement): boolean {
   return ['primitive', 'group', 'clone', 'master', 'bundle'].includes(element.name);
 }
 
-/** A fencing device, or a group or clone of such. */
+/** Whether the element is a fencing device, or a group or clone of fencing devices. */
 function isFencing(element: XmlElement): boolean {
   const primitives = element.name === 'primitive' ? [element] : descendants(element, 'primitive');
   return primitives.length > 0 && primitives.every((primitive) => primitive.attributes.class === 'stonith');
@@ -68,7 +68,9 @@ export function hasOldRoles({ schema }: Cib): boolean {
   return major !== undefined && (Number(major) < 3 || (Number(major) === 3 && Number(minor) < 7));
 }
 
-/** The cluster's Filesystem resources that mount the directory, or one above it: each by its id and those of what it is in. */
+/**
+ * For each Filesystem resource that mounts the directory or a parent of it, returns its id and those of its enclosing groups and clones.
+ */
 export function filesystemsOf(cib: Cib, directory: string): string[][] {
   return filesystemResources(cib, directory).map((primitive) => {
     const ids: string[] = [];
@@ -79,7 +81,7 @@ export function filesystemsOf(cib: Cib, directory: string): string[][] {
   });
 }
 
-/** The primitives of these resources. */
+/** The Filesystem primitives that mount the directory or a parent of it. */
 export function filesystemResources(cib: Cib, directory: string): XmlElement[] {
   return descendants(cib.configuration, 'primitive').filter((primitive) => {
     if (primitive.attributes.type !== 'Filesystem') return false;

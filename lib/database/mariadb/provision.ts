@@ -27,11 +27,11 @@ import { mariadb, mariadbUnits, runMariadb } from './server';
 
 const account = 'xcatadmin';
 
-/** Where Debian's packages, or those of the others, look for settings; the last file by name wins. */
+/** The option file directories of Debian and of the other distributions. The last file by name takes precedence. */
 const settingsDirectories = ['/etc/mysql/mariadb.conf.d', '/etc/my.cnf.d'];
 const settingsName = 'zz-xcatha.cnf';
 
-/** MariaDB for xCAT. mysqlsetup works, but shows its passwords in arguments and gives rights to its own node alone. */
+/** Provisions MariaDB for xCAT. mysqlsetup is not used, because it puts passwords in arguments and grants access only to its own node. */
 export const mariadbProvision: Provision = {
   account,
   passwordVariable: 'XCATMYSQLADMIN_PW',
@@ -109,12 +109,15 @@ function settingsFile(): string {
   return join(directory, settingsName);
 }
 
-/** Where they are not, the server has to listen on all addresses by itself (see `missing`): a file on this node would be none of the other one's. */
+/**
+ * Whether the option files are on the shared directory. If not, a file written here would be missing on the other node, so the site must
+ * make the server listen on all addresses (see `missing`).
+ */
 function settingsAreShared(): boolean {
   return isBelow(settingsFile(), serverPathsOf('mariadb').shared);
 }
 
-/** Where the server listens by /etc/my.cnf, which on SUSE reads its directory last. */
+/** Returns the bind-address from /etc/my.cnf and /etc/my.cnf.d. On SUSE the directory is read last. */
 function configuredAddress(): string | undefined {
   const directory = '/etc/my.cnf.d';
   const all = namesIn(directory);
@@ -128,7 +131,9 @@ async function start({ unit }: OriginalServerState, deadline: Deadline): Promise
   await startUnit(unit, deadline);
 }
 
-/** MariaDB listens on one address or on all: on the virtual one alone its own tools would not reach it. */
+/**
+ * Makes MariaDB listen on all addresses. It can bind only one or all, and its own tools would not reach it on the virtual address alone.
+ */
 async function open(_wanted: WantedDatabase, { unit }: OriginalServerState, deadline: Deadline): Promise<void> {
   if (!settingsAreShared()) return;
   await replaceFile(
@@ -145,8 +150,8 @@ async function create({ address, clients, password }: WantedDatabase, deadline: 
 }
 
 /**
- * The character set of the connection that Perl's driver makes for xCAT (docs/xcat.md, section 3). xCAT sends UTF-8 whatever it is: texts
- * that are written by another one come back damaged. @throws Failure `db-provision`.
+ * Returns the character set that Perl's driver uses for xCAT's connection (docs/xcat.md, section 3). xCAT sends UTF-8 regardless, so text
+ * written with another character set would be read back corrupted. @throws Failure `db-provision`.
  */
 async function driverCharacterSet(wanted: WantedDatabase, deadline: Deadline): Promise<string> {
   const script =
@@ -164,7 +169,7 @@ async function grantMissingAccess(hosts: readonly string[], password: string, de
   await grantAccess(withoutAccess(await accounts(deadline), hosts), password, deadline);
 }
 
-/** An account of its own for each host: that one counts, whatever others there are. */
+/** Creates an account for each host. An exact host takes precedence over any wildcard account. */
 async function grantAccess(hosts: readonly string[], password: string, deadline: Deadline): Promise<void> {
   for (const host of new Set(hosts)) {
     await sql(`CREATE USER IF NOT EXISTS '${account}'@'${host}' IDENTIFIED BY ${text(password)}`, deadline);
@@ -192,7 +197,7 @@ async function localize(
   await start(before, deadline);
   await grantMissingAccess(['localhost'], password, deadline);
   const isOurs = (host: string) => [address, ...clients].includes(host) && !hosts?.includes(host);
-  // Where there was no account before, all are ours, those of service nodes too.
+  // If xCAT had no account before the set-up, all accounts are ours, including those of service nodes.
   await dropAccounts((host) => (hosts?.length === 0 ? host !== 'localhost' : isOurs(host)), deadline);
   removeFile(settingsFile());
   await restartUnit(before.unit, deadline);
@@ -209,7 +214,7 @@ async function dropAccounts(whom: (host: string) => boolean, deadline: Deadline)
   }
 }
 
-/** From where the account is let in; none: there is no such account. */
+/** Returns the hosts for which xCAT's account exists. */
 async function accountHosts(deadline: Deadline): Promise<string[]> {
   return (await accounts(deadline)).map(({ host }) => host);
 }
@@ -226,25 +231,25 @@ async function accounts(deadline: Deadline): Promise<Account[]> {
   return lines.map((line) => line.split('\t')).map(([host = '', may]) => ({ host, mayUse: may === '1' }));
 }
 
-/** An account of xCAT's in MariaDB. */
+/** One of xCAT's accounts in MariaDB. */
 export interface Account {
-  /** From where it is let in: an address, a name, a pattern with % and _, or a network with its mask. */
+  /** The host part: an address, a name, a pattern with % and _, or a network with its mask. */
   readonly host: string;
-  /** Whether it may do all with xCAT's database. */
+  /** Whether it has all the privileges that xCAT needs on its database. */
   readonly mayUse: boolean;
 }
 
 /**
- * Those of these addresses from where xCAT cannot use its database. Of the accounts that fit a client MariaDB takes the one that
- * names it most exactly, whatever another one may do (its documentation, "CREATE USER", "Host Name Component"): mysqlsetup
- * leaves `%`, which lets everybody in and allows nothing.
+ * Returns the addresses from which xCAT cannot use its database. MariaDB uses only the most specific account that matches a client,
+ * whatever privileges the others have (its documentation, "CREATE USER", "Host Name Component"). mysqlsetup leaves an account for `%`,
+ * which anybody can log in to but which has no privileges.
  */
 export function withoutAccess(accounts: readonly Account[], addresses: readonly string[]): string[] {
   const exactFirst = [...accounts].sort((one, other) => exactness(other) - exactness(one));
   return addresses.filter((address) => !exactFirst.find(({ host }) => fits(host, address))?.mayUse);
 }
 
-/** How much of a host stands before its first wildcard; all of it counts most. */
+/** Ranks an account by the length of its host before the first wildcard. A host without wildcards ranks highest. */
 function exactness({ host }: Account): number {
   const wildcard = host.search(/[%_]/);
   return wildcard < 0 ? Number.MAX_SAFE_INTEGER : wildcard;
@@ -266,7 +271,7 @@ async function withdraw(before: OriginalServerState, deadline: Deadline): Promis
   await close(before, [], deadline);
 }
 
-/** Runs statements as root, whom the server knows by its socket. */
+/** Runs statements as root, who is authenticated through the socket. */
 export function sql(statements: string, deadline: Deadline, database?: string, stop?: AbortSignal): Promise<string> {
   const words = ['--batch', '--skip-column-names', '--protocol=socket', ...(database ? [database] : [])];
   return runStatements('MariaDB', (options) => runMariadb(words, options), statements, deadline, stop);

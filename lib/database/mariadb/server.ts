@@ -21,7 +21,7 @@ const namesOfUnit: UnitNames = {
   unknown: ['mariadb', 'mysqld', 'mysql'],
 };
 
-/** MariaDB, as mysqlsetup leaves it. */
+/** MariaDB, as configured by mysqlsetup. */
 export const mariadb: ServerKind = {
   engine: 'mariadb',
   name: databaseServers.mariadb.title,
@@ -39,10 +39,10 @@ export const mariadb: ServerKind = {
   ownLog,
   query,
   keyColumn: '`key`',
-  // Without the log on the disk at each commit, or in tables of another engine, what was written last is not there after a crash.
+  // The latest writes are lost in a crash if the log is not flushed at each commit, or if a table does not use InnoDB.
   riskySettingsQuery: `SELECT CONCAT('innodb_flush_log_at_trx_commit=', @@innodb_flush_log_at_trx_commit) FROM DUAL WHERE @@innodb_flush_log_at_trx_commit = 0 OR @@innodb_flush_log_at_trx_commit = 2
     UNION ALL SELECT CONCAT('table ', table_name, ' has ENGINE=', engine) FROM information_schema.tables WHERE table_schema = DATABASE() AND engine <> 'InnoDB'`,
-  // By number, whatever the language of the words behind it.
+  // Matched by error number, because the messages may be translated.
   errorPatterns: [
     [/ERROR (1040|1203|1226)\b/, 'db-connections'],
     [/ERROR (1044|1045|1049|1130|1142|1698)\b/, 'db-access'],
@@ -65,7 +65,7 @@ async function find(_connection: DatabaseConnection, context: DatabaseContext): 
   );
 }
 
-/** A server may work on the data of an older one, which it upgrades, but never on that of a newer one. */
+/** Requires a server at least as new as the data. It can upgrade older data, but must never open that of a newer version. */
 async function requireFittingVersion({ data }: Server, context: DatabaseContext): Promise<void> {
   const { deadline } = context;
   const { kinds } = await onStorage(data, { op: 'kinds', paths: [join(data, 'mysql')] }, deadline, storageLimitMs);
@@ -102,7 +102,7 @@ async function ownLog(_server: Server, deadline: Deadline): Promise<string> {
 
 type Version = readonly [major: number, minor: number];
 
-/** What mariadb-upgrade noted in the data, under the name that it has in this release or had in older ones. */
+/** Returns the version that mariadb-upgrade recorded in the data directory, under the file's current or former name. */
 async function versionOfData(data: string, { deadline }: DatabaseContext): Promise<Version | undefined> {
   for (const name of ['mariadb_upgrade_info', 'mysql_upgrade_info']) {
     const { text } = await onStorage(data, { op: 'read', path: join(data, name) }, deadline, storageLimitMs);
@@ -125,7 +125,7 @@ async function installedVersion({ deadline }: DatabaseContext): Promise<Version 
   return versionIn((await runEither(['mariadbd', 'mysqld'], ['--version'], { deadline, timeoutMs: 5000 })).stdout);
 }
 
-/** Runs the client under its name of today, or the former one. */
+/** Runs the client as `mariadb`, or under its former name `mysql`. */
 export function runMariadb(args: readonly string[], options: RunOptions): Promise<CommandResult> {
   return runEither(['mariadb', 'mysql'], args, options);
 }
@@ -139,7 +139,7 @@ export async function runEither(
   return result.missing ? run(former, args, options) : result;
 }
 
-/** Puts a question over xCAT's connection, under a time limit. */
+/** Runs a query over xCAT's connection, with a timeout. */
 async function query(
   question: string,
   connection: DatabaseConnection,
@@ -151,14 +151,14 @@ async function query(
   const secret = `[client]\nuser=${quoted(user)}\npassword=${quoted(password)}\n`;
   const limited = `SET STATEMENT max_statement_time=${seconds} FOR ${question}`;
   return withSecretFile(secret, async (file) => {
-    // The file has to come first; it also keeps root's own settings out.
+    // --defaults-file must be the first option. It also keeps root's own option files from being read.
     const words = [`--defaults-file=${file}`, '--batch', '--skip-column-names', '--protocol=tcp'];
     const place = [`--connect-timeout=${seconds}`, '-h', host, '-P', String(port), '-e', limited, database];
     return runMariadb([...words, ...place], { deadline, timeoutMs: statementTimeoutMs + 1000 });
   });
 }
 
-/** A value in an option file (MariaDB's documentation, "Configuring MariaDB with Option Files"). */
+/** Quotes a value for an option file (MariaDB's documentation, "Configuring MariaDB with Option Files"). */
 function quoted(value: string): string {
   return `"${value.replace(/[\\"]/g, '\\$&')}"`;
 }

@@ -45,7 +45,7 @@ export function psqlProgram(): string {
   return newest === undefined ? 'psql' : pgdgProgram(newest, 'psql');
 }
 
-/** The server of a unit, which may name another data directory than the usual one. */
+/** Returns a unit's server. The unit may override the default data directory with PGDATA. */
 export async function serverOf(unit: string, deadline: Deadline): Promise<Server> {
   const words = ['show', '--property=Environment', `${unit}.service`];
   const { stdout } = await run('systemctl', words, { deadline, timeoutMs: 5000 });
@@ -58,16 +58,16 @@ export async function serverOf(unit: string, deadline: Deadline): Promise<Server
 /** A server with a data directory. */
 interface Initialized extends Server {
   readonly port: number;
-  /** When it last wrote its control file, which each checkpoint and shutdown does, in seconds since 1970. */
+  /** Unix time at which it last wrote its control file, as it does at each checkpoint and shutdown. */
   readonly written: number;
-  /** It was not shut down. */
+  /** True if it is running, or was not shut down cleanly. */
   readonly hasPidFile: boolean;
 }
 
 /**
- * The server that xCAT reaches at `port`. After an upgrade the old data is still there, with the same port: then it is the server that
- * runs, or else the one that ran last. The data decides, so both nodes choose the same, whichever versions they have installed.
- * `directory`: look at the data below this shared directory, not at the local paths.
+ * Returns the server that xCAT reaches at `port`. After an upgrade the old data directory remains, with the same port; then the running
+ * server is chosen, or else the one that ran last. The choice depends on the data, so both nodes agree whichever versions they have
+ * installed. If `directory` is given, the data is read below that shared directory instead of at the local paths.
  * @throws Failure `db-no-server`, `storage-*`.
  */
 export async function chooseServer(port: number, deadline: Deadline, directory = ''): Promise<Server> {
@@ -85,7 +85,10 @@ export async function chooseServer(port: number, deadline: Deadline, directory =
   return chosen ? { unit: chosen.unit, data: chosen.data } : serverOf(newest, deadline);
 }
 
-/** A server that crashed before another one was last used, such as for a trial upgrade, may have the newer tables. */
+/**
+ * Returns the server that ran last. Refuses to choose if another one crashed earlier: that one may have the newer tables, if the last was
+ * only a trial upgrade.
+ */
 function lastUsed([last, ...older]: readonly Initialized[]): Initialized | undefined {
   const crashed = older.find(({ hasPidFile }) => hasPidFile);
   if (!last || !crashed || last.hasPidFile) return last;

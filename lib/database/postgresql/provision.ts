@@ -26,7 +26,10 @@ const account = 'xcatadm';
 const mark = ' # made by xcatha-setup';
 const localMark = ' # made by xcatha-setup remove';
 
-/** PostgreSQL for xCAT. pgsqlsetup knows no release after 9 on Debian, and leaves one that xCAT cannot use from 15 on. */
+/**
+ * Provisions PostgreSQL for xCAT. pgsqlsetup is not used: on Debian it supports no release after 9, and from 15 on it creates a database
+ * that xCAT cannot use.
+ */
 export const postgresqlProvision: Provision = {
   account,
   passwordVariable: 'XCATPGPW',
@@ -46,7 +49,7 @@ export const postgresqlProvision: Provision = {
   locallyConfiguredFiles: async () => [],
   start,
   open,
-  // It keeps that in pg_hba.conf, which is `open`'s.
+  // PostgreSQL keeps the allowed hosts in pg_hba.conf, which `open` edits.
   hosts: async () => [],
   admit,
   withoutAccess,
@@ -133,20 +136,23 @@ async function open(
   if (!listens.includes('*') && !listens.includes(address)) {
     await sql(`ALTER SYSTEM SET listen_addresses = '${listening(address)}'`, deadline);
   }
-  // Monitors have to understand why it refuses a connection, and it says so in its own language.
+  // Monitors parse the server's reason for refusing a connection, so it must be in English.
   await sql("ALTER SYSTEM SET lc_messages = 'C'", deadline);
   await grantAccess([address, ...clients], mark, deadline);
   await restartUnit(unit, deadline);
 }
 
-/** Beside those that are let in already. */
+/** Adds pg_hba.conf rules for these addresses, and keeps the existing ones. */
 async function admit({ address, clients }: WantedDatabase, deadline: Deadline): Promise<void> {
   const lines = await hbaRules([address, ...clients], mark, deadline);
   await editHbaRules(lines, lines, deadline);
   await sql('SELECT pg_reload_conf()', deadline);
 }
 
-/** By the lines of pg_hba.conf as the server reads them: the first one that fits counts, and xCAT has a password alone. */
+/**
+ * Returns the addresses from which xCAT cannot log in, according to the server's own view of pg_hba.conf. The first matching rule applies,
+ * and xCAT can authenticate only by password.
+ */
 async function withoutAccess(addresses: readonly string[], deadline: Deadline): Promise<string[]> {
   if (addresses.length === 0) return [];
   const isAddress = (column: string) => `${column} ~ '^[0-9a-f.:]+$'`;
@@ -174,7 +180,7 @@ async function grantAccess(addresses: readonly string[], ours: string, deadline:
 }
 
 async function hbaRules(addresses: readonly string[], ours: string, deadline: Deadline): Promise<string[]> {
-  // An account that is older than the server's present way keeps its password as it was stored.
+  // An account that predates the current password_encryption still has an md5 password.
   const stored = `SELECT 'md5' FROM pg_authid WHERE rolname = '${account}' AND rolpassword LIKE 'md5%'`;
   const method = (await sql(stored, deadline)) || (await sql('SHOW password_encryption', deadline));
   if (!['md5', 'scram-sha-256'].includes(method)) {
@@ -184,7 +190,7 @@ async function hbaRules(addresses: readonly string[], ours: string, deadline: De
 }
 
 async function editHbaRules(dropped: readonly string[], added: readonly string[], deadline: Deadline): Promise<void> {
-  // Under the account of the server, which says where the file is: root must not follow that.
+  // Edit the file as postgres: the server supplies the path, so root must not trust it.
   const file = await sql('SHOW hba_file', deadline);
   const next = `${file}.xcatha-next`;
   const input = withHbaRules(`${await runAsPostgres(['cat', file], deadline)}\n`, dropped, added);
@@ -193,7 +199,7 @@ async function editHbaRules(dropped: readonly string[], added: readonly string[]
   await runAsPostgres(['mv', next, file], deadline);
 }
 
-/** Returns what the command has written, without its final newline. @throws Failure `db-provision`. */
+/** Runs a command as postgres, and returns its output without the final newline. @throws Failure `db-provision`. */
 async function runAsPostgres(words: readonly string[], deadline: Deadline, input = ''): Promise<string> {
   const [program = '', ...args] = asPostgres(...words);
   const result = await run(program, args, { deadline, timeoutMs: 15_000, input });
@@ -201,7 +207,7 @@ async function runAsPostgres(words: readonly string[], deadline: Deadline, input
   throw new Failure('db-provision', `the account postgres cannot do this: ${failureText(result)}`);
 }
 
-/** A line of pg_hba.conf that lets an account into xCAT's database from one address, or from the host of a name; `mark` ends it. */
+/** Returns a pg_hba.conf rule that gives an account access to xCAT's database from one address or host name. It ends with `mark`. */
 export function hbaRule(account: string, from: string, method: string, mark: string): string {
   return `host ${databaseName} ${account} ${sourceOf(from)} ${method}${mark}`;
 }
@@ -212,13 +218,16 @@ function sourceOf(from: string): string {
   return /^[\d.]+$/.test(from) ? `${from}/32` : from;
 }
 
-/** The text of a pg_hba.conf without the lines that end with one of these marks, and with others before all that stay: the first line that fits counts. */
+/**
+ * Returns pg_hba.conf without the lines that end with a `dropped` mark, and with the `added` lines at the top, because the first matching
+ * rule applies.
+ */
 export function withHbaRules(text: string, dropped: readonly string[], added: readonly string[]): string {
   const kept = text.split('\n').filter((line) => !dropped.some((mark) => line.endsWith(mark)));
   return [...new Set(added), ...kept].join('\n');
 }
 
-/** What the package leaves to the administrator on Red Hat's systems; everywhere else it is done. */
+/** Creates the data directory if it is missing. Red Hat's packages leave that to the administrator. */
 async function initialize(deadline: Deadline): Promise<void> {
   if (hasClusters()) return;
   const server = await localServer(deadline);
@@ -238,14 +247,14 @@ function initdbCommand({ unit, data }: Server): string[] {
   return asPostgres(version === undefined ? 'initdb' : pgdgProgram(version, 'initdb'), '--auth=ident', '-D', data);
 }
 
-/** Owned by its account, so that xCAT may make its tables: nobody else may from PostgreSQL 15 on. */
+/** Creates the account and its database. The account must be the owner, because from PostgreSQL 15 on no other may create tables. */
 async function create({ password }: WantedDatabase, deadline: Deadline): Promise<void> {
   await drop(deadline);
   await sql(`CREATE ROLE ${account} LOGIN PASSWORD ${text(password)}`, deadline);
   await sql(`CREATE DATABASE ${databaseName} OWNER ${account}`, deadline);
 }
 
-/** Whoever works in it, such as what a run that was killed has left behind, is disconnected: it could not be dropped otherwise. */
+/** Drops the database and the account. Open sessions, such as those left by a killed run, would prevent that and are terminated first. */
 async function drop(deadline: Deadline): Promise<void> {
   await sql(`SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = '${databaseName}'`, deadline);
   await sql(`DROP DATABASE IF EXISTS ${databaseName}`, deadline);
@@ -274,15 +283,15 @@ async function localize({ address }: WantedDatabase, before: OriginalServerState
   const now = await sql('SHOW listen_addresses', deadline);
   const known = before.listens === listening(address) ? undefined : before.listens;
   if (now === listening(address)) await listenAt(known, deadline);
-  // Red Hat's package asks there for the account of the system, which is root's and not xcatadm's.
+  // Red Hat's default for localhost is ident authentication, which fails because xCAT runs as root, not as xcatadm.
   await grantAccess(['127.0.0.1', '::1'], localMark, deadline);
   await restartUnit(before.unit, deadline);
 }
 
-/** Takes back what `open` has set. Undefined: as postgresql.conf has it. */
+/** Reverts the settings of `open`. If `listens` is undefined, the value in postgresql.conf applies again. */
 async function listenAt(listens: string | undefined, deadline: Deadline): Promise<void> {
   const setting = listens === undefined ? 'RESET listen_addresses' : `SET listen_addresses = '${listens}'`;
-  // Neither may be in a transaction, as two statements for one call are.
+  // One call each: ALTER SYSTEM cannot run in a transaction, which two statements in one call would form.
   for (const each of [setting, 'RESET lc_messages']) await sql(`ALTER SYSTEM ${each}`, deadline);
 }
 

@@ -18,7 +18,7 @@ import { chooseServer, pgdgProgram, pgdgVersionOf, psqlProgram, serverOf, server
 
 const template = 'postgresql';
 
-/** PostgreSQL, as pgsqlsetup leaves it. */
+/** PostgreSQL, as configured by pgsqlsetup. */
 export const postgresql: ServerKind = {
   engine: 'postgresql',
   name: databaseServers.postgresql.title,
@@ -29,8 +29,8 @@ export const postgresql: ServerKind = {
   isServer: (words) => /^\S*(postgres|postmaster)(:|\s|$)/.test(words),
   // An "immediate" shutdown (PostgreSQL's documentation, "Shutting Down the Server"); TERM and INT wait for clients or checkpoints.
   immediateStopSignal: 'QUIT',
-  // Debian's unit stops the server by a program that reads its configuration, which hangs where the storage does. A signal
-  // asks for the same "fast" shutdown; so does Red Hat's unit by itself.
+  // Debian's unit stops the server with a program that reads its configuration, and so hangs on dead storage. SIGINT requests the same
+  // "fast" shutdown, and is what Red Hat's unit already uses.
   unitSettings: () => ['ExecStop=', 'KillMode=mixed', 'KillSignal=SIGINT'],
   listenSetting: 'listen_addresses in postgresql.conf',
   bootUnits,
@@ -44,10 +44,10 @@ export const postgresql: ServerKind = {
   query,
   keyColumn: '"key"',
   riskySettingsQuery: `SELECT name || '=off' FROM pg_settings WHERE name IN ('fsync', 'synchronous_commit', 'full_page_writes') AND setting = 'off'`,
-  // Whom psql asked, and where it has the password from.
+  // Parts of psql's errors that only name the server and the password file.
   errorBoilerplate:
     /psql: error: |connection to server at "[^"]*"( \([^)]*\))?, port \d+ failed: |password retrieved from file "[^"]*"/g,
-  // In the server's own language (lc_messages).
+  // These match English messages. The server uses the language in lc_messages.
   errorPatterns: [
     [/too many clients|too many connections|remaining connection slots/i, 'db-connections'],
     [/is starting up|shutting down|not yet accepting|in recovery mode/i, 'db-starting'],
@@ -59,13 +59,14 @@ export const postgresql: ServerKind = {
   ],
 };
 
-/** Whether several servers stand side by side, as on Debian. */
+/** Whether the distribution manages PostgreSQL as several "clusters", as Debian does. */
 export function hasClusters(): boolean {
   return serverPathsOf('postgresql').data === '';
 }
 
 function bootUnits(unit?: string): string[] {
-  // Debian's own unit starts all servers at boot. An administrator may have enabled this one by itself as well; the others are not ours.
+  // Debian's postgresql unit starts all clusters at boot, and an administrator may also have enabled this cluster's own unit. Other
+  // clusters' units are not ours.
   if (hasClusters()) return unit === undefined ? [template] : [template, unit];
   // The data of all PGDG versions is in the one directory that is shared.
   return unit === undefined ? serverUnits() : [unit];
@@ -86,7 +87,7 @@ async function dataBelow(directory: string, deadline: Deadline): Promise<Server[
   });
 }
 
-/** Several servers side by side: the one that holds the port of xCAT's connection, or runs under the unit that was named. */
+/** Finds the Debian cluster that has the port of xCAT's connection, or the unit that was named. */
 async function findCluster({ port }: DatabaseConnection, { unit, deadline }: DatabaseContext): Promise<Server> {
   const program = '/usr/bin/pg_lsclusters';
   if (!existsSync(program))
@@ -97,7 +98,7 @@ async function findCluster({ port }: DatabaseConnection, { unit, deadline }: Dat
     unit === undefined ? itsPort === String(port) : unit === `${template}@${version}-${name}`,
   );
   const [version = '', name = ''] = found ?? [];
-  // The column before it is empty where the owner's number is nobody's on this node.
+  // Found by its slash, because the owner column before it is empty if that UID has no account on this node.
   const data = found?.find((word) => word.startsWith('/')) ?? '';
   if (found) return { unit: `${template}@${version}-${name}`, data };
   const wanted = unit === undefined ? `with port ${port}, which /etc/xcat/cfgloc names` : `with the unit ${unit}`;
@@ -144,7 +145,7 @@ async function requireFittingVersion({ unit, data }: Server, context: DatabaseCo
   );
 }
 
-/** The newest of the files that its logging collector writes, one for each day of the week. */
+/** Returns the end of the newest file of the logging collector, which writes one for each day of the week. */
 async function ownLog({ data }: Server, deadline: Deadline): Promise<string> {
   const onData = (...words: string[]) =>
     programOnStorage(data, words, deadline, storageLimitMs).then(
@@ -171,8 +172,8 @@ async function installedVersion(unit: string, { deadline }: DatabaseContext): Pr
 }
 
 /**
- * PostgreSQL starts over the pid file of a crash unless a process of that number is there: it cannot know that the number
- * was given out anew. We do: no server process works in the directory, and this node alone has the data attached.
+ * Removes a postmaster.pid left by a crash if its PID has been reused, which would make PostgreSQL refuse to start. This is safe because no
+ * server process uses the directory, and only this node has the data attached.
  */
 async function removeStaleFiles({ data }: Server, { deadline, log }: DatabaseContext): Promise<void> {
   const path = join(data, 'postmaster.pid');
@@ -183,7 +184,7 @@ async function removeStaleFiles({ data }: Server, { deadline, log }: DatabaseCon
   await onStorage(data, { op: 'remove', path }, deadline, storageLimitMs);
 }
 
-/** Puts a question over xCAT's connection, read-only and under a time limit. */
+/** Runs a read-only query over xCAT's connection, with a timeout. */
 function query(question: string, connection: DatabaseConnection, context: DatabaseContext): Promise<CommandResult> {
   const { deadline, statementTimeoutMs } = context;
   const { host, port, user, database, password } = connection;

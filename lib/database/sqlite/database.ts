@@ -54,8 +54,8 @@ async function requireTables({ deadline }: DatabaseContext): Promise<void> {
 }
 
 /**
- * After a power cut a journal may be waiting to be rolled back, which takes a write: start may do that, a monitor never.
- * Returns what keeps a table from being looked at. @throws Failure `sqlite-damaged`, `storage-hung`.
+ * Checks the tables for damage. After a power cut a journal may need to be rolled back, which is a write: a start may do that, a monitor
+ * must not. Returns a degradation if a table is locked. @throws Failure `sqlite-damaged`, `storage-hung`.
  */
 async function checkIntegrity(
   { deadline, log, statementTimeoutMs }: DatabaseContext,
@@ -69,7 +69,7 @@ async function checkIntegrity(
   const check = async (file: string): Promise<Degradation | undefined> => {
     const words = [program, ...flags, '-cmd', `.timeout ${Math.floor(statementTimeoutMs * 0.8)}`, file];
     const query = [...words, 'PRAGMA quick_check(1)'];
-    // It takes the lock twice: for the schema, then for the check. On a busy table that is no dead storage.
+    // sqlite3 may wait for the lock twice, for the schema and for the check. A busy table must not be taken for hung storage.
     const result = await programOnStorage(configurationDirectory, query, deadline, 2 * statementTimeoutMs + 2000);
     if (result.code === 0 && result.stdout.trim() === 'ok') return undefined;
     const said = errorLine(result.stderr, result.stdout);
@@ -79,7 +79,7 @@ async function checkIntegrity(
         reason: `${file} is locked for longer than ${statementTimeoutMs} ms; find the process: fuser -v ${file}`,
       };
     }
-    // A journal waits for its roll-back, which the next writer does: no damage.
+    // The table is not damaged: it has a hot journal, which the next writer rolls back.
     if (access === 'readOnly' && /readonly database/i.test(said)) return undefined;
     throw new Failure(
       'sqlite-damaged',

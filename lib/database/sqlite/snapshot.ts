@@ -10,8 +10,8 @@ const passes = 20;
 const logs = ['auditlog.sqlite', 'eventlog.sqlite'];
 
 /**
- * Copies the tables in a directory while xCAT uses them. Those that change meanwhile are copied again until a pass finds no change: all
- * copies then show the same moment. `restless`: the files that never came to rest; each is still consistent in itself.
+ * Copies the tables in a directory while xCAT uses them. Tables that change meanwhile are copied again until a pass finds no change, so
+ * that all copies show the same moment. `restless` lists the files that kept changing; each is still consistent in itself.
  * @throws Error, also for a damaged table.
  */
 export async function snapshotTables(
@@ -56,7 +56,7 @@ async function requireIntact(files: readonly string[], from: string, to: string,
   if (damaged !== undefined) throw new Error(`${join(from, damaged)} is damaged: restore it from an earlier backup`);
 }
 
-/** An error of sqlite3 names only the line of its input, so the file that was open there is looked up. */
+/** Runs a script in sqlite3. Its errors give only a line number, so this looks up which file was open at that line. */
 async function sqlite(lines: readonly string[], directory: string, stop: AbortSignal): Promise<string> {
   const input = `${lines.join('\n')}\n`;
   const result = await run('sqlite3', ['-batch', '-bail', '-init', '/dev/null'], { input, timeoutMs: limitMs, stop });
@@ -68,7 +68,7 @@ async function sqlite(lines: readonly string[], directory: string, stop: AbortSi
   throw new Error(`cannot copy the tables in ${file}: ${failureCause({ ...result, stdout: '' })}`);
 }
 
-/** An argument of a dot command. */
+/** Quotes an argument of a dot command. */
 function quoted(path: string): string {
   return `"${path.replace(/[\\"]/g, '\\$&').replaceAll('\n', '\\n')}"`;
 }

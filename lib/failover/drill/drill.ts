@@ -29,7 +29,7 @@ interface Step {
   readonly seconds: number;
 }
 
-/** What came of a drill. Steps that were not begun are missing. */
+/** The result of a drill. Steps that were not begun are omitted. */
 export interface DrillReport {
   readonly result: 'passed' | 'failed' | 'interrupted';
   readonly from: string;
@@ -41,7 +41,7 @@ export interface DrillReport {
   readonly services: readonly (Proof & { readonly node: string })[];
 }
 
-/** How long the former active node may take to become fit again, as until its DRBD copy has a promotion score, ms. */
+/** How long the formerly active node may take to become eligible again, for example until its DRBD copy has a promotion score. */
 const recoveryMs = 60_000;
 const lookMs = 30_000;
 
@@ -56,7 +56,7 @@ export function stepTitles({ home, standby, ip }: DrillPlan): Record<StepId, str
 }
 
 /**
- * Moves the management node to the standby and back, and proves its services on both. It goes back also if the standby has failed, but not
+ * Moves the management node to the standby and back, and tests its services on both. It also moves back if the standby has failed, but not
  * after an interruption. Both moves prefer a node and ban none, so the group can fail over at any moment.
  */
 export class Drill {
@@ -71,7 +71,7 @@ export class Drill {
     private readonly waitMs?: number,
   ) {}
 
-  /** @throws Failure as startGuard and ask, before anything has moved. */
+  /** @throws Failure as startGuard and requestMove, before anything has moved. */
   async run(): Promise<DrillReport> {
     const { found, home, standby, readiness } = this.plan;
     const { stop } = this.work;
@@ -81,7 +81,7 @@ export class Drill {
     if (stop.aborted) throw new Failure('failover-interrupted', 'interrupted; nothing was moved');
     const away = moveTo(standby);
     await requestMove(away);
-    // The constraint stays meanwhile: without it, a preference for the other node could end the stay.
+    // Keep the constraint during the tests, or a location preference could move the group back too early.
     if ((await this.step('move', () => this.arrive(away, found.situation))) && !stop.aborted) {
       await this.step('prove', () => this.proveOn(standby));
     }
@@ -96,7 +96,7 @@ export class Drill {
     return { result, from: home, to: standby, activeNode, readiness, steps: this.steps, services: this.proofs };
   }
 
-  /** Returns whether it has passed. Never throws. */
+  /** Runs and records one step. Returns whether it passed. Never throws. */
   private async step(id: StepId, act: () => Promise<void>): Promise<boolean> {
     const { show, stop } = this.work;
     const title = stepTitles(this.plan)[id];
@@ -153,7 +153,9 @@ export class Drill {
     if (failing.length > 0) throw new Error(`${listText(failing)} failed`);
   }
 
-  /** With DRBD, this node can read the settings only while it is active, which it is before the first requests or during them. */
+  /**
+   * Reads the site settings once. With DRBD that works only while this node is active, so it is tried before the move and before each test.
+   */
   private async readSite(): Promise<void> {
     if (this.site.master !== '') return;
     this.site = await readSavedSite(roleStateIn(this.plan.directory, Deadline.in(lookMs))).catch(() => unknownSite);
@@ -164,13 +166,13 @@ function moveTo(node: string): OwnConstraint {
   return { resource: groupId, way: 'to', node };
 }
 
-/** Not to be interrupted: the report has to say where the management node runs. */
+/** Returns the active node once the cluster is idle. Ignores interruptions, because the report must say where the management node runs. */
 async function activeNodeAtRest(): Promise<string | null> {
   const now = await waitUntilSettled(new AbortController().signal).catch(() => undefined);
   return now?.activeNode ?? null;
 }
 
-/** What a site's own unit would answer is not known, so Pacemaker's word counts. */
+/** There is no generic request for a site's unit, so this reports the state of its resource. */
 function unitProof(id: string, { units }: Situation): Proof {
   const runs = units.some((unit) => unit.id === id && isStarted(unit));
   const detail = `resource ${id}: ${runs ? 'started' : 'not started'}`;

@@ -7,7 +7,7 @@ import { queryCib } from '../../pacemaker/access';
 import { classifyMoves, clearMove, hasNotedConstraint } from '../constraint';
 import { lockFile, withFailoverLock } from '../failover';
 
-// A drill may run unattended, and one that is killed cannot clear its move constraint. A transient unit does, outside the login session.
+// A drill may run unattended, and cannot clear its move constraint if it is killed. A transient unit outside the login session does that.
 
 /** Starts the guard for the drill that holds this node's failover lock. @throws Failure as runOk. */
 export async function startGuard(): Promise<void> {
@@ -23,7 +23,9 @@ export async function startGuard(): Promise<void> {
   ]);
 }
 
-/** Waits until the drill has ended, then clears what it has left. @throws Failure `locked`, `cluster-down`, `constraint-stays`. */
+/**
+ * Waits until the drill has ended, then clears any constraint that it left. @throws Failure `locked`, `cluster-down`, `constraint-stays`.
+ */
 export async function guardDrill(log: (line: string) => void): Promise<void> {
   // The command that sets the constraint outlives a drill that is killed.
   const hasEnded = (): boolean =>

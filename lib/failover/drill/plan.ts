@@ -16,33 +16,33 @@ import { requireRoomForTakeover } from '../free-space';
 import type { FailoverOptions, FailoverPlan } from '../plan';
 import { servesTime } from './proofs';
 
-/** A drill that can be done: nothing has been changed yet. */
+/** A drill that has passed its preconditions. Nothing has been changed yet. */
 export interface DrillPlan extends Pick<FailoverPlan, 'parameters' | 'stops'> {
   readonly found: FailoverState;
   /** The active node, and the one that is to take over. */
   readonly home: string;
   readonly standby: string;
-  /** The standby's verdict, in a sentence. */
+  /** The result of the standby's readiness test, as a sentence. */
   readonly readiness: string;
   readonly ip: string;
   readonly extraIps: readonly string[];
   readonly directory: string;
   readonly services: readonly ServiceName[];
-  /** The resources of the site's own units that run. */
+  /** The ids of the running resources of the site's units. */
   readonly units: readonly string[];
 }
 
 const lookMs = 300_000;
 
 /**
- * Has the standby test itself, and finds the services in use. A dry run, a forced one and one that `isTested` go by its last test.
- * @throws Failure `cluster-down`, `not-running`, `standby-not-ready`; as lookAround, destinations and requireRoomForTakeover.
+ * Runs the standby's readiness test and finds the services in use. With `dryRun`, `force` or `isTested`, the last test result is used.
+ * @throws Failure `cluster-down`, `not-running`, `standby-not-ready`; as readFailoverState, destinations and requireRoomForTakeover.
  */
 export async function planDrill({ force, dryRun }: FailoverOptions, isTested: boolean): Promise<DrillPlan> {
   if (!pacemakerRuns()) throw new Failure('cluster-down', 'a drill needs Pacemaker, which does not run on this node');
   const deadline = Deadline.in(lookMs);
   const before = await readFailoverState(deadline);
-  // What rules a move out is told at once, without waiting for a test.
+  // Fail at once if no move is possible, without waiting for the readiness test.
   nodesOf(before);
   const verdicts = await (dryRun || force || isTested ? readReadiness : freshReadiness)(before, deadline);
   const found = await readFailoverState(deadline);
@@ -68,7 +68,7 @@ export async function planDrill({ force, dryRun }: FailoverOptions, isTested: bo
   };
 }
 
-/** On a passive node, the drill is that node's. */
+/** Returns the active node and the possible targets. A drill that is run on a passive node targets that node. */
 function nodesOf(found: FailoverState): { readonly home: string; readonly candidates: readonly string[] } {
   const home = found.situation.activeNode;
   if (home === undefined) {
@@ -90,7 +90,7 @@ async function servicesInUse(
     throw new Failure('services-unknown', `${activeNode} does not report its services: run the drill on that node`);
   }
   const names = new Set(services.running.map(({ name }) => name));
-  // It is never reported, because xcatd runs one if xcatha does not.
+  // TFTP is never reported as running, because xcatd starts a server itself if xcatha does not.
   if (services.asked.includes('tftp') && isInstalled('in.tftpd')) names.add('tftp');
   // Most hosts run a time service only as a client.
   if (names.has('ntp') && !(await servesTime(ip))) names.delete('ntp');

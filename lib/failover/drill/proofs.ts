@@ -8,19 +8,19 @@ import type { ServiceName } from '../../services/catalogue';
 import { askControlPorts } from '../../services/dhcp/dhcpd';
 import type { SiteTable } from '../../xcat/client';
 
-// The request with which a drill proves each service. None needs credentials, so a passive node can send them all.
+// The requests with which a drill tests each service. None needs credentials, so a passive node can send them all.
 
-/** Where the services are asked. */
+/** The addresses and settings with which the services are tested. */
 export interface ProofTarget {
   readonly ip: string;
   /** The further virtual IPv4 addresses. */
   readonly extraIps: readonly string[];
   readonly site: SiteTable;
-  /** This node has the addresses. */
+  /** Whether the addresses are on this node. */
   readonly isHere: boolean;
 }
 
-/** What came of a request. `skipped`: there is no way to ask. */
+/** The result of a request. `skipped` means that the service cannot be tested. */
 export interface Proof {
   readonly service: string;
   readonly result: 'passed' | 'failed' | 'skipped';
@@ -29,7 +29,7 @@ export interface Proof {
 
 type Answer = Omit<Proof, 'service'>;
 
-/** A service may still be loading its data when its resource has started, ms. */
+/** How long to retry: a service may still be loading its data after its resource has started. */
 const patienceMs = 30_000;
 const replyMs = 2000;
 
@@ -39,7 +39,7 @@ const requests: Readonly<Record<ServiceName, (target: ProofTarget, deadline: Dea
     answer(`DNS query for ${domain}`, (await askNameServer(ip, domain, deadline)) !== undefined),
   dhcpd: askDhcp,
   conserver: async ({ ip }) => answer('connection to port 782', await answersAt(ip, 782, '')),
-  // Without a client certificate, all that its API answers is a refusal.
+  // Without a client certificate its API only refuses the request, which counts as an answer.
   goconserver: async ({ ip }) => answer('request to port 12429', await answersAt(ip, 12_429, 'GET / HTTP/1.0\r\n\r\n')),
   http: askHttp,
   nfs: async ({ ip }) => answer('NFS NULL call', await answersAt(ip, 2049, nfsNullCall())),
@@ -48,7 +48,7 @@ const requests: Readonly<Record<ServiceName, (target: ProofTarget, deadline: Dea
     answer('TFTP read request', await askTftpServer({ address: ip, port: 69 }, 'xcatha-drill', replyMs)),
 };
 
-/** Asks a service until it answers, the time is up, or `stop` is raised. Never throws. */
+/** Retries the request until the service answers, the deadline passes, or `stop` is aborted. Never throws. */
 export async function prove(
   service: ServiceName,
   target: ProofTarget,
@@ -57,7 +57,7 @@ export async function prove(
 ): Promise<Proof> {
   let last: Answer = { result: 'failed', detail: '' };
   const isDecided = async (): Promise<boolean> => {
-    // With its own time, so that the last attempt tells the same as the others.
+    // Each attempt has its own deadline, so that the last one is not cut short with a misleading error.
     last = await requests[service](target, Deadline.in(patienceMs)).catch(
       (error: unknown): Answer => ({ result: 'failed', detail: messageOf(error) }),
     );

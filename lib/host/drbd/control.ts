@@ -3,7 +3,7 @@ import { run, runOk } from '../programs/run';
 import { drbdResource } from './resource-file';
 import { type DrbdState, drbdState } from './state';
 
-// Controlling the resource by hand, before Pacemaker does. All functions can be repeated, and throw Failure as runOk.
+// Controls the resource directly, before Pacemaker manages it. All functions are idempotent, and throw Failure as runOk.
 
 /** Longer than a fence handler waits, ms. */
 const limitMs = 180_000;
@@ -24,7 +24,7 @@ export async function attachDisconnected(major: number): Promise<void> {
   for (const command of ['new-resource', 'new-minor', 'attach']) await drbdadm(command);
 }
 
-/** udev opens the device for a moment after it was written to, and DRBD refuses meanwhile. */
+/** Makes the resource Secondary. Retries, because udev briefly opens the device after a write and DRBD refuses meanwhile. */
 export async function demote(): Promise<void> {
   const isDemoted = async (): Promise<boolean> => (await run('drbdadm', ['secondary', drbdResource])).code === 0;
   if ((await localDrbdState())?.role !== 'Primary') return;

@@ -3,7 +3,7 @@ import { failureText, isInstalled, run, runOk } from '../programs/run';
 import { fenceHandlers } from './resource-file';
 import { drbdVersion } from './state';
 
-// What this node has of DRBD before the set-up: the software, and other resources.
+// Inspects this node's DRBD software and existing resources before the set-up.
 
 const agents = '/usr/lib/ocf/resource.d';
 
@@ -43,7 +43,7 @@ export async function configuredResources(): Promise<ConfiguredResource[]> {
   const resources: ConfiguredResource[] = [];
   for (const name of listed.stdout.split(/\s+/).filter((word) => word !== '')) {
     const ask = async (command: string): Promise<string> => (await runOk('drbdadm', [command, name])).stdout;
-    // It also complains of an address that is not up at the moment.
+    // Ignore the exit code: drbdadm also fails for an address that is not up at the moment.
     const { stdout: dump } = await run('drbdadm', ['dump', name]);
     const numbers = (pattern: RegExp): number[] => [...dump.matchAll(pattern)].map(([, number]) => Number(number));
     const disks = `${await ask('sh-ll-dev')}\n${await ask('sh-md-dev')}`.split('\n');

@@ -45,7 +45,7 @@ export async function createMetadata(disk: string, minor: number, major: number,
   await drbdmeta(disk, minor, major, 'write-dev-uuid', deviceUuidOf(set));
 }
 
-/** Erases the meta-data, and the signature of the file system that is seen through it. @throws Failure as runOk. */
+/** Erases the meta-data and the signature of the file system on the backing disk. @throws Failure as runOk. */
 export async function eraseMetadata(disk: string, minor: number, major: number): Promise<void> {
   // The meta-data goes last: it shows a repeated attempt that the disk is still ours.
   await runOk('wipefs', ['--all', '--types', 'nodrbd', disk]);

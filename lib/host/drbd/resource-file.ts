@@ -77,12 +77,12 @@ export function diskIn(text: string | undefined): string | undefined {
   return /^\s*disk\s+"?(\/[^";]*)/m.exec(text ?? '')?.[1];
 }
 
-/** The text with another disk, and all else as the administrator has left it. */
+/** Replaces the disk in a resource file, keeping the administrator's other changes. */
 export function withDisk(text: string, disk: string): string {
   return text.replace(/^(\s*disk\s+)"?\/[^;]*;/m, (_line, start: string) => `${start}"${disk}";`);
 }
 
-/** The text with another node in place of the one that is not the `survivor`. @throws Error where it has no such single node. */
+/** Replaces the peer of `survivor` in a resource file. @throws Error unless the file names `survivor` and exactly one peer. */
 export function withPeer(text: string, survivor: string, { node, ip }: DrbdHost): string {
   const section = /^([ \t]*on\s+)"?([^\s"{]+)"?(\s*\{[^}]*?)\baddress\s[^;]*:(\d+)\s*;/gm;
   const names = [...text.matchAll(section)].map(([, , name]) => name);

@@ -26,7 +26,7 @@ export interface DrbdPeer {
   readonly connection: string;
   /** Primary, Secondary or Unknown. */
   readonly role: string;
-  /** As the local disk, or DUnknown. */
+  /** The same states as for the local disk, or DUnknown. */
   readonly disk: string;
   /** Established, Off, SyncSource, SyncTarget, Ahead, ... */
   readonly replication: string;

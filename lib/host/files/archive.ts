@@ -6,7 +6,7 @@ import { literalPattern, pseudoPathsIn } from '../storage/submounts';
 
 // Archives of GNU tar, and their checksums.
 
-/** A large archive takes the time it takes; the administrator can stop it. */
+/** Effectively no timeout: a large archive can take very long, and the administrator can interrupt it. */
 export const archiveMs = 7 * 24 * 3600_000;
 
 /** Trees to put into an archive. Its members are named by their paths below `top`. */
@@ -64,7 +64,10 @@ export async function pack(file: string, trees: Trees, stop: AbortSignal): Promi
   throw new Error(`cannot write ${file}: ${failureCause(result)}`);
 }
 
-/** Extracts an archive. The files of node images keep their numeric `owners`; a daemon's go to its account on this host. @throws Error. */
+/**
+ * Extracts an archive. Use `owners` 'numbers' to keep the UIDs of node images, and 'names' to map a daemon's files to its local account.
+ * @throws Error.
+ */
 export async function unpack(
   file: string,
   top: string,

@@ -45,23 +45,23 @@ export async function replaceFile(path: string, text: string | Uint8Array, mode 
   syncDirectory(dirname(target));
 }
 
-/** A fixed name: a run that was killed leaves at most one such file, and the next run takes it away. */
+/** The name is fixed, so that a killed run leaves at most one temporary file, which the next run removes. */
 function temporaryOf(target: string): string {
   return join(dirname(target), `.${basename(target)}.xcatha-new`);
 }
 
-/** Takes away what a replacement that was killed has left beside a file. Throws system errors. */
+/** Removes the temporary file of an interrupted replaceFile. Throws system errors. */
 export function discardUnfinished(path: string): void {
   rmSync(temporaryOf(resolveLinks(path)), { force: true });
 }
 
-/** Removes a file that `replaceFile` made, and what one that was killed has left beside it. Throws system errors. */
+/** Removes a file, and the temporary file of an interrupted replaceFile. Throws system errors. */
 export function removeFile(path: string): void {
   discardUnfinished(path);
   rmSync(path, { force: true });
 }
 
-/** Where a path's symbolic links lead, also when nothing is there. Throws system errors, ELOOP among them. */
+/** Resolves symbolic links, even if the target does not exist. Throws system errors, including ELOOP. */
 export function resolveLinks(path: string): string {
   try {
     return realpathSync(path);
@@ -72,7 +72,7 @@ export function resolveLinks(path: string): string {
   }
 }
 
-/** Writes a new file whole and waits until it is on the disk. `flags`: further ones to open it with. Throws system errors that name it, EEXIST among them. */
+/** Creates a file and syncs it to disk. `flags` are additional open flags. Throws system errors with the path, including EEXIST. */
 export function writeDurably(
   path: string,
   text: string | Uint8Array,
@@ -105,8 +105,8 @@ export function syncDirectory(path: string): void {
 }
 
 /**
- * The record in a file of this host, as `whole` recognises it; undefined where there is none. What is needed to restore something must
- * not count as missing when it is damaged: @throws Error with `advice`; system errors.
+ * Reads a local JSON record and validates it with `whole`. Returns undefined if the file does not exist. A damaged record does not count as
+ * missing, because it is needed to restore something. @throws Error with `advice`; system errors.
  */
 export function readRecord<T>(path: string, whole: (value: unknown) => T | undefined, advice: string): T | undefined {
   const text = readLocalFile(path);
@@ -116,7 +116,7 @@ export function readRecord<T>(path: string, whole: (value: unknown) => T | undef
   return record;
 }
 
-/** Writes a record for root alone, whole and on the disk. Throws system errors. */
+/** Writes a JSON record atomically and durably, readable only by root. Throws system errors. */
 export async function writeRecord(path: string, record: unknown): Promise<void> {
   mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
   await replaceFile(path, JSON.stringify(record), 0o600);

@@ -24,7 +24,7 @@ export function readConfigFiles(...paths: readonly string[]): ConfigFiles {
   return files;
 }
 
-/** A path as it stands in such a text. */
+/** Converts a path taken from such a text from latin1 to UTF-8. */
 export function pathIn(text: string): string {
   return Buffer.from(text, 'latin1').toString();
 }

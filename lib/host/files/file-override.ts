@@ -6,38 +6,38 @@ import { withFields } from './json';
 import { readLocalFile } from './local-file';
 import { freeName, isThere } from './paths';
 
-/** Appended to the name of a file of this host's own while another one stands in for it. */
+/** The suffix of a local file while it is overridden. */
 const asideSuffix = '.xcatha-local';
 const recordDirectory = '/var/lib/xcatha';
-/** A fixed name: what a run that was killed leaves behind is taken away by the next one. */
+/** The name is fixed, so that the next run removes what a killed run has left. */
 const temporaryName = '.xcatha-new';
 
-/** A file that is to stand in for one of this host's own. */
+/** The content that temporarily replaces a local file. */
 export interface FileOverride {
   readonly path: string;
   readonly text: string;
   readonly mode: number;
 }
 
-/** What was done, on the disk before it is done, so that a crash in between loses nothing. */
+/** The record of one override. It is synced to disk before the file is changed, so that a crash loses nothing. */
 interface OverrideEntry {
   readonly path: string;
-  /** Digests of the texts that were written there: they show whether the file was changed since. */
+  /** Digests of the texts that were written, to detect later changes by others. */
   readonly digests: readonly string[];
-  /** There was no such file, and so there will be none again. */
+  /** The file did not exist before, so restoring deletes it. */
   readonly wasAbsent: boolean;
   readonly directoryWasAbsent: boolean;
 }
 
-/** The record of this host's own files that are put aside; it exists as long as any is. */
+/** The path of the record of overridden files, which exists as long as any file is overridden. */
 export function overridesRecordPath(name: string, records = recordDirectory): string {
   return join(records, `${name}.json`);
 }
 
 /**
- * Puts files in the place of this host's own ones, which wait beside them, until `restoreOwnFiles` of the same `name`: by a rename, which
- * also works on a full disk. A file that stands in already is replaced. Returns the paths where a file waits already; then nothing was
- * done. Throws system errors.
+ * Overrides local files until `restoreOwnFiles` is called with the same `name`. Each original stays in its directory, so restoring is a
+ * rename and works on a full disk. An existing override is replaced. If unrecorded originals are in the way, this changes nothing and
+ * returns their paths. Throws system errors.
  */
 export async function overrideFiles(
   name: string,
@@ -63,7 +63,7 @@ export async function overrideFiles(
 
 function overrideFile({ path, text, mode }: FileOverride, wasAbsent: boolean): void {
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
-  // By a second name, so that the file has one at each moment; it may be there, of a run that was killed after this.
+  // Save the original as a hard link, so that the path never disappears. A killed run may already have made the link.
   if (!wasAbsent) attempt(() => linkSync(path, asideOf(path)), 'EEXIST');
   const temporary = join(dirname(path), temporaryName);
   rmSync(temporary, { force: true });
@@ -72,13 +72,16 @@ function overrideFile({ path, text, mode }: FileOverride, wasAbsent: boolean): v
   syncDirectory(dirname(path));
 }
 
-/** Gives this host its own files back. Returns where one is kept, beside a stand-in that was changed. Throws system errors. */
+/**
+ * Restores the original files. An override that somebody has changed stays in place; the new paths of such originals are returned. Throws
+ * system errors.
+ */
 export async function restoreOwnFiles(name: string, records = recordDirectory): Promise<string[]> {
   const record = overridesRecordPath(name, records);
   const changed: string[] = [];
   for (const put of readOverrides(record)) {
     if ((await restoreOwnFile(put)) || !isThere(asideOf(put.path))) continue;
-    // Under this name it is not in the way of the next stand-in.
+    // Rename the original so that it does not block the next override.
     const kept = freeName(join(dirname(put.path), `.${basename(put.path)}.xcatha-before`));
     renameSync(asideOf(put.path), kept);
     changed.push(kept);
@@ -87,7 +90,7 @@ export async function restoreOwnFiles(name: string, records = recordDirectory): 
   return changed;
 }
 
-/** Makes the stand-ins permanent: the host's own files stay as NAME.xcatha-before. Returns those names. Throws system errors. */
+/** Makes the overrides permanent and renames the originals to NAME.xcatha-before. Returns those names. Throws system errors. */
 export function makeOverridesPermanent(name: string, records = recordDirectory): string[] {
   const record = overridesRecordPath(name, records);
   const waiting: string[] = [];
@@ -109,7 +112,7 @@ async function restoreOwnFile({ path, digests, wasAbsent, directoryWasAbsent }: 
   const isOurs = now === undefined || isSameFile(path, aside) || digests.includes(await digestOf(now));
   if (!isOurs) return false;
   if (isThere(aside)) {
-    // A rename of one name of a file to another one of it does nothing: the second name is taken away afterwards.
+    // rename(2) does nothing if both names are links to the same file, so the second name is removed explicitly.
     renameSync(aside, path);
     rmSync(aside, { force: true });
   } else if (wasAbsent) {
@@ -125,7 +128,7 @@ function isSameFile(one: string, other: string): boolean {
   return a !== undefined && a.ino === b?.ino;
 }
 
-/** Hidden: `xcatconfig -k` removes /root/.ssh/id_rsa*, whatever that is. */
+/** The path of the saved original. It is a hidden file, because `xcatconfig -k` removes everything that matches /root/.ssh/id_rsa*. */
 function asideOf(path: string): string {
   const former = `${path}${asideSuffix}`; // as versions before 0.1.0 named it
   return isThere(former) ? former : join(dirname(path), `.${basename(path)}${asideSuffix}`);

@@ -8,8 +8,8 @@ import { expandGlob, realPath } from './path-lookup';
 const contentBytes = 64 * 1024 * 1024;
 
 /**
- * A digest of the names, modes and contents of all that a shell pattern matches, directories with all below them; undefined where it
- * matches nothing. Links are followed. Nothing in `skipped` is touched or counted, not even through a link. It blocks on dead storage.
+ * Returns a digest of the names, modes and contents of everything that a shell pattern matches, recursively and following links. Returns
+ * undefined if nothing matches. Nothing in `skipped` is accessed, even through a link. Blocks on hung storage.
  */
 export function fingerprint(pattern: string, skipped: readonly string[] = []): string | undefined {
   const hash = createHash('sha256');
@@ -33,7 +33,7 @@ export function fingerprint(pattern: string, skipped: readonly string[] = []): s
       if (path !== undefined) describe(name, path);
     } catch (error) {
       if (errnoOf(error) === 'ENOTDIR') return;
-      // Such as a home directory on NFS that root may not read: that is the same on every node.
+      // An unreadable path, such as a home directory on NFS with root_squash, gives the same error on every node.
       visited.add(name);
       hash.update(`${name}\0${errnoOf(error)}\0`);
     }

@@ -16,10 +16,10 @@ type KindOf<V> = V extends string
         ? 'list'
         : 'object';
 
-/** The fields that a record always has, and the kind of each: the compiler asks for all of them. */
+/** The required fields of T, with the JSON type of each. The compiler checks that all are listed. */
 export type Fields<T> = { readonly [K in keyof T as undefined extends T[K] ? never : K]: KindOf<T[K]> };
 
-/** A value that was read back, if it has these fields: another version may have written it, and a disk may be damaged. */
+/** Returns a stored value if it has these fields, otherwise undefined. It may be damaged, or written by another version. */
 export function withFields<T>(value: unknown, fields: Fields<T>): T | undefined {
   if (kindOf(value) !== 'object') return undefined;
   const found = value as Readonly<Record<string, unknown>>;

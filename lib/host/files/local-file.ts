@@ -25,7 +25,7 @@ export function readLocalFile(path: string, encoding?: 'latin1'): string | undef
   return bytes && (encoding ? bytes.toString(encoding) : decodeLossless(bytes));
 }
 
-/** The names in a local directory; none where it is not there. */
+/** Lists a local directory. Returns an empty list if it does not exist. */
 export function namesIn(directory: string): string[] {
   return existsSync(directory) ? readdirSync(directory) : [];
 }

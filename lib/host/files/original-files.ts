@@ -6,21 +6,20 @@ import { withFields } from './json';
 import { isThere } from './paths';
 
 const keptDirectory = '/var/lib/xcatha/kept';
-/** Written last: where it is, all copies are whole. */
+/** The index is written last, so its presence means that all copies are complete. */
 const indexName = 'index.json';
 const limitMs = 60_000;
 
-/** Which of the files were there, and so have a copy, and which were not. */
+/** The files that were copied, and those that did not exist. */
 interface Index {
   readonly kept: readonly string[];
   readonly absent: readonly string[];
 }
 
 /**
- * Keeps copies of files of this host's own, with owners, modes and labels, before others write them: for `restoreKeptFiles`. Copies, and
- * elsewhere: a second name (standin.ts) would show what is written in place, and directories of services are copied to the shared data.
- * What is kept already counts, so that a run that is repeated keeps nothing that has been written since. Throws system errors;
- * Failure as runOk.
+ * Saves copies of local files, with owner, mode and label, for `restoreOriginalFiles`. A hard link (as in file-override.ts) would not
+ * survive a write in place, and the copies are stored elsewhere because service directories are copied to the shared data. Existing copies
+ * are not replaced, so a repeated run does not save modified files. Throws system errors; Failure as runOk.
  */
 export async function saveOriginalFiles(paths: readonly string[], directory = keptDirectory): Promise<void> {
   if (hasOriginalFiles(directory)) return;
@@ -37,20 +36,19 @@ export async function saveOriginalFiles(paths: readonly string[], directory = ke
   await writeRecord(join(directory, indexName), index);
 }
 
-/** Whether copies are kept here. */
 export function hasOriginalFiles(directory = keptDirectory): boolean {
   return existsSync(join(directory, indexName));
 }
 
-/** The files that are not, or not any more, as they were when they were kept. Throws system errors. */
+/** Returns the files that have been changed, created or deleted since the copies were saved. Throws system errors. */
 export function changedSinceSaved(directory = keptDirectory): string[] {
   const { kept, absent } = readIndex(directory);
   return [...kept.filter((path) => !isSame(path, join(directory, path))), ...absent.filter(isThere)];
 }
 
 /**
- * Makes all of them what they were, each in one step; one that was not there is taken away. A file whose directory is gone is left
- * alone: so is what it belonged to. The copies stay. Throws system errors; Failure as runOk.
+ * Restores each file atomically, and deletes those that did not exist. A file whose directory is gone is skipped, because the software that
+ * it belonged to is gone too. The copies are kept. Throws system errors; Failure as runOk.
  */
 export async function restoreOriginalFiles(directory = keptDirectory): Promise<void> {
   const { kept } = readIndex(directory);
@@ -62,7 +60,7 @@ export async function restoreOriginalFiles(directory = keptDirectory): Promise<v
   }
 }
 
-/** Takes the copies away. Throws system errors. */
+/** Deletes the saved copies. Throws system errors. */
 export function discardOriginalFiles(directory = keptDirectory): void {
   rmSync(join(directory, indexName), { force: true });
   rmSync(directory, { recursive: true, force: true });
@@ -75,7 +73,7 @@ async function putBack(copy: string, path: string): Promise<void> {
   renameSync(temporary, path);
 }
 
-/** With all that belongs to it; a link is copied as a link. On the disk before it is used. */
+/** Copies a file or link with all its attributes, and syncs it to disk. */
 async function copyWhole(from: string, to: string): Promise<void> {
   await runOk('cp', ['--archive', '--no-target-directory', from, to], { timeoutMs: limitMs });
   if (!lstatSync(to).isSymbolicLink()) await runOk('sync', [to], { timeoutMs: limitMs });

@@ -1,12 +1,12 @@
 import { writeSync } from 'node:fs';
 import { errnoOf } from '../../ocf/failure';
 
-/** How long a pipe that can take no more is waited for before the next try, ms. */
+/** The delay before retrying a write to a full pipe. */
 const pauseMs = 5;
 
 /**
- * Writes a text to a descriptor, to its end. Not through process.stdout: opening Node's streams costs a monitor more than all of
- * its work, and what they write to a file that is full is silently lost. Throws system errors, EPIPE among them.
+ * Writes the whole text to a descriptor. It avoids process.stdout: opening Node's streams costs a monitor more than all its work, and they
+ * silently lose output on a full disk. Throws system errors, including EPIPE.
  */
 export function writeOut(descriptor: number, text: string): void {
   for (let rest = Buffer.from(text); rest.length > 0; ) {

@@ -33,8 +33,8 @@ function wildcardOf(part: string): RegExp | undefined {
 }
 
 /**
- * Resolves links one name at a time, from a `directory` that has none, and adds them to `links`. Undefined as soon as the path enters
- * `skipped`. Throws system errors.
+ * Resolves symbolic links one component at a time, starting from the already resolved `directory`, and appends them to `links`. Returns
+ * undefined as soon as the path enters `skipped`. Throws system errors.
  */
 export function realPath(
   path: string,

@@ -9,12 +9,12 @@ export function absolutePathProblem(text: string): string | undefined {
     return 'must be a plain path without //, /./ or /../';
   }
   if (/[\s,]/.test(text)) return 'must not contain blanks or commas';
-  // crm, pcs and XML take each of these for something else than a letter of a name.
+  // These characters are special to crm, pcs or XML.
   if (/[^\x21-\x7e]|["'`<>&$;|\\*?#]/.test(text)) return `must be printable ASCII, without any of "'\`<>&$;|\\*?#`;
   return undefined;
 }
 
-/** The same for each path of a list; also refuses a path that is named twice or lies inside another one. */
+/** Validates each path of a list, and also refuses a path that is named twice or lies inside another one. */
 export function absolutePathListProblem(text: string): string | undefined {
   const texts = text.split(/[\s,]+/).filter((path) => path !== '');
   const paths = texts.map(trimSlash);
@@ -38,17 +38,17 @@ export function isBelow(path: string | undefined, directories: readonly string[]
   return directories.some((top) => path === top || path?.startsWith(`${top}/`));
 }
 
-/** Whether a name is there, also as a link to nowhere. */
+/** Whether a path exists, even as a dangling link. */
 export function isThere(path: string): boolean {
   return lstatSync(path, { throwIfNoEntry: false }) !== undefined;
 }
 
-/** Where a symbolic link leads, as it is written there; undefined for what is none. */
+/** Returns the unresolved target of a symbolic link, or undefined if the path is not a link. */
 export function linkTarget(path: string): string | undefined {
   return lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() ? readlinkSync(path) : undefined;
 }
 
-/** The path, or where something is there already, such as from an earlier time, the first free one that is numbered. */
+/** Returns the path if it is unused, otherwise the first unused one of PATH-2, PATH-3, ... */
 export function freeName(path: string): string {
   for (let number = 1; ; number++) {
     const name = number === 1 ? path : `${path}-${number}`;
@@ -56,7 +56,7 @@ export function freeName(path: string): string {
   }
 }
 
-/** On the shared directory: where content that is whole waits for a moment before it takes the place of the former one. */
+/** The staging path in the shared directory for a complete copy that is about to replace `source`. */
 export function successorPath(source: string): string {
   return `${source}.xcatha-next`;
 }

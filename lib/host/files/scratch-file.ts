@@ -6,8 +6,8 @@ import { requireSize } from './local-file';
 import { decodeLossless } from './lossless-text';
 
 /**
- * A nameless file in memory, open for reading and writing, with `text` to be read. The caller closes it. Where the run state
- * has no room another place in memory does: what a monitor watches is well although /run is full. Throws system errors.
+ * Opens an unlinked file in memory that contains `text`, for reading and writing. The caller closes it. It falls back to /dev/shm, so that
+ * a full /run does not fail a monitor. Throws system errors.
  */
 export function scratchFile(text = ''): number {
   const file = attempt(() => filledFile(join(runStateDirectory(), `.scratch.${process.pid}`), text), 'ENOSPC');
@@ -20,7 +20,7 @@ function filledFile(path: string, text: string): number {
   unlinkSync(path);
   try {
     const bytes = Buffer.from(text === '' ? ' ' : text);
-    // Where there is room for a part, only the next write fails.
+    // A write that only partly fits succeeds; the next one reports ENOSPC.
     for (let at = 0; at < bytes.length; ) at += writeSync(file, bytes, at, bytes.length - at, at);
     if (text === '') ftruncateSync(file);
     return file;
@@ -30,20 +30,20 @@ function filledFile(path: string, text: string): number {
   }
 }
 
-/** Opens first and repairs on failure: a monitor opens several of these. */
+/** Creates the directory only if the open fails, to save system calls: a monitor opens several of these files. */
 function openNew(path: string): number {
   try {
     return openSync(path, 'wx+', 0o600);
   } catch (error) {
     if (errnoOf(error) === 'ENOENT') mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
     else if (errnoOf(error) === 'EEXIST')
-      unlinkSync(path); // of a process with our number that was killed just here
+      unlinkSync(path); // left by a killed process that had the same PID
     else throw error;
     return openSync(path, 'wx+', 0o600);
   }
 }
 
-/** All that is in an open file, whatever its position. Throws system errors, and as requireSize. */
+/** Reads an open file from its beginning, whatever its position. Throws system errors, and as requireSize. */
 export function contentOf(file: number): string {
   const { size } = fstatSync(file);
   if (size === 0) return '';

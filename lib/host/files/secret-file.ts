@@ -5,8 +5,8 @@ import { dropLeftovers, runStateDirectory } from '../run-state';
 import { isGarbled, readSmallFile, textLines } from './text-file';
 
 /**
- * Lets `work` give a program a secret in a file: in memory, for root's eyes only, gone when the work is done. What a process
- * that was killed left behind is taken away by the next one, and by the agent's stop. Throws system errors and what `work` throws.
+ * Runs `work` with the path of a temporary file that holds a secret, in memory and readable only by root. A file left by a killed process
+ * is removed by the next call or by the agent's stop. Throws system errors and what `work` throws.
  */
 export async function withSecretFile<T>(text: string, work: (path: string) => Promise<T>): Promise<T> {
   const directory = runStateDirectory();
@@ -22,8 +22,8 @@ export async function withSecretFile<T>(text: string, work: (path: string) => Pr
 }
 
 /**
- * The secret in the first line of a file that is for its owner alone: without a BOM and the line end, and otherwise byte for byte.
- * @throws Error with a sentence that begins with the file.
+ * Reads a secret from the first line of a file that only its owner can access. Only a BOM and the line end are removed.
+ * @throws Error whose message begins with the path.
  */
 export function readSecretLine(file: string): string {
   const { bytes, stats } = readSmallFile(file);

@@ -74,8 +74,8 @@ export function lineWords(line: string): string[] {
 }
 
 /**
- * How a file was saved, if that keeps a program from reading it that splits bytes at LF, as glibc and xCAT do: "has CRLF line ends".
- * The text may be decoded as UTF-8 or as latin1.
+ * Describes an encoding or line end, such as "has CRLF line ends", that breaks programs that split bytes at LF, as glibc and xCAT do. The
+ * text may have been decoded as UTF-8 or as latin1.
  */
 export function encodingProblem(text: string): string | undefined {
   if (text.includes('\0')) return 'is saved as UTF-16';

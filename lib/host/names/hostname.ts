@@ -14,14 +14,14 @@ const memory = 'hostname';
 
 const turnLimitMs = 5000;
 
-/** All addresses of a node change the same name files and the host name: one after the other, and each keeps the entries of the others. */
+/** Runs `work` under the lock for the name files and the host name, which all virtual addresses of a node change. */
 export function withNamesLock<T>(deadline: Deadline, work: () => Promise<T>): Promise<T> {
   return withLockOrTimeout('/run/xcatha-names.lock', deadline.within(turnLimitMs), work);
 }
 
 /**
- * What needs the host name as it is: DRBD looks up its configuration by it, and LVM may take it for the owner of its volume groups, and fails
- * on those of any other (lvmsystemid(7)).
+ * Returns the software that needs the host name to stay unchanged. DRBD looks up its configuration by it. LVM may use it as the system ID,
+ * and then refuses volume groups that have another one (lvmsystemid(7)).
  */
 export function hostnameNeededBy(): 'DRBD' | 'LVM' | undefined {
   if (existsSync('/proc/drbd')) return 'DRBD';
@@ -56,7 +56,7 @@ export function currentHostname(): string {
   return kernelHostname();
 }
 
-/** Gives this node another host name, in the kernel alone: a crash brings back its own one by itself. @throws Failure `hostname`. */
+/** Sets the kernel's host name only, so that a reboot restores the node's own. @throws Failure `hostname`. */
 export async function setTemporaryHostname(name: string, deadline: Deadline): Promise<void> {
   const saved = savedHostname();
   const current = currentHostname();
@@ -66,9 +66,8 @@ export async function setTemporaryHostname(name: string, deadline: Deadline): Pr
 }
 
 /**
- * Gives the node its own name back: the remembered one, else that of /etc/hostname. A name that somebody else has set
- * meanwhile (neither borrowed nor `virtualName`) stays. `others`: the names that this node's other virtual addresses give it; it
- * goes on with one of these.
+ * Restores the saved host name, or else that of /etc/hostname. A name that somebody else has set meanwhile is kept. If this node still has
+ * other virtual addresses, it takes one of their names (`others`) instead.
  * @throws Failure `hostname`.
  */
 export async function restoreHostname(

@@ -14,7 +14,7 @@ export function readHosts(): string {
   return readTextFile(hostsFile) ?? '';
 }
 
-/** What a line of /etc/hosts says; undefined for a comment, an empty line or half an entry. */
+/** Parses a line of /etc/hosts. Returns undefined for a comment, an empty line or an incomplete entry. */
 export function parseHostsLine(line: string): HostsLine | undefined {
   const [address = '', ...names] = lineWords(line);
   return /^[\da-f.:]+(%.+)?$/i.test(address) && names.length > 0 ? { address, names } : undefined;

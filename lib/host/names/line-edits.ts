@@ -1,6 +1,6 @@
 // Takes lines out of a user's file and puts them back, in time that is linear in their number.
 
-/** A line is the same line after an editor has saved the file with other line ends. */
+/** Strips a trailing CR, so that lines compare equal after an editor has changed the line ends. */
 export function withoutCr(line: string): string {
   return line.endsWith('\r') ? line.slice(0, -1) : line;
 }
@@ -25,7 +25,7 @@ export function withLinesAppended(text: string, lines: readonly string[]): strin
   return `${text}${text === '' || text.endsWith('\n') ? '' : '\n'}${lines.join('\n')}\n`;
 }
 
-/** Puts each line of `before` that the text lacks and that `comesBack` behind the line that it followed. */
+/** Reinserts each line of `before` that is missing from the text and passes `comesBack`, after the line that used to precede it. */
 export function withLinesPutBack(
   text: string,
   before: readonly string[],
@@ -33,7 +33,7 @@ export function withLinesPutBack(
 ): string {
   const withoutEnd = (all: readonly string[]) => (all.at(-1) === '' ? all.slice(0, -1) : all);
   const lines = withoutEnd(text.split('\n'));
-  /** Where each line is, the first place last. */
+  /** The positions of each line, in descending order. */
   const places = new Map<string, number[]>();
   for (let at = lines.length - 1; at >= 0; at--) {
     const line = withoutCr(lines[at] ?? '');

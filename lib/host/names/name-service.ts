@@ -14,15 +14,15 @@ import {
 } from './resolver';
 import { editNameFile, linesInBlock, readNameFile, withBlockFirst, withLineReplaced, withoutBlock } from './text-block';
 
-/** One thing that makes this node resolve names as the management node does: in a file of its own, or in a program. */
+/** A change to a file or to systemd-resolved that makes this node resolve names as the management node. */
 export type NameSetting = NameEdit | ResolvedServer;
 
-/** An edit of a name-service file, which can be recognised and taken back. Those of all addresses of a node stand in one block. */
+/** An edit of a name service file that can be detected and undone. The edits for all addresses of a node share one block. */
 interface NameEdit {
   /** The file. */
   readonly where: string;
   readonly what: string;
-  /** The program that keeps the file and would write over our edit: then it is not ours to make. */
+  /** The program that manages the file and would overwrite the edit. If there is one, the file is not edited. */
   readonly keeper?: string | undefined;
   readonly edited: (text: string | undefined) => string;
   readonly present: (text: string) => boolean;
@@ -41,7 +41,7 @@ const owner = 'xcat-vip';
 export const resolvFile = '/etc/resolv.conf';
 const nsswitchFile = '/etc/nsswitch.conf';
 
-/** What of a node's name resolution is to be set, in the order in which it is done. Throws system errors. */
+/** Returns the name resolution settings for an address, in the order in which they are applied. Throws system errors. */
 export function nameSettings(
   { ip, nic }: { readonly ip: string; readonly nic: string },
   hostname: string | undefined,
@@ -57,7 +57,7 @@ export function nameSettings(
   return [...hosts, server, filesBeforeDns()];
 }
 
-/** The entry of the address in /etc/hosts; first, because the first entry that fits is the one that is used. */
+/** The address's entry in /etc/hosts. It goes at the top, because the first matching entry wins. */
 export function hostsEntry(ip: string, hostname: string, path = hostsFile): NameEdit {
   const short = hostname.split('.')[0] ?? hostname;
   const line = short === hostname ? `${ip} ${hostname}` : `${ip} ${hostname} ${short}`;
@@ -69,7 +69,7 @@ export function hostsEntry(ip: string, hostname: string, path = hostsFile): Name
   };
 }
 
-/** The address as the first nameserver; one of several stands beside the others. */
+/** Makes the address the first name server. Only other virtual addresses may precede it. */
 export function firstNameserver(ip: string, path = resolvFile): NameEdit {
   const line = `nameserver ${ip}`;
   const present = (text: string) => {
@@ -112,7 +112,7 @@ export function isInPlace(setting: NameSetting): boolean {
   }
 }
 
-/** A missing setting, as text. */
+/** Describes a missing setting. */
 export function missingSettingText({ where, what, keeper }: NameSetting): string {
   if (keeper === undefined) {
     const form = where === resolved ? undefined : encodingProblem(attempt(() => readNameFile(where)) ?? '');
@@ -121,7 +121,10 @@ export function missingSettingText({ where, what, keeper }: NameSetting): string
   return `${where}, kept by ${keeper}, has to begin with ${what}; or set set_nameserver=false`;
 }
 
-/** Puts in place what is not, beside those of this node's other addresses. Returns what was done and what could not be. Never throws. */
+/**
+ * Applies the missing settings, and keeps those of this node's other addresses (`others`). Returns what was done and what failed. Never
+ * throws.
+ */
 export async function applyNameSettings(
   settings: readonly NameSetting[],
   deadline: Deadline,
@@ -136,7 +139,7 @@ export async function applyNameSettings(
       if (!isThere) left.push(missingSettingText(setting));
       continue;
     }
-    // A file may also have lines of an address that a crash has left there.
+    // Files are edited even if the setting is present, because a crash may have left the lines of another address in them.
     if (isThere && 'nic' in setting) continue;
     const work = 'nic' in setting ? addResolvedServer(setting.ip, setting.nic, deadline) : makeEdit(setting, others);
     const problem = await work.catch(messageOf);
@@ -146,25 +149,28 @@ export async function applyNameSettings(
   return { done, left };
 }
 
-/** Makes an edit, unless it is there already, beside `others` that are to be in force too. Throws system errors. */
+/** Applies an edit and keeps `others` in place. Throws system errors. */
 export async function makeEdit(edit: NameEdit, others: readonly NameSetting[] = []): Promise<void> {
   await applyOnly([...others, edit], edit.where);
 }
 
-/** Leaves just these edits in a file: any other one is taken back, and a file that was not there before goes with the last. */
+/** Applies exactly these edits to a file and undoes all others. A file that we created is deleted with its last edit. */
 async function applyOnly(settings: readonly NameSetting[], path: string): Promise<void> {
   const edits = settings.filter((one): one is NameEdit => one.where === path && one.keeper === undefined);
   await editNameFile(path, (text) => edits.reduce((made, edit) => edit.edited(made), withoutBlock(text, owner)));
 }
 
-/** Takes back all but the settings of `others`, this node's other addresses: each, also when another one cannot be. @throws one error. */
+/**
+ * Undoes all settings except those of this node's other addresses (`others`). Continues after a failure. @throws Error that lists all
+ * failures.
+ */
 export async function undoNameSettings(ip: string, deadline: Deadline, others: readonly NameSetting[]): Promise<void> {
   const results = await Promise.allSettled([undoNameEdits(others), removeResolvedServer(ip, deadline)]);
   const left = results.flatMap((result) => (result.status === 'rejected' ? [result.reason] : []));
   if (left.length > 0) throw new Error(left.map(messageOf).join('; '));
 }
 
-/** Takes back all edits but those `kept`, whoever made them, in each file that can be changed. @throws Error naming the others. */
+/** Undoes all edits except `kept`, whichever resource made them. @throws Error that names the files that could not be changed. */
 export async function undoNameEdits(kept: readonly NameSetting[] = []): Promise<void> {
   const problems: string[] = [];
   for (const path of [nsswitchFile, resolvFile, hostsFile]) {
@@ -196,7 +202,7 @@ export function addressesOfName(text: string, name: string): string[] {
   return addressesInLines(textLines(text), name);
 }
 
-/** An address of the same family as `ip` that a hosts file gives the name too, or instead: the resolver gives all of them. */
+/** Returns another address of the same family that a hosts file gives the name. The resolver would return it too. */
 export function strayAddress(text: string, name: string, ip: string): string | undefined {
   return addressesOfName(text, name).find((address) => familyOf(address) === familyOf(ip) && !sameIp(address, ip));
 }
@@ -207,7 +213,7 @@ function namesAddress(text: string, ip: string, hostname: string): boolean {
   return first !== undefined && sameIp(first, ip);
 }
 
-/** Every monitor asks this, of a file that holds all nodes of the cluster: only lines that may name the host are taken apart. */
+/** Parses only the lines that contain the name, because every monitor calls this on a file that lists all nodes. */
 function addressesInLines(lines: readonly string[], hostname: string): string[] {
   const name = hostname.toLowerCase();
   const naming = lines.filter((line) => line.toLowerCase().includes(name) && namesInLine(line).includes(name));
@@ -218,10 +224,10 @@ function entriesOf(lines: readonly string[]): HostsLine[] {
   return lines.flatMap((line) => parseHostsLine(line) ?? []);
 }
 
-/** How /etc/hosts was saved, if glibc misses entries because of it; CRLF does no harm there. Throws system errors. */
+/** Describes an encoding or line end of /etc/hosts that makes glibc miss entries. CRLF is harmless there. Throws system errors. */
 export function hostsEncodingProblem(): string | undefined {
   const text = (readNameFile(hostsFile) ?? '').replace(/\r+(\n|$)/g, '\n');
-  // A BOM hides the line that it stands in, also below a block of ours.
+  // A BOM hides the entry on its line, even below one of our blocks.
   const [hiddenEntry] = /^\xEF\xBB\xBF[ \t]*[^\s#]/m.exec(text) ?? [];
   return encodingProblem(hiddenEntry ?? text.replace(/^\xEF\xBB\xBF/, ''));
 }

@@ -3,9 +3,9 @@ import { discardUnfinished, replaceFile, resolveLinks } from '../files/atomic-fi
 import { readLocalFile } from '../files/local-file';
 
 /**
- * Edits of a user's file in a marked block. The block itself says everything that is needed to take it back, byte for byte
- * and whatever others changed around it, so that no second record of the original has to survive. For files that others
- * edit too; how a whole file comes back is in docs/design.md, section 4.
+ * Edits a user's file within a marked block. The block holds everything needed to undo the edit byte for byte, whatever others change
+ * around it, so no separate backup is needed. Use it for files that others edit too; docs/design.md, section 4, explains how whole files
+ * are restored.
  */
 
 const begin = (owner: string) =>
@@ -31,8 +31,8 @@ export function withLineReplaced(text: string | undefined, owner: string, matche
 }
 
 /**
- * The text without the owner's blocks, as it was before; undefined when the file was not there before and holds nothing else. Lines in a
- * block that are `foreign` stay.
+ * Returns the text with the owner's edits undone, or undefined if we created the file and it holds nothing else. Lines in a block that pass
+ * `foreign` are kept.
  */
 export function withoutBlock(
   text: string | undefined,
@@ -74,7 +74,7 @@ function isMadeFile(line: string): boolean {
 }
 
 interface Block {
-  /** Where it lies in the text, with its markers and its last line end. */
+  /** The block's offsets in the text, including its markers and its last line end. */
   readonly from: number;
   readonly to: number;
   /** What stands between the markers. With CRLF, each line keeps its CR. */
@@ -83,8 +83,8 @@ interface Block {
 }
 
 /**
- * The owner's complete blocks. An editor may have saved the file since: with other line ends, with the markers indented, or with a BOM
- * before the first one. That BOM goes with the block, since it would hide the line that comes first then.
+ * Finds the owner's complete blocks, even if an editor has changed the line ends, indented the markers or added a BOM. Such a BOM counts as
+ * part of the block, because it would hide the next line once the block is removed.
  */
 function blocksIn(text: string, owner: string): Block[] {
   const opening = String.raw`^(?:\xEF\xBB\xBF)?[ \t]*${begin(owner)}[ \t]*(\r*\n|\r)`;
@@ -99,14 +99,14 @@ function blocksIn(text: string, owner: string): Block[] {
   });
 }
 
-/** A name file as text, each byte one character: all that is not ours goes back as it came. Undefined when it is not there. */
+/** Reads a name service file as latin1, so that the user's bytes are written back unchanged. Returns undefined if it does not exist. */
 export function readNameFile(path: string): string | undefined {
   return readLocalFile(path, 'latin1');
 }
 
 /**
- * Changes a name file in one step; undefined stands for a file that is not there. What a killed edit has left beside it goes, also when
- * there is nothing to change. Throws system errors.
+ * Edits a name service file atomically; undefined stands for a missing file. The temporary file of a killed edit is removed even if nothing
+ * changes. Throws system errors.
  */
 export async function editNameFile(
   path: string,

@@ -15,7 +15,7 @@ export interface HeldAddress {
   readonly label: string | undefined;
   /** Of an IPv4 address: the interface has an earlier one in the same network. */
   readonly secondary?: boolean | undefined;
-  /** Why an IPv6 address cannot be used: the kernel still asks the link whether another host has it (RFC 4862), or one has. */
+  /** The state of IPv6 duplicate address detection (RFC 4862), if it makes the address unusable. */
   readonly detection?: 'tentative' | 'failed' | undefined;
 }
 
@@ -55,7 +55,7 @@ function heldAddress(nic: string, info: IpInfo): HeldAddress[] {
 const flagFailed = 0x08;
 const flagTentative = 0x40;
 
-/** Every place of this node that holds an IPv6 address, by the kernel's own list: no program is started. Throws system errors. */
+/** Returns the interfaces that hold an IPv6 address, from /proc and without running a program. Throws system errors. */
 export function heldIpv6(ip: string): HeldAddress[] {
   const digits = hexDigits(ip);
   const lines = (readLocalFile('/proc/net/if_inet6') ?? '').split('\n').map((line) => line.trim().split(/\s+/));
@@ -73,8 +73,8 @@ export function placesText(places: readonly HeldAddress[]): string {
 }
 
 /**
- * Whether this very address is on one interface that is up, the given one, and on no other; without starting a program. A
- * false is no proof of absence: the kernel's short answer leaves out interfaces without link; ask heldAddresses then.
+ * Whether the address is on exactly one interface that is up, with this `nic` and `prefix` if given. Runs no program. False does not prove
+ * absence, because networkInterfaces() omits interfaces without link; use heldAddresses for that.
  */
 export function isHeldAndUp(ip: string, nic: string | undefined, prefix: number | undefined): boolean {
   const [place, ...others] = familyOf(ip) === 6 ? upPlaces6(ip) : upPlaces4(ip);
@@ -90,15 +90,14 @@ function upPlaces4(ip: string): Pick<HeldAddress, 'nic' | 'prefix'>[] {
   );
 }
 
-/** From the kernel's list: the system's short answer does not tell what another host has claimed. */
+/** Reads /proc, because networkInterfaces() does not report a failed duplicate address detection. */
 function upPlaces6(ip: string): HeldAddress[] {
   return heldIpv6(ip).filter(({ nic, detection }) => detection !== 'failed' && linkState(nic) === 'up');
 }
 
 /**
- * Adds an address to an interface, non-persistent (it is gone after a reboot). The node's own address stays the source of what
- * the node itself sends: of IPv4 the first one of a network is it anyway, an IPv6 one is made "deprecated" for that.
- * `detect`: the kernel lets an IPv6 address be used only when it has asked the link for another holder.
+ * Adds an address to an interface until the next reboot. The node's own address stays the source of outgoing packets: IPv4 uses the first
+ * address of a network anyway, and an IPv6 address is added as deprecated. `detect` enables IPv6 duplicate address detection.
  * @throws Failure `vip-add`.
  */
 export async function addAddress(address: HeldAddress, deadline: Deadline, detect = true): Promise<void> {
@@ -116,8 +115,8 @@ export async function addAddress(address: HeldAddress, deadline: Deadline, detec
 }
 
 /**
- * Removes exactly this address; the caller proves that it is gone. With the first IPv4 address of a network the kernel would
- * take all later ones of it away, the node's own among them, were it not told to keep them. Returns the error of `ip`, if any.
+ * Removes only this address; the caller verifies that it is gone. Without promote_secondaries, removing the primary IPv4 address of a
+ * network would remove all its secondaries, which may include the node's own. Returns the error of `ip`, if any.
  */
 export async function removeAddress(address: HeldAddress, deadline: Deadline): Promise<string | undefined> {
   const { nic, ip, prefix, secondary } = address;

@@ -7,8 +7,8 @@ import { familyOf, hostPartProblem, prefixLength, sameNetwork } from './ip-addre
 import { otherHostAnswering } from './neighbours';
 
 /**
- * Where a virtual address goes on this node: interface, prefix and label, from what was asked for and, for what was not,
- * from the connected network that holds the address. `nicText` is a name of the kernel's, or an alias of one.
+ * Determines the interface, prefix and label of a virtual address. Values that were not given come from the connected network that contains
+ * the address. `nicText` is a kernel interface name, or an alias such as eth0:0.
  * @throws Failure `nic-absent` (5), `no-network` or `no-host-address` (2).
  */
 export function addressPlacement(
@@ -40,14 +40,14 @@ export function addressPlacement(
   }
   const problem = hostPartProblem(ip, prefix);
   if (problem) throw new Failure('no-host-address', `${problem}; choose another address`, ReturnCode.arguments);
-  // Under this alias old tools see the address (xCAT's HA documentation: eth0:0), where the kernel's 15 characters allow.
+  // Old tools need a label to see the address (xCAT's HA documentation uses eth0:0). The kernel limits labels to 15 characters.
   const label = `${nic}:${asked?.label ?? '0'}`;
   return { nic, ip, prefix, label: familyOf(ip) === 6 || label.length > 15 ? undefined : label };
 }
 
 /**
- * Brings an address up so that it can be used, unless `conflictCheck` finds that another host has it. One that is in its place
- * already is taken over, whoever put it there. `held`: what this node holds. Returns whether it was added.
+ * Adds an address and waits until it is usable, unless `conflictCheck` finds it on another host. An address that is already in place is
+ * adopted. `held` lists this node's addresses. Returns whether the address was added.
  * @throws Failure `vip-elsewhere`, `vip-taken`, `vip-tentative`, `vip-add`.
  */
 export async function claimAddress(
@@ -70,7 +70,7 @@ export async function claimAddress(
   return true;
 }
 
-/** The address as it is held, only on its interface and with its prefix. @throws Failure `vip-elsewhere` naming any other place. */
+/** Returns the address if this node already holds it. @throws Failure `vip-elsewhere` if it has another interface or prefix. */
 function inItsPlace({ ip, nic, prefix }: HeldAddress, held: readonly HeldAddress[]): HeldAddress | undefined {
   const there = held.filter((candidate) => candidate.ip === ip);
   const elsewhere = there.filter((candidate) => candidate.nic !== nic || candidate.prefix !== prefix);
@@ -78,7 +78,7 @@ function inItsPlace({ ip, nic, prefix }: HeldAddress, held: readonly HeldAddress
   throw new Failure('vip-elsewhere', `${placesText(elsewhere)}, expected only /${prefix} on ${nic}; remove it there`);
 }
 
-/** Where the kernel can, it looks for another holder itself before the address can be used, and tells the network of it afterwards. */
+/** Uses the kernel's duplicate address detection where possible, and has the kernel announce the address afterwards. */
 async function claimIpv6(address: HeldAddress, conflictCheck: boolean, deadline: Deadline): Promise<void> {
   const { nic } = address;
   const detect = conflictCheck && detectsDuplicates(nic) && linkState(nic) === 'up';
@@ -89,13 +89,13 @@ async function claimIpv6(address: HeldAddress, conflictCheck: boolean, deadline:
   });
 }
 
-/** Whether the kernel looks for duplicates of what is added to an interface. Throws system errors. */
+/** Whether duplicate address detection is enabled on an interface. Throws system errors. */
 function detectsDuplicates(nic: string): boolean {
   const setting = (name: string, where = nic) => Number(interfaceSetting(6, where, name) ?? 0);
   return Math.max(setting('accept_dad', 'all'), setting('accept_dad')) > 0 && setting('dad_transmits') > 0;
 }
 
-/** Waits until an address can be used; one that the kernel gives up is removed again. IPv4 always can. */
+/** Waits until an IPv6 address has passed duplicate address detection, and removes it if it does not pass. */
 async function settle(address: HeldAddress, deadline: Deadline): Promise<void> {
   const { ip, nic } = address;
   if (familyOf(ip) === 4 || linkState(nic) !== 'up') return;

@@ -23,7 +23,7 @@ function ownAddresses(): string[] {
   return Object.values(networkInterfaces()).flatMap((nic) => nic?.map(({ address }) => address) ?? []);
 }
 
-/** The same from the text of /proc/net/tcp or tcp6. */
+/** Parses the open connections from the text of /proc/net/tcp or tcp6. */
 export function parseConnections(table: string): TcpConnection[] {
   return [...table.matchAll(/^ *\d+: (\w+):(\w+) (\w+):(\w+) (\w+) /gm)].flatMap(
     ([, local = '', localPort = '', remote = '', remotePort = '', state = '']) => {
@@ -60,7 +60,7 @@ export function atOwnAddresses(connections: readonly TcpConnection[]): TcpConnec
   });
 }
 
-/** Where distributions put the tool of the resource-agents' portblock. */
+/** The locations of tickle_tcp, the helper of the portblock resource agent. */
 const ticklers = ['/usr/libexec', '/usr/lib', '/usr/lib64'].map((directory) => `${directory}/heartbeat/tickle_tcp`);
 
 /**

@@ -80,7 +80,7 @@ interface Listing {
   readonly nftables: readonly { readonly set?: { readonly name: string; readonly elem?: readonly number[] } }[];
 }
 
-/** The same from nft's listing of the table. */
+/** Like blockedPorts, from nft's JSON listing of the table. */
 export function blockedIn<P extends Port>(json: string, ports: readonly P[]): P[] {
   const listing = jsonValue(json) as Listing | undefined;
   if (!listing) throw new Error('nft prints no JSON');

@@ -7,7 +7,7 @@ import type { IpFamily } from './ip-address';
 
 const interfaces = '/sys/class/net';
 
-/** What is wrong with a text as the name of an interface, its alternative names among them, or as an alias such as eth0:0. */
+/** Validates an interface name, an alternative name, or an alias such as eth0:0. Returns the problem, if any. */
 export function interfaceProblem(text: string): string | undefined {
   const { nic, label } = splitAlias(text);
   if (!/^[\w.@-]{1,127}$/.test(nic) || nic === '.' || nic === '..') return 'must be the name of a network interface';
@@ -16,16 +16,15 @@ export function interfaceProblem(text: string): string | undefined {
   return text.length > 15 ? 'must not be longer than 15 characters, with what is after the colon' : undefined;
 }
 
-/** `eth0:0` as interface and label part, `eth0` as interface alone. */
+/** Splits an alias such as `eth0:0` into interface and label. A plain `eth0` has no label. */
 export function splitAlias(text: string): { nic: string; label: string | undefined } {
   const [nic = '', label] = text.split(':', 2);
   return { nic, label };
 }
 
 /**
- * The kernel's own name of an interface that may be given by an alternative name (`ip link property add ... altname`), under
- * which neither /sys nor a list of addresses has it. A name that means no interface stays. An alias keeps its label. Starts a
- * program only for what is no interface's own name.
+ * Resolves an alternative name (`ip link property add ... altname`) to the kernel name, which /sys and address lists use. An unknown name
+ * is returned unchanged, and an alias keeps its label. Runs a program only if the name is not in /sys.
  */
 export async function kernelNic(text: string, deadline: Deadline): Promise<string> {
   const { nic, label } = splitAlias(text);
@@ -36,8 +35,8 @@ export async function kernelNic(text: string, deadline: Deadline): Promise<strin
 }
 
 /**
- * Whether an interface is there and has link. Interfaces that cannot tell (`unknown`, such as tunnels) count as up, unless they
- * have no carrier: a bond or bridge without a port is such a one for a while.
+ * Whether an interface exists and has link. The state `unknown`, as of tunnels, counts as up unless there is no carrier, as happens briefly
+ * on a bond or bridge without a port.
  */
 export function linkState(nic: string): 'up' | 'down' | 'absent' {
   const read = (file: string) => readFileSync(`${directoryOf(nic)}/${file}`, 'utf8').trim();
@@ -46,11 +45,11 @@ export function linkState(nic: string): 'up' | 'down' | 'absent' {
     if (state !== 'up' && state !== 'unknown') return 'down';
     return read('carrier') === '0' ? 'down' : 'up';
   } catch (error) {
-    return errnoOf(error) === 'EINVAL' ? 'down' : 'absent'; // the kernel tells no carrier of what was just set down
+    return errnoOf(error) === 'EINVAL' ? 'down' : 'absent'; // reading `carrier` fails if the interface was just set down
   }
 }
 
-/** This node's interfaces, also those without link or address, which the system's short answer leaves out. */
+/** Lists this node's interfaces, including those without link or address, which networkInterfaces() omits. */
 export function interfaceNames(): string[] {
   return readdirSync(interfaces);
 }
@@ -64,12 +63,12 @@ function directoryOf(nic: string): string {
   return `${interfaces}/${nic}`;
 }
 
-/** A setting of the kernel for an interface, or undefined where it has none of that name. Throws other system errors. */
+/** Reads a sysctl of an interface. Returns undefined if it does not exist. Throws other system errors. */
 export function interfaceSetting(family: IpFamily, nic: string, name: string): string | undefined {
   return readLocalFile(settingFile(family, nic, name))?.trim();
 }
 
-/** Does `work` with a setting of an interface turned on, as far as this kernel has it and lets it be changed (not in a container). */
+/** Runs `work` with a sysctl of an interface set to 1. If the sysctl is missing or read-only, as in a container, `work` runs without it. */
 export async function withSettingOn<T>(
   family: IpFamily,
   nic: string,

@@ -1,4 +1,4 @@
-/** IP addresses as texts. Nothing here asks the machine. Not node:net: loading it takes a monitor longer than all it does. */
+/** Pure functions on the text of IP addresses. They avoid node:net, which takes longer to load than a monitor takes to run. */
 
 export type IpFamily = 4 | 6;
 
@@ -13,7 +13,7 @@ export function isIPv4(text: string): boolean {
   return bytesOf4(text) !== undefined;
 }
 
-/** The one spelling of an address that the kernel uses too: `fd00:0:0::1` is `fd00::1`. A text that is no address stays. */
+/** Returns the canonical form that the kernel uses: `fd00:0:0::1` becomes `fd00::1`. Other text is returned unchanged. */
 export function canonicalIp(text: string): string {
   const bytes = bytesOf(text);
   if (bytes?.length !== 16) return text;
@@ -79,7 +79,7 @@ export function sameNetwork(one: string, other: string, prefix: number): boolean
   return familyOf(one) === familyOf(other) && bits !== '' && bits.slice(0, prefix) === bitsOf(other).slice(0, prefix);
 }
 
-/** What is wrong with an address as that of a host in a network of this prefix length: some addresses are the network's own. */
+/** Returns why an address cannot be a host's in a network of this prefix length, such as being the broadcast address. */
 export function hostPartProblem(ip: string, prefix: number): string | undefined {
   const host = bitsOf(ip).slice(prefix);
   if (host.length < 2) return undefined;

@@ -9,9 +9,9 @@ import { familyOf } from './ip-address';
 type Answer = string | 'nobody' | undefined;
 
 /**
- * The hardware address of another host that answers for `ip` on `nic`, `"unknown"` when one answers ping but shows no
- * hardware address, undefined when nobody answers. `held`: this node has the address itself. Then only a question to the link can
- * tell, since ping would be answered by this node: for IPv6 that takes the program ndisc6.
+ * Returns the hardware address of another host that answers for `ip` on `nic`, `"unknown"` if it answers ping without showing one, or
+ * undefined if nobody answers. If this node has the address too (`held`), it would answer the ping itself, so only ARP or neighbour
+ * discovery is used; IPv6 then needs ndisc6.
  */
 export async function otherHostAnswering(
   ip: string,
@@ -30,10 +30,10 @@ const probeSeconds = { start: '0.1', monitor: '2' };
 /** IPv4: duplicate address detection asks from 0.0.0.0, so that the probe does not change the ARP caches of other hosts. */
 async function probe(ip: string, nic: string, deadline: Deadline, held: boolean): Promise<Answer> {
   const time = held ? probeSeconds.monitor : probeSeconds.start;
-  // When interrupted it prints its result; its own limits are whole seconds.
+  // arping's own timeout has whole seconds, but it also prints its result on SIGINT.
   const words = ['--signal=INT', time, 'arping', '-D', '-c', '2', '-w', '1', '-I', nic, ip];
   const result = await run('timeout', words, limits(deadline));
-  // Another program of the name, which takes -D for something else, has no such line; on a busy machine the time may pass without a probe.
+  // This line is missing with the other arping implementation, where -D means something else, or if a busy machine sent no probe in time.
   return /^Sent [1-9]\d* probe/m.test(result.stdout) ? hardwareAddress(result) : undefined;
 }
 
@@ -43,15 +43,18 @@ async function solicit(ip: string, nic: string, deadline: Deadline): Promise<Ans
   return result.code === 0 || result.code === 2 ? hardwareAddress(result) : undefined;
 }
 
-/** Six bytes, or twenty with InfiniBand. An interface of this node answers too where two of them are in one network: that is no other host. */
+/**
+ * Extracts a hardware address: 6 bytes, or 20 with InfiniBand. This node's own are ignored, since a second interface in the same network
+ * answers too.
+ */
 function hardwareAddress({ stdout }: CommandResult): string {
   const address = /\b([0-9a-f]{2}:){5,}[0-9a-f]{2}\b/i.exec(stdout)?.[0].toLowerCase();
   return address === undefined || ownHardwareAddresses().includes(address) ? 'nobody' : address;
 }
 
 /**
- * Whoever answers ping has answered the kernel's own question for a neighbour before. The kernel asks once a second, and a busy host may miss
- * one question.
+ * Finds another host with ping, and reads its hardware address from the neighbour table. Ping waits 3 s, because the kernel sends one
+ * neighbour request a second and a busy host may miss one.
  */
 async function pinged(ip: string, nic: string, deadline: Deadline): Promise<string | undefined> {
   const words = ['-n', '-c', '1', '-i', '0.2', '-w', '3', '-I', nic, ip];
@@ -62,7 +65,7 @@ async function pinged(ip: string, nic: string, deadline: Deadline): Promise<stri
   return address === 'nobody' ? 'unknown' : address;
 }
 
-/** Whether one of these addresses, at least, answers ping within a second. Where ping cannot be asked, it counts as answered. */
+/** Whether any of the addresses answers ping within a second. True if ping is not installed. */
 export async function anyAnswersPing(addresses: readonly string[]): Promise<boolean> {
   const pings = addresses.map(async (ip) => {
     const { code, missing } = await run('ping', ['-n', '-c', '1', '-w', '1', ip], { timeoutMs: 2000 });
@@ -78,21 +81,21 @@ function limits(deadline: Deadline): { deadline: Deadline; timeoutMs: number } {
   return { deadline, timeoutMs: 2500 };
 }
 
-/** Tells the network in the background where an address is now: `count` times. Throws system errors when that cannot be started. */
+/** Starts a background process that announces the address `count` times. Throws system errors if it cannot be started. */
 export async function announceInBackground(address: HeldAddress, count: number, intervalMs: number): Promise<void> {
   if (count === 0) return;
   const words = [address.ip, String(address.prefix), address.nic, String(count), String(intervalMs)];
   await startInBackground(['announce', ...words]);
 }
 
-/** The background part, with the words of announceInBackground. It ends early when the address has gone: then it is another node's. */
+/** The background process of announceInBackground. It stops early if the address is removed, since another node may have it by then. */
 export async function announce([ip = '', prefix = '', nic = '', count, intervalMs]: readonly string[]): Promise<void> {
   const senders: Promise<unknown>[] = [];
   for (let sent = 0; sent < Number(count) && isHeldAndUp(ip, nic, undefined); sent++) {
     // Some switches learn from the request form only, some from the reply form.
     const form = sent % 2 === 0 ? '-U' : '-A';
     const arping = () => run('arping', [form, '-c', '1', '-w', '1', '-I', nic, ip], { timeoutMs: 2000 });
-    // arping waits a second for an answer that does not come: the next one is sent meanwhile.
+    // Do not wait for arping: it spends a second waiting for a reply that never comes.
     senders.push(familyOf(ip) === 6 ? advertise(ip, prefix, nic) : arping());
     await new Promise((resolve) => setTimeout(resolve, Number(intervalMs)));
   }
@@ -111,8 +114,8 @@ async function advertise(ip: string, prefix: string, nic: string): Promise<void>
 }
 
 /**
- * Cuts every TCP connection at an address of this node, so that both ends learn at once that it is over. Returns how many were cut, and
- * how many are left: all, with a kernel that cannot do it (CONFIG_INET_DIAG_DESTROY).
+ * Resets all TCP connections at a local address, so that both ends notice at once. Returns how many were reset and how many are left. A
+ * kernel without CONFIG_INET_DIAG_DESTROY leaves all of them.
  */
 export async function cutConnections(ip: string, deadline: Deadline): Promise<{ cut: number; left: number }> {
   const source = familyOf(ip) === 6 ? `[${ip}]` : ip;

@@ -12,7 +12,8 @@ import { unitProcesses } from '../programs/unit-processes';
 const runtimeFile = '/run/NetworkManager/conf.d/zz-xcatha.conf';
 
 /**
- * Has NetworkManager leave these alone, and returns the others to it. It reads `hostname-mode` only when it starts.
+ * Stops NetworkManager from managing the items that are true, and lets it manage the others again. It reads `hostname-mode` only when it
+ * starts.
  * @throws Failure as runOk; system errors.
  */
 export async function protectFromNetworkManager(
@@ -26,7 +27,7 @@ export async function protectFromNetworkManager(
   await replaceFile(runtimeFile, `${['[main]', ...settings].join('\n')}\n`);
   if (unitProcesses('NetworkManager').length > 0)
     await runOk('nmcli', ['general', 'reload', 'conf'], { deadline, timeoutMs: 5000 });
-  // Only now, so that a stop that was killed before the reload repeats it.
+  // Remove the file last, so that the next stop repeats the reload if this one is killed before it.
   if (!isWanted) removeFile(runtimeFile);
 }
 

@@ -14,11 +14,11 @@ export interface ListeningPorts {
 interface Socket {
   readonly protocol: Protocol;
   readonly port: number;
-  /** What the link of an open file in /proc leads to. */
+  /** The socket's link target in /proc/PID/fd. */
   readonly inode: string;
 }
 
-/** A process that was seen to listen: its open socket is the proof as long as it is there. */
+/** A listening socket and the process that holds it. It is valid as long as that descriptor refers to the socket. */
 export interface Listener extends Socket {
   readonly pid: number;
   readonly fd: string;
@@ -27,8 +27,8 @@ export interface Listener extends Socket {
 const tcpListen = '0A';
 
 /**
- * The ports as they are from now on, as far as they are asked for. The kernel takes milliseconds for each of its tables: those
- * of `known` listeners are looked up at their processes, and a table is read once, and only when that does not answer.
+ * Returns a lazy view of the listening ports. Each table in /proc/net takes milliseconds to read, so `known` listeners are checked through
+ * their descriptors first, and a table is read at most once.
  */
 export function listeningPorts(known: readonly Listener[] = []): ListeningPorts {
   const tables = new Map<Protocol, Socket[]>();

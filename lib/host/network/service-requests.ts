@@ -8,8 +8,8 @@ export async function acceptsConnections(address: string, port: number, limitMs:
 }
 
 /**
- * Connects to a program, sends a text, and waits for the first data. `refused`: no process accepts the connection. `silent`: the
- * kernel takes it for a program that does not answer, as one that hangs. Without a text to say only the connection counts.
+ * Connects, sends `text` and waits for the first data. Returns `refused` if the connection fails, and `silent` if it is accepted but no
+ * data arrives, as with a hung daemon. Without `text`, a connection counts as an answer.
  */
 export async function probeSocket(
   where: NetConnectOpts,

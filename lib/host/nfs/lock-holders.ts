@@ -24,7 +24,7 @@ export function lockHoldersDirectory(): string {
   return join(statdDirectory(), 'sm');
 }
 
-/** Where the lists for notifyLockHolders are: below statd's directory, whose SELinux label they need. */
+/** The directory for the lists of notifyLockHolders. It is below statd's directory to inherit the SELinux label. */
 function listsDirectory(): string {
   return join(statdDirectory(), 'xcatha');
 }
@@ -58,8 +58,8 @@ export function forgetLockHolders(): void {
 }
 
 /**
- * For a boot, before sm-notify runs: has it announce the restart under this host's own name. Under the management node's name, clients
- * would reclaim from a server that has not restarted, be refused, and forget their locks. Throws system errors.
+ * Called at boot before sm-notify runs, so that it announces the restart under this host's own name. Under the management node's name,
+ * clients would try to reclaim from a server that has not restarted, be refused, and lose their locks. Throws system errors.
  */
 export async function announceUnderOwnName(): Promise<void> {
   for (const file of ['sm', 'sm.bak'].flatMap((name) => filesIn(join(statdDirectory(), name)))) {
@@ -106,7 +106,7 @@ export async function notifyLockHolders(holders: readonly string[], server: stri
   await (family === undefined ? start() : start('-v', server).catch(() => start()));
 }
 
-/** A directory as statd has it. sm-notify runs as the owner of `sm`. */
+/** Writes a state directory in statd's format. sm-notify runs as the owner of `sm`. */
 function writeList(directory: string, holders: readonly string[], server: string): void {
   const { uid, gid } = statSync(lockHoldersDirectory());
   const folders = [directory, join(directory, 'sm'), join(directory, 'sm.bak')];

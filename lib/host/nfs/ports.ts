@@ -34,7 +34,7 @@ export async function lockdRuns(deadline: Deadline): Promise<boolean> {
   return (await registrations(deadline)).some(({ program }) => program === programs.lockd);
 }
 
-/** Keeps other hosts from the NFS ports of an address. @throws Failure as runOk. */
+/** Blocks other hosts from the NFS ports of an address. @throws Failure as runOk. */
 export async function blockNfs(ip: string, deadline: Deadline): Promise<void> {
   await replaceTable(
     tableOf(ip),

@@ -9,10 +9,10 @@ export interface ChildResult {
   readonly stderr: string;
 }
 
-/** The child's standard input, output and error: open files of ours, or nothing. */
+/** The child's standard input, output and error, as file descriptors. */
 type Files = readonly [number | 'ignore', number, number];
 
-/** What is used here of Bun's own way to start a process. */
+/** The part of Bun's spawn API that is used here. */
 interface BunRuntime {
   spawn(
     words: readonly string[],
@@ -21,9 +21,9 @@ interface BunRuntime {
 }
 
 /**
- * Starts a program with files for its standard streams, unreferenced: this process can end while the child cannot. Where we
- * are compiled by Bun in Bun's own way, since loading Node's takes as long as two small children take to run. `exited`: the exit code,
- * null when a signal ended it; rejects when it could not be started.
+ * Starts a program with files as its standard streams. The child is unreferenced, so this process can exit while it hangs. Under Bun this
+ * uses Bun.spawn, because loading node:child_process takes as long as running two small children. `exited` resolves to the exit code, or to
+ * null after a signal, and rejects if the program could not be started.
  */
 async function startChild(
   words: readonly string[],
@@ -45,9 +45,9 @@ async function startChild(
 }
 
 /**
- * Runs a small program, with `input` to read, and returns its output; where it has not ended within `limitMs`, its pid: it is no longer
- * waited for. Its streams are files in memory, not pipes: Node's streams would take longer to load than it takes,
- * and none can be left open. `overtime` is called when the limit has passed, and extends it until it returns.
+ * Runs a small program and returns its output. If it has not ended within `limitMs`, it is abandoned and its PID is returned. Its streams
+ * are files in memory rather than pipes: Node's streams are slow to load, and a pipe could be left open. `overtime` is called when the
+ * limit has passed, and extends the limit until it returns.
  */
 export async function runChild(
   words: readonly string[],

@@ -11,9 +11,9 @@ import { stopUnit } from './units';
 
 export const loggerUnits: readonly string[] = ['rsyslog', 'syslog-ng'];
 
-/** Starts a stopped logger again with the next message. */
+/** This socket restarts a stopped logger at the next message. */
 const socket = 'syslog.socket';
-/** The units that are stopped now and have to be started again, also after a killed action. */
+/** The run state entry that lists the stopped units, so that they are restarted even after a killed action. */
 const pausedMemory = 'paused-loggers';
 const limitMs = 5000;
 

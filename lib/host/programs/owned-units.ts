@@ -34,7 +34,10 @@ export interface OwnedUnit {
   readonly settings?: readonly string[];
 }
 
-/** What systemd has read, by unit: asking it is slow in a takeover. Not with the agents' memories, which show that one was at work. */
+/**
+ * Caches the drop-in that systemd has loaded for each unit, because asking systemd slows a takeover. It is outside the run state directory,
+ * where any file shows that an agent has run.
+ */
 const loadedUnitsFile = '/run/xcatha-units.json';
 
 /** Puts units under the cluster's control, until releaseUnits or the next boot. @throws Failure as runOk; system errors. */
@@ -54,7 +57,9 @@ export async function takeOverUnits(units: readonly OwnedUnit[], deadline: Deadl
   await replaceFile(loadedUnitsFile, JSON.stringify(read));
 }
 
-/** Updates the drop-ins that an earlier release has written. Units that are not `known` keep their settings. @throws as takeOverUnits. */
+/**
+ * Updates the drop-ins that an earlier release has written. Units that are not in `known` keep their settings. @throws as takeOverUnits.
+ */
 export function updateOwnedUnits(deadline: Deadline, known: readonly OwnedUnit[] = []): Promise<void> {
   const units = ownedUnitsNow().map((unit) => {
     const lines = (readLocalFile(dropInFile(unit)) ?? '').trimEnd().split('\n');
@@ -69,9 +74,9 @@ export function hasOutdatedDropIns(): boolean {
 }
 
 /**
- * Returns units to systemd, and removes what a killed action has left. Without `reload` systemd
- * learns of it at its next reload: a reload runs systemd's generators, and Debian's one for PostgreSQL reads /etc/postgresql, so
- * that on dead storage systemd itself would hang. @throws Failure as runOk; system errors.
+ * Returns units to systemd's control, and removes what a killed action has left. Pass `reload` false if the storage may hang: a reload runs
+ * systemd's generators, and Debian's PostgreSQL generator reads /etc/postgresql, which would hang systemd itself. @throws Failure as runOk;
+ * system errors.
  */
 export async function releaseUnits(units: readonly string[], deadline: Deadline, reload = true): Promise<void> {
   const owned = units.filter((unit) => existsSync(dropInFile(unit)));
@@ -89,7 +94,7 @@ export function ownedUnitsNow(): string[] {
   return units.filter((unit) => existsSync(dropInFile(unit)));
 }
 
-/** Gives a unit lines for its [Service] section for good. Returns the file. @throws Failure as runOk; system errors. */
+/** Adds permanent [Service] settings to a unit. Returns the path of the drop-in. @throws Failure as runOk; system errors. */
 export async function configureUnit(unit: string, settings: readonly string[], deadline: Deadline): Promise<string> {
   const directory = `/etc/systemd/system/${unit}.service.d`;
   mkdirSync(directory, { recursive: true, mode: 0o755 });
@@ -99,7 +104,7 @@ export async function configureUnit(unit: string, settings: readonly string[], d
   return file;
 }
 
-/** Whether systemd has not read yet what is on the disk: an action may have been killed before the reload. */
+/** Whether systemd needs a daemon-reload for these units, as after an action that was killed before its reload. */
 async function needReload(units: readonly string[], deadline: Deadline): Promise<boolean> {
   if (units.length === 0) return false;
   const names = units.map((unit) => `${unit}.service`);

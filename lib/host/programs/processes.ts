@@ -10,7 +10,7 @@ export interface ProcessIdentity {
   readonly startTime: string;
 }
 
-/** What was remembered of a process. */
+/** Validates a stored process identity. */
 export function asIdentity(value: unknown): ProcessIdentity | undefined {
   return withFields(value, { pid: 'number', startTime: 'string' });
 }
@@ -20,12 +20,12 @@ export function commandLine(pid: number): string {
   return textOf(`${pid}/cmdline`).replace(/\0+$/, '').replace(/\0/g, ' ').trim();
 }
 
-/** The name of the program that a process runs, for messages: its arguments may hold what is not for everybody. */
+/** Returns a process's program name. Use it in messages, because the arguments may contain secrets. */
 export function programName(pid: number): string {
   return textOf(`${pid}/comm`).trim();
 }
 
-/** Who a pid is now, or undefined when there is no such process or only its remains (a zombie). */
+/** Returns the identity of a PID, or undefined if the process is gone or a zombie. */
 export function identify(pid: number): ProcessIdentity | undefined {
   const fields = statFields(pid);
   if (!fields || fields[0] === 'Z' || fields[0] === 'X') return undefined;
@@ -40,7 +40,7 @@ export function isSuspended(pid: number): boolean {
 /** PF_EXITING of the kernel's linux/sched.h, as /proc/PID/stat shows it: the thread will never run its program again. */
 const exiting = 0x4;
 
-/** Whether a process runs its program no more: it is gone, or the kernel is closing its files, which may wait for dead storage. */
+/** Whether a process is gone or exiting. An exiting process may block on hung storage while the kernel closes its files. */
 export function hasEnded(pid: number): boolean {
   return namesIn(`${pid}/task`).every((thread) => {
     const fields = statFields(`${pid}/task/${thread}`);
@@ -60,7 +60,7 @@ function statFields(pid: number | string): string[] | undefined {
   return stat === '' ? undefined : stat.slice(stat.lastIndexOf(')') + 2).split(' ');
 }
 
-/** A file of a process; empty when that has ended. */
+/** Reads a file in /proc. Returns an empty string if the process is gone. */
 function textOf(file: string): string {
   return attempt(() => readFileSync(`/proc/${file}`, 'utf8')) ?? '';
 }
@@ -69,12 +69,12 @@ function namesIn(directory: string): string[] {
   return attempt(() => readdirSync(`/proc/${directory}`)) ?? [];
 }
 
-/** Where a link of a process leads; undefined when that has ended, or is a thread of the kernel. */
+/** Reads a link in /proc. Returns undefined if the process is gone or is a kernel thread. */
 function targetOf(link: string): string | undefined {
   return attempt(() => readlinkSync(`/proc/${link}`));
 }
 
-/** USER_HZ, in which /proc counts time; 100 on every architecture that Linux knows in use. */
+/** USER_HZ, the unit of times in /proc. It is 100 on all current architectures. */
 const ticksPerSecond = 100;
 
 /** When a process began, in seconds after boot; undefined when it is gone. */
@@ -83,12 +83,12 @@ export function processStartTime(pid: number): number | undefined {
   return identity && Number(identity.startTime) / ticksPerSecond;
 }
 
-/** The open files of a process, and what their links in /proc lead to; none when it has ended. No storage is touched. */
+/** Returns the file descriptors of a process and their link targets, without accessing any storage. Empty if the process is gone. */
 export function openFiles(pid: number): { readonly fd: string; readonly target: string }[] {
   return namesIn(`${pid}/fd`).map((fd) => ({ fd, target: openFileTarget(pid, fd) ?? '' }));
 }
 
-/** What one open file of a process leads to; undefined when it is closed. */
+/** Returns the link target of a file descriptor, or undefined if it is closed. */
 export function openFileTarget(pid: number, fd: string): string | undefined {
   return targetOf(`${pid}/fd/${fd}`);
 }
@@ -99,24 +99,24 @@ export function stillRuns(known: ProcessIdentity): boolean {
 }
 
 /**
- * The pids of root's processes (root is this account) whose command line satisfies `matches`. Those of other users do not count: anybody can
- * give a process any command line.
+ * Returns the PIDs of our own user's (root's) processes whose command line satisfies `matches`. Other users' processes are ignored, because
+ * anybody can fake a command line.
  */
 export function findProcesses(matches: (commandLine: string) => boolean): number[] {
   return allProcesses().filter((pid) => pid !== process.pid && matches(commandLine(pid)) && isOwn(pid));
 }
 
-/** By the real account: the owner of /proc/PID may be root without it (proc(5)). */
+/** Compares the real UID, because /proc/PID can be owned by root for another user's process (proc(5)). */
 function isOwn(pid: number): boolean {
   return /^Uid:\s+(\d+)/m.exec(textOf(`${pid}/status`))?.[1] === String(process.getuid?.());
 }
 
-/** The pids of processes whose current directory is in one of these, by the kernel's answer alone: dead storage does not block it. */
+/** Returns the processes whose working directory is in one of these directories. It reads only /proc, so hung storage cannot block it. */
 export function processesBelow(directories: readonly string[]): number[] {
   return allProcesses().filter((pid) => isBelow(targetOf(`${pid}/cwd`), directories));
 }
 
-/** The same for all that have anything there: a directory, a file that is open, their program. */
+/** Returns the processes whose working directory, root, executable or open files are in one of these directories. */
 export function processesUsing(directories: readonly string[]): number[] {
   const isThere = (path: string | undefined) => isBelow(path, directories);
   return allProcesses().filter(
@@ -126,7 +126,7 @@ export function processesUsing(directories: readonly string[]): number[] {
   );
 }
 
-/** Throws when /proc cannot be listed: no answer is no proof that nothing runs. */
+/** Lists all PIDs. Throws if /proc cannot be read, because an empty list would wrongly prove that nothing runs. */
 export function allProcesses(): number[] {
   return readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name))
@@ -140,7 +140,7 @@ export function ancestors(): number[] {
   return line;
 }
 
-/** Sends a signal to a process, or to a group by its negative number; one that is gone has ended already. Throws other system errors. */
+/** Signals a process, or a process group if `pid` is negative. Ignores one that is gone. Throws other system errors. */
 export function killProcess(pid: number, signal: NodeJS.Signals = 'SIGKILL'): void {
   attempt(() => process.kill(pid, signal), 'ESRCH');
 }

@@ -22,7 +22,7 @@ export interface CommandResult {
   readonly missing: boolean;
   /** Why it could not be started: an errno name (`EAGAIN`, ...). */
   readonly refusal?: string | undefined;
-  /** The pid of a command that timed out and does not end by SIGKILL either: it waits for dead storage. */
+  /** The PID of a command that timed out and survived SIGKILL, because it is blocked on hung storage. */
   readonly survivor?: number | undefined;
 }
 
@@ -37,9 +37,9 @@ export interface RunOptions {
   /** A file for its standard input, and a new one for its standard output. This process opens them: the command may run as another user. */
   readonly inputFile?: string;
   readonly outputFile?: string;
-  /** Called with each piece of standard output as it comes, for progress; the result has only the end of it then. */
+  /** Called with each chunk of standard output, for progress. The result then holds only the end of the output. */
   readonly onOutput?: (piece: string) => void;
-  /** Ends the command early, politely. */
+  /** Aborting it sends SIGTERM to the command. */
   readonly stop?: AbortSignal | undefined;
 }
 
@@ -48,24 +48,24 @@ const keptCharacters = 65_536;
 let shielded = false;
 
 /**
- * From now on commands get process groups of their own, so that Ctrl-C at the terminal reaches this program alone, which then
- * ends what it does in order. Not for agents: the cluster ends an agent that is too late together with its group.
+ * Runs all later commands in their own process groups, so that Ctrl-C reaches only this program, which can then stop cleanly. Agents must
+ * not call it: Pacemaker kills a timed-out agent by its process group.
  */
 export function useSeparateProcessGroups(): void {
   shielded = true;
 }
 
-/** Where programs are looked for: the system's own places and, last, xCAT's, which the cluster's own PATH lacks. */
+/** The PATH for commands: the system's directories, then xCAT's, which Pacemaker's PATH lacks. */
 const searchPath =
   '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/opt/xcat/sbin:/opt/xcat/bin:/opt/xcat/share/xcat/tools';
 
-/** Whether this node has a program where programs are looked for. Starts nothing. */
+/** Whether a program exists in the search path. Runs nothing. */
 export function isInstalled(program: string): boolean {
   if (program.startsWith('/')) return existsSync(program);
   return searchPath.split(':').some((directory) => existsSync(join(directory, program)));
 }
 
-/** All that commands find in their environment: parsable messages, and HOME, which Pacemaker does not set and xCAT's clients need. */
+/** The whole environment of a command. LC_ALL makes messages parsable. xCAT's clients need HOME, which Pacemaker does not set. */
 const plainEnvironment = { PATH: searchPath, LC_ALL: 'C', HOME: '/root', XCATROOT: '/opt/xcat', TERM: 'dumb' };
 
 const defaultTimeoutMs = 60_000;
@@ -96,11 +96,11 @@ export async function run(program: string, args: readonly string[], options: Run
   const piped = child.stdout as Readable | null;
   let stdout = '';
   let stderr = '';
-  // A letter may lie across two pieces.
+  // setEncoding handles a character that is split between two chunks.
   piped?.setEncoding('utf8').on('data', (piece: string) => {
     stdout += piece;
     if (!options.onOutput) return;
-    // A copy of millions of files says more than a string can hold.
+    // The output of a copy of millions of files would exceed the maximum string length.
     stdout = stdout.slice(-keptCharacters);
     options.onOutput(piece);
   });
@@ -114,7 +114,7 @@ export async function run(program: string, args: readonly string[], options: Run
   const late = new Promise<{ code: undefined; cause: undefined; timedOut: true }>((resolve) => {
     timer = setTimeout(() => resolve({ code: undefined, cause: undefined, timedOut: true }), limit);
   });
-  // One in a group of its own goes with its children.
+  // A command with its own process group is killed together with its children.
   const kill = (signal: NodeJS.Signals) => {
     if (!shielded) child.kill(signal);
     else if (child.pid !== undefined) killProcess(-child.pid, signal);

@@ -1,11 +1,11 @@
 let command: readonly string[] = [process.execPath];
 
-/** Tells how this very program is started: its executable, or Node and its script. Said once, at the program's start. */
+/** Records the command that starts this program: its executable, or Node and its script. Called once at start-up. */
 export function setSelfCommand(words: readonly string[]): void {
   command = words;
 }
 
-/** The words that start this program in one of its internal roles. */
+/** The command line that starts this program in one of its internal roles. */
 export function selfCommand(args: readonly string[]): string[] {
   return [...command, 'internal', ...args];
 }

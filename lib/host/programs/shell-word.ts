@@ -1,4 +1,4 @@
-/** A word of a command that is shown to be pasted into a shell, quoted where that is needed. */
+/** Quotes an argument where necessary, for a command that is shown to be pasted into a shell. */
 export function shellWord(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replace(/'/g, "'\\''")}'`;
 }

@@ -32,7 +32,7 @@ export async function recentLines(unit: string, deadline: Deadline, since = 0): 
   return journal.code === 0 ? parseJournal(journal.stdout, since) : [];
 }
 
-/** What unitError makes of these lines: the daemon's own error if there is one, else how systemd saw it end. */
+/** Extracts the cause of a failure from journal lines: the daemon's own error if there is one, otherwise systemd's report of its exit. */
 export function journalError(journal: readonly JournalLine[], logFile = ''): string {
   const lines = lastRun(journal);
   const manager = lines.filter(({ byManager }) => byManager).map(({ text }) => text);
@@ -58,7 +58,7 @@ function lastRun(lines: readonly JournalLine[]): readonly JournalLine[] {
 }
 
 interface JournalEntry {
-  /** The numbers of its bytes, if it has unprintable characters. */
+  /** An array of bytes if the message has unprintable characters. */
   readonly MESSAGE?: string | number[] | null;
   readonly PRIORITY?: string;
   readonly _PID?: string;

@@ -43,7 +43,7 @@ function groupProcesses(directory: string): number[] | undefined {
   return [...pids, ...below.flatMap((entry) => groupProcesses(join(directory, entry.name)) ?? [])];
 }
 
-/** Whether no process of a unit runs its program any more. One that only waits for storage while the kernel closes its files does not. */
+/** Whether all processes of a unit have ended. A process that is exiting but blocked on storage counts as ended. */
 export function unitEnded(unit: string): boolean {
   return unitProcesses(unit).every(hasEnded);
 }

@@ -4,7 +4,7 @@ import { bootTarget, declaresStart, type GraphUnit, loadUnitGraph, templateName,
 import { type Symlink, type UnitLink, unitLinks } from './unit-links';
 import { unitName } from './units';
 
-// What can start a service behind the cluster's back, at boot or on demand.
+// Finds what can start a service outside the cluster's control, at boot or on demand.
 
 export interface Starters {
   /** The service, without its suffix. */
@@ -19,7 +19,7 @@ export interface Starters {
   readonly sockets: readonly string[];
   /** The socket, timer and path units that activate it and are active now, whether they stop with it or not. */
   readonly activeTriggers: readonly string[];
-  /** What could still start it if it were disabled and its `sockets` ran only with it; in words. */
+  /** Descriptions of what could still start it after it is disabled and its `sockets` are tied to it. */
   readonly others: readonly string[];
 }
 
@@ -28,7 +28,7 @@ export interface LocalUnits extends UnitGraph {
   readonly links: readonly UnitLink[];
 }
 
-/** Asks systemd, also about these services. @throws Failure as runOk; system errors. */
+/** Loads the unit graph, including these services, and the unit links. @throws Failure as runOk; system errors. */
 export async function readLocalUnits(services: readonly string[], deadline: Deadline): Promise<LocalUnits> {
   return { ...(await loadUnitGraph(services.map(unitName), deadline)), links: unitLinks() };
 }
@@ -78,8 +78,8 @@ function startersOfService(
 }
 
 /**
- * The units that can be active while the cluster keeps `service` stopped, each with the unit that is at the origin of that. They are
- * started by a boot or by D-Bus, or they are active now or get started by a member, and do not stop with the service.
+ * Returns the units that can be active while the cluster keeps `service` stopped, each with the unit that ultimately starts it. These are
+ * units started at boot or by D-Bus, and units that are active now or started by a member and do not stop with the service.
  */
 function independentUnits(
   { units, busServices }: UnitGraph,
@@ -122,8 +122,8 @@ function busActivation(service: GraphUnit, local: LocalUnits): string[] {
 }
 
 /**
- * Of a unit file outside systemd's directories, the link by which systemd finds it is left out. Its aliases are not among its names, so
- * they are found by their target.
+ * Returns the links that enable or alias a unit. For a unit file outside systemd's directories, the link that makes it known to systemd is
+ * omitted, and its aliases are found by their target, because systemd does not list them among its names.
  */
 function linksTo({ id, names }: GraphUnit, { links }: LocalUnits): UnitLink[] {
   return links.filter(({ name, target, wantedBy }) =>

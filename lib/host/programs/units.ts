@@ -84,7 +84,7 @@ export async function startUnit(unit: string, deadline: Deadline, verb: 'start' 
   throw new Failure('unit-start', `unit ${unit} does not start: ${words || failureCause(result)}`);
 }
 
-/** The same for one that may run already. */
+/** Like startUnit, but restarts a unit that is already running. */
 export function restartUnit(unit: string, deadline: Deadline): Promise<void> {
   return startUnit(unit, deadline, 'restart');
 }
@@ -94,12 +94,11 @@ export async function startTrigger(unit: Trigger, deadline: Deadline): Promise<v
   await systemctl(['start', unit], deadline);
 }
 
-/** Stops it, and its service. */
+/** Stops a path or timer unit and its service. */
 export async function stopTrigger(unit: Trigger, deadline: Deadline): Promise<void> {
   await systemctl(['stop', ...(await jobMode(deadline)), unit, unit.replace(/\w+$/, 'service')], deadline);
 }
 
-/** Whether it is active. */
 export async function isTriggerActive(unit: Trigger, deadline: Deadline): Promise<boolean> {
   return (await systemctl(['is-active', unit], deadline)).code === 0;
 }
@@ -111,7 +110,7 @@ export async function isActive(unit: string, deadline: Deadline): Promise<boolea
   return (await systemctl(['is-active', `${unit}.service`], deadline)).stdout.trim() === 'active';
 }
 
-/** Which of these units are not at rest: active, on the way up or down, or about to be started again. */
+/** Returns the units that are active, starting, stopping or waiting for an automatic restart. */
 export async function notStoppedUnits(units: readonly string[], deadline: Deadline): Promise<string[]> {
   if (units.length === 0) return [];
   const { stdout } = await systemctl(['is-active', ...units.map((unit) => `${unit}.service`)], deadline);
@@ -119,12 +118,12 @@ export async function notStoppedUnits(units: readonly string[], deadline: Deadli
   return units.filter((_unit, index) => !/^(inactive|failed|unknown)$/.test(states[index] ?? ''));
 }
 
-/** How long ago a unit may have been stopped in order and still be on its way back, s: makedns stops named and starts it again. */
+/** A cleanly stopped unit may still come back within this time: makedns stops named and starts it again. */
 const pauseSeconds = 3;
 
 /**
- * Which of these units may be well in a moment, although they are not now: systemd is just stopping, starting or restarting them,
- * or they were stopped in order a moment ago, or have changed their state `since` (in seconds after boot).
+ * Returns the units that may be running again in a moment: systemd is stopping, starting or restarting them, they were just stopped
+ * cleanly, or their state has changed after `since` (in seconds after boot).
  */
 export async function changingUnits(units: readonly string[], since: number, deadline: Deadline): Promise<string[]> {
   if (units.length === 0) return [];
@@ -134,7 +133,7 @@ export async function changingUnits(units: readonly string[], since: number, dea
   return units.filter((_unit, index) => isChanging(states[index] ?? '', since, uptimeSeconds()));
 }
 
-/** The same for one unit, by what `systemctl show` says of it; `now` as `since`. */
+/** The test of changingUnits for one unit, from its `systemctl show` output. `since` and `now` are in seconds after boot. */
 export function isChanging(state: string, since: number, now: number): boolean {
   if (/^Job=[1-9]/m.test(state) || /^ActiveState=(activating|deactivating|reloading)$/m.test(state)) return true;
   const changed = Number(/^StateChangeTimestampMonotonic=(\d+)$/m.exec(state)?.[1] ?? 0) / 1e6;
@@ -142,9 +141,9 @@ export function isChanging(state: string, since: number, now: number): boolean {
 }
 
 /**
- * Stops a unit and its sockets: asks, then kills, then proves that no process of it is left. `hurry` is sent to the main process in between,
- * where the program has a signal for "end at once" that is gentler than SIGKILL.
- * @throws Failure `unit-stop` when processes remain.
+ * Stops a unit and its sockets: first gracefully, then with SIGKILL, and verifies that no process is left. In between, the main process is
+ * sent `hurry`, the daemon's signal for an immediate shutdown, if it has one.
+ * @throws Failure `unit-stop` if processes remain.
  */
 export async function stopUnit(unit: string, deadline: Deadline, politeMs: number, hurry?: string): Promise<void> {
   // The sockets first: a client's connection would cancel the stop, or start the service again.
@@ -158,7 +157,7 @@ export async function stopUnit(unit: string, deadline: Deadline, politeMs: numbe
     await waitUntil(() => unitEnded(unit), deadline.within(waitMs));
   }
   if (!unitEnded(unit)) await killUnit(unit, deadline);
-  // systemd takes a unit that ended without its doing as failed, and may restart it.
+  // systemd considers a unit that we killed as failed, and may restart it.
   if (code !== 0 && code !== notLoaded && !timedOut) await ask();
 }
 
@@ -167,7 +166,7 @@ async function socketsOf(unit: string, deadline: Deadline): Promise<string[]> {
   return stdout.match(/[\w:.@-]+\.socket(?!\S)/g) ?? [];
 }
 
-/** Has systemd stop units. A shutdown that begins in the same moment holds the job back: a second request releases it. */
+/** Asks systemd to stop units. If a shutdown begins meanwhile and blocks the job, a second request releases it. */
 async function askToStop(names: readonly string[], deadline: Deadline, timeoutMs: number): Promise<CommandResult> {
   const stop = (mode: readonly string[]) => systemctl(['stop', ...mode, ...names], deadline, timeoutMs);
   const first = await jobMode(deadline);
@@ -185,16 +184,16 @@ async function askToStop(names: readonly string[], deadline: Deadline, timeoutMs
 const notLoaded = 5;
 
 /**
- * How long a killed process may wait for its storage, ms. A stop is tried twice, and until it has failed for good, the cluster does not
- * fence the node: no other one can take over.
+ * How long to wait for a killed process that is blocked on storage. Keep it short: a stop is tried twice, and the cluster fences the node,
+ * so that another can take over, only after the stop has finally failed.
  */
 const lastWaitMs = 5000;
 
-/** Kills all processes of a unit: in order it might hang, when its storage is dead. @throws Failure `unit-stop` when some remain. */
+/** Kills all processes of a unit, for when a graceful stop might hang on dead storage. @throws Failure `unit-stop` if some remain. */
 export async function killUnit(unit: string, deadline: Deadline): Promise<void> {
-  // Stopped first: none of them shall go to its data once more because another one has ended.
+  // Send SIGSTOP first, so that no process reacts to the death of another by accessing its data.
   for (const signal of ['STOP', 'KILL']) await systemctl(['kill', '-s', signal, `${unit}.service`], deadline);
-  // A little is kept back for saying what remains.
+  // Reserve some time for reporting the remaining processes.
   if (await waitUntil(() => unitEnded(unit), deadline.reserving(500).within(lastWaitMs))) return;
   const pids = unitProcesses(unit)
     .filter((pid) => !hasEnded(pid))
@@ -207,7 +206,7 @@ export async function killUnit(unit: string, deadline: Deadline): Promise<void> 
  * which waits for it; with the drop-in of an earlier release also when only Pacemaker is being stopped.
  */
 function jobMode(deadline: Deadline): Promise<string[]> {
-  // An action stops many units at once.
+  // Cache the answer, because an action stops many units at once.
   if (knownJobMode === undefined || performance.now() - knownJobMode.at > jobModeMs) {
     knownJobMode = { at: performance.now(), mode: findJobMode(deadline) };
   }
@@ -226,7 +225,7 @@ async function findJobMode(deadline: Deadline): Promise<string[]> {
   return isStopping ? ['--job-mode=ignore-dependencies'] : [];
 }
 
-/** Keeps units from starting at boot. Those that are not enabled stay as they are. Returns the ones that were. */
+/** Disables those of the units that are enabled at boot, and returns them. */
 export async function disableAtBoot(units: readonly string[], deadline: Deadline): Promise<string[]> {
   const links = bootLinks();
   const wanted = units.filter((unit) => links.has(`${unit}.service`));
@@ -236,12 +235,14 @@ export async function disableAtBoot(units: readonly string[], deadline: Deadline
   return enabled;
 }
 
-/** In one call, because systemd reloads after each. @throws Failure as runOk. */
+/** Disables all units in one call, because systemd reloads after each call. @throws Failure as runOk. */
 export async function disableUnits(units: readonly string[], deadline: Deadline): Promise<void> {
   if (units.length > 0) await runOk('systemctl', ['disable', ...units.map(unitName)], { deadline, timeoutMs: 60_000 });
 }
 
-/** The units that a link starts at boot. A look that starts no program: to ask systemd of all units would cost a takeover 0.2 s. */
+/**
+ * Returns the units that have a boot link. It reads the directories, because asking systemd about all units would cost a takeover 0.2 s.
+ */
 function bootLinks(): ReadonlySet<string> {
   const targets = ['/etc/systemd/system', '/run/systemd/system'].flatMap((directory) =>
     namesIn(directory).flatMap((name) => (/\.(wants|requires)$/.test(name) ? [join(directory, name)] : [])),

@@ -26,12 +26,12 @@ export interface Attachment {
   readonly source: string;
   /** The source is a single file. */
   readonly isFile?: boolean;
-  /** How it was attached or has to be, and the file system that the source was on then; see located. */
+  /** The attach mode, and the device of the source's file system at that time; see withMountDetails. */
   readonly by?: AttachMode;
   readonly device?: string | undefined;
-  /** The mount that was at the path before, and is there again afterwards: a file system of this host's own. */
+  /** The id of the local mount that the bind mount covers, and that is visible again after a detach. */
   readonly over?: string | undefined;
-  /** Mount points below the source that the site had before it was attached, such as another disk: they stay. */
+  /** Mount points that the site had below the source before it was attached, such as another disk. A detach leaves them mounted. */
   readonly siteMounts?: readonly string[] | undefined;
 }
 
@@ -51,7 +51,7 @@ function newerPath(path: string): string {
   return `${path}.xcatha-newer`;
 }
 
-/** The directories that are kept so for a path. Throws system errors. */
+/** Returns the PATH.xcatha-newer directories of a path. Throws system errors. */
 export function keptNewerDirectories(path: string): string[] {
   const parent = dirname(path);
   const beside = isThere(parent) ? readdirSync(parent).map((name) => join(parent, name)) : [];
@@ -59,8 +59,8 @@ export function keptNewerDirectories(path: string): string[] {
 }
 
 /**
- * Notes for attachments that are remembered what will tell later what is ours: a bind mount outlives the mount of the shared
- * directory that it was taken from, and a directory in the place of a link has come after it.
+ * Adds the details that later identify our own mounts and links. They must be recorded at the start: a bind mount outlives the mount of the
+ * shared directory, and only the mode shows that a directory has replaced a link.
  */
 export function withMountDetails(
   attachments: readonly Attachment[],
@@ -90,8 +90,8 @@ function storageMountedBelow(mounts: readonly Mount[], source: string): string[]
 }
 
 /**
- * What somebody has mounted below an attached path, and a detach unmounts. With a link it is below the source; below a bind mount it
- * usually shows in both places. Where the path is not attached: the pseudo file systems below it.
+ * Returns the mounts that others have made below an attached path, and that a detach unmounts. With a link they are below the source; with
+ * a bind mount they usually appear in both places. For a path that is not attached, returns the pseudo file systems below it.
  */
 export function strayMounts(attachment: Attachment, mounts = readMounts()): Mount[] {
   const { path, source, siteMounts = [] } = attachment;
@@ -101,14 +101,14 @@ export function strayMounts(attachment: Attachment, mounts = readMounts()): Moun
   return below.filter(({ mountPoint }) => !siteMounts.includes(mountPoint));
 }
 
-/** The same for people: the top of each tree, once, below the local path. */
+/** Describes the stray mounts for messages: only the top of each tree, under its local path. */
 export function strayMountTexts(attachment: Attachment, mounts = readMounts()): string[] {
   const source = pathBehindLinks(mounts, attachment.source);
   const local = (text: string) => (text.startsWith(`${source}/`) ? attachment.path + text.slice(source.length) : text);
   return [...new Set(outermost(strayMounts(attachment, mounts)).map(mountText).map(local))];
 }
 
-/** Whether the shared directory is mounted at the path, by us. */
+/** Whether our bind mount of the shared directory is at the path. */
 function isBound(mounts: readonly Mount[], { path, source, device, over }: Attachment): boolean {
   if (isBindOf(mounts, path, source)) return true;
   const there = mountAt(mounts, path);
@@ -125,28 +125,28 @@ export function attachmentState(attachment: Attachment, mounts = readMounts()): 
   return link === source ? 'attached' : 'foreign';
 }
 
-/** Whether a file system of this host's own is mounted at a path, below the shared data where that is attached. */
+/** Whether a local file system is mounted at the path, even if the shared data covers it. */
 export function hasOwnFileSystem({ path, source }: Attachment, mounts = readMounts()): boolean {
   const there = mounts.filter(({ mountPoint }) => mountPoint === path);
   return there.length > (isBindOf(mounts, path, source) ? 1 : 0);
 }
 
-/** How many bytes the disk of that file system has; undefined where it is on none of its own, as with Btrfs and NFS. */
+/** The size in bytes of the disk under that local file system. Undefined if it has no block device of its own, as with Btrfs and NFS. */
 export function ownDiskSize(path: string): number | undefined {
   const own = readMounts().find(({ mountPoint }) => mountPoint === path);
   const sectors = own && readLocalFile(`/sys/dev/block/${own.device}/size`);
   return sectors === undefined ? undefined : Number(sectors) * 512;
 }
 
-/** Those that are not (or no longer) attached, by one look at the mount table. */
+/** Returns the attachments that are not attached, reading the mount table once. */
 export function notAttached(attachments: readonly Attachment[]): Attachment[] {
   const mounts = readMounts();
   return attachments.filter((attachment) => attachmentState(attachment, mounts) !== 'attached');
 }
 
 /**
- * Refuses before anything is touched. A file system of this host's own, as many sites have one for /install, is covered by a bind mount
- * like any directory. @throws Failure `path-foreign` or `path-mounted`, naming the path and the way out.
+ * Checks that a path can be attached, before anything is changed. A bind mount can cover a local file system, which many sites have for
+ * /install. @throws Failure `path-foreign` or `path-mounted`, with the path and the remedy.
  */
 export function checkAttachable(attachment: Attachment, mode: AttachMode): void {
   const { path, by = mode } = attachment;
@@ -164,7 +164,7 @@ export function checkAttachable(attachment: Attachment, mode: AttachMode): void 
   }
 }
 
-/** Makes a path show its shared directory. Right from any state that an interrupted attach or detach has left. Throws system errors. */
+/** Makes a path show its shared directory. Works from any state that an interrupted attach or detach has left. Throws system errors. */
 export async function attach(
   attachment: Attachment,
   mode: AttachMode,
@@ -188,8 +188,8 @@ export async function attach(
 }
 
 /**
- * Where a mount is itself a bind of another directory, what is mounted over it would appear there too, and be kept busy from there. Shared
- * again: a service in a namespace of its own has to lose the shared data when this host does.
+ * Gives a mount its own peer group. If it is a bind of another directory, our mount would otherwise propagate there and be kept busy. It is
+ * made shared again, so that our unmount reaches services that have their own mount namespace.
  */
 async function leavePeerGroup(path: string, deadline: Deadline): Promise<void> {
   for (const kind of ['--make-private', '--make-shared'])
@@ -197,8 +197,8 @@ async function leavePeerGroup(path: string, deadline: Deadline): Promise<void> {
 }
 
 /**
- * Where the local original waits beside a path, what stands at the path itself has come later: it is kept under another name. An
- * empty directory, such as the upgrade of a package leaves behind, is removed.
+ * If the local original is already set aside, anything at the path itself is newer, and is renamed to keep it. An empty directory, such as
+ * a package upgrade leaves, is removed.
  */
 function clearPath(path: string, say: Say): void {
   if (!isThere(path) || !isThere(asidePath(path))) return;
@@ -223,9 +223,9 @@ function putAside(path: string): void {
 }
 
 /**
- * Takes a path off its shared directory, whichever way it was attached, with all that was mounted below it, and brings the local
- * original back. A link or mount that we did not place at the path stays. Needs neither the shared storage nor free space.
- * @throws Failure `path-busy` when the kernel still shows the shared directory there.
+ * Detaches a path in either mode, unmounts everything below it, and restores the local original. A link or mount that is not ours is left
+ * alone. Needs neither the shared storage nor free space.
+ * @throws Failure `path-busy` if the shared directory is still mounted there.
  */
 export async function detach(attachment: Attachment, deadline: Deadline, say: Say = () => undefined): Promise<void> {
   const { path, source, by } = attachment;
@@ -237,12 +237,12 @@ export async function detach(attachment: Attachment, deadline: Deadline, say: Sa
   if (!isThere(path) && isThere(asidePath(path))) renameSync(asidePath(path), path);
 }
 
-/** What only a stop needs is not loaded by a monitor. */
+/** Loaded on demand, because only a stop needs it and a monitor must not load it. */
 function unmounting() {
   return import('./unmounting.js');
 }
 
-/** They keep the shared file system busy, and their content is not on the next node. Out of reach while the storage hangs. */
+/** Unmounts stray mounts, which would keep the shared file system busy. Skipped while the storage hangs, because they cannot be reached. */
 async function unmountStrays(attachment: Attachment, deadline: Deadline, say: Say): Promise<void> {
   const { path, source } = attachment;
   const mounts = readMounts();
@@ -255,8 +255,8 @@ async function unmountStrays(attachment: Attachment, deadline: Deadline, say: Sa
 }
 
 /**
- * A mounted image file, such as an ISO that copycds is reading, keeps the file system busy that it lies on, and no process shows that. Where
- * that file system has to be unmounted, so does the image. Never throws.
+ * Unmounts loop images in the shared data, such as an ISO that copycds is reading. They keep the file system busy without any process
+ * showing it. Only needed if that file system has to be unmounted for a takeover. Never throws.
  */
 async function unmountImages({ path, source }: Attachment, deadline: Deadline, say: Say): Promise<void> {
   const mounts = readMounts();
@@ -285,7 +285,7 @@ async function unmount(attachment: Attachment, deadline: Deadline, say: Say): Pr
   };
   const mount = mountAt(readMounts(), path);
   const forOneNode = mount !== undefined && isSingleNodeFileSystem(mount);
-  // What could not be unmounted by itself goes with the path, and must not take the host's own mounts along.
+  // Remaining submounts are unmounted with the path. Make them private, so that this does not propagate to the host's own mounts.
   const hasMounts = mountsBelow(readMounts(), path).length > 0;
   const isolated = hasMounts ? await makePrivate(path, deadline) : undefined;
   if (isolated && isolated.code !== 0) throw busy(path, failureText(isolated));
@@ -295,7 +295,7 @@ async function unmount(attachment: Attachment, deadline: Deadline, say: Say): Pr
     if (!stuckChild(path)) problem = await tried('--recursive');
     if (problem !== '') await requireUnused(path, problem);
   }
-  // This works on dead storage too.
+  // A lazy unmount works on hung storage too.
   if (problem !== '') problem = await tried('--lazy');
   if (problem !== '') throw busy(path, problem);
   if (hasMounts && mount) await unmountCopies([mount], deadline, say);
@@ -306,8 +306,9 @@ function busy(path: string, problem: string): Failure {
 }
 
 /**
- * A lazy unmount only hides a file system that somebody works on: the cluster would find nothing left to unmount and let the other
- * node mount it too, which destroys it. It is better to have this node fenced. Where storage hangs, its users cannot be seen.
+ * Refuses a lazy unmount of a file system that is still in use. It would only be hidden: the cluster would find nothing to unmount and let
+ * the other node mount it too, which corrupts it. Fencing this node is safer. On hung storage the users cannot be seen, so the unmount is
+ * allowed.
  * @throws Failure `path-busy`.
  */
 async function requireUnused(path: string, problem: string): Promise<void> {
@@ -317,7 +318,7 @@ async function requireUnused(path: string, problem: string): Promise<void> {
   throw busy(path, users.length > 0 ? `${namesOf(users)} still there` : problem);
 }
 
-/** Not mkdir's own way of making parents: where the kernel refuses a name, Node tries it again for ever. */
+/** Avoids mkdir's `recursive` option, with which Node retries for ever if the kernel refuses a name. */
 function makeDirectory(path: string): void {
   if (isThere(path)) return;
   makeDirectory(dirname(path));

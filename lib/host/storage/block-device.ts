@@ -39,7 +39,7 @@ export function leadsTo(path: string, { numbers }: BlockDevice): boolean {
   return attempt(() => blockNumbers(path)) === numbers;
 }
 
-/** The kernel names disks in the order in which it finds them. */
+/** Finds a persistent name in /dev/disk/by-id, because kernel names depend on the order in which disks are detected. */
 function persistentLink(real: string): string | undefined {
   const directory = '/dev/disk/by-id';
   const names = namesIn(directory).filter(
@@ -49,7 +49,7 @@ function persistentLink(real: string): string | undefined {
   return name && join(directory, name);
 }
 
-/** How the device is in use, to be read after its name; undefined if it is free. Throws system errors. */
+/** Describes how the device is in use, as a phrase to follow its name. Returns undefined if it is free. Throws system errors. */
 export function deviceUse(device: BlockDevice): string | undefined {
   const { real, numbers } = device;
   const sysfs = `/sys/dev/block/${numbers}`;

@@ -23,7 +23,7 @@ export interface SlowRequest {
   readonly exited: Promise<unknown>;
   /** When its own time limit ends. */
   readonly limit: Deadline;
-  /** That of the action. */
+  /** The deadline of the action. */
   readonly deadline: Deadline;
 }
 
@@ -35,7 +35,9 @@ const writeLimitMs = 15_000;
 /** Reserved for the exit reason, ms. */
 const reportingMs = 1000;
 
-/** Waits for a request up to its limit; in a start, for a whole lease if the server works. Returns whether the server works. */
+/**
+ * Waits for a request until its limit or, during a start, for a whole lease if the server is responsive. Returns whether it is responsive.
+ */
 export async function awaitSlowRequest(request: SlowRequest, starter: StartAction | undefined): Promise<boolean> {
   const { mount, subject, exited, limit, deadline } = request;
   const endsWithin = async (ms: number) => (await raceTimeout(exited, ms, 'late')) !== 'late';
@@ -76,7 +78,7 @@ const memory = new ResourceMemory<Waiting>('nfs-wait', '', { text: 'string' });
 /** What this process waits for: services start in parallel. */
 const waits: string[] = [];
 
-/** Logs a wait, and notes it for the status. Returns what removes the note. A full /run does not fail the start. */
+/** Logs a wait and records it for `status`. Returns a function that removes the record. A full /run does not fail the start. */
 function announce({ instance, log }: StartAction, text: string): () => void {
   const note = () => {
     if (waits.length === 0) memory.forget(instance);

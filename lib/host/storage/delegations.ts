@@ -2,8 +2,8 @@ import type { Deadline } from '../../ocf/deadline';
 import { leaseSeconds } from './nfs-statistics';
 import { nfs4MountOf, onStorage, programOnStorage, waitsForLeasesOn } from './storage';
 
-// A daemon that runs into a dead node's delegation or lock (delays.ts) times out, and looks broken. So a start runs into them on its behalf.
-// Both functions do nothing outside a start, or on other storage than NFSv4.
+// A daemon that hits a dead node's delegation or lock (delays.ts) times out and appears broken. So the start action accesses the files
+// first and does the waiting. Both functions do nothing outside a start, or on storage other than NFSv4.
 
 /** Longer than this, and the start reports that it is waiting, ms. */
 const recallMs = 5000;
@@ -28,8 +28,8 @@ export async function recallDelegations(places: readonly string[], deadline: Dea
 }
 
 /**
- * The same for the files of a database, and then waits for the locks on those at its top. A lock that outlasts the lease has a live
- * holder, which is for the database to report. @throws Failure `storage-*`.
+ * Recalls the delegations on a database's files, then waits for the locks on those in its top directory. A lock that outlasts the lease has
+ * a live holder, and is left for the database to report. @throws Failure `storage-*`.
  */
 export async function awaitDatabaseFiles(directory: string, deadline: Deadline): Promise<void> {
   const mount = waitsForLeasesOn(directory) && nfs4MountOf(directory);

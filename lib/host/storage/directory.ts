@@ -7,9 +7,9 @@ import { literalPattern, pseudoPathsIn } from './submounts';
 /** Facts about a directory, shared or not, before anything is written there. */
 export interface DirectoryFacts {
   readonly kind: 'directory' | 'other' | 'absent';
-  /** Where it is when all links on the way are followed. */
+  /** The path with all symbolic links resolved. */
   readonly real: string;
-  /** As root, by the file system's own answer: false also on one that is mounted read-only or squashes root. */
+  /** Whether root can write there. False on a read-only mount or with root_squash. */
   readonly writable: boolean;
   /** Permission bits, for example 0o755. */
   readonly mode: number;
@@ -21,7 +21,10 @@ export interface DirectoryFacts {
 
 const limitMs = 10_000;
 
-/** Asks children, so that dead storage cannot block the caller. @throws Failure `storage-hung`, `command-failed`. */
+/**
+ * Inspects the directory in child processes, so that hung storage cannot block the caller. @throws Failure `storage-hung`,
+ * `command-failed`.
+ */
 export async function directoryFacts(path: string, deadline: Deadline): Promise<DirectoryFacts> {
   const stat = answered(path, await run('stat', ['-L', '-c', '%F|%a', path], { deadline, timeoutMs: limitMs }));
   const led = answered(path, await run('readlink', ['-f', path], { deadline, timeoutMs: limitMs }));
@@ -39,13 +42,13 @@ export async function directoryFacts(path: string, deadline: Deadline): Promise<
   };
 }
 
-/** Free room of a file system; `inodes` is undefined where it has no fixed number of them. */
+/** The free space of a file system. `inodes` is undefined if it has no fixed number of them. */
 export interface FreeSpace {
   readonly bytes: number;
   readonly inodes: number | undefined;
 }
 
-/** The room that is left where a path lies. @throws Failure as runOk. */
+/** Returns the free space of the file system that holds a path. @throws Failure as runOk. */
 export async function freeSpace(path: string, deadline: Deadline): Promise<FreeSpace> {
   const args = ['-B1', '--output=avail,itotal,iavail', path];
   const answer = await runOk('df', args, { deadline, timeoutMs: limitMs });
@@ -53,7 +56,7 @@ export async function freeSpace(path: string, deadline: Deadline): Promise<FreeS
   return { bytes, inodes: allInodes > 0 ? inodes : undefined };
 }
 
-/** Room that a tree takes. */
+/** The disk usage of a tree. */
 export interface TreeSize {
   readonly bytes: number;
   readonly inodes: number;
@@ -69,7 +72,7 @@ export async function treeSize(path: string, deadline: Deadline): Promise<TreeSi
   return { bytes: await measure('-B1'), inodes: await measure('--inodes') };
 }
 
-/** No answer is not the answer that nothing is there. */
+/** Throws if the command timed out or was killed, so that this is not mistaken for a missing directory. */
 function answered(path: string, result: CommandResult): CommandResult {
   if (result.code !== undefined) return result;
   if (!result.timedOut) throw new Failure('command-failed', failureText(result));

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 
 /** One line of /proc/self/mountinfo (proc(5)). */
 export interface Mount {
-  /** No other mount has it while this one lasts. */
+  /** The mount id, which is unique among the current mounts. */
   readonly id: string;
   readonly mountPoint: string;
   /** The directory of the file system that is seen at the mount point. */
@@ -19,7 +19,6 @@ export function readMounts(): Mount[] {
   return parseMounts(readFileSync('/proc/self/mountinfo', 'utf8'));
 }
 
-/** Reads the text of a mountinfo file. */
 export function parseMounts(text: string): Mount[] {
   return text
     .split('\n')
@@ -57,7 +56,7 @@ export function isClusterFileSystem(type: string): boolean {
   return clusterFileSystems.test(type);
 }
 
-/** Whether a file system is destroyed when a second node mounts it: one on a disk that keeps no locks for others. */
+/** Whether mounting the file system on a second node would corrupt it: it is on a disk, and is not a cluster file system. */
 export function isSingleNodeFileSystem({ type, source }: Mount): boolean {
   return type === 'zfs' || (source.startsWith('/dev/') && !isClusterFileSystem(type));
 }
@@ -82,7 +81,7 @@ export function isBindOf(mounts: readonly Mount[], path: string, source: string)
 
 /** mountinfo writes blanks, tabs, newlines and backslashes as octal escapes. */
 export function unescaped(text: string): string {
-  if (!text.includes('\\')) return text; // as nearly all of them, and a monitor reads them all
+  if (!text.includes('\\')) return text; // the common case, which matters because a monitor parses all mounts
   return text.replace(/\\([0-7]{3})/g, (_whole, octal: string) => String.fromCharCode(Number.parseInt(octal, 8)));
 }
 
@@ -94,7 +93,7 @@ export function isNfs(type = ''): boolean {
   return /^nfs4?$/.test(type);
 }
 
-/** Whether a file system takes no ACLs as rsync writes them, nor the capabilities of programs: BeeGFS only where its settings allow it. */
+/** Whether a file system cannot store POSIX ACLs and file capabilities. BeeGFS can only if it is configured to. */
 export function lacksAttributes(type = ''): boolean {
   return isNfs(type) || type === 'beegfs';
 }
@@ -115,5 +114,5 @@ export function fileSystemProblem(
   return { grade: 'risky', problem: `a database (${database}) on ${type}: ${why}` };
 }
 
-/** What to do about either. */
+/** The remedy for both grades of fileSystemProblem. */
 export const fileSystemAdvice = 'use a cluster file system, or a file system on shared or replicated storage';

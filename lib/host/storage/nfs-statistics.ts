@@ -16,7 +16,7 @@ export function returnedDelegations(mount: Mount): number {
   return Number(/^\s*DELEGRETURN: (\d+)/m.exec(statisticsOf(mount))?.[1] ?? 0);
 }
 
-/** Such as 4.2. */
+/** The NFS version of a mount, such as 4.2. */
 export function nfsVersion(mount: Mount): string | undefined {
   return /[\s,]vers=([\d.]+)/.exec(statisticsOf(mount))?.[1];
 }

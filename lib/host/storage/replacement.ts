@@ -18,11 +18,11 @@ export interface Replacement {
   readonly isGrowing: boolean;
 }
 
-/** How long nothing must have changed there, ms: xcatconfig makes keys and signs them in between. */
+/** How long the content must stay unchanged to count as complete. xcatconfig pauses between generating keys and signing them. */
 const quietMs = 30_000;
 const mostFiles = 10_000;
 const mostBytes = 200 * 1024 * 1024;
-/** What a step on the shared directory may take; the whole is bounded by the caller. */
+/** The timeout of one step on the shared directory. The caller limits the total. */
 const copyMs = 30_000;
 
 /** What has taken the place of a link while the local original waits beside it; undefined where nothing has. Local disk only. */
@@ -30,11 +30,11 @@ export function replacementAt({ path, by }: Attachment, now = Date.now()): Repla
   if (by !== 'symlink' || !isThere(asidePath(path))) return undefined;
   const there = lstatSync(path, { throwIfNoEntry: false });
   if (there) return there.isDirectory() ? survey(path, now) : undefined;
-  // Removed a moment ago, it is about to be made anew.
+  // A link that was just removed is probably about to be replaced by a directory.
   return isRecent(lstatSync(dirname(path)).ctimeMs, now) ? { size: 'nothing', isGrowing: true } : undefined;
 }
 
-/** Looks at no more of it than could be copied. */
+/** Measures a tree, and stops as soon as it is too large to copy. */
 function survey(top: string, now: number): Replacement {
   let files = 0;
   let bytes = 0;
@@ -56,15 +56,15 @@ function below(path: string): string[] {
   return readdirSync(path).map((name) => join(path, name));
 }
 
-/** By the clock of this host, which may have been set meanwhile. */
+/** Uses the absolute difference, because the clock may have been set meanwhile. */
 function isRecent(timeMs: number, now: number): boolean {
   return Math.abs(now - timeMs) < quietMs;
 }
 
 /**
- * Takes what stands in a link's place into the shared data, whole: copied beside the former content, which it then replaces and
- * which stays as NAME.xcatha-before. What was copied waits as PATH.xcatha-copied. Killed anywhere, it can be repeated. The caller
- * owns the data. @throws Failure `storage-*`; system errors.
+ * Copies the directory that has replaced a link into the shared data. The previous shared content is kept as NAME.xcatha-before, and the
+ * local directory as PATH.xcatha-copied. It can be repeated after a kill at any point. The caller must own the data. @throws Failure
+ * `storage-*`; system errors.
  */
 export async function adoptReplacement(attachment: Attachment, directory: string, deadline: Deadline): Promise<void> {
   const { path } = attachment;
@@ -74,8 +74,8 @@ export async function adoptReplacement(attachment: Attachment, directory: string
 }
 
 /**
- * Copies a local directory to its place on the shared one, whole or not at all; what was there stays as NAME.xcatha-before. The
- * caller owns the data. @throws Failure `storage-*`; system errors.
+ * Copies a local directory atomically into the shared directory, and keeps the previous content as NAME.xcatha-before. The caller must own
+ * the data. @throws Failure `storage-*`; system errors.
  */
 export async function copyIn({ path, source }: Attachment, directory: string, deadline: Deadline): Promise<void> {
   const incoming = `${source}.xcatha-incoming`;
@@ -83,7 +83,7 @@ export async function copyIn({ path, source }: Attachment, directory: string, de
     const { code, stderr } = await programOnStorage(directory, words, deadline, copyMs);
     if (code !== 0) throw new Error(errorLine(stderr) || `${words[0]} ended with ${code}`);
   };
-  await step('rm', '--recursive', '--force', '--one-file-system', '--', incoming); // half a copy of ours
+  await step('rm', '--recursive', '--force', '--one-file-system', '--', incoming); // an incomplete earlier copy
   await step('mkdir', '--parents', '--', dirname(source));
   // A chroot of dhcpd, as on SUSE, may have /proc mounted in it.
   await step('cp', '--archive', '--one-file-system', '--no-target-directory', '--', path, incoming);
@@ -91,7 +91,7 @@ export async function copyIn({ path, source }: Attachment, directory: string, de
   await onStorage(directory, { op: 'replace', path: source, by: incoming }, deadline, copyMs);
 }
 
-/** Ends what `takeIn` was killed in the middle of, on this node or another one: what was copied whole is the data. @throws Failure `storage-*`. */
+/** Finishes an `adoptReplacement` that was killed on any node after its copy was complete. @throws Failure `storage-*`. */
 export async function finishReplacements(
   directory: string,
   attachments: readonly Attachment[],

@@ -24,11 +24,14 @@ import { encodeLossless } from '../files/lossless-text';
 import { freeName, isThere, successorPath } from '../files/paths';
 import { mountOf, readMounts } from './mounts';
 
-/** What this program's own child does on shared storage. Every write is whole and on the disk, or not there at all; but see overwrite. */
+/** The requests that this program's own child process performs on shared storage. Writes are atomic and durable, except for `overwrite`. */
 export type ChildRequest =
   /** Replaces a file, which keeps its owner and mode, making its directory when it is missing. */
   | ({ readonly op: 'write' } & NewText)
-  /** Puts the whole directory `by` in the place of another, which stays as NAME.xcatha-before. Without `by`: ends a killed one. */
+  /**
+   * Replaces a directory with the complete directory `by`, and keeps the old one as NAME.xcatha-before. Without `by`, finishes an
+   * interrupted replacement.
+   */
   | { readonly op: 'replace'; readonly path: string; readonly by?: string }
   /** Opens each file at or below these paths for writing, and changes none: an NFS server first recalls the delegations on it. */
   | { readonly op: 'recall'; readonly paths: readonly string[] }
@@ -41,7 +44,7 @@ interface NewText {
   readonly text: string;
 }
 
-/** The child's whole life: does the one request given as JSON text and returns the answer as JSON text. Never throws. */
+/** The main function of the child: performs one JSON request and returns the JSON answer. Never throws. */
 export function serveStorageRequest(text: string): string {
   try {
     const request = JSON.parse(text) as ChildRequest & { readonly expires: number };
@@ -56,7 +59,7 @@ export function serveStorageRequest(text: string): string {
   }
 }
 
-/** Temporary files bear the name of their node: two never share one, and the next write removes what a killed one has left. */
+/** Identifies this node in temporary file names, so that nodes never share one and the next write removes what a killed one has left. */
 function thisNode(): string {
   return readLocalFile('/etc/machine-id')?.trim() || 'node';
 }
@@ -116,7 +119,7 @@ function requireFresh(expired: () => boolean): void {
   if (expired()) throw new Error('the request was too old when the storage answered');
 }
 
-/** Three renames: a successor that is found is complete, and the remaining renames are to be done. */
+/** Replaces a directory in three renames. An existing successor is complete, so its interrupted replacement is finished first. */
 function replace(path: string, by: string | undefined, expired: () => boolean): void {
   requireFresh(expired);
   const successor = successorPath(path);

@@ -19,15 +19,15 @@ type StorageRequest =
   | { readonly op: 'read'; readonly path: string }
   /** What each path is; links are followed. */
   | { readonly op: 'kinds'; readonly paths: readonly string[] }
-  /** Writes over the beginning of a file that is there. Not in one step, and durable only with `sync`: for frequent writes. */
+  /** Overwrites the beginning of an existing file, for frequent writes. It is not atomic, and durable only with `sync`. */
   | { readonly op: 'overwrite'; readonly path: string; readonly text: string; readonly sync?: boolean }
-  /** Removes a file; one that is not there is already removed. */
+  /** Removes a file, if it exists. */
   | { readonly op: 'remove'; readonly path: string }
   | ChildRequest;
 
 type PathKind = 'directory' | 'file' | 'other' | 'absent';
 
-/** What the answers hold; those that are not here hold nothing. */
+/** The result of each operation. The other operations return an empty object. */
 interface Answers {
   readonly read: { readonly text: string | null };
   readonly kinds: { readonly kinds: readonly PathKind[] };
@@ -37,12 +37,12 @@ interface Answers {
 type StorageAnswer<Op extends string> = Op extends keyof Answers ? Answers[Op] : object;
 
 /**
- * The only way to a shared directory. Dead storage blocks any process that touches it for ever, even against SIGKILL: so a child
- * process does it, under a time limit, and one that does not answer is not waited for. While such a child hangs, the
- * storage counts as hung and no second one is started: at most one is left behind for a directory.
+ * Performs a request on a shared directory; all access goes through here. Dead storage blocks a process for ever, even against SIGKILL, so
+ * a child process does the work and is abandoned after a timeout. While that child hangs, the storage counts as hung and no second child is
+ * started.
  *
- * @throws Failure `storage-hung` when it does not answer in time, `storage-delayed` when an NFSv4 server works but holds this request back,
- * `storage-full` when there is no room for what is to be written, `storage-error` when it answers with another system error.
+ * @throws Failure `storage-hung` on a timeout, `storage-delayed` if a responsive NFSv4 server delays this request, `storage-full` if there
+ * is no space, `storage-error` for any other system error.
  */
 export async function onStorage<R extends StorageRequest>(
   directory: string,
@@ -64,7 +64,7 @@ function failureOf(directory: string, error: string): Failure {
   return new Failure('storage-full', `no space is left in ${directory} (${error}); free some there`);
 }
 
-/** Runs a program of the system on the shared directory, bounded in the same way. @throws Failure `storage-hung`, `storage-delayed`. */
+/** Runs a program on the shared directory, with the same protection as onStorage. @throws Failure `storage-hung`, `storage-delayed`. */
 export function programOnStorage(
   directory: string,
   words: readonly string[],
@@ -111,7 +111,7 @@ async function boundedChild(
   const limit = deadline.within(ms);
   const mount = nfs4MountOf(directory);
   let isDelayed = false;
-  // On NFSv4 the second half of the time also shows whether the server works.
+  // On NFSv4, the second half of the timeout is also used to test whether the server is responsive.
   const overtime = async (exited: Promise<unknown>) => {
     const { awaitSlowRequest } = await import('./delays.js');
     isDelayed = mount !== undefined && (await awaitSlowRequest({ mount, subject, exited, limit, deadline }, starter));
@@ -125,7 +125,7 @@ async function boundedChild(
   throw isDelayed ? delayed(subject) : hung(directory, `no answer within ${ms} ms`);
 }
 
-/** A monitor is only degraded by it: a restart would wait for the same file. */
+/** This failure only degrades a monitor, because a restart would wait for the same file. */
 function delayed(subject: string): Failure {
   const text = `the NFS server delays access to ${subject}; a failed client may hold a delegation until its lease expires`;
   return new Failure('storage-delayed', text, ReturnCode.generic, ReturnCode.degraded);
@@ -135,7 +135,7 @@ function hung(directory: string, detail: string): Failure {
   return new Failure('storage-hung', `the storage under ${directory} hangs (${detail}); check it and its network`);
 }
 
-/** How a program is called that does what is asked, and what its answer means. */
+/** The command that performs a request, and the parser of its result. */
 interface Tool {
   readonly command: readonly string[];
   readonly input?: string;
@@ -143,8 +143,8 @@ interface Tool {
 }
 
 /**
- * What monitors ask is done by the smallest tools of the system, the rest by this program (storagechild.ts), which starts slower.
- * On NFSv4, files are opened with O_DIRECT: from 4.1 on this node then gets no delegation, which would delay the next one after a crash.
+ * Monitors' requests use small system tools. The others use this program (storage-child.ts), which starts more slowly. On NFSv4, files are
+ * opened with O_DIRECT: from version 4.1 this node then gets no delegation, which would delay the next node after a crash.
  */
 export function toolFor(request: StorageRequest, limit: number): Tool {
   switch (request.op) {
@@ -178,7 +178,7 @@ export function toolFor(request: StorageRequest, limit: number): Tool {
     default:
       return {
         command: selfCommand(['storage']),
-        // By its standard input: what is written may be long, and is not for everybody's eyes.
+        // Pass the request on standard input, because the text may be long or secret.
         input: JSON.stringify({ ...request, expires: uptimeSeconds() + limit / 1000 }),
         read: ({ stdout }) =>
           withFields<object>(jsonValue(stdout), {}) ?? { error: 'the child process for the storage was killed' },
@@ -186,7 +186,7 @@ export function toolFor(request: StorageRequest, limit: number): Tool {
   }
 }
 
-/** ENOENT and ENOTDIR mean that it is not there; with any other error that is unknown. */
+/** Only ENOENT and ENOTDIR prove that a path does not exist. */
 function isAbsence(complaint: string): boolean {
   return /: (No such file or directory|Not a directory)$/m.test(complaint);
 }
@@ -200,7 +200,7 @@ function kindsOf(paths: readonly string[], { stdout, stderr }: ChildResult): obj
   if (unknown) return { error: unknown };
   const lines = stdout.split('\n').filter((line) => line !== '');
   const absences = stderr.split('\n').filter((line) => line !== '');
-  // An answer for some of the paths only, for lack of space, does not mean that the others are absent.
+  // Output that was truncated by a full /run must not be taken to mean that the other paths are absent.
   if (lines.length + absences.length < paths.length) return { error: 'no answer (is there no room left in /run?)' };
   const found = new Map(lines.map((line) => [line.slice(line.indexOf(':') + 1), line] as const));
   return { kinds: paths.map((path) => kindOf(found.get(path))) };
@@ -216,7 +216,7 @@ const stuckPrefix = 'storage+';
 
 /** The child that still waits for the storage under a directory, whichever action left it behind; undefined when there is none. */
 export function stuckChild(directory: string): ProcessIdentity | undefined {
-  if (!remembersWithPrefix(stuckPrefix)) return undefined; // as nearly always, and cheaper to see than the mounts are to read
+  if (!remembersWithPrefix(stuckPrefix)) return undefined; // the common case, and cheaper to check than the mount table
   const record = stuckRecord(directory);
   const known = asIdentity(recall(record));
   if (known && stillRuns(known)) return known;
@@ -224,25 +224,25 @@ export function stuckChild(directory: string): ProcessIdentity | undefined {
   return undefined;
 }
 
-/** Remembers that a child does not end, so that no other one is sent after it. Throws system errors. */
+/** Records a hung child, so that no further one is started. Throws system errors. */
 export function rememberStuckChild(directory: string, pid: number): void {
   const child = identify(pid);
   if (child) remember(stuckRecord(directory), child);
 }
 
-/** Under which name it is remembered: one for all directories of a file system, since all of it hangs. */
+/** The run state name for a hung child. All directories of a file system share it, since the whole file system hangs. */
 export function stuckRecord(directory: string): string {
   const mount = mountBehindLinks(readMounts(), directory);
   // On the local disk each directory has its own record: a local disk that hangs stops the node anyway.
   return `${stuckPrefix}${mount && mount.mountPoint !== '/' ? mount.device : directory.replaceAll('/', '+')}`;
 }
 
-/** The mount that a path leads to by links on the root file system; what lies on any other one is not touched. */
+/** Returns the mount that a path leads to. Only links on the root file system are followed, so no other file system is accessed. */
 export function mountBehindLinks(mounts: readonly Mount[], path: string): Mount | undefined {
   return followLinks(mounts, path).mount;
 }
 
-/** The same path as the mount table spells it. */
+/** Resolves a path in the same way, so that it can be compared with the mount table. */
 export function pathBehindLinks(mounts: readonly Mount[], path: string): string {
   return followLinks(mounts, path).path;
 }

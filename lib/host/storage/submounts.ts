@@ -40,7 +40,7 @@ export function pseudoMountsBelow(directory: string, mounts: readonly Mount[] = 
   return outermost(mountsBelow(mounts, pathBehindLinks(mounts, directory)).filter(isPseudo));
 }
 
-/** Their mount points as seen from the directory, each with a leading slash. */
+/** Returns the mount points of those pseudo file systems relative to the directory, each with a leading slash. */
 export function pseudoPathsIn(directory: string, mounts: readonly Mount[] = readMounts()): string[] {
   const top = pathBehindLinks(mounts, directory);
   return pseudoMountsBelow(top, mounts).map(({ mountPoint }) => mountPoint.slice(top.length));

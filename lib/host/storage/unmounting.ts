@@ -82,7 +82,7 @@ export async function unmountCopies(originals: readonly Mount[], deadline: Deadl
   }
 }
 
-/** One process of each other mount namespace that root has made; those in a user namespace are their user's own business. */
+/** Returns one process for each other mount namespace that root has created. Namespaces inside a user namespace are ignored. */
 function otherNamespaces(): number[] {
   const link = (pid: number, name: string) => attempt(() => readlinkSync(`/proc/${pid}/${name}`));
   const users = link(process.pid, 'ns/user');
@@ -112,7 +112,7 @@ export function imageOf(device: string): string | undefined {
   return loop === undefined ? undefined : readLocalFile(`/sys/block/${loop}/loop/backing_file`)?.trim();
 }
 
-/** Politely, then by force, as the cluster's Filesystem does it; never the command that has called us. */
+/** Ends the processes that use a path with SIGTERM and then SIGKILL, as the Filesystem agent does. Our own ancestors are spared. */
 export async function endProcessesUsing(path: string, deadline: Deadline, say: Say): Promise<void> {
   const spared = ancestors();
   const users = () => processesUsing([path]).filter((pid) => !spared.includes(pid));

@@ -10,26 +10,29 @@ export interface Attempt {
   /** This node. */
   readonly self: string;
   readonly action: 'off' | 'reboot';
-  /** When the fencer started the agent, in ms since 1970; undefined where a person did. */
+  /** When the fencer started the agent, in ms since 1970; undefined if it was run by hand. */
   readonly startedAt: number | undefined;
 }
 
-/** From the fencer's choice of a level until it starts the agent, without delays. The CIB's time has whole seconds. */
+/**
+ * The longest time from the fencer's choice of a level to the agent's start, without configured delays. It allows for the CIB's timestamp
+ * having whole seconds.
+ */
 const launchMs = 4000;
 
 const outdated = 'this attempt may have begun before its fencing level was repaired; the next one can succeed';
 
 /**
- * Why the arbiter must refuse an attempt. Pacemaker retries a refused fencing at once, and each attempt keeps the level that it began
- * with. So one is likely to be under way when the level is repaired: it still ends with the arbiter, although the CIB no longer says so.
+ * Returns why the arbiter must refuse an attempt, if it must. Pacemaker retries a refused fencing at once, and each attempt keeps the level
+ * that it began with. So an attempt is likely to be in progress when the level is repaired, and still has the arbiter as its last device.
  */
 export function whyRefuse(cib: Cib, { target, self, action, startedAt }: Attempt): string | undefined {
   const fencing = readFencing(cib);
   const reason = whyConsentIsUnsafe(fencing, target, self);
   if (startedAt === undefined) return reason;
-  // In a level with several devices the fencer asks for "off", so here no device follows.
+  // In a level with several devices the fencer asks for "off", so "reboot" means that no device follows the arbiter.
   if (action === 'reboot') return reason ?? outdated;
-  // Where nodes are powered off (stonith-action=off), only the time can tell. A refused "off" ends its attempt.
+  // With stonith-action=off, only the timing reveals an outdated attempt. A refused "off" ends its attempt.
   const memory = `fencing-refused+${encodeURIComponent(target)}`;
   if (reason !== undefined) {
     remember(memory, true);

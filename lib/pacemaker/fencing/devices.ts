@@ -10,7 +10,7 @@ import {
   valuesOf,
 } from '../cib';
 
-/** In place of a node's name: the device fences every node, and knows by itself which is which (pcmk_host_map helps it). */
+/** Used instead of a node name for a device that can fence any node and identifies the target itself, or by pcmk_host_map. */
 export const everyNode = 'all';
 
 export const arbiterId = 'fence-xcatha';
@@ -44,7 +44,7 @@ export function fenceId(node: string): string {
  */
 export type DeviceKind = 'power' | 'watchdog' | 'kdump' | 'storage' | 'arbiter';
 
-/** What a device's agent, or its disk, says of it. */
+/** Properties of a device, read from its agent's meta-data or its SBD disk. */
 export interface Traits {
   readonly cutsStorage: boolean;
   /** A node has to register with the storage before it may use it. */
@@ -53,7 +53,7 @@ export interface Traits {
   readonly msgwaitMs?: number | undefined;
 }
 
-/** The traits of the devices whose agents could be asked, by their ids. */
+/** The traits by device id, for the devices whose agents could be queried. */
 export type KnownTraits = Readonly<Record<string, Traits | undefined>>;
 
 /** A fencing device, registered or about to be. */
@@ -90,7 +90,7 @@ export function readDevices(cib: Cib, traits: KnownTraits = {}): Device[] {
   return isImplicit ? [...configured, newDevice(watchdogId, 'fence_watchdog', {})] : configured;
 }
 
-/** A device as it is right after its registration. */
+/** Returns a device in the state that it has right after registration. */
 export function newDevice(
   id: string,
   agent: string,

@@ -23,10 +23,10 @@ export async function isToBeFenced(): Promise<boolean> {
 export type NodeGuarantee =
   /** It is not online, and no fencing of it is pending. */
   | 'dead'
-  /** It has nothing of a resource that is just starting here: its stop on every other node has succeeded, or that one was fenced. */
+  /** It runs no part of the resource that is starting here: either the stop succeeded there, or the node was fenced. */
   | 'clear';
 
-/** Whether the cluster guarantees that. Never without fencing. */
+/** Whether the cluster guarantees `that` for the node. Always false without fencing. */
 export async function clusterGuarantees(node: string, that: NodeGuarantee, deadline: Deadline): Promise<boolean> {
   const state = await stateIfKnown(deadline);
   return state !== undefined && stateGuarantees(state, node, that);

@@ -9,7 +9,7 @@ import { deviceOf, type Fencing, levelsFor } from './topology';
 export function missingParameters(fencing: Fencing, device: Device): Record<string, string> {
   const { pcmk_reboot_timeout: timeout, pcmk_reboot_retries: retries, pcmk_reboot_action: action } = device.params;
   const neededMs = sbdTimeoutMs(device) ?? 0;
-  // A node that SBD has told to power off is not there to hear the "on".
+  // A node that SBD has powered off cannot receive the "on".
   const resets = isSbd(device) && fencing.reboots && (action ?? 'reboot') === 'reboot';
   const wanted = {
     pcmk_off_action: resets ? 'reboot' : undefined,
@@ -34,14 +34,14 @@ export function timeoutMs(fencing: Fencing, { params }: Device, action: 'off' | 
   return durationMs(params[`pcmk_${action}_timeout`] ?? '') ?? fencing.timeoutMs;
 }
 
-/** How long a node may have to wait, after the arbiter has consented, before its device acts. */
+/** The longest delay between the arbiter's consent and the action of the fencing device. */
 export function longestDelayMs(fencing: Fencing): number {
   const levels = fencing.nodes.flatMap(({ name, isClusterNode }) => (isClusterNode ? levelsFor(fencing, name) : []));
   const delays = levels.map(({ devices }) => devices.reduce((sum, id) => sum + delayMs(deviceOf(fencing, id)), 0));
   return Math.max(0, ...delays) + fencing.priorityDelayMs;
 }
 
-/** Pacemaker's own delay, where pcmk_delay_max limits pcmk_delay_base, which may have a value for each node; and the agent's. */
+/** Adds the agent's delay to Pacemaker's. pcmk_delay_max caps pcmk_delay_base, which may have a value for each node. */
 function delayMs(device: Device | undefined): number {
   const { pcmk_delay_max: max = '', pcmk_delay_base: base = '', delay = '' } = device?.params ?? {};
   const bases = base.split(/[;\s]+/).map((entry) => durationMs(entry.split(':').at(-1) ?? '') ?? 0);

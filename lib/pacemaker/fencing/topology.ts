@@ -37,7 +37,7 @@ export interface Fencing {
   readonly priorityDelayMs: number;
 }
 
-/** A cluster of which nothing is known, with Pacemaker's defaults. */
+/** An empty configuration with Pacemaker's defaults. */
 export const defaultFencing: Fencing = {
   devices: [],
   levels: [],
@@ -137,7 +137,7 @@ function posixPattern(pattern: string): RegExp | undefined {
   }
 }
 
-/** Whether a level has a device that only decides. */
+/** Whether a level includes an arbiter. */
 export function hasArbiter(fencing: Fencing, level: Level): boolean {
   return level.devices.some((id) => deviceOf(fencing, id)?.kind === 'arbiter');
 }
@@ -147,15 +147,15 @@ function behindArbiter(fencing: Fencing, { devices }: Level): string[] {
   return devices.slice(devices.findIndex((id) => deviceOf(fencing, id)?.kind === 'arbiter') + 1);
 }
 
-/** Whether a level can succeed with an arbiter's consent as its last word. A device that does not exist makes its level fail. */
+/** Whether a level can succeed on the arbiter's consent alone. A device that does not exist makes its level fail. */
 export function succeedsWithoutFencing(fencing: Fencing, level: Level): boolean {
   const isIdle = (device: Device | undefined): boolean => device !== undefined && !actsOnTarget(device);
   return hasArbiter(fencing, level) && behindArbiter(fencing, level).every((id) => isIdle(deviceOf(fencing, id)));
 }
 
 /**
- * Why the arbiter, running on `self`, must not consent to the fencing of a node: Pacemaker could take that consent for the fencing itself. The arbiter is not
- * told in which level it is asked, so one void level is enough.
+ * Returns why the arbiter on `self` must not consent to fencing a node: Pacemaker could take the consent for a completed fencing. The
+ * arbiter is not told which level is running, so one level without a real device is enough.
  */
 export function whyConsentIsUnsafe(fencing: Fencing, node: string, self: string): string | undefined {
   // When a node fences itself, Pacemaker takes the result of the first device for that of the whole level.

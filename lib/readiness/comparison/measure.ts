@@ -9,7 +9,7 @@ import type { Scope } from './scope';
 /** Values by name. What a node does not have is left out. */
 export type Values = Readonly<Record<string, string>>;
 
-/** Digests of what stays on a node. */
+/** Digests of a node's local files. */
 export interface Digests {
   /** By source, as the synclist has it. */
   readonly synclists: Values;
@@ -22,7 +22,7 @@ export interface Digests {
 /** Where xcatd loads plugins, table definitions and monitoring plugins from. */
 const pluginDirectories = ['plugin', 'schema', 'monitoring'].map((kind) => `/opt/xcat/lib/perl/xCAT_${kind}`);
 
-/** The digests of this node. Some are of secrets: only root may see them. */
+/** Computes this node's digests. Some are of secrets, so only root may see them. */
 export async function measure({ sources, users, following }: Scope, deadline: Deadline): Promise<Digests> {
   const plugins = pluginDirectories
     .flatMap((directory) => namesIn(directory).map((name) => join(directory, name)))
@@ -45,7 +45,7 @@ export function forwarding(): Values {
   return valuesOf(settings, (name) => readLocalFile(`/proc/sys/${name.replaceAll('.', '/')}`)?.trim() ?? '0');
 }
 
-/** Through the name service: the accounts may be in LDAP. */
+/** Looks up home directories with getent, since the accounts may be in LDAP. */
 export async function homeDirectories(users: readonly string[], deadline: Deadline): Promise<Map<string, string>> {
   if (users.length === 0) return new Map();
   const { stdout, timedOut } = await run('getent', ['passwd', ...users], { deadline, timeoutMs: 10_000 });

@@ -47,7 +47,7 @@ interface State {
   readonly measurementDue: number;
 }
 
-/** A request of `check`: nothing is put off. On the active node it has read the scope itself. */
+/** A request from `check` to measure everything now. On the active node, `check` has read the scope itself. */
 export interface Demand {
   readonly scope?: Scope | undefined;
 }

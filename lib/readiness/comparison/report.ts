@@ -15,7 +15,7 @@ import type { Scope } from './scope';
 // from each other's public keys.
 
 const reportAttribute = 'xcatha-compare';
-/** Apart from the report, which is long and seldom changes: Pacemaker logs every new value. */
+/** The time has its own attribute, because Pacemaker logs every new value and the report is long and seldom changes. */
 const timeAttribute = 'xcatha-compare-time';
 const curve = 'prime256v1';
 
@@ -35,7 +35,7 @@ export interface Report {
 
 const values = mapOf(line);
 
-/** The names of users become arguments of getent. */
+/** User names are validated because they become arguments of getent. */
 const reportShape = fields<Report>({
   at: number,
   key: line,
@@ -60,7 +60,10 @@ export function newKeyPair(): KeyPair {
   return { private: ecdh.getPrivateKey('base64'), public: ecdh.getPublicKey('base64') };
 }
 
-/** Digests that equal those which the owner of `peerKey` makes for us of the same files, and that tell nobody else anything. */
+/**
+ * Keys the digests with the secret shared with the owner of `peerKey`. Equal files give equal digests on both nodes, and others learn
+ * nothing from them.
+ */
 export function keyedDigests(digests: Digests, own: KeyPair, peerKey: string): Digests {
   const ecdh = createECDH(curve);
   ecdh.setPrivateKey(own.private, 'base64');
@@ -99,7 +102,7 @@ export function publishReport(report: Report, deadline: Deadline): Promise<void>
   return publishRecord(reportAttribute, report, deadline);
 }
 
-/** Says that this node's report was true at a time, in seconds since 1970. @throws Failure as runOk. */
+/** Confirms that this node's report was still valid at time `at`, in seconds since 1970. @throws Failure as runOk. */
 export function confirmReport(at: number, deadline: Deadline): Promise<void> {
   return publishAttribute(timeAttribute, String(at), deadline);
 }

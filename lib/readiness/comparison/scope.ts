@@ -55,7 +55,7 @@ export function imageSynclists(tables: TableRows): { readonly path: string; read
     .filter(({ path }) => path.startsWith('/'));
 }
 
-/** Names of hosts are among them, but have no account and so no credentials. */
+/** The non-root names that the policy table allows. They include host names, which have no account and so no credentials. */
 export function policyUsers(tables: TableRows): string[] {
   return enabledRows(tables, 'policy')
     .filter(({ rule = '' }) => !/deny/i.test(rule))
@@ -69,7 +69,7 @@ async function defaultSynclists(installdir: string, directory: string, deadline:
   return (await programOnStorage(directory, words, deadline, storageLimitMs)).stdout.split('\n').filter(Boolean);
 }
 
-/** xCAT fails on a synclist that is missing or is no file; here it names nothing. */
+/** Returns an empty text if the synclist is missing or not a file, although xCAT would fail on it. */
 async function readSynclist(path: string, directory: string, deadline: Deadline): Promise<string> {
   return (await programOnStorage(directory, ['/bin/cat', '--', path], deadline, storageLimitMs)).stdout;
 }

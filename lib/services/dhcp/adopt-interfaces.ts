@@ -8,8 +8,9 @@ import { hasEntriesByName, wrongInterfaces } from './attributes';
 import { activePlacement } from './placement';
 
 /**
- * Enters this node's interface names in xCAT's tables. The set-up cannot: when the second node joins, no xcatd runs. Between nodes with the
- * same names, xCAT is asked only at the first start, and before it regenerates the DHCP configuration. Needs a running xcatd.
+ * Enters this node's interface names in xCAT's tables. The set-up cannot do that, because no xcatd runs when the second node joins. If the
+ * nodes have the same names, the tables are read only at the first start and before the DHCP configuration is regenerated. Needs a running
+ * xcatd.
  * @throws Failure `xcat-table`, `xcat-change`, `storage-*`.
  */
 export async function adoptInterfaces(

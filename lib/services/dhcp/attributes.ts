@@ -42,7 +42,7 @@ export function wrongInterfaces(
   const defined = [...hosts[0].addresses, ...extra].filter(({ ip }) =>
     networks.some((row) => networkContains(row, ip)),
   );
-  // A further address may be in a public network, where nobody has asked for DHCP.
+  // An extra virtual address may be in a public network, where DHCP is not wanted.
   const hasRange = ({ ip }: HeldAddress) => networks.some((row) => networkContains(row, ip) && row.dynamicrange);
   // wrongSiteAttributes reports aliases.
   const value = (siteValue(tables, 'dhcpinterfaces') || siteValue(tables, 'dhcpinterface')).replace(/:\d+\b/g, '');
@@ -63,7 +63,10 @@ export function wrongInterfaces(
   ];
 }
 
-/** Whether only nodelist and /etc/hosts can tell whom some interfaces are for. Both grow with the site. */
+/**
+ * Whether an interface attribute has entries for named hosts or groups. Resolving them needs nodelist and /etc/hosts, which grow with the
+ * site.
+ */
 export function hasEntriesByName(tables: TableRows): boolean {
   const parts = interfaceAttributes.flatMap((attribute) => parseInterfaceEntries(siteValue(tables, attribute)));
   return parts.some(({ whose = '' }) => /[a-z]/i.test(whose));
@@ -81,7 +84,7 @@ export function wrongGateways(tables: TableRows, { virtual, forwards }: Placemen
   });
 }
 
-/** The reverse of both, for the host that keeps xCAT. The names of the interfaces stay: that host needs them too. */
+/** Reverses wrongInterfaces and wrongGateways, for the host that keeps xCAT. The interface names stay, since that host needs them too. */
 export function withoutVirtualAddresses(
   tables: TableRows,
   virtual: readonly [VirtualAddress, ...VirtualAddress[]],

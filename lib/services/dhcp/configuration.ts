@@ -64,7 +64,7 @@ function identifyIsc(text: string, identify: Identify): string {
 interface KeaScope {
   readonly parent: KeaScope | undefined;
   subnet?: Address & { readonly end: number };
-  /** Just inside its list option-data. */
+  /** The position just inside its option-data list. */
   optionsAt?: number;
   hasIdentifier?: boolean;
 }

@@ -27,7 +27,7 @@ const iscFiles = [
   '/etc/default/isc-dhcp-server',
 ];
 
-/** ISC dhcpd or Kea: which of them xCAT works with is known once its site table can be read. */
+/** ISC dhcpd or Kea. Which one xCAT uses is known only once the site table can be read. */
 export const dhcpd: Service = {
   units: () => [...dhcpUnits('isc'), ...dhcpUnits('kea')],
   candidates: (on) => [iscUnit, kea.server].flatMap((names) => unitNames(names, on)),
@@ -35,8 +35,8 @@ export const dhcpd: Service = {
   supervisor: 'systemd',
   critical: true,
   udp: [67],
-  // Debian's unit is an init script. systemd would not notice the daemon's end, and a stop would signal only a process that it knows: not
-  // the IPv6 server, and not one that was started without these settings.
+  // Debian's unit wraps an init script. Without these settings systemd would not notice the daemon's exit, and a stop would signal only the
+  // process that it knows: neither the IPv6 server nor one that was started without them.
   settings: { 'isc-dhcp-server': ['PIDFile=/run/dhcpd.pid', 'RemainAfterExit=no', 'KillMode=control-group'] },
   hooks: serverHooks,
   data: {
@@ -62,12 +62,12 @@ export const dhcpd: Service = {
 };
 
 /**
- * The server does not start on a passive node. makedhcp restarts ISC dhcpd and reloads Kea: before either reads its configuration, the
- * virtual addresses are put into it.
+ * Returns hooks that keep the server from starting on a passive node, and add the virtual addresses to its configuration before it is read.
+ * makedhcp restarts ISC dhcpd but reloads Kea, so Kea needs a reload hook too.
  */
 function serverHooks(unit: string): string[] {
   const condition = `ExecCondition=${hookCommand('dhcp-condition')}`;
-  // -: the server starts even if this fails.
+  // With the `-` prefix, the server starts even if the hook fails.
   const correct = (backend: DhcpBackend) => `-${hookCommand('dhcp', backend)}`;
   if (unitNames(iscUnit).includes(unit)) return [condition, `ExecStartPre=${correct('isc')}`];
   if (!unitNames(kea.server).includes(unit)) return [];
@@ -75,34 +75,34 @@ function serverHooks(unit: string): string[] {
   return [condition, `ExecStartPre=${correct('kea')}`, ...reload.map((line) => `ExecReload=${line}`)];
 }
 
-/** The units of a DHCP server that this node has, the one that serves IPv4 first; none when that one is not installed. */
+/** Returns the installed units of a DHCP server, the IPv4 server first. Empty if that one is not installed. */
 export function dhcpUnits(backend: DhcpBackend): string[] {
   return installedUnits(backend === 'isc' ? [iscUnit] : kea.units);
 }
 
-/** Where makedhcp talks to ISC dhcpd, which greets whoever connects (omapi). */
+/** The OMAPI port, through which makedhcp talks to ISC dhcpd. The server sends a greeting on every connection. */
 const omapi = { host: '127.0.0.1', port: 7911 };
 /** While makedhcp adds thousands of hosts, ISC dhcpd waits for the disk at each of them. */
 const answerMs = 30_000;
 
-/** Asks both servers of this node where xCAT's own commands reach them. */
+/** Queries both DHCP servers on the control ports that xCAT's commands use. */
 export function askControlPorts(limitMs: number): Promise<(Awaited<ReturnType<typeof probeSocket>> | undefined)[]> {
   return Promise.all([probeSocket(omapi, '', limitMs), kea.ask(limitMs)]);
 }
 
-/** Whether the server hangs; nothing is known of one that has no control port. */
+/** Returns a failure if the server hangs. A server without a control port cannot be checked. */
 async function hangProblem(_site: SiteTable, deadline: Deadline, limitMs = answerMs): Promise<Failure | undefined> {
   if (!(await askControlPorts(deadline.limit(limitMs))).includes('silent')) return undefined;
   return new Failure('dhcp-silent', 'dhcpd accepts connections of makedhcp and does not answer: it hangs');
 }
 
-/** The DHCP server that site.dhcpbackend (`asked`: auto, isc, kea or nothing) means on this node. */
+/** Returns the DHCP server that site.dhcpbackend (`asked`: auto, isc, kea or unset) selects on this node. */
 export function wantedDhcp(asked: string | undefined, usual: DhcpBackend = thisDistribution().dhcp): DhcpBackend {
   const word = asked?.trim().toLowerCase();
   return word === 'isc' || word === 'kea' ? word : usual;
 }
 
-/** The same, but where that one is not installed and the other is, the other; `note` says why. */
+/** Like wantedDhcp, but falls back to the other server if only that one is installed. `note` explains a fallback. */
 export function chooseDhcp(
   asked: string | undefined,
   { name, dhcp }: Pick<Distribution, 'name' | 'dhcp'> = thisDistribution(),

@@ -8,9 +8,9 @@ import type { OwnAddress } from '../../xcat/manifest';
 /** The interfaces that a configuration names. */
 export interface ConfiguredInterfaces {
   readonly interfaces?: readonly string[];
-  /** Their addresses on that node: on another one, the same name may face another network. */
+  /** Their addresses on the node that made the configuration. On another node, the same name may be in another network. */
   readonly addresses?: readonly OwnAddress[];
-  /** The addresses of those that were taken out, because that node is not in their network. */
+  /** The addresses of the interfaces that were removed because that node is not in their network. */
   readonly leftOut?: readonly OwnAddress[];
 }
 

@@ -6,7 +6,9 @@ import type { Host, HostNaming } from '../../xcat/references/host-naming';
 
 // The values of site.dhcpinterfaces and site.dnsinterfaces with which xCAT serves the same networks on every node of the cluster.
 
-/** A part of site.dhcpinterfaces or site.dnsinterfaces: `eth0,eth1` for every host, or `mn1|eth0`, `service|bond0` for a node or group. */
+/**
+ * An entry of site.dhcpinterfaces or site.dnsinterfaces: `eth0,eth1` for every host, or `mn1|eth0`, `service|bond0` for a node or group.
+ */
 export interface InterfaceEntry {
   readonly whose: string | undefined;
   readonly names: readonly string[];
@@ -30,7 +32,7 @@ export interface InterfaceLayout {
   /** The main virtual address. */
   readonly ip: string;
   readonly naming: HostNaming;
-  /** A part without a host applies to service nodes too. */
+  /** An entry without a host applies to service nodes too. */
   readonly hasServiceNodes: boolean;
 }
 
@@ -41,7 +43,7 @@ export interface DhcpLayout extends InterfaceLayout {
   readonly required: readonly string[];
 }
 
-/** Returns `value` itself where that works on every node. */
+/** The value that site.dhcpinterfaces should have: `value` itself if that works on every node. */
 export function wantedDhcpInterfaces(value: string, layout: DhcpLayout): string {
   const { hosts, ip, naming, hasServiceNodes } = layout;
   const { isVirtual, isHost, includesHost } = naming;
@@ -52,7 +54,7 @@ export function wantedDhcpInterfaces(value: string, layout: DhcpLayout): string 
     parts
       .filter((part) => part.whose === undefined || wordsOf(part.whose).some(isVirtual) || isNamed(host, part))
       .flatMap(({ names }) => names);
-  // The value was written for the node on which it covers most, above all the network of the virtual address.
+  // Assume that the value was written for the node on which it covers the most networks, above all that of the virtual address.
   const coverage = (host: Host) => coverageOf(host, given(host), ip);
   const model = hosts.reduce((best, host) => (coverage(host) > coverage(best) ? host : best));
   const names = coverage(model) > 0 ? given(model) : namesInstead(given(model), layout);
@@ -74,8 +76,8 @@ export function wantedDhcpInterfaces(value: string, layout: DhcpLayout): string 
 }
 
 /**
- * The same for site.dnsinterfaces. makedns takes only the first part that is for its host, and recognises neither lists nor groups.
- * Without such a part, named listens on all interfaces.
+ * Like wantedDhcpInterfaces, for site.dnsinterfaces. makedns uses only the first entry that applies to its host, and recognises neither
+ * lists nor groups. Without such an entry, named listens on all interfaces.
  */
 export function wantedDnsInterfaces(value: string, layout: InterfaceLayout): string {
   const { hosts, ip, naming, hasServiceNodes } = layout;
@@ -87,7 +89,7 @@ export function wantedDnsInterfaces(value: string, layout: InterfaceLayout): str
   const given = (host: Host) => partOf(host)?.names ?? [];
   const coverage = (host: Host) => coverageOf(host, given(host), ip);
   const isDeliberate = (host: Host) => isNamed(host, partOf(host)) && coverage(host) > 0;
-  // A part that names a host says more about the management node than one for everybody else.
+  // Prefer an entry that names a host over one that applies to all others.
   const [model] = hosts
     .filter((host) => host.addresses.length > 0 && partOf(host))
     .sort((one, other) => Number(isDeliberate(other)) - Number(isDeliberate(one)) || coverage(other) - coverage(one));
@@ -108,7 +110,7 @@ export function wantedDnsInterfaces(value: string, layout: InterfaceLayout): str
   return interfaceEntriesText([...entriesFor(layout, wantedOn, ip), ...others]);
 }
 
-/** One part, for `shared`, if all hosts need the same interfaces, and otherwise one for each host. */
+/** One entry, for `shared`, if all hosts need the same interfaces, and otherwise one for each host. */
 function entriesFor(
   { hosts, ip }: InterfaceLayout,
   namesOn: (host: Host) => readonly string[],
@@ -129,7 +131,7 @@ function coverageOf({ addresses }: Host, names: readonly string[], ip: string): 
   return served.reduce((sum, own) => sum + (holds(own, ip) ? 1000 : 1), 0);
 }
 
-/** The interfaces of this node, where the attribute names none that a node has. Undefined: makedhcp finds them by itself on every node. */
+/** The interfaces to use when the attribute names none that a node has. Undefined if makedhcp detects them by itself on every node. */
 function namesInstead(given: readonly string[], { hosts, detected, required }: DhcpLayout): string[] | undefined {
   if (given.length > 0) {
     const relays = given.filter((name) => name.includes('!remote!'));
@@ -153,7 +155,7 @@ function counterparts(names: readonly string[], model: Host, host: Host): string
   });
 }
 
-/** `eth1:noboot` is eth1, to which no kernel is sent for discovery. */
+/** Strips a suffix such as `:noboot`, which tells xCAT to send no discovery kernel on that interface. */
 export function nicOf(name: string): string {
   return splitAlias(name).nic;
 }

@@ -6,7 +6,7 @@ import { probeSocket } from '../../host/network/service-requests';
 import { installedUnit } from '../../host/programs/units';
 import { type UnitNames, unitNames } from '../../xcat/distribution';
 
-/** The parts of Kea, each a unit and the file that it reads: the one that serves IPv4, then those beside it. */
+/** Kea's daemons, each with its unit and configuration file. The IPv4 server comes first. */
 const parts = [
   { unit: keaUnitNames('kea-dhcp4', 'kea-dhcp4-server'), file: '/etc/kea/kea-dhcp4.conf' },
   { unit: keaUnitNames('kea-dhcp6', 'kea-dhcp6-server'), file: '/etc/kea/kea-dhcp6.conf' },
@@ -14,16 +14,16 @@ const parts = [
   { unit: keaUnitNames('kea-ctrl-agent', 'kea-ctrl-agent'), file: '/etc/kea/kea-ctrl-agent.conf' },
 ] as const;
 
-/** Kea's own packages for Debian have names of their own, too. */
+/** ISC's own packages for Debian add the prefix `isc-`. */
 function keaUnitNames(usual: string, onDebian: string): UnitNames {
   const debian = [onDebian, `isc-${onDebian}`];
   return { debian, redHat: [usual], suse: [usual], unknown: [...new Set([usual, ...debian])] };
 }
 
-/** Where xCAT has the IPv4 server listen for commands, if it does. */
+/** The control socket of the IPv4 server, if xCAT has configured one. */
 const socket = '/run/kea/kea4-ctrl-socket';
 
-/** Kea, which provides the service dhcpd where xCAT does not work with ISC's server. */
+/** Kea, which provides the service dhcpd when xCAT does not use ISC dhcpd. */
 export const kea = {
   server: parts[0].unit,
   ddnsServer: parts[2].unit,
@@ -34,7 +34,9 @@ export const kea = {
   madeByUnit: { 'kea-dhcp4-server': '/var/lib/kea' },
   accounts: ['_kea', 'kea'],
 
-  /** The units beside the IPv4 server that have something to do. xCAT writes plain JSON; the packages' examples have comments, and no real data. */
+  /**
+   * Returns the other Kea units that are configured. xCAT writes plain JSON, whereas the packaged examples have comments and no real data.
+   */
   beside(): string[] {
     const hasData = /"ddns-domains"\s*:\s*\[\s*\{|"subnet"\s*:\s*"(?!2001:db8:)/;
     const isConfigured = (text = '') => typeof jsonValue(text) === 'object' || hasData.test(withoutComments(text));
@@ -42,7 +44,7 @@ export const kea = {
     return configured.flatMap(({ unit }) => installedUnit(unitNames(unit)) ?? []);
   },
 
-  /** What the IPv4 server does with a command; undefined where it takes none. */
+  /** Sends a command to the IPv4 server. Returns undefined if it has no control socket. */
   ask(limitMs: number) {
     return existsSync(socket) ? probeSocket({ path: socket }, '{ "command": "version-get" }', limitMs) : undefined;
   },

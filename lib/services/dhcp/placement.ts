@@ -25,7 +25,8 @@ export interface Placement extends PairAddresses {
 }
 
 /**
- * `directory`: the shared one. The virtual addresses need not be up. Of the nodes that are not set up, only the `expected` ones count.
+ * Reads the interfaces of all nodes; `directory` is the shared directory. The virtual addresses need not be up. A node that is not set up
+ * is included only if it is in `expected`.
  * @throws Failure `storage-*`, or as runOk.
  */
 export async function readPlacement(
@@ -61,7 +62,7 @@ export async function readPlacement(
   };
 }
 
-/** The same with the addresses that the agents have started here; undefined where there is none. @throws as readPlacement. */
+/** Returns the placement for the virtual addresses that are started on this node, or undefined if none is. @throws as readPlacement. */
 export async function activePlacement(
   node: string | undefined,
   directory: string,
@@ -72,7 +73,7 @@ export async function activePlacement(
   return main && readPlacement({ node: claimantFor(node).node, directory, hostname }, [main, ...extra], deadline);
 }
 
-/** Whether xCAT takes this host for a router. Throws system errors. */
+/** Whether IP forwarding is on, in which case xCAT treats this host as a router. Throws system errors. */
 export function forwardsPackets(): boolean {
   return readLocalFile('/proc/sys/net/ipv4/ip_forward')?.trim() === '1';
 }

@@ -28,11 +28,14 @@ export interface Route extends Address {
 }
 
 const sourceOptions = ['notify-source', 'transfer-source', 'query-source'];
-/** Follows each addition. */
+/** The comment that follows each statement that xcatha adds. */
 const mark = '/* xcatha */';
 const additions = /^server .*\}; \/\* xcatha \*\/\r?\n| (?:\w+-source (?:address )?)?[\d.*]+; \/\* xcatha \*\//gm;
 
-/** The files that change when named is to listen on the virtual addresses, and to send from them. Without any, earlier additions go. */
+/**
+ * Returns the files that must change for named to listen on the virtual addresses and send from them. With no addresses, earlier additions
+ * are removed.
+ */
 export function withVirtualAddresses(
   found: ConfigFiles,
   virtual: readonly Address[],
@@ -70,7 +73,7 @@ export function withVirtualAddresses(
   });
 }
 
-/** Puts `entries` at the beginning of each block of a keyword. */
+/** Inserts `entries` at the beginning of each `keyword` block. */
 function prependToBlocks(text: string, keyword: string, entries: (head: string, body: string) => string[]): string {
   return blocksIn(withoutComments(text), keyword).reduceRight((edited, { head, body, at }) => {
     const added = entries(head, body).map((entry) => ` ${entry} ${mark}`);
@@ -93,7 +96,7 @@ function withoutRepeats(text: string, virtual: readonly Address[]): string {
   );
 }
 
-/** What a listen-on list lacks: the main address, and the others in networks where named listens. */
+/** Returns the entries missing from a listen-on list: the main address, and other virtual addresses in networks where named listens. */
 function missingListeners(head: string, list: string, virtual: readonly Address[]): string[] {
   if (!/^(port\s+53)?$/.test(head) || /\b(any|localhost|localnets)\b/.test(list)) return [];
   const listed: readonly string[] = list.match(/[\d.]+(?=\s*;)/g) ?? [];
@@ -128,13 +131,15 @@ export function routesIn(json: string): Route[] {
     .map(({ dst, gateway, prefsrc }) => ({ ...networkOf(dst), via: prefsrc ?? gateway ?? networkOf(dst).ip }));
 }
 
-/** What `correctDnsConfiguration` would write. @throws Failure as runOk; system errors. */
+/** Returns the files that `correctDnsConfiguration` would write. @throws Failure as runOk; system errors. */
 export async function dnsCorrections(site: Pick<SiteTable, 'bindConfig'>, deadline: Deadline): Promise<ConfigFiles> {
   const { stdout } = await runOk('ip', ['-json', '-4', 'route'], { deadline, timeoutMs: 5000 });
   return withVirtualAddresses(readNamedConf(site), virtualAddressesHere(), routesIn(stdout));
 }
 
-/** Fits the configuration to the virtual addresses on this node. Returns what it has done. @throws Failure as runOk; system errors. */
+/**
+ * Adapts named's configuration to the virtual addresses on this node. Returns lines for the log. @throws Failure as runOk; system errors.
+ */
 export async function correctDnsConfiguration(
   site: Pick<SiteTable, 'bindConfig'>,
   deadline: Deadline,
@@ -150,7 +155,7 @@ export async function correctDnsConfiguration(
   return [`${main} is left as it is, without the virtual addresses: ${failureCause(verdict)}`];
 }
 
-/** What named's unit runs before it starts. */
+/** Run by named's unit as ExecStartPre. */
 export function correctRunningDns(): Promise<string[]> {
   return correctDnsConfiguration(running.all()[0]?.site ?? {}, Deadline.in(10_000));
 }

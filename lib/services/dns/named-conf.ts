@@ -4,11 +4,11 @@ import { readLocalFile } from '../../host/files/local-file';
 import { attempt } from '../../ocf/failure';
 import type { SiteTable } from '../../xcat/client';
 
-// What xcatha reads of named's configuration.
+// Parses the parts of named's configuration that xcatha needs.
 
 /** A statement with braces. */
 export interface Block {
-  /** What stands between the keyword and the brace. */
+  /** The text between the keyword and the opening brace. */
   readonly head: string;
   readonly body: string;
   /** The position of the body. */
@@ -63,7 +63,7 @@ export function zonesIn(files: ConfigFiles): Zone[] {
   });
 }
 
-/** What these zones read through $INCLUDE, at any depth. Throws system errors. */
+/** Returns the files that these zones read through $INCLUDE, at any depth. Throws system errors. */
 export function zoneIncludes(zones: readonly Zone[], files: ConfigFiles): string[] {
   const own = zones.flatMap(({ file }) => file ?? []);
   const found = new Set(own);

@@ -10,7 +10,7 @@ import { hookCommand, runBy, type Service } from '../service';
 import { namedConfigurations } from './named-conf';
 
 const configurations = namedConfigurations({});
-/** Red Hat's manual has sites add their zones to the second. */
+/** Red Hat's manual tells sites to add their zones to the second file. */
 const files = ['/etc/named.conf', '/etc/named.rfc1912.zones'];
 /** Where Debian has sites put listen-on. */
 const debianOptions = '/etc/bind/named.conf.options';
@@ -18,7 +18,7 @@ const answerLimitMs = 8000;
 /** How long to wait at most for the zones to load, ms. */
 const loadingMs = 2000;
 
-/** The options that name addresses of the node itself. Other lists of hosts are an administrator's. */
+/** The options that name the node's own addresses. Other address lists belong to the administrator. */
 export const listenLists = /\blisten-on\b(?!-)[^{;]*\{[^}]*\}/g;
 export const sourceOptions = /\b(?:notify|transfer|query)-source\s[^;]*;/g;
 
@@ -29,11 +29,11 @@ export const named: Service = {
   critical: true,
   tcp: [53],
   udp: [53],
-  // -: named starts even if the correction fails.
+  // With the `-` prefix, named starts even if the correction fails.
   hooks: () => [`ExecStartPre=-${hookCommand('dns')}`],
   data: {
-    // The first is the configuration; the zones are where makedns looks for a place (docs/xcat.md, section 5). The last ones are where
-    // Red Hat and SUSE keep what it includes (site.namedincludes).
+    // The first directory holds the configuration. The next three are where makedns may put the zones (docs/xcat.md, section 5). The last
+    // two are where Red Hat and SUSE keep included files (site.namedincludes).
     directories: ['/etc/bind', '/var/named', '/var/lib/named', '/var/lib/bind', '/etc/named', '/etc/named.d'],
     files,
     // With site.dnsinterfaces, xCAT writes the addresses of its own node there.

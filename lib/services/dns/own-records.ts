@@ -9,7 +9,7 @@ import { vipState } from '../../vip/state';
 import type { SiteTable } from '../../xcat/client';
 import { absoluteName, keysIn, readNamedConf, zonesIn } from './named-conf';
 
-// The records that are about the management node itself. They change by dynamic updates, which leave the rest of a zone alone.
+// The DNS records of the management node itself. They are changed by dynamic updates, which leave the rest of a zone alone.
 
 interface DnsRecord {
   readonly name: string;
@@ -26,9 +26,9 @@ interface Update {
 const ttl = 86400;
 
 /**
- * Enters the names of the virtual addresses, and makes this node the name server of the zones that name a former management node: makedns
- * sends its updates there (docs/xcat.md, section 5). Costs one query where all is right. `formerNames`: beside those of the cluster nodes.
- * Returns what has failed. Throws system errors.
+ * Adds records for the virtual addresses, and makes this node the name server of zones that name a former management node, because makedns
+ * sends its updates to that server (docs/xcat.md, section 5). Costs one query if nothing has to change. `formerNames` are former host names
+ * other than the cluster nodes'. Returns a message for each failed update. Throws system errors.
  */
 export async function updateOwnRecords(
   site: SiteTable,
@@ -60,7 +60,7 @@ export async function updateOwnRecords(
     key: updateKeys.map((key) => keys.get(key)).find(Boolean),
   }));
   if (isStale) {
-    // xCAT's own zone comes last: until it is right, the next start goes through all zones again.
+    // xCAT's own zone comes last: until it is updated, each start goes through all zones again.
     const names = [...zones.flatMap(({ name, key }) => (key && name !== xcatZone ? name : [])), xcatZone];
     const apexes = await ask(names.flatMap(apexQuestions));
     const ip = addressesOfName(readHosts(), labelOf(own)).find((one) => isIPv4(one) && !one.startsWith('127.'));
@@ -80,7 +80,7 @@ export async function updateOwnRecords(
   return failures;
 }
 
-/** Gives the records of a zone that name a former management node to `own`. Other name servers stay. */
+/** Returns the update that replaces former management nodes by `own` in a zone's SOA and NS records. Other name servers are kept. */
 export function serverUpdates(
   zone: string,
   records: readonly DnsRecord[],
@@ -105,7 +105,7 @@ export function serverUpdates(
   return [{ name: zone, commands }];
 }
 
-/** Adds a host's name and address, each unless it has a record. */
+/** Returns updates that add a host's address and PTR records, unless they exist. */
 function hostUpdates({ name, ip }: { readonly name: string; readonly ip: string }): Update[] {
   const add = (owner: string, record: string) => ({
     name: owner,

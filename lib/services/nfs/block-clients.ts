@@ -9,19 +9,19 @@ import { running, updateState } from '../running';
 import { needsNoXcatd } from '../selection';
 import { roleUsesNfs } from './service';
 
-// NFS clients of a virtual address get no answer for as long as the address is on a node that does not export the shared data. A failure
-// here is only logged.
+// Drops NFS traffic to a virtual address while the address is on a node that does not export the shared data, so that clients wait instead
+// of getting errors. A failure here is only logged.
 
 const heldName = (ip: string): string => `nfs-hold+${ip}`;
 
-/** For an address that is about to be added. The start of the network services releases it. */
+/** Blocks NFS on an address that is about to be added. The start of the network services unblocks it. */
 export async function holdUntilExported(ip: string, context: ActionContext): Promise<void> {
   if (isServed() || !isSetUp() || !(roleUsesNfs() || listeningPorts().has('tcp', nfsPort))) return;
   await holdNfsClients([ip], context);
   if (isServed()) await releaseNfsClients([ip], context);
 }
 
-/** An earlier release recorded no stage. */
+/** Earlier releases did not record the `nfs` stage. */
 function isServed(): boolean {
   return running.all().some(({ nfs, services }) => (nfs ? nfs !== 'starting' : services.some(needsNoXcatd)));
 }
@@ -41,7 +41,7 @@ export async function holdNfsClients(ips: readonly string[], { deadline, log }: 
       await blockNfs(ip, deadline);
     } catch (error) {
       log.warning(`NFS clients of ${ip} may get errors: ${messageOf(error)}`);
-      // nft may have run out of time after it had made the table.
+      // nft may have timed out after it created the table.
       await unblockNfs(ip, deadline).catch(() => undefined);
       forget(heldName(ip));
     }
@@ -49,7 +49,7 @@ export async function holdNfsClients(ips: readonly string[], { deadline, log }: 
   await Promise.all(ips.map(hold));
 }
 
-/** What cannot be released is recorded for the monitor of the resource. */
+/** Unblocks NFS on these addresses. A failure is recorded for the resource's monitor to report. */
 export async function releaseNfsClients(
   ips: readonly string[],
   { instance, deadline, log }: ActionContext,

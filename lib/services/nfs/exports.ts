@@ -7,15 +7,15 @@ import { editNameFile, readNameFile } from '../../host/names/text-block';
 import type { RoleState } from '../../role-state/role-state';
 import { exportsMark, hasExportsMark, rolePaths } from './service';
 
-// The lines that export shared paths follow the management node. On the active node they stand in the files where xCAT and the
-// administrator wrote them. A node's own lines for those paths are commented out from the set-up until the removal.
+// The export lines of shared paths follow the management node. On the active node they are in the files where xCAT and the administrator
+// wrote them. A node's own lines for those paths are commented out from the set-up until the removal.
 
 const recordName = 'nfs-exports';
 const disabled = `${exportsMark} `;
 const activeNote = `${exportsMark}: this node is active; changes to the exports of shared paths follow the management node\n`;
 const passiveNote = `${exportsMark}: shared paths are exported by the active node; edit their lines there\n`;
 
-/** Lines with their line ends, by file. Each character stands for a byte. */
+/** Lines with their line endings, by file. The text is latin1: one character for each byte. */
 type Lines = Readonly<Record<string, readonly string[]>>;
 
 /** Saves the lines of the active node. @throws Failure `storage-*`; system errors. */
@@ -31,8 +31,8 @@ export async function saveInitialExports(places: readonly string[], roleState: R
 }
 
 /**
- * Puts the saved lines into this node's files; its own, if none were ever saved. Returns the lines that were in effect here and are not
- * among them. @throws as saveExports.
+ * Writes the saved lines to this node's files, or enables the node's own lines if none were ever saved. Returns the lines that were in
+ * effect here and have been dropped. @throws as saveExports.
  */
 export async function installExports(roleState: RoleState): Promise<string[]> {
   const places = rolePaths();
@@ -47,7 +47,7 @@ export async function installExports(roleState: RoleState): Promise<string[]> {
   return found.filter((line) => !installed.includes(line));
 }
 
-/** Takes the exports of shared paths out of this node's files. Throws system errors. */
+/** Removes or comments out the exports of shared paths in this node's files. Throws system errors. */
 export async function withdrawExports(places: readonly string[]): Promise<void> {
   await disableAll(places);
   if (hasExportsMark()) await prepend({}, places, passiveNote);
@@ -70,7 +70,7 @@ export function restoreOwnExports(): Promise<void> {
   return editAll((lines) => lines.filter((line) => !isNote(line)).map(enable));
 }
 
-/** Makes the saved lines permanent on a node that goes on with xCAT alone. @throws as saveExports. */
+/** Makes the saved lines permanent on a node that keeps running xCAT without the cluster. @throws as saveExports. */
 export async function makeExportsPermanent(places: readonly string[], roleState: RoleState): Promise<void> {
   const saved = await readSaved(roleState);
   await restoreOwnExports();
@@ -97,7 +97,7 @@ function linesFor(places: readonly string[], view: (line: string) => string): Li
   return Object.fromEntries(entries.filter(([, lines]) => lines.length > 0));
 }
 
-/** /etc/exports comes first, with the note that says whose lines they are. */
+/** /etc/exports is written first, with the note that says whether this node is active. */
 async function prepend(files: Lines, places: readonly string[], note: string): Promise<void> {
   for (const [file, saved] of Object.entries({ [exportsFile]: [], ...files })) {
     const added = [file === exportsFile ? note : '', ...saved.filter((line) => exportsAny(line, places))];
@@ -105,7 +105,7 @@ async function prepend(files: Lines, places: readonly string[], note: string): P
   }
 }
 
-/** /etc/exports comes last, so that its note is still true where this is killed. */
+/** /etc/exports is edited last, so that its note is still true if the process is killed. */
 async function editAll(change: (lines: readonly string[]) => string[]): Promise<void> {
   for (const file of exportFiles().reverse()) await edit(file, change);
 }
@@ -118,7 +118,7 @@ async function edit(file: string, change: (lines: readonly string[]) => string[]
   await editNameFile(file, () => (text === '' && file !== exportsFile ? undefined : text));
 }
 
-/** A disabled line that is continued stays one line. */
+/** Splits a text into logical lines. A commented-out line with continuations counts as one. */
 function linesOf(text = ''): string[] {
   const lines: string[] = [];
   for (const line of exportLines(text)) {

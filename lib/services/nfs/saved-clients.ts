@@ -16,7 +16,7 @@ import { roleExportsNow } from './service';
 const recordName = 'nfs-clients';
 const saveLimitMs = 30_000;
 
-/** Who may reclaim open files and locks on the next active node. */
+/** The clients that may reclaim open files and locks on the next active node. */
 export interface NfsClients {
   readonly v4: readonly ClientRecord[];
   readonly v3: readonly string[];
@@ -24,7 +24,7 @@ export interface NfsClients {
 
 export const noClients: NfsClients = { v4: [], v3: [] };
 
-/** Undefined where none were ever saved. @throws Failure `storage-*`. */
+/** Returns undefined if no clients were ever saved. @throws Failure `storage-*`. */
 export async function readSavedClients(roleState: RoleState): Promise<NfsClients | undefined> {
   return withFields<NfsClients>(await roleState.read(recordName), { v4: 'list', v3: 'list' });
 }

@@ -38,7 +38,7 @@ export async function dropLocks(deadline: Deadline): Promise<void> {
   }
 }
 
-/** What has to be noted of the running server's clients before it stops. Throws system errors. */
+/** Returns the clients of the running server that must be recorded before it stops. Throws system errors. */
 export function presentClients(): NfsClients {
   return { v4: unrecordedClients(), v3: lockHolders() };
 }
@@ -53,12 +53,15 @@ export async function expectClients(
   if (v3.length > 0 && !existsSync('/run/sm-notify.pid')) {
     await run('systemctl', ['start', 'rpc-statd-notify.service'], { deadline, timeoutMs: limitMs });
   }
-  // A lockd that runs already begins no grace period, but it observes that of NFSv4.
+  // An already running lockd starts no grace period of its own, but honours that of NFSv4.
   const borrowsGrace = v3.length > 0 && (await lockdRuns(deadline));
   await writeClientRecords(borrowsGrace ? [...v4, absentClient] : v4, mode, deadline);
 }
 
-/** Has NFSv3 clients reclaim their locks, by the address or name under which they know the server. @throws as notifyLockHolders. */
+/**
+ * Tells NFSv3 clients to reclaim their locks. `holders` is keyed by the address or name under which they know the server. @throws as
+ * notifyLockHolders.
+ */
 export async function announceRestart(
   holders: ReadonlyMap<string, readonly string[]>,
   deadline: Deadline,

@@ -31,7 +31,7 @@ export const nfs: Service = {
   problem: exportsProblem,
 };
 
-/** exportfs looks at the paths that it exports, so that dead storage blocks it. ms. */
+/** Timeout for exportfs, ms. It accesses the exported paths, so dead storage blocks it. */
 const limitMs = 10_000;
 /** Begins the lines that xcatha has added to the exports files, or commented out. */
 export const exportsMark = '#xcatha';
@@ -54,7 +54,7 @@ function scopeHooks(unit: string): string[] {
   ];
 }
 
-/** Whether the NFS server runs now; it has no process that would say so. */
+/** Whether the NFS server runs. systemd is asked, because the server has no user-space process. */
 export async function nfsRuns(deadline: Deadline): Promise<boolean> {
   const [unit] = nfs.units();
   return unit !== undefined && (await isActive(unit, deadline));
@@ -89,12 +89,12 @@ export function exportsBelongToRole(): boolean {
   return roleUsesNfs() && roleExportsAmong(all).length === all.length;
 }
 
-/** What of the management node's data is exported now, and to whom. */
+/** Returns the current exports of the management node's data, with their clients. */
 export function roleExportsNow(): NfsExport[] {
   return roleExportsAmong(currentExports()).filter(({ client }) => client !== '');
 }
 
-/** Which of the management node's paths in /etc/exports is not exported, if so. */
+/** Returns a failure if a management node path in /etc/exports is not exported. */
 function exportsProblem(): Failure | undefined {
   const now = new Set(roleExportsNow().map(({ path }) => path));
   // exportfs follows symbolic links: a path that is attached by one is exported under its name on the shared directory.
@@ -108,7 +108,7 @@ function roleExportsAmong(exports: readonly NfsExport[]): NfsExport[] {
   return exports.filter(({ path }) => isBelow(path, places));
 }
 
-/** The shared paths under both their names, and all of a file system that moves with them. */
+/** Returns the shared paths, both as attached and on the shared directory, and the mount point of any file system that moves with them. */
 export function rolePaths(): readonly string[] {
   const places = attachedPlaces();
   if (places.length === 0) return standardPaths('sqlite');

@@ -14,7 +14,7 @@ import { exportsBelongToRole, hasExportsMark, nfs, nfsRuns, reexport } from './s
 // The NFS part of a start of xcat-services.
 
 /**
- * Installs the management node's exports, which decide whether the server is started. Returns what the resource has to remember.
+ * Installs the management node's exports, which decide whether the server is started. Returns the fields for the resource's state.
  * @throws Failure `storage-*`.
  */
 export async function prepareNfs(
@@ -39,14 +39,14 @@ export async function prepareNfs(
   return (await restoreOrWarn('NFS exports', install(), lacking)) ? { nfs: 'starting' } : { nfs: 'unmanaged', lacking };
 }
 
-/** Where the resource has no server to take over, clients need not wait for one. Never throws. */
+/** Unblocks NFS clients if the resource has no NFS server to take over. Never throws. */
 export async function startWithoutNfs(asked: RequestedServices, context: ActionContext): Promise<void> {
   const { instance, deadline, log } = context;
   const { nfs: stage, services = [] } = running.recall(instance) ?? {};
   if (stage === undefined || (stage === 'starting' && serviceNamesOf(services).includes('nfs'))) return;
   try {
     if (stage === 'starting') updateState(instance, () => ({ nfs: 'serving' }));
-    // The site has taken the server out of the cluster's hands.
+    // The site has excluded the NFS server from the cluster's control.
     if (!asked.names.includes('nfs') && hasExportsMark()) {
       await restoreOwnExports();
       await reexport(deadline);

@@ -45,7 +45,7 @@ export async function handOverNfs(
   await holdNfsClients(virtualIps(), context);
   if (roleState && state && servesNfs(state)) await withNfsSaveLock(deadline, () => saveClients(roleState)).catch(warn);
   const wasStarted = state !== undefined && serviceNamesOf(state.services).includes('nfs');
-  // On exports that cannot be read, the server stays stopped.
+  // If the exports cannot be read, the server stays stopped.
   const servesOwn =
     attempt(exportsBelongToRole) === false && (wasStarted ? state.nfsRanBefore : await nfsRuns(deadline));
   if (servesOwn) await pauseNfs(deadline).catch(warn);
@@ -79,7 +79,7 @@ async function resumeOwnExports(units: readonly string[], clients: NfsClients, c
   await announceRestart(new Map([[node, clients.v3]]), deadline).catch(warn);
 }
 
-/** For a boot, before the server starts: does what a crash has kept the stop from doing. Throws system errors. */
+/** Runs at boot, before the server starts, and does the cleanup that a crash kept the stop from doing. Throws system errors. */
 export async function cleanUpNfsAtBoot(places: readonly string[], deadline: Deadline): Promise<void> {
   if (!roleUsesNfs()) return;
   await announceUnderOwnName();

@@ -16,8 +16,8 @@ import type { Log } from '../../ocf/log';
 import type { RoleState } from '../../role-state/role-state';
 import { ntp } from './service';
 
-// makentp configures the time service of the node that it runs on, and only that configuration lets compute nodes ask for the time. It
-// stands in for the next active node's own configuration until that node is passive again. The service itself runs on every node.
+// makentp configures the time service of the node that it runs on, and only that configuration lets compute nodes query the time. It
+// replaces the next active node's own configuration until that node is passive again. The service itself runs on every node.
 
 /** In the role state: `Saved`. In the run state: the text of this node's file when it was last saved or restored. */
 const recordName = 'time-config';
@@ -111,7 +111,10 @@ export async function restoreOwnTimeConfig(deadline: Deadline, log: Log): Promis
   if (unit) await run('systemctl', ['try-restart', '--no-block', `${unit}.service`], { deadline, timeoutMs: 5000 });
 }
 
-/** Makes the saved configuration permanent on a node that goes on with xCAT alone. Returns where its own is kept. @throws as restoreTimeConfig. */
+/**
+ * Makes the saved configuration permanent on a node that keeps running xCAT without the cluster. Returns where the node's own is kept.
+ * @throws as restoreTimeConfig.
+ */
 export async function makeTimeConfigPermanent(roleState: RoleState, log: Log): Promise<string[]> {
   await restoreTimeConfig(roleState, log);
   forget(recordName);

@@ -12,27 +12,27 @@ import { xcatdUnit } from '../../xcat/layout';
 import { type AttributeChange, changeAttribute } from '../../xcat/tables';
 import { putCfgloc } from '../steps/database';
 
-/*
- * Earlier versions changed the first node's own xCAT before they copied it. Where the data goes to another node, a removal has to take
- * that back.
+/**
+ * Earlier releases changed the first node's local xCAT before copying it. If the data goes to another node, a removal must undo those
+ * changes.
  */
 
 const limitMs = 1_800_000;
 const changeMs = 120_000;
 
-/** What such a version noted of the attributes. */
+/** What those releases recorded in the journal about changed attributes. */
 interface OldAttributes {
   readonly database: DatabaseEngine;
   readonly changed: readonly AttributeChange[];
 }
 
-/** And of the database. */
+/** What those releases recorded in the journal about a database migration. */
 interface OldDatabase {
   readonly engine: DatabaseEngine;
-  /** The one before; today's journals have none. */
+  /** The engine before the migration. Current journals lack this field. */
   readonly from?: DatabaseEngine;
   readonly server: OriginalServerState & { readonly ran: boolean };
-  /** cfgloc before, without its password; null: there was none. */
+  /** The previous cfgloc without its password; null if there was none. */
   readonly cfgloc: string | null;
   readonly created: boolean;
   readonly hosts?: readonly string[];
@@ -44,7 +44,7 @@ function oldMemos({ journal }: RemovalContext): { readonly attributes?: OldAttri
   return { ...(attributes?.changed && { attributes }), ...(moved?.from && { moved }) };
 }
 
-/** The units that such a version started itself for the set-up, and that ran ever since. */
+/** Returns the units that an earlier release started for the set-up and left running. */
 export function startedForOldSetup(context: RemovalContext): string[] {
   const { server } = oldMemos(context).moved ?? {};
   return [
@@ -73,10 +73,10 @@ export async function restoreOldTables(context: RemovalContext, progress: (text:
   await stopXcatd();
 }
 
-/** Makes xCAT use its old tables again: they were only read. @throws Failure `unit-*`, `db-*`. */
+/** Switches xCAT back to its old tables, which the migration only read. @throws Failure `unit-*`, `db-*`. */
 async function restoreOldDatabase(known: OldDatabase, progress: (text: string) => void): Promise<void> {
   await stopXcatd();
-  // The file has had the same password all the time, and the journal never.
+  // The journal never stores the password, so take it from the current file, where it has not changed.
   const [, , ...password] = (readLocalFile(cfglocFile) ?? '').split('|');
   const { cfgloc, engine, server, from = 'sqlite' } = known;
   await putCfgloc(cfgloc?.includes('|') ? [cfgloc, ...password].join('|') : cfgloc);

@@ -13,7 +13,7 @@ import { type RelayedView, type RelayRequests, viewShape } from './protocol';
 
 const lookMs = 60_000;
 
-/** Has the active node do something for this `node`, and returns its answer. @throws NoAnswer; Error. */
+/** Sends a request from `node` to the active node, and returns the answer. @throws NoAnswer; Error. */
 export async function askActiveNode<Name extends keyof RelayRequests>(
   node: string,
   name: Name,
@@ -27,7 +27,10 @@ export async function askActiveNode<Name extends keyof RelayRequests>(
   }
 }
 
-/** Undefined unless the cluster has mounted the shared directory on another node only. @throws Refusal where that does not answer. */
+/**
+ * Asks the active node to describe the shared directory. Returns undefined unless it is mounted only on another node. @throws Refusal if
+ * that node does not answer.
+ */
 export async function relayedView(request: Request): Promise<RelayedView | undefined> {
   const { cluster, settings, storage, role } = siteQuestions(Deadline.in(lookMs), request);
   const here = valueIfKnown(await cluster());
@@ -39,7 +42,7 @@ export async function relayedView(request: Request): Promise<RelayedView | undef
     const view = await askActiveNode(here.node, 'look', {});
     return requireShape(view, viewShape, "the active node's answer");
   } catch (error) {
-    // A disk can be replaced without it.
+    // A DRBD disk can be replaced without the answer.
     if (request.drbd !== undefined && isSetUp()) return undefined;
     throw new Refusal([`the shared directory is mounted on ${data.nodes[0]} only; ${messageOf(error)}`]);
   }

@@ -7,16 +7,16 @@ import { corosyncNodes } from '../../pacemaker/corosync';
 import { readAttribute } from '../../pacemaker/private-attributes';
 import { decrypt, encrypterFor, messageText, newKeys, pack, partsOf, unpack } from './encryption';
 
-// A set-up asks the active node through a property set of its own in the CIB's configuration, where the active node replaces the request
-// by the answer. Pacemaker applies the writer's own ACLs there. It does not for node attributes: pacemaker-attrd accepts an update from
-// every member of haclient, and writes it to the CIB as the user who first used the attribute's name.
+// A set-up writes its request to its own property set in the CIB, and the active node replaces it with the answer. Pacemaker enforces the
+// writer's ACLs on property sets. It does not on node attributes: pacemaker-attrd accepts an update from any member of haclient, and writes
+// it to the CIB as the user who first used the attribute's name.
 
 const prefix = 'xcatha-relay';
 const toolMs = 15_000;
 const pollMs = 2000;
-/** The active node looks for requests every 30 s. */
+/** The active node polls for requests every 30 s. */
 const answerMs = 75_000;
-/** A set-up asks several times in a row, so the active node keeps looking for a while, within its unit's time limit. */
+/** A set-up sends several requests in a row, so the active node keeps polling for a while, within its unit's timeout. */
 const lingerMs = 20_000;
 const longestMs = 80_000;
 
@@ -40,7 +40,7 @@ export async function sendRequest(node: string, request: object): Promise<unknow
       if (found === message) continue;
       const answer = attempt(() => decrypt(keys, partsOf(found, 'answer') ?? []));
       if (answer !== undefined) return valueIn(answer);
-      // The late answer to a killed run, or its removal, has replaced this request.
+      // A late answer to a killed run, or the cleanup of such an answer, has replaced this request.
       await write(node, message);
     }
     throw new NoAnswer(`no answer from the active node within ${answerMs / 1000} s`);
@@ -55,7 +55,7 @@ function valueIn(answer: unknown): unknown {
   return value;
 }
 
-/** Answers the requests of all nodes, and returns at once where there is none. @throws Failure `cluster-refused`. */
+/** Answers the requests of all nodes. Returns at once if there are none. @throws Failure `cluster-refused`. */
 export async function serveRequests(handle: Handler): Promise<void> {
   const whole = Deadline.in(longestMs);
   const answered = new Set<string>();
@@ -78,7 +78,7 @@ export async function serveRequests(handle: Handler): Promise<void> {
   } while (!linger.passed());
 }
 
-/** Undefined unless the message is a request with a valid key. */
+/** Returns the encrypted answer, or undefined if the message is not a request with a valid key. */
 async function answerTo(message: string, work: (request: Buffer) => Promise<unknown>): Promise<string | undefined> {
   const [key, request] = partsOf(message, 'request') ?? [];
   const encrypt = key && attempt(() => encrypterFor(key));
@@ -90,7 +90,10 @@ async function answerTo(message: string, work: (request: Buffer) => Promise<unkn
   }
 }
 
-/** They ask through a node attribute, and would advise the wrong thing after a timeout. Their requests are never unpacked. */
+/**
+ * Earlier releases send requests in a node attribute, and give wrong advice after a timeout. This answers them with an error, without
+ * unpacking their requests.
+ */
 async function refuseEarlierReleases(deadline: Deadline): Promise<void> {
   for (const [node, message] of await readAttribute(prefix, deadline)) {
     const refusal = new Error(`its xcatha is newer: install the same release on ${node}, and run the command again`);
@@ -105,12 +108,12 @@ async function write(node: string, message: string): Promise<void> {
   await putPropertySet(`${prefix}-${node}`, { message });
 }
 
-/** Never throws: the active node removes what is left. */
+/** Deletes a node's message. Errors are ignored, since the active node cleans up leftovers. */
 async function remove(node: string): Promise<void> {
   await deletePropertySet(`${prefix}-${node}`).catch(() => undefined);
 }
 
-/** Empty where the node has no message. */
+/** Returns a node's message, or an empty string if it has none. */
 async function read(node: string): Promise<string> {
   const words = ['--type', 'crm_config', '--name', `${prefix}-${node}-message`, '--query', '--quiet'];
   const { code, stdout } = await run('crm_attribute', words, { timeoutMs: toolMs });

@@ -1,8 +1,8 @@
 import { createCipheriv, createDecipheriv, createECDH, createHash, type ECDH, randomBytes } from 'node:crypto';
 import { deflateSync, inflateSync } from 'node:zlib';
 
-// The form of the relay's messages. Whoever may read the CIB or Pacemaker's log sees them, and an answer may hold ssh host keys: it is
-// encrypted for a key that exists only in the asking process.
+// The encoding of relay messages. Anyone who can read the CIB or Pacemaker's log sees them, and an answer may contain ssh host keys, so
+// answers are encrypted to a key that exists only in the requesting process.
 
 const curve = 'prime256v1';
 const cipher = 'aes-256-gcm';
@@ -15,7 +15,7 @@ export function messageText(kind: MessageKind, parts: readonly Buffer[]): string
   return [kind, ...parts.map((part) => part.toString('base64url'))].join('.');
 }
 
-/** Undefined unless the message is of this kind. */
+/** Returns the parts of a message, or undefined if it is of another kind. */
 export function partsOf(text: string, kind: MessageKind): Buffer[] | undefined {
   const [found, ...parts] = text.split('.');
   return found === kind ? parts.map((part) => Buffer.from(part, 'base64url')) : undefined;
@@ -31,7 +31,7 @@ export function pack(value: object): Buffer {
   return deflateSync(JSON.stringify(value));
 }
 
-/** Throws for what is damaged or too large. */
+/** Decompresses and parses a value. Throws if it is corrupt or too large. */
 export function unpack(bytes: Buffer): unknown {
   return JSON.parse(inflateSync(bytes, { maxOutputLength }).toString());
 }
@@ -40,7 +40,7 @@ function sharedKey(own: ECDH, other: Buffer): Buffer {
   return createHash('sha256').update(own.computeSecret(other)).digest();
 }
 
-/** Returns what encrypts for the owner of a public key. Throws for an invalid key. */
+/** Returns a function that encrypts values to a public key. Throws if the key is invalid. */
 export function encrypterFor(receiver: Buffer): (value: object) => Buffer[] {
   const keys = newKeys();
   const secret = sharedKey(keys, receiver);
@@ -52,7 +52,7 @@ export function encrypterFor(receiver: Buffer): (value: object) => Buffer[] {
   };
 }
 
-/** Throws for what was not encrypted for these keys. */
+/** Decrypts an answer. Throws if it was not encrypted to these keys. */
 export function decrypt(keys: ECDH, parts: readonly Buffer[]): unknown {
   const [sender, nonce, text, tag] = parts as [Buffer, Buffer, Buffer, Buffer];
   const stream = createDecipheriv(cipher, sharedKey(keys, sender), nonce).setAuthTag(tag);

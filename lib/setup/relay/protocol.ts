@@ -34,7 +34,7 @@ import type { Manifest, NodeRecord, Origin } from '../../xcat/manifest';
 /** The shared directory as the active node describes it to a node that cannot mount it. */
 export interface RelayedView {
   readonly storage: StorageFacts;
-  /** Whether each shared path is a file or a directory, by its place on the shared directory. */
+  /** Whether each shared path is a file or a directory, keyed by its location in the shared directory. */
   readonly kinds: Readonly<Record<string, string | undefined>>;
   readonly site: SiteTable;
   readonly hostKeys: HostKeys | undefined;
@@ -49,7 +49,7 @@ export interface RelayRequests {
   record: { readonly record: NodeRecord | undefined };
   /** Remove the records of nodes that have left the cluster. */
   forget: { readonly nodes: readonly string[] };
-  /** Give all cluster nodes access to the database, and xCAT's trust. */
+  /** Grant all cluster nodes access to the database, and trust them in xCAT's policy table. */
   admit: { readonly database: DatabaseEngine; readonly ip: string };
   /** Make DRBD replicate to another peer. */
   replicate: { readonly survivor: string; readonly peer: DrbdHost };
@@ -134,7 +134,10 @@ const storageShape = fields<StorageFacts>({
   records: listOf(recordShape),
 });
 
-/** The other requests have no answer. The keys and the resource file are whole files, which only their sender can vouch for. */
+/**
+ * The answer to `look`, the only request that returns a value. The keys and the resource file are whole files, so their content is not
+ * validated.
+ */
 export const viewShape = fields<RelayedView>({
   storage: storageShape,
   kinds: mapOf(line),

@@ -59,7 +59,7 @@ const handlers: {
   },
 };
 
-/** @throws what goes wrong; the asking node reports it. */
+/** Validates and performs a request. @throws any error, for the requesting node to report. */
 export async function handleRequest(node: string, request: unknown): Promise<unknown> {
   const envelope = fields({ name: matching(/^[a-z-]{1,40}$/), details: anything });
   const { name, details } = requireShape(request, envelope, 'the request');

@@ -27,10 +27,10 @@ import { writeManifest } from '../../xcat/manifest';
 import { startedExtraVips, stopExtraVips } from '../extra-vips';
 import { manifestOf } from './data';
 
-/*
- * The first node acts as the management node for the time of the set-up: xCAT works there on the copy, under the virtual address. The
- * agents themselves bring both, as they will in the cluster, which shows that they can. The step "deactivate" ends that, and a removal
- * ends what the cluster has left of it.
+/**
+ * During the set-up, the first node temporarily acts as the management node: xCAT runs on the copy, at the virtual address. The agents
+ * themselves bring up both, as they will in the cluster, which also tests them. The step "deactivate" ends this. A removal cleans up what
+ * the cluster has left behind.
  */
 
 const limitMs = 15_000;
@@ -61,13 +61,13 @@ interface VipMemo {
   readonly setting: AgentEnvironment;
   readonly directory: string;
   readonly node: string;
-  /** Where the address was on this node before: xCAT may reach its database there. */
+  /** The address as this node held it before the set-up, if it did. xCAT may reach its database through it. */
   readonly before: HeldAddress | undefined;
 }
 
 /**
- * The address comes first: an xCAT that reaches its database there can be stopped, and started again where all is taken back. Before that
- * the node becomes the owner of the shared directory: of two set-ups begun at the same time, only one continues.
+ * The address is started first, so that an xCAT that reaches its database through it can be stopped, and restarted in a rollback. Before
+ * that, the node takes ownership of the shared directory, so that only one of two concurrent set-ups continues.
  */
 export const vip: Step<VipMemo> = {
   id: 'vip',
@@ -96,15 +96,18 @@ export const vip: Step<VipMemo> = {
 };
 
 /**
- * Whether this node still has to act as the management node for the set-up: only the first node, until the step "deactivate"; after that no
- * xCAT runs here that could be asked. For a node that joins, xCAT's attributes and policy are in the shared data already, and the address
- * may be in use elsewhere.
+ * Whether this node must still act as the management node for the set-up. That is true only on the first node and until the step
+ * "deactivate", after which no xCAT runs here. A joining node never does: the attributes and policy are already in the shared data, and the
+ * address may be in use elsewhere.
  */
 export function needsActivation({ mode, journal }: SetupContext): boolean {
   return mode === 'create' && journal.entry('deactivate') === undefined;
 }
 
-/** As the group will be registered, but for the name server: none answers at the address yet. */
+/**
+ * Returns the agent parameters with which the group will be registered, except that set_nameserver is off: no name server answers at the
+ * address yet.
+ */
 export function trialSetting(context: SetupContext): AgentEnvironment {
   const { address, hostname, directory, database, attach, node } = context;
   const { ip, prefix, nic } = address;
@@ -127,7 +130,7 @@ export function trialSetting(context: SetupContext): AgentEnvironment {
   };
 }
 
-/** Whatever xCAT is told from now on is written into the copy: this node's own xCAT stays as it was. */
+/** Starts xCAT on the copy. All later changes go there, so this node's local data stays unchanged. */
 export const links: Step<{ readonly database: DatabaseEngine; readonly setting: AgentEnvironment }> = {
   id: 'links',
   name: 'xCAT on the shared directory',
@@ -142,11 +145,11 @@ export const links: Step<{ readonly database: DatabaseEngine; readonly setting: 
     const { database } = context;
     const setting = trialSetting(context);
     await note({ database, setting });
-    // A run that was killed may have left them running.
+    // A killed run may have left the services running.
     await stopServices(database, progress);
     await runAgent(shareddata, 'start', setting);
     progress('starting xcatd');
-    // Where a move to another engine was killed, cfgloc on the copy says how far it came.
+    // If a migration to another engine was killed, cfgloc in the copy shows which engine has the tables.
     await startXcatd(engineHere() === 'sqlite' ? 'sqlite' : database);
   },
 
@@ -157,8 +160,8 @@ export const links: Step<{ readonly database: DatabaseEngine; readonly setting: 
 };
 
 /**
- * The copy is the data set from now on. This node is an ordinary node again, and the cluster decides which one becomes the management
- * node. There is nothing to undo: what this step removes, an earlier step has set up.
+ * Makes the copy the data set and this node passive, so that the cluster decides where the management node runs. It needs no undo, since it
+ * only stops what earlier steps started.
  */
 export const deactivate: Step = {
   id: 'deactivate',
@@ -191,8 +194,8 @@ export const deactivate: Step = {
 };
 
 /**
- * Removes what the management node has left on this node, after a crash or without a stop: links to the shared directory, through
- * which the next steps would change the shared data, lines in name files, the address. The agents' own stop actions do it.
+ * Removes what a crashed or unstopped management node has left on this node: the address, lines in the name resolution files, and links to
+ * the shared directory, through which later steps would change the shared data. It runs the agents' stop actions.
  */
 export const removeLeftovers: RemovalStep = {
   id: 'role-over',
@@ -218,14 +221,14 @@ export const removeLeftovers: RemovalStep = {
     const left = await findLeftovers(context);
     const lasting = left.filter((text) => !text.endsWith(notRestoredSuffix));
     if (lasting.length > 0) throw new Error(`not removed: ${lasting.join('; ')}`);
-    // Something has taken its place meanwhile, such as the upgrade of a package.
+    // The original path has been recreated meanwhile, for example by a package upgrade.
     for (const text of left) warn(`${text}, but its original path is in use: move away the one that is not needed`);
   },
 };
 
 const notRestoredSuffix = ' has not been restored';
 const stops = [...resourceDefinitions].reverse();
-/** Files that the management node has lines in, and the agents' notes about files of this host that they have put aside. */
+/** Files to which the management node adds lines, and the agents' records of local files that they have moved aside. */
 const nameFiles = ['/etc/hosts', '/etc/resolv.conf', '/etc/nsswitch.conf'];
 const notes = [hostsRecord, keysRecord];
 
@@ -244,7 +247,7 @@ async function findLeftovers({ attachments, ip }: RemovalContext): Promise<strin
   ];
 }
 
-/** As the set-up would register them; the group itself may be out of the cluster by now. */
+/** Returns the agent parameters as the set-up would register them, since the group may already be removed from the cluster. */
 function settingOf({ node, ip, directory, database, attachments, journal }: RemovalContext): AgentEnvironment {
   const { nic, hostname, netmask, attach } = journal.options;
   const links = attachments.map(({ path }) => path).join(',');

@@ -42,16 +42,16 @@ import { checkOldTables, restoreOldTables } from '../compat/old-tables';
 import { needsActivation } from './activation';
 import { useLocalhost } from './database';
 
-/** For reading the tables and searching the boot files, and for one of xCAT's make commands, with 10,000 nodes. */
+/** Timeouts, sized for 10,000 nodes: one for reading the tables and searching the boot files, one for an xCAT make command. */
 const lookMs = 600_000;
 const makeMs = 3600_000;
 const unitMs = 15_000;
 /** xcatd may answer from its cache for this long after a table has changed (docs/xcat.md, section 6). */
 const cacheMs = 6000;
-/** How often the tables are read and corrected while others edit the same attributes. */
+/** The maximum number of correction passes if others keep editing the same attributes. */
 const maxRounds = 5;
 
-/** What names an address that compute nodes must not use. */
+/** The table attributes and boot files that name an address that compute nodes must not use. */
 interface References {
   readonly addressing: Addressing;
   readonly tables: TableRows;
@@ -59,7 +59,7 @@ interface References {
   readonly files: readonly string[];
   /** The paths that move with the management node. */
   readonly shared: readonly string[];
-  /** What holds on one host only, and is not corrected. */
+  /** Settings that are valid on one host only and are not corrected. */
   readonly oneHost?: readonly string[];
 }
 
@@ -83,7 +83,7 @@ export const attributes: Step<AttributesMemo> = {
     const canAsk = context.mode === 'join' || context.inventory !== undefined;
     const found = canAsk ? await hostReferences(context).catch(messageOf) : 'xcatd does not answer';
     if (typeof found === 'string') {
-      // Where this node's own xCAT does not answer, the one on the copy will.
+      // If this node's local xCAT does not answer, the one on the copy is asked when the step runs.
       const blind = `if needed: chdef -t site master=${ip} nameservers=${ip}, and the same for other tables and boot files`;
       return context.mode === 'create' ? StepPlan.todo(blind) : StepPlan.unneeded(`they cannot be read now: ${found}`);
     }
@@ -124,7 +124,7 @@ export const attributes: Step<AttributesMemo> = {
   },
 
   async undo({ memo: { attempts }, progress, warn }) {
-    // The paths and commands would reach this node's own data.
+    // With the data detached, the undo would change this node's local data.
     if (!attachedSet()) return warn('the corrected tables and boot files stay: this node is not active any more');
     for (const { changes, words } of [...attempts].reverse()) {
       await undoChanges(changes, { progress });
@@ -137,7 +137,7 @@ export const attributes: Step<AttributesMemo> = {
   },
 };
 
-/** What this run has set out to change, also before it was interrupted. */
+/** Returns the changes that this run has recorded, including those from before an interruption. */
 function changesIn(context: SetupContext): AttributeChange[] {
   return attemptsIn(context).flatMap(({ changes }) => changes);
 }
@@ -183,8 +183,8 @@ function planOf(found: References): string[] {
 }
 
 /**
- * Corrects what `find` returns, and asks again if somebody has edited one of those attributes meanwhile. Returns its first answer. The site
- * table changes last, so that a resumed run prints the commands for running nodes again.
+ * Corrects the references that `find` returns, and repeats if one of those attributes was edited meanwhile. Returns the first result. The
+ * site table changes last, so that a resumed run prints the commands for running nodes again.
  */
 async function correct(find: () => Promise<References>, work: StepIo): Promise<References> {
   const first = await find();
@@ -206,7 +206,7 @@ async function correct(find: () => Promise<References>, work: StepIo): Promise<R
   }
 }
 
-/** None unless a node can have been given an address that is replaced. */
+/** Returns the commands that update running nodes, or none if no node can have received a replaced address. */
 function nodeCommands({ addressing: { exchange }, tables, changes, files, shared }: References): string[] {
   const nodes = tables.nodelist?.flatMap(({ node }) => node ?? []) ?? [];
   const wasGiven = ({ attribute, found }: AttributeChange) => attribute !== 'conserver' && found.split(',').some(isOld);
@@ -232,7 +232,7 @@ function affectsConserver(changes: readonly AttributeChange[]): boolean {
   );
 }
 
-/** Never throws: the tables are right, whatever the command does. */
+/** Runs makeconservercf if the changes affect conserver. A failure is only a warning, since the tables are already correct. */
 async function updateConsoles(
   changes: readonly AttributeChange[],
   { progress, warn }: Pick<StepIo, 'progress' | 'warn'>,
@@ -275,7 +275,7 @@ export const readdressXcat: RemovalStep = {
     progress('starting xcatd');
     await startXcatd(database);
     await correct(() => virtualReferences(context), work);
-    // It was started under the cluster's settings; systemd controls it from now on.
+    // The database was started with the cluster's unit settings; systemd controls it from now on.
     await releaseUnits(databaseFor(database).runningUnits(), Deadline.in(unitMs));
   },
 };

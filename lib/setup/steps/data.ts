@@ -71,9 +71,9 @@ import { spaceAfterFormat } from '../drbd';
 import { runningSiteUnits, stopUnits } from './units';
 
 const smallMs = 15_000;
-/** Long enough for a look at every file. */
+/** Long enough to visit every file. */
 const walkMs = 24 * 3600 * 1000;
-/** Left free beyond what is copied: the data grows from the first minute on. */
+/** Space that must remain free after the copy, since the data starts growing at once. */
 const reserveBytes = 64 * 1024 * 1024;
 
 export interface DataMemo {
@@ -81,7 +81,7 @@ export interface DataMemo {
   readonly node: string;
   /** Units that ran before and were stopped for the copy. */
   readonly running: readonly string[];
-  /** Paths whose copy has been, or is just being, put into its place. */
+  /** Paths whose copy has been, or is being, moved into place. */
   readonly moved: readonly string[];
   /** A database server that was started only to test access to it. */
   readonly testedUnit?: string;
@@ -89,7 +89,7 @@ export interface DataMemo {
   readonly isOnDrbd?: true;
 }
 
-/** A copy of xCAT's data on the shared directory, complete or not at all. */
+/** Copies xCAT's data to the shared directory, either completely or not at all. */
 export const data: Step<DataMemo> = {
   id: 'data',
   name: 'the data on the shared directory',
@@ -99,7 +99,7 @@ export const data: Step<DataMemo> = {
     const { directory, node, attachments, manifest, records, journal } = context;
     const joined = records.map((record) => record.node).join(', ');
     if (manifest) {
-      // Found now, and not when the management node is to start here.
+      // Detect these now, rather than when the management node has to start here.
       const obstacles = attachments.flatMap(
         (attachment) => obstacleAt(attachment, context.registeredAttach ?? context.attach) ?? [],
       );
@@ -151,7 +151,7 @@ export const data: Step<DataMemo> = {
     });
     await killOrphanCopies(directory);
     await hold.take();
-    // The bulk of it, while xCAT still serves: what changes meanwhile is copied again.
+    // Copy the bulk while xCAT is still running. Whatever changes meanwhile is copied again.
     const large = ['/install', ...(await largePaths(context.shares))];
     for (const path of memo.moved.length === 0 ? large : []) {
       await preCopy(path, incoming, {
@@ -180,7 +180,7 @@ export const data: Step<DataMemo> = {
     await writeOrigin(directory, await originOf(work), Deadline.in(smallMs));
     await flushStorage(directory);
     hold.require();
-    // That of a former set, which was copied back from here.
+    // Remove the role state of a former data set that was copied back from this directory.
     await removeRecord(roleStateDirectory(directory));
     await writeManifest(directory, { ...manifestOf(context), unfinishedOn: node }, Deadline.in(smallMs));
   },
@@ -220,7 +220,10 @@ function operands(from: string, to: string): string {
   return isFile(from) ? `${from} ${to}` : `${from}/ ${to}/`;
 }
 
-/** Where this node's own xCAT runs again, as after a reboot, what it is told is not in the copy. A restore does not use its tables. */
+/**
+ * Refuses to resume if this node's local xCAT runs again, as after a reboot, because its changes are not in the copy. A restore is exempt,
+ * since it does not use the local tables.
+ */
 function checkCopy({ node, attachments, options }: SetupContext): StepPlan {
   const runsOnOwnData = unitProcesses(xcatdUnit).length > 0 && notAttached(attachments).length > 0;
   if (!runsOnOwnData || options.restore) return StepPlan.done('copied by an earlier run');
@@ -233,17 +236,17 @@ export function manifestOf({ set, database, versions, attachments }: SetupContex
   return { layout: 1, set, database, xcatVersion: versions.xcatVersion, paths };
 }
 
-/** For nodes that join. The database's own files are given to its account by each start. */
+/** Collects the origin record for joining nodes. It omits the owners of the database files, which every start resets. */
 async function originOf({ context, stop }: StepRun<DataMemo>): Promise<Origin> {
   const { node, inventory } = context;
   const [program = '', ...args] = ownersCommand([...standardPaths('sqlite'), ...context.shares]);
   const { stdout } = await run(program, args, { timeoutMs: walkMs, stop });
-  // xCAT says it when it runs on the copy.
+  // The step "policy" fills these in, once xCAT runs on the copy.
   const interfaces = { dhcp: '', networks: [] };
   return { node, ...(inventory && { nodes: inventory.nodes }), owners: parseOwners(stdout), interfaces };
 }
 
-/** Whether this node has made the data that is there: a set-up on another node at the same time may have been first. */
+/** Whether this node created the data in the shared directory. A concurrent set-up on another node may have been first. */
 export async function isOwnData({ directory, node, moved }: Omit<DataMemo, 'running'>): Promise<boolean> {
   const owner = await readOwner(directory, Deadline.in(smallMs));
   return owner ? owner.node === node : moved.length > 0;
@@ -260,7 +263,8 @@ async function copyAll(
     if (memo.moved.includes(path) && (await existsOnStorage(directory, `${directory}${path}`))) continue;
     hold.require();
     const where = `${path} (${index + 1} of ${attachments.length})`;
-    // xCAT may have worked on a copy that was taken back, and its tables often keep their size. /install is large, and has none.
+    // Compare by content: xCAT may have changed a copy that was rolled back, and its table files often keep their size. Large paths such as
+    // /install hold no tables and are exempt.
     const checksum = options.checksum || !large.includes(path);
     const copying = { progress: (text: string) => progress(`copying ${where}: ${text}`), stop };
     await copyTree(path, incoming, copying, checksum);
@@ -276,7 +280,7 @@ function unusableProblem({ directory, fileSystem, database }: SetupContext): str
 
 function attachProblem(attachment: Attachment, mode: AttachMode): string | undefined {
   const { path } = attachment;
-  // Only the administrator knows which of them is the data.
+  // Only the administrator knows which of the two holds the real data.
   if (existsSync(asidePath(path)) && attachmentState(attachment) === 'detached' && existsSync(path)) {
     return `${path} and ${asidePath(path)} both exist: move away the one that is not needed`;
   }
@@ -292,14 +296,14 @@ function obstacleAt(attachment: Attachment, mode: AttachMode): string | undefine
   }
 }
 
-/** Another node is copying, or was killed while it did. */
+/** Returns a problem if another node is copying, or was killed while copying. */
 function ownerProblem({ owner, node, directory }: SetupContext): string | undefined {
   if (!owner || owner.state === 'released' || owner.node === node) return undefined;
   const advice = `let it finish there, or run it there again; if ${owner.node} is permanently lost, remove ${directory}/.xcatha`;
   return `xcatha-setup is running on node ${owner.node} with ${directory}, or was killed there: ${advice}`;
 }
 
-/** Data in the places of ours that no manifest vouches for and this set-up has not put there. */
+/** Returns a problem if the target paths hold data that no manifest describes and that this set-up did not put there. */
 async function foreignDataProblem({ directory, attachments, journal }: SetupContext): Promise<string | undefined> {
   const moved = (journal.entry('data')?.memo as DataMemo | undefined)?.moved ?? [];
   const taken: string[] = [];
@@ -311,7 +315,7 @@ async function foreignDataProblem({ directory, attachments, journal }: SetupCont
     if (attachmentState(attachment) === 'attached') live.push(attachment);
   }
   const isFormer = (await readCopiedBack(directory, Deadline.in(smallMs)).catch(() => undefined)) !== undefined;
-  // What DNS and DHCP had there would cover what this node's have now.
+  // The former set's DNS and DHCP directories would hide this node's current ones.
   if (isFormer)
     taken.push(
       ...(await sharedServiceDirectories(directory, Deadline.in(smallMs))).map((path) => `${directory}${path}`),
@@ -370,11 +374,11 @@ export async function spaceProblem(
   return undefined;
 }
 
-/** Where a path's copy grows until it is complete, and where the old local directory waits from then on. */
+/** Where a path's copy is staged until it is complete, and where the old local directory is kept afterwards. */
 const stagingPath = (path: string) => `${path}.xcatha-incoming`;
 const formerPath = (path: string) => `${path}.xcatha-before`;
 
-/** Copies the data from the shared directory back to this node's own disk. What is on either is kept. */
+/** Copies the data from the shared directory back to this node's disk. Neither the shared copy nor the old local data is deleted. */
 export const copyBack: RemovalStep = {
   id: 'bring-home',
   title: ({ node, directory }) => `xCAT's data is copied from ${directory} back to the disk of ${node}`,
@@ -419,14 +423,14 @@ export const copyBack: RemovalStep = {
     let copied = await writeCopyProgress({ ...known, claim });
     const attached = attachments.find((attachment) => attachmentState(attachment) === 'attached');
     if (attached) throw new Error(`${attached.path} is still attached to ${attached.source}`);
-    // No node takes this data over any more.
+    // No node will take this data over again, so the reserved space is not needed.
     await removeRecord(reserveDirectory(directory));
     for (const { path, source } of attachments) {
       if (copied.paths.includes(path)) continue;
       hold.require();
       const copying = { progress: (text: string) => progress(`${path}: ${text}`), stop };
       if (hasOwnFileSystem({ path, source })) {
-        // It cannot be renamed, and has the copy that the set-up took.
+        // A mount point cannot be renamed, so update it in place. It still has the data as the set-up copied it.
         await mirrorTree(source, path, { ...copying, keepIn: replacedFilesDirectory(path, set) });
         await flushStorage(path);
         copied = await writeCopyProgress({ ...copied, paths: [...copied.paths, path] });
@@ -448,12 +452,15 @@ export const copyBack: RemovalStep = {
   },
 };
 
-/** Where a file system of its own keeps what the copy replaces there: the same place when a killed run goes on, and another one next time. */
+/**
+ * Returns the directory that keeps the replaced files of a separate file system. It is the same for a resumed run, and differs between data
+ * sets.
+ */
 function replacedFilesDirectory(path: string, set: string): string {
   return `${basename(formerPath(path))}-${set.slice(0, 8)}`;
 }
 
-/** Two atomic renames; after a run that was killed between them the path is absent. */
+/** Swaps the copy into place with two renames. If a run was killed between them, `path` is missing. */
 function swapIntoPlace(path: string): void {
   if (existsSync(path) && existsSync(stagingPath(path))) renameSync(path, freeName(formerPath(path)));
   if (!existsSync(path)) renameSync(stagingPath(path), path);

@@ -31,13 +31,13 @@ interface DatabaseMemo {
   readonly server: OriginalServerState;
   /** The set-up has made the database, its account and their access rules. */
   readonly created?: boolean;
-  /** Only where xCAT was on the server already: the hosts from which its account had access before. */
+  /** The hosts from which xCAT's account had access before. Set only if xCAT already used the server. */
   readonly hosts?: readonly string[];
 }
 
 /**
- * Moves xCAT's tables into the requested database server, at the virtual address. It is a server on the copy, so there is nothing to
- * take back: the data that the server of this node had before stays as it was.
+ * Migrates xCAT's tables to the requested database server, at the virtual address. The server runs on the copy, so no undo is needed: this
+ * node's local database stays unchanged.
  */
 export const database: Step<DatabaseMemo> = {
   id: 'database',
@@ -79,7 +79,7 @@ export const database: Step<DatabaseMemo> = {
     const deadline = Deadline.in(limitMs);
     const known = memo ?? { server: await provision.before(deadline) };
     await note(known);
-    // Of a run that was killed: the tables have moved when cfgloc says so, which is written last.
+    // cfgloc is written last, so after a killed run it shows whether the migration finished.
     const isThere = locationNow().engine === context.database;
     await putCfgloc(await (isThere ? listenOnVip : migrateTables)(work, known, deadline));
     progress('starting xcatd');
@@ -87,7 +87,7 @@ export const database: Step<DatabaseMemo> = {
   },
 };
 
-/** Makes tables in the server, and fills them from those of SQLite. Returns cfgloc's line for it. */
+/** Creates the tables on the server and fills them from SQLite. Returns the new content of cfgloc. */
 async function migrateTables(
   { context, note, progress, stop }: StepRun<DatabaseMemo>,
   known: DatabaseMemo,
@@ -108,13 +108,13 @@ async function migrateTables(
   await provision.create(wanted, deadline);
   await createTables(names, provision.location(wanted), deadline, stop);
   progress(`writing the tables into ${context.database}`);
-  // From here on nothing changes in the old tables.
+  // Stop xcatd, so that the old tables no longer change.
   await stopXcatd();
   await provision.fill(await readTables(names, deadline, stop), wanted, deadline, stop);
   return `${provision.location(wanted)}\n`;
 }
 
-/** Makes the server that xCAT is on listen at the virtual address. Returns what cfgloc says then. */
+/** Makes the server that xCAT already uses listen on the virtual address. Returns the new content of cfgloc. */
 async function listenOnVip(
   { context, note, progress }: StepRun<DatabaseMemo>,
   known: DatabaseMemo,
@@ -133,8 +133,8 @@ async function listenOnVip(
 }
 
 /**
- * At a removal: xCAT reaches the server, which stays on this node, at localhost. cfgloc is changed last, so a run that was killed starts
- * here again.
+ * During a removal, points xCAT at localhost for the database server, which stays on this node. cfgloc is changed last, so that a killed
+ * run repeats this.
  */
 export async function useLocalhost(
   { database, ip, journal }: RemovalContext,
@@ -157,7 +157,7 @@ export async function useLocalhost(
   await putCfgloc(withHost(text, 'localhost'));
 }
 
-/** Those of these addresses that have no access to this node's server; all of them where that cannot be found out. */
+/** Returns the `clients` that have no access to this node's server, or all of them if the query fails. */
 function withoutAccess(
   context: Pick<SetupContext, 'database'>,
   clients: readonly string[],
@@ -180,7 +180,7 @@ async function checkAccess(context: SetupContext): Promise<StepPlan> {
   return StepPlan.todo(`grant xCAT access to ${context.database} from ${missing.join(', ')}`);
 }
 
-/** Access stays even if the rest of this run fails: it is not rolled back. */
+/** Grants database access to all clients that lack it. This is not rolled back if the run fails later. */
 export async function admitClients(engine: DatabaseEngine, address: string): Promise<void> {
   if (engine === 'sqlite') return;
   const { password } = parseConnection(readLocalFile(cfglocFile) ?? '');
@@ -193,7 +193,7 @@ function locationNow(): DatabaseLocation {
   return parseCfgloc(readLocalFile(cfglocFile) ?? null);
 }
 
-/** cfgloc with this text, or (null) none. Never readable by others, not for a moment: it has a password. */
+/** Writes cfgloc, or deletes it if `text` is null. It contains a password, so it is never readable by others, even briefly. */
 export async function putCfgloc(text: string | null): Promise<void> {
   discardUnfinished(cfglocFile);
   const now = readLocalFile(cfglocFile) ?? null;

@@ -53,7 +53,7 @@ function setupOf({ drbd: setup }: DiskContext): DrbdSetup {
   return setup;
 }
 
-/** This node's disk is a part of the DRBD resource, and mounted if the set-up has to work on it. */
+/** Adds this node's disk to the DRBD resource, and mounts it if the set-up needs to work on it. */
 export const drbd: Step<DrbdMemo, DiskContext> = {
   id: 'drbd',
   name: 'the DRBD disk',
@@ -111,7 +111,7 @@ export const drbd: Step<DrbdMemo, DiskContext> = {
     if (isRegistered) await runToolOk('crm_resource', ['--cleanup', '--resource', drbdId, '--node', node], {});
   },
 
-  /** Only a disk that this run found blank is erased, and only while all that is on it is a copy. */
+  /** Erases the disk only if this run found it blank, and only while it holds nothing but a copy. */
   async undo({ memo: { set, part, directory, minor, major, blankDisk }, warn }) {
     if (part === 'member' || (await isManagedByCluster(set)))
       return warn('the disk stays in the DRBD resource: it may hold the current data by now');
@@ -124,7 +124,7 @@ export const drbd: Step<DrbdMemo, DiskContext> = {
   },
 };
 
-/** Writes the record, the resource file and the meta-data, as far as they are missing. Returns the memo. */
+/** Writes the record, the resource file and the meta-data, if they are missing. Returns the memo. */
 async function prepareDisk({ context, memo: earlier, note, progress }: DrbdWork): Promise<DrbdMemo> {
   const { part, record, disk, major, isBlank, isConfigured, changesPeer } = setupOf(context);
   const { set, minor } = record;
@@ -137,7 +137,7 @@ async function prepareDisk({ context, memo: earlier, note, progress }: DrbdWork)
   if (drbdVersion() === undefined) await runOk('modprobe', ['drbd']);
   if (!isConfigured || changesPeer) await replaceFile(resourceFile, ownResourceText(context));
   if (!isBlank) return memo;
-  // The plan may have waited for its confirmation for a long time.
+  // Check the disk again, since the plan may have waited a long time for confirmation.
   const { problem } = await examineDisk(disk.path, disk, set, memo.blankDisk);
   if (problem) throw new Error(findingText(problem));
   memo = { ...memo, blankDisk: disk.path };
@@ -147,7 +147,10 @@ async function prepareDisk({ context, memo: earlier, note, progress }: DrbdWork)
   return memo;
 }
 
-/** A new host takes over the site's changes to the active node's file, such as a shared secret, if that is for the same DRBD. */
+/**
+ * Returns this node's resource file. A new host starts from the active node's file, which keeps the site's changes such as a shared secret,
+ * provided that it is for the same data set and DRBD version.
+ */
 function ownResourceText(context: DiskContext): string {
   const { record, disk, major, changesPeer, activeFile } = setupOf(context);
   const fits = isFileOfSet(activeFile, record.set) && activeFile?.includes(fenceHandlers(major)[0]);
@@ -157,14 +160,14 @@ function ownResourceText(context: DiskContext): string {
   return withDisk(changesPeer ? withPeer(text, survivor, peer) : text, disk.path);
 }
 
-/** The other node, and this one. */
+/** Returns the other node as `survivor` and this one as `peer`. */
 function survivorAndPeer(context: DiskContext): { readonly survivor: string; readonly peer: DrbdHost } {
   const { hosts } = setupOf(context).record;
   const [peer, other] = (hosts[0]?.node === context.node ? hosts : hosts.toReversed()) as [DrbdHost, DrbdHost];
   return { survivor: other.node, peer };
 }
 
-/** The record changes last, so that a killed run asks again. */
+/** Has the active node replicate to this host. The record is updated last, so that a killed run asks again. */
 async function announceHost({ context, progress }: DrbdWork): Promise<void> {
   const { record, changesPeer } = setupOf(context);
   if (!changesPeer) return;
@@ -196,13 +199,13 @@ async function awaitPeer({ context, progress, say, stop }: DrbdWork): Promise<vo
   say(`${context.node} cannot take over until its disk is synchronised; xcatha-setup status shows the progress`);
 }
 
-/** Discarding all blocks would take long through DRBD, and gains nothing before a full synchronisation. */
+/** Returns the mkfs command. It skips discarding blocks, which is slow through DRBD and useless before a full synchronisation. */
 function mkfsWords({ type, device }: FileSystemRequest): [string, ...string[]] {
   const ofType = type === 'xfs' ? ['-f', '-K'] : ['-F', '-E', 'nodiscard'];
   return [`mkfs.${type}`, '-q', ...ofType, '-L', label, device];
 }
 
-/** Replaces only what a killed attempt has left. */
+/** Creates the file system. It overwrites only one left by a killed attempt, recognized by its label. */
 async function makeFileSystem(filesystem: FileSystemRequest): Promise<void> {
   const foreign = (await signaturesOn(filesystem.device)).find((signature) => signature.label !== label);
   if (foreign) throw new Error(`${filesystem.device} has the signature of ${foreign.type}, which is not the set-up's`);
@@ -221,13 +224,16 @@ async function unmount(minor: number, directory: string): Promise<void> {
   if (isMounted({ device: `/dev/drbd${minor}` }, directory)) await runOk('umount', [directory], { timeoutMs: diskMs });
 }
 
-/** @throws Failure `cluster-down`: without the cluster nobody can tell. */
+/** Whether the DRBD resource of this data set is registered in Pacemaker. @throws Failure `cluster-down`. */
 async function isManagedByCluster(set: string): Promise<boolean> {
   const cib = await queryCib();
   return readDrbdRecord(cib)?.set === set && findResource(cib, drbdCloneId) !== undefined;
 }
 
-/** The mark is missing where the run was killed just after create-md: then there is nothing else on the disk. */
+/**
+ * Whether the disk has this set-up's meta-data. The UUID is missing if the run was killed just after create-md; the disk then holds nothing
+ * else.
+ */
 async function hasOwnMetadata(path: string, set: string): Promise<boolean> {
   const disk = blockDevice(path);
   const uuid = disk && readDeviceUuid(disk.real, disk.bytes);
@@ -262,7 +268,7 @@ export const releaseDrbd: Step<{
     await updateDrbdRecord({ ...record, isReady: true });
   },
 
-  /** The earlier steps are rolled back on the shared directory too. */
+  /** Mounts the disk again, because the earlier steps need the shared directory for their rollback. */
   async undo({ memo: { set, filesystem, directory }, warn }) {
     if (await isManagedByCluster(set)) return;
     await mount(filesystem, directory).catch((error: unknown) => warn(`${directory}: ${messageOf(error)}`));

@@ -49,7 +49,7 @@ export const extraVips: Step<Memo> = {
     if (!needsActivation(context) && !isActiveHere(context)) return StepPlan.unneeded('the cluster starts them');
     const obstacle = context.registered && added.length > 0 ? registrationObstacle(context) : undefined;
     if (obstacle) return StepPlan.impossible(`--extra-vip cannot be added yet: ${obstacle}`);
-    // Where this node's own xCAT does not answer, the one on the copy will.
+    // If this node's local xCAT does not answer, the one on the copy is asked when the step runs.
     const networks = await networksToAdd(context, Deadline.in(lookMs)).catch(() => []);
     const plan = [
       ...added.map(({ ip }) => agentCommand(extraVipDefinition(extraVipId(ip)), 'start')),
@@ -96,7 +96,7 @@ export const extraVips: Step<Memo> = {
   },
 };
 
-/** Addresses that are new to the pair, on a node where xCAT does not run. */
+/** Warns about new addresses that cannot be entered in xCAT's tables, because xCAT does not run on this node. */
 export function notInTablesWarning(context: SetupContext): string[] {
   if (context.mode === 'create' || isActiveHere(context)) return [];
   const recorded = context.registered ? [] : recordedExtraVips(context.records);
@@ -119,7 +119,7 @@ async function conflictOf({ ip, nic }: ExtraVip): Promise<string | undefined> {
   return `${ip} is in use: ${who} answers for it on ${nic}; choose another --extra-vip, or stop that host`;
 }
 
-/** An address that is started and not registered would stay behind in a failover. */
+/** Returns why new addresses cannot be registered yet. One that is started but not registered would stay behind in a failover. */
 function registrationObstacle(context: SetupContext): string | undefined {
   const missing = notJoined(context);
   return missing.length > 0 ? `first run xcatha-setup on ${missing.join(', ')}` : outdatedText(context);

@@ -33,7 +33,7 @@ interface JoinMemo {
   readonly before?: NodeRecord | undefined;
   /** The set that this node belonged to before. */
   readonly set: string | undefined;
-  /** This node, where the active node writes the record for it. */
+  /** This node's name, if the active node writes the record on its behalf. */
   readonly relayedFor?: string | undefined;
 }
 
@@ -45,7 +45,7 @@ export const join: Step<JoinMemo> = {
 
   async check(context) {
     const { records, node, set, owner, registered, mode, clusterNodes } = context;
-    // A node of a former cluster can neither be at work nor be fenced; the first start watches whether it still lives.
+    // A node of a former cluster can neither be running a set-up nor be fenced. The first start checks whether it is still alive.
     const isKnown = owner !== undefined && clusterNodes.includes(owner.node);
     const owned = mode === 'join' && !registered && isKnown && owner.state === 'held' && owner.node !== node;
     if (owned && !(await clusterGuarantees(owner.node, 'dead', Deadline.in(limitMs)))) {
@@ -115,7 +115,7 @@ function recordOf(context: SetupContext): NodeRecord {
   };
 }
 
-/** The part of leaving that needs the shared directory. Returns whether it has ended the data set. */
+/** Performs the part of leaving that needs the shared directory. Returns whether that has ended the data set. */
 export async function leaveSharedDirectory(context: RemovalContext): Promise<boolean> {
   const { directory, node, manifest, takesData, hold } = context;
   if (context.withoutStorage) return false;
@@ -146,7 +146,7 @@ export const leave: RemovalStep = {
     await stopTimers();
     discardOriginalFiles();
     await forgetSet();
-    // Last: a removal that is killed here has nothing left to do, and a new set-up begins without it.
+    // Remove the journal last: a removal killed here has nothing left to do, and a new set-up does not need it.
     journal.remove();
   },
 };

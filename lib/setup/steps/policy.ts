@@ -13,7 +13,9 @@ import { addTrust, missingTrust, untrustedNames } from '../../xcat/tables';
 
 const limitMs = 120_000;
 
-/** Both nodes and the management node's own name are trusted. What other nodes need besides the data is saved while xCAT answers. */
+/**
+ * Makes xCAT trust both nodes and the management node's name. While xcatd is running, it also saves what other nodes need besides the data.
+ */
 export const policy: Step<{ readonly directory: string }> = {
   id: 'policy',
   name: 'the policy rules',
@@ -31,17 +33,17 @@ export const policy: Step<{ readonly directory: string }> = {
   },
 
   async run({ context, note, progress }) {
-    // On the running management node nothing is started, and a rule for a cluster node may stay: nothing to note.
+    // On the active node no memo is needed: nothing is started, and a rule for a cluster node need not be rolled back.
     if (isActiveHere(context)) return trustNames(namesOf(context), progress);
     const { directory } = context;
     await note({ directory });
     await trustNames(namesOf(context), progress);
     const deadline = Deadline.in(limitMs);
     const origin = await readOrigin(directory, deadline);
-    // Only earlier releases read them, on a node that joins.
+    // Only earlier releases read the interfaces, when a node joins.
     const interfaces = namedInterfaces(await readTable('site', deadline), await readTable('networks', deadline));
     if (origin) await writeOrigin(directory, { ...origin, interfaces }, deadline);
-    // For the first management node, which need not be this node.
+    // Save the role state for the first start of the management node, which may be on another node.
     const roleState = roleStateIn(directory, deadline);
     const site = await readSite(deadline);
     await saveInitialSite(site, roleState);
@@ -50,7 +52,7 @@ export const policy: Step<{ readonly directory: string }> = {
     await saveRootKeys(roleState);
   },
 
-  /** The rules are in the copy; root's key is not. */
+  /** The rules exist only in the copy and need no undo. The saved role state, with root's key, is outside it. */
   async undo({ memo: { directory } }) {
     const roleState = roleStateIn(directory, Deadline.in(limitMs));
     await dropSavedSite(roleState);
@@ -85,7 +87,7 @@ export async function trustNames(names: readonly string[], progress?: (text: str
   if (left.length > 0) throw new Error(`xCAT has no policy rule for ${left.join(', ')} although chdef succeeded`);
 }
 
-/** The cluster's names of all nodes, this node's own host name where it is another one, and the management node's. */
+/** Returns the names to trust: all cluster nodes, this node's static host name, and the management node's. */
 function namesOf({ clusterNodes, hostname }: SetupContext): string[] {
   const own = staticHostname()?.split('.')[0];
   return [...new Set([...clusterNodes, ...(own ? [own] : []), hostname.split('.')[0] ?? hostname])];

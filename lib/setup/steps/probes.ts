@@ -11,7 +11,7 @@ import { isNewHost, type SetupContext, type Step, StepPlan, type StepRun } from 
 const lookMs = 60_000;
 const probeMs = 120_000;
 
-/** What the cluster found on this node before it was set up no longer holds. There is nothing to undo. */
+/** Refreshes the probe results from before this node was set up. There is nothing to undo. */
 export const probes: Step = {
   id: 'probes',
   name: 'the probes',
@@ -42,7 +42,10 @@ async function refresh({ context, progress, stop }: StepRun): Promise<void> {
     throw new Error(`${left.join(', ')} still cannot run on ${node}: install what xcatha-setup check reports`);
 }
 
-/** On a new host also a start may have failed, such as that of a fencing device whose agent came later. */
+/**
+ * Returns the resources to refresh: those probed as "not installed" and, on a new host, those that failed, such as a fencing device whose
+ * agent was installed later.
+ */
 async function outdated(context: SetupContext, cib: Cib): Promise<string[]> {
   const absent = (await siteUnitFacts(cib, Deadline.in(lookMs))).filter(({ installed }) => !installed);
   const hopeless = registeredUnits(cib).filter(({ name }) => absent.some((unit) => unit.name === name));

@@ -26,7 +26,7 @@ const lookMs = 30_000;
 interface RegisterMemo {
   /** There was no group before this run. */
   readonly made: true;
-  /** Nor was there DRBD. */
+  /** DRBD was not registered before this run either. */
   readonly withDrbd?: boolean;
 }
 
@@ -88,7 +88,7 @@ export function outdatedNodes({ records, node, addsLaterResources }: SetupContex
   return others.filter(({ accounts }) => accounts === undefined).map((record) => record.node);
 }
 
-/** The same in words; undefined where there is no such node. */
+/** Returns a message that names the outdated nodes, or undefined if there are none. */
 export function outdatedText(context: SetupContext): string | undefined {
   const names = outdatedNodes(context).join(', ');
   const advice = 'upgrade xcatha there, then run xcatha-setup there';
@@ -107,12 +107,12 @@ function requestOf(context: SetupContext): RegistrationRequest {
   const sameNic = records.every((record) => record.node === node || record.nic === address.nic);
   // Setting it later, as when such a host has been replaced, would restart the group.
   const nic = sameNic && !context.findsOwnNic ? address.nic : undefined;
-  // Of a group that is there, an administrator may have changed it.
+  // An administrator may have changed this on a registered group, so it is set only if it was given.
   const attach = registered ? options.attach : context.attach;
   const { database } = options;
   const group = { ip: address.ip, netmask: String(address.prefix), nic, hostname, directory, database, attach };
   const nodes = context.nodes ?? context.clusterNodes;
-  // What the first node was told; once that is registered, an administrator may have taken it away.
+  // Inherit the first node's values only for the first registration. An administrator may have removed them since.
   const { prefer, ping } = registered ? options : context;
   return {
     ...options,
@@ -154,7 +154,7 @@ export const removeGroup: RemovalStep = {
       const cib = await queryCib({ deadline: Deadline.in(lookMs) });
       const services = configuredServices(registeredParameters(cib));
       const units = registeredUnits(cib).map(({ name }) => name);
-      // Before the cluster forgets them.
+      // Record the paths, services and units before they are removed from the CIB.
       await addToManifest(directory, linked, Deadline.in(lookMs));
       await writeCopyProgress(savedProgress(set) ?? { set, paths: [], services, units });
     }

@@ -10,7 +10,7 @@ import { updateRegistration } from './register';
 
 // The steps for a host that joins a running pair under a new name or address. None is rolled back, and none fails the run.
 
-/** xCAT's tables and the database's access rules can only be changed where they run. */
+/** Has the active node admit this host, since xCAT's tables and the database's access rules can only be changed there. */
 export const admission: Step = {
   id: 'admission',
   name: 'the admission by the active node',
@@ -33,7 +33,10 @@ export const admission: Step = {
   },
 };
 
-/** Only a new host has `departed` nodes, whose devices and records go too: a node may also leave the cluster for a while. */
+/**
+ * Removes former nodes from the cluster. Their devices and records are deleted only when a new host replaces them (`departed`), because a
+ * node may also leave temporarily.
+ */
 export const formerNodes: Step = {
   id: 'former-nodes',
   name: 'the former nodes',

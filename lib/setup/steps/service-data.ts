@@ -36,15 +36,15 @@ import type { DataMemo } from './data';
 
 const limitMs = 120_000;
 
-/** What the first node has copied. On a running pair nothing is noted: a virtual address is right there in any case. */
+/** What the first node has copied. A running pair records nothing, since a change to a virtual address needs no rollback there. */
 interface Memo {
   readonly directory: string;
   readonly copies: readonly string[];
 }
 
 /**
- * DNS, DHCP and consoles go on with the configuration, zones and leases that they have. The first node copies them to the shared directory.
- * In the copy, and later on the active node, only the addresses of the hosts change.
+ * DNS, DHCP and consoles keep their existing configuration, zones and leases, which the first node copies to the shared directory. Only the
+ * hosts' addresses are replaced: in the copy, and later on the active node.
  */
 export const serviceData: Step<Memo> = {
   id: 'service-data',
@@ -173,7 +173,7 @@ async function copyDirectories(places: readonly Attachment[], deadline: Deadline
     progress,
   } = work;
   if (memo) await removeCopies(memo);
-  // So that an undo deletes nothing but this step's copies.
+  // Move existing directories aside, so that an undo deletes only this step's copies.
   for (const { source } of places)
     if (await existsOnStorage(directory, source)) await moveTree(source, freeName(`${source}.xcatha-before`));
   await note({ directory, copies: places.map(({ source }) => source) });
@@ -184,7 +184,9 @@ async function copyDirectories(places: readonly Attachment[], deadline: Deadline
   }
 }
 
-/** The texts under the paths of their copies on the shared directory. Single files have none: they are in the role state. */
+/**
+ * Maps the files to the paths of their copies in the shared directory. Single files have no copy there; they are kept in the role state.
+ */
 function inCopies(files: ConfigFiles, places: readonly Attachment[]): ConfigFiles {
   const copies = new Map<string, string>();
   for (const [file, text] of files) {
@@ -197,7 +199,7 @@ function inCopies(files: ConfigFiles, places: readonly Attachment[]): ConfigFile
   return copies;
 }
 
-/** Where both have a configuration: the one that ran before the set-up, else goconserver. */
+/** Chooses the console server. If both are configured, it is the one that ran before the set-up, or else goconserver. */
 function consoleServerAmong(
   services: readonly ServiceInstance[],
   { journal }: SetupContext,
@@ -240,7 +242,7 @@ async function checkRunning(context: SetupContext): Promise<StepPlan> {
   return plan.length > 0 ? StepPlan.todo(...plan) : StepPlan.done('it names no single host');
 }
 
-/** Replaces servers in the configuration of the running services, and fits DNS to the virtual addresses that this node has now. */
+/** Replaces server addresses in the configuration of the running services, and updates DNS for this node's current virtual addresses. */
 export async function readdressRunning(
   site: SiteTable,
   exchange: ServerReplacements,

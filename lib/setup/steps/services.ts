@@ -72,16 +72,18 @@ import { wasSocketActivated } from './unit-links';
 import { managedUnitProblems, type UnitsMemo } from './units';
 
 const limitMs = 60_000;
-/** For one unit, and for all that is configured anew, when the set-up is removed: with 10,000 nodes xCAT needs most of an hour. */
+/**
+ * Timeouts for a removal: one for a single unit, and one for regenerating all configuration, which takes most of an hour with 10,000 nodes.
+ */
 const unitMs = 120_000;
 const renewMs = 2 * 3600_000;
 const gracefulStopMs = 20_000;
 
-/** What the step notes of the services as they were. */
+/** The state of the services before this step. */
 interface ServicesMemo {
   /** Units that started at boot. */
   readonly enabled: readonly string[];
-  /** Units that ran; on the first node, the step "data" has noted them already. */
+  /** Units that were running. On the first node, the step "data" records them instead. */
   readonly running: readonly string[];
   /** Units that any node may run and that did not run: the management node will start them here. */
   readonly idle?: readonly string[];
@@ -149,7 +151,7 @@ export const services: Step<ServicesMemo> = {
     }
     if (keeps) await saveOriginalFiles(generatedFiles(context.relayed?.site ?? (await readSavedSite(roleState))));
     if (!isActiveHere(context)) await stopServices(context.database, progress);
-    // Now and at each boot: a reload of systemd would slow down a takeover.
+    // Do this now and at each boot, because reloading systemd would slow down a takeover.
     await takeOverUnits(roleOwnedUnits(), Deadline.in(limitMs));
     await updateOwnedUnits(Deadline.in(limitMs));
     const dhcp = await dhcpToRestart(context);
@@ -199,12 +201,15 @@ async function dhcpToRestart(context: SetupContext): Promise<string | undefined>
   return dhcp?.faults.length ? dhcp.unit : undefined;
 }
 
-/** Before the node can be the management node: later, these files are what xCAT's commands have made of them. */
+/**
+ * Whether to back up the services' configuration. That must happen before the node first becomes active, when xCAT's commands rewrite the
+ * files.
+ */
 function needsConfigBackup({ set }: SetupContext): boolean {
   return !hasOriginalFiles() && localSet() !== set;
 }
 
-/** What runs here and is neither the cluster's nor stopped by the step "data". */
+/** Returns the running services that the cluster does not control and that the step "data" does not stop. */
 function runningHere(context: SetupContext): string[] {
   return isActiveHere(context) || context.mode === 'create' ? [] : runningServices(context.database);
 }
@@ -240,8 +245,9 @@ export const restoreLocalConfig: RemovalStep = {
 };
 
 /**
- * Where the data goes, xCAT goes on: names and root's ssh key stay, and what ran as the management node runs on and starts at
- * boot. DNS, DHCP and consoles keep their configuration, with this node's addresses. What fails is reported: xCAT works here all the same.
+ * On the node that gets the data, keeps xCAT in service: host names and root's ssh key stay, and the management node's services are started
+ * and enabled at boot. DNS, DHCP and consoles keep their configuration, with this node's addresses. Failures are only warnings, since xCAT
+ * itself works anyway.
  */
 export const keepServicesRunning: RemovalStep = {
   id: 'own-services',
@@ -341,7 +347,7 @@ function runs(unit: string): boolean {
   return unit === nfs.units()[0] ? listeningPorts().has('tcp', nfsPort) : unitProcesses(unit).length > 0;
 }
 
-/** `unitsBefore` without the `withheld` ones, which would now serve the site a second time, from old data. */
+/** Returns `unitsBefore` without the `withheld` units, which would serve old data in competition with the host that keeps xCAT. */
 function unitsToRestore(
   context: RemovalContext,
 ): Record<'enabled' | 'running' | 'idle' | 'withheld', readonly string[]> {
@@ -353,7 +359,10 @@ function unitsToRestore(
   return { enabled: restored(enabled), running: restored(running), idle, withheld };
 }
 
-/** On the first node the copying has stopped what ran, on every other one the step of the services. */
+/**
+ * Returns the units to enable, start and stop after a removal. The running ones were recorded by the step "data" on the first node, and by
+ * the step "services" on the others.
+ */
 export function unitsBefore(context: RemovalContext): Required<Omit<ServicesMemo, 'owned' | 'keeps' | 'withdraws'>> {
   const { journal, set, takesData } = context;
   const services = journal.pastMemo<ServicesMemo>('services');
@@ -363,10 +372,10 @@ export function unitsBefore(context: RemovalContext): Required<Omit<ServicesMemo
   // xCAT stays on this node, with a database server that may never have started at boot here.
   if (takesData && (enabled.has(xcatdUnit) || savedProgress(set)?.services !== undefined)) {
     const servers = databaseFor(context.database).bootUnits();
-    // Of several installed versions, the one that xCAT uses.
+    // If several versions are installed, enable only the running one, which xCAT uses.
     for (const unit of [...(servers.length > 1 ? servers.filter(runs) : servers), xcatdUnit]) enabled.add(unit);
   }
-  // The site's own units start last. Where the data goes, they go on as they did in the cluster.
+  // The site's own units start last. On the node that gets the data, they keep running as they did in the cluster.
   const kept = takesData ? (savedProgress(set)?.units ?? []) : [];
   const atBoot = kept.filter((unit) => !wasSocketActivated(unit, journal));
   for (const site of [{ enabled: atBoot, running: kept }, ...journal.pastMemos<UnitsMemo>('units')]) {
@@ -376,7 +385,10 @@ export function unitsBefore(context: RemovalContext): Required<Omit<ServicesMemo
   return { enabled: [...enabled], running: [...running], idle: takesData ? [] : (services?.idle ?? []) };
 }
 
-/** Where there never was a management node, what had a configuration of xCAT's before gets it back; the rest runs as it did. */
+/**
+ * Whether a service that xCAT configures was enabled or running before the set-up. If the management node never ran, only those services
+ * are reconfigured.
+ */
 function ranBefore({ name, units }: ServiceInstance, context: RemovalContext): boolean {
   const { enabled, running } = unitsBefore(context);
   return (
@@ -384,7 +396,7 @@ function ranBefore({ name, units }: ServiceInstance, context: RemovalContext): b
   );
 }
 
-/** A service runs under this node's own address from now on, also without the cluster, which had settings of its own for some. */
+/** Starts a service under this node's own address and without the cluster. Unit settings that the cluster applied are made permanent. */
 async function startStandalone(
   service: NonXcatdService,
   site: SiteTable,
@@ -394,7 +406,7 @@ async function startStandalone(
   const { context, say, warn } = work;
   const [main = ''] = service.units;
   const configuration = siteConfigurations(site).find((one) => one.service.units[0] === main);
-  // The cluster has never run on it: the next step restores the service as it was.
+  // The cluster never ran this configuration, so the next step restores the service as it was.
   if (configuration?.state === 'edited') return;
   for (const unit of service.units) {
     const settings = catalogue[service.name].settings?.[unit];

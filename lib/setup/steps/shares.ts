@@ -44,7 +44,7 @@ interface Paused {
 interface SharesMemo extends Paused {
   readonly directory: string;
   readonly node: string;
-  /** Paths whose copy has been, or is just being, put into its place. */
+  /** Paths whose copy has been, or is being, moved into place. */
   readonly moved: readonly string[];
 }
 
@@ -115,13 +115,13 @@ export const shares: Step<SharesMemo> = {
     await note({ ...memo, moved: [], units: [], resources: [] });
   },
 
-  /** A path that is attached has been written to since: it stays shared. */
+  /** A path that is already attached may have been written to, so it stays shared. */
   async undo({ memo, warn }) {
     for (const path of await finish(memo, warn)) warn(`${path} stays shared`);
   },
 };
 
-/** Those that are not attached: an interrupted run may have attached some. */
+/** Returns the paths that are not attached yet. An interrupted run may have attached some. */
 function localAmong(directory: string, paths: readonly string[]): Attachment[] {
   return shareAttachments(directory, paths).filter((attachment) => attachmentState(attachment) !== 'attached');
 }
@@ -155,7 +155,7 @@ async function pause(
   if (resources.length > 0) progress(`stopping ${resources.join(', ')}`);
   await setStopped(resources, true);
   await pauseLoggers(paths, Deadline.in(limitMs));
-  // A short-lived writer is gone at the second look.
+  // Check twice, to ignore short-lived writers.
   const lasting = () => writersOf(paths).filter(({ pid }) => pid !== process.pid);
   const first = lasting();
   const writer = first.length > 0 && lasting().find(({ pid }) => first.some((one) => one.pid === pid));
@@ -182,8 +182,8 @@ async function switchOver(attachment: Attachment, isLarge: boolean, work: StepRu
 }
 
 /**
- * Brings the step to an end from wherever it stands. Attached paths are registered and returned, the copies of others are put aside for the
- * next attempt, and what was stopped is started again.
+ * Finishes the step from any intermediate state: registers the attached paths, moves the other copies aside for the next attempt, and
+ * restarts what was stopped. Returns the attached paths.
  */
 async function finish(
   { directory, node, moved, units, resources }: SharesMemo,
@@ -209,7 +209,7 @@ async function finish(
   } finally {
     await resumeLoggers(Deadline.in(limitMs));
     await setStopped(resources, false);
-    // Where the management node has moved meanwhile, they would work on local data.
+    // If the management node has moved meanwhile, the units would run on local data.
     if (attachedBy(shareddata.name)) await startUnits(units, warn);
   }
 }

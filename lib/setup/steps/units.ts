@@ -29,7 +29,10 @@ export interface UnitsMemo {
   readonly enabled: readonly string[];
   /** Those that ran and were stopped. */
   readonly running: readonly string[];
-  /** Those of them that the step "data" has stopped, and that its undo starts. Earlier releases noted none of these three. */
+  /**
+   * The running units that the step "data" stopped, and that its undo starts. Earlier releases recorded neither this field nor the next
+   * two.
+   */
   readonly stoppedForCopy?: readonly string[];
   /** The links that were removed. */
   readonly links?: readonly Symlink[];
@@ -125,7 +128,9 @@ function disablingPlan(starters: Starters): string[] {
   ];
 }
 
-/** What the step "data" has stopped of the site's units. Noted here too, so that a removal can tell it from xCAT's services. */
+/**
+ * Returns the site's units that the step "data" stopped. This step records them too, so that a removal can tell them from xCAT's services.
+ */
 function stoppedForCopy({ journal, units: all }: SetupContext): string[] {
   const stopped = (journal.entry('data')?.memo as Pick<UnitsMemo, 'running'> | undefined)?.running ?? [];
   return stopped.filter((unit) => isTrigger(unit) || all.some(({ name }) => name === unit));

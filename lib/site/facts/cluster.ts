@@ -35,7 +35,7 @@ export async function installedRelease(deadline: Deadline): Promise<string | und
   return /^Pacemaker (\d\S*)/m.exec(stdout)?.[1];
 }
 
-/** The cluster, for a command that needs one. @throws Failure as queryCluster. */
+/** Returns the cluster for a command that cannot run without one. @throws Failure as queryCluster. */
 export function requiredCluster(answer: Fact<Cluster | undefined>): Cluster {
   const cluster = requiredValue(answer);
   if (cluster) return cluster;

@@ -42,7 +42,7 @@ export async function comparisonFacts(
   }
 }
 
-/** The same for the timer itself, which measures only what is due and waits for no other node. */
+/** Like comparisonFacts, for the timer: measures only what is due, and does not wait for other nodes. */
 export async function publishedComparison(cluster: Cluster, deadline: Deadline): Promise<Comparison> {
   const own = await refreshReport();
   if (!own) throw new NotApplicable('this node is not set up');
@@ -55,7 +55,7 @@ async function otherReports(cluster: Cluster, deadline: Deadline): Promise<NodeR
   );
 }
 
-/** By a child, because a source may be on dead storage. */
+/** Makes the report in a child process, because a synclist source may be on hung storage. */
 async function ownReport(demand: Demand, deadline: Deadline): Promise<Report> {
   const [program = '', ...args] = selfCommand(['compare', '--now']);
   const result = await run(program, args, { input: JSON.stringify(demand), deadline });

@@ -18,19 +18,19 @@ function contextOf(deadline: Deadline) {
   return { deadline, log: noLog, statementTimeoutMs: 5000 };
 }
 
-/** How xCAT's database answered a question put from this node. */
+/** The result of a test query to xCAT's database from this node. */
 interface DatabaseAnswer {
-  /** Why it did not answer; undefined: it did. */
+  /** Why the query failed; undefined if it succeeded. */
   readonly problem: string | undefined;
   /** It answers, but denies xCAT access from here. */
   readonly denied: boolean;
-  /** Settings under which a crash loses what it has acknowledged. */
+  /** Server settings with which a crash loses committed transactions. */
   readonly risks: readonly string[];
 }
 
 /**
- * How xCAT's database answers from this node, the way that cfgloc says. A server is asked over the network, so that the
- * passive node shows that it has access too. @throws Failure `storage-*`.
+ * Queries xCAT's database from this node, as cfgloc specifies. A server is queried over the network, which also proves that the passive
+ * node has access. @throws Failure `storage-*`.
  */
 export async function databaseAnswer(
   engine: DatabaseEngine,
@@ -93,10 +93,10 @@ export async function databaseFilesOutside(
   return filesOutside({ engine, sharedPaths, directory, isLocal: isActive || directory === undefined }, deadline);
 }
 
-/** A host that works on xCAT's database over the network, under any of its addresses. */
+/** A host that connects to xCAT's database over the network, from any of its addresses. */
 export interface DatabaseClient {
   readonly name: string;
-  /** `node`: it can be the management node. `service`: a service node of xCAT's. */
+  /** `node`: a cluster node. `service`: an xCAT service node. */
   readonly kind: 'node' | 'service';
   readonly addresses: readonly string[];
 }

@@ -34,7 +34,7 @@ export async function pairHere(
   return { virtual, held: await heldAddresses(deadline), hosts: readHosts(), domain };
 }
 
-/** Which addresses and names belong to a single host, and what replaces them. Throws system errors. */
+/** Which addresses and names belong to a single host, and the virtual ones that replace them. Throws system errors. */
 export async function addressingHere(hosts: Hosts, tables: TableRows, deadline: Deadline): Promise<Addressing> {
   const { virtual, nodes, records } = hosts;
   const pair = await pairHere(virtual, tables, deadline);

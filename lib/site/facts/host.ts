@@ -35,17 +35,17 @@ import type { DatabaseEngine } from '../../xcat/layout';
 import { bootUnits } from '../local-services';
 import type { Settings } from './settings';
 
-/** The agents that this node has not. */
+/** The agents that are not installed on this node. */
 export function missingAgents(): string[] {
   return agentDefinitions
     .map(({ name }) => name)
     .filter((name) => !existsSync(join('/usr/lib/ocf/resource.d/xcat', name)));
 }
 
-/** All units that are the management node's own, those of the database included. @throws Failure as run. */
+/** The state of all units of the management node, including the database's. @throws Failure as run. */
 export async function unitFacts(database: DatabaseEngine, deadline: Deadline) {
   const atBoot = bootUnits(database);
-  // Debian's umbrella starts the servers below it: only it can be enabled by somebody, they are by a generator.
+  // On Debian an umbrella unit starts the database servers. Only that unit is enabled by hand; a generator enables the others.
   const names = [...new Set([...atBoot, ...databaseFor(database).runningUnits()])];
   return Promise.all(
     names.map(async (unit) => ({
@@ -56,7 +56,7 @@ export async function unitFacts(database: DatabaseEngine, deadline: Deadline) {
   );
 }
 
-/** The cluster's own services, corosync apart, which Pacemaker starts: whether each starts at boot, and runs. */
+/** Whether Pacemaker and the quorum device daemon are enabled and running. Corosync is left out, because Pacemaker starts it. */
 export async function clusterUnits(deadline: Deadline) {
   const units = ['pacemaker', ...(hasQuorumDevice(readLocalFile(corosyncConf) ?? '') ? ['corosync-qdevice'] : [])];
   return Promise.all(
@@ -68,7 +68,7 @@ export async function clusterUnits(deadline: Deadline) {
   );
 }
 
-/** The service that keeps the clock and runs now, and whether the clock is synchronised, where timedatectl tells that. */
+/** The running time service, and whether the clock is synchronised, if timedatectl reports that. */
 export async function timeFacts(deadline: Deadline) {
   const candidates = [...catalogue.ntp.candidates(), 'systemd-timesyncd'];
   const service = candidates.find((unit) => unitProcesses(unit).length > 0);
@@ -88,7 +88,7 @@ export interface LocalRoom {
   readonly isReadOnly?: boolean;
 }
 
-/** What is free where this node itself writes while it is, or becomes, the management node. @throws Failure as runOk. */
+/** The free space in the local directories that a management node writes to. @throws Failure as runOk. */
 export function localRoom(deadline: Deadline) {
   const places = ['/run', '/tmp', existsSync(ownDirectory) ? ownDirectory : '/var/lib', '/var/log', '/etc'];
   return Promise.all(
@@ -125,7 +125,7 @@ export function backupJobFiles(): string[] {
   });
 }
 
-/** Where distributions keep what their interfaces are given at boot. */
+/** Where distributions keep the boot-time configuration of network interfaces. */
 const networkPlaces = [
   '/etc/network/interfaces',
   '/etc/network/interfaces.d',
@@ -146,7 +146,7 @@ export function filesWithAddress(ip: string): string[] {
   return filesIn(networkPlaces).filter((file) => given.test(readLocalFile(file) ?? ''));
 }
 
-/** The files at these places: the place itself, or what is in it. */
+/** Lists the given files, and the files directly inside the given directories. */
 function filesIn(places: readonly string[]): string[] {
   return places.flatMap((place) => {
     const stat = statSync(place, { throwIfNoEntry: false });
@@ -159,9 +159,8 @@ function filesIn(places: readonly string[]): string[] {
 }
 
 /**
- * Each path of xCAT's, by the local disk and the kernel's mount table alone. `obstacle`: why it could not be attached when the
- * management node comes here. `newer`: directories of this host with content that has come into the path's place and is not in the
- * shared data.
+ * The state of each xCAT path, read only from the local disk and the mount table. `obstacle`: why it could not be attached in a takeover.
+ * `newer`: local directories with content that replaced the path and is not in the shared data.
  */
 export function pathFacts({ attachments, attach }: Settings) {
   return attachments.map((attachment) => {
@@ -177,7 +176,7 @@ export function pathFacts({ attachments, attach }: Settings) {
   });
 }
 
-/** Looked for only where this node has the address or no node should: otherwise the other node answers, correctly. */
+/** Finds another host that answers for the virtual address. Skipped while the group runs on another node, which is meant to answer. */
 export async function otherHolder(
   { ip, nic }: Settings,
   isActive: boolean,
@@ -190,8 +189,8 @@ export async function otherHolder(
 }
 
 /**
- * The name files of this node. `lost`: what is not in place of the management node's name resolution; `settings` are given on that
- * node alone. Throws system errors.
+ * This node's hosts file and host name. `lost`: the name resolution settings of the management node that are not in effect. Pass `settings`
+ * only on the active node. Throws system errors.
  */
 export function nameFacts(settings: Settings | undefined, addresses: readonly HeldAddress[] = []) {
   const misread = hostsEncodingProblem();
@@ -208,7 +207,7 @@ export function nameFacts(settings: Settings | undefined, addresses: readonly He
   return { ...names, lost: wanted.filter((setting) => !isInPlace(setting)).map(missingSettingText) };
 }
 
-/** The services that the agent xcat-services has started on this node, each with what is wrong with it by what /proc shows. */
+/** The services that xcat-services has started on this node, each with any problem that /proc shows. */
 export function serviceFacts() {
   const started = running.all();
   if (started.length === 0) return [];
@@ -220,11 +219,11 @@ export function serviceFacts() {
       problem: serviceProblem(service, known, listening)?.message,
     })),
   );
-  // Until its next start, a resource remembers what another one has taken over.
+  // Until its next start, a resource still lists a service that another resource has taken over.
   return facts.filter(({ name }, at) => facts.findIndex((other) => other.name === name) === at);
 }
 
-/** The exported paths of the shared data that would have another file handle on the other node; undefined: none is exported. */
+/** The exported paths of the shared data whose file handles would differ on the other node; undefined if none is exported. */
 export function exportsWithoutFsid(attachments: readonly Attachment[]): string[] | undefined {
   if (!roleIsExported()) return undefined;
   const shared = attachments.flatMap((one) => [one.path, one.source]);

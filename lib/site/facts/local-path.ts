@@ -7,9 +7,9 @@ import { pathBehindLinks } from '../../host/storage/storage';
 export interface LocalPath {
   readonly path: string;
   readonly kind: 'directory' | 'file' | 'other' | 'absent';
-  /** Where it is when all links on the way are followed. */
+  /** The path with all symbolic links resolved. */
   readonly real: string;
-  /** The type of its file system, where that is on another host. It is not looked at then. */
+  /** The type of its file system, if that is a network mount. Such a path is not examined further. */
   readonly remoteType?: string;
   /** The mount points at and below it. */
   readonly mounts: readonly string[];

@@ -7,7 +7,7 @@ import { hostNaming } from '../../xcat/references/host-naming';
 
 type AccountsOfNode = Required<Pick<NodeRecord, 'node' | 'accounts'>>;
 
-/** What is not the same on all nodes though the data needs it, and the commands that mend it. */
+/** A difference between the nodes that matters for the shared data, with the commands that fix it. */
 export interface Difference {
   readonly text: string;
   readonly advice: string;
@@ -16,8 +16,8 @@ export interface Difference {
 }
 
 /**
- * The command that tells who owns what below some directories, down to a depth. Images of compute nodes (rootimg) are left out:
- * the numbers in them are those of accounts of the image. So are pseudo file systems.
+ * Returns the command that lists the UIDs and GIDs of the files below `paths`, down to `depth`. It skips pseudo file systems, and compute
+ * node images (rootimg), whose IDs refer to the image's own accounts.
  */
 export function ownersCommand(paths: readonly string[], depth?: number): string[] {
   const down = depth === undefined ? [] : ['-maxdepth', String(depth)];
@@ -29,7 +29,7 @@ export function ownersCommand(paths: readonly string[], depth?: number): string[
   return ['find', '-H', ...paths, ...down, ...pruned, ...notRoots, '-printf', '%U %G\\n'];
 }
 
-/** What that command has printed. */
+/** Parses the output of `ownersCommand`. */
 export function parseOwners(printed: string): FileOwners {
   const pairs = [...new Set(printed.split('\n'))].flatMap((line) => {
     const [, user, group] = /^(\d+) (\d+)$/.exec(line) ?? [];
@@ -40,16 +40,16 @@ export function parseOwners(printed: string): FileOwners {
   return { users: distinct(pairs.map(({ user }) => user)), groups: distinct(pairs.map(({ group }) => group)) };
 }
 
-/** Users and groups differ in the tools alone. */
+/** Users and groups are handled alike, apart from the commands. */
 const kinds = [
   { kind: 'users', change: 'usermod -u', add: 'useradd -M -u', test: '-uid', give: 'chown -h' },
   { kind: 'groups', change: 'groupmod -g', add: 'groupadd -g', test: '-gid', give: 'chgrp -h' },
 ] as const;
 
 /**
- * The owners of files whose number means one account on one node and another one, or none, on another. An account that a node
- * does not have, under a number that is free there, does no harm. Whose files they are says the first node that knows the number.
- * `directory`: where the files are.
+ * Finds file owners whose UID or GID belongs to one account on one node, and to another account or none on another node. A missing account
+ * is harmless if its ID is free on that node. The first node that knows an ID determines the owner's name. `directory` is where the files
+ * are.
  */
 export function accountDifferences(
   owners: FileOwners,
@@ -88,7 +88,7 @@ export function accountDifferences(
   });
 }
 
-/** A number of the same kind, for the system or for people. */
+/** Returns an unused ID in the same range as `like`: system accounts or regular users. */
 function freeId(like: number, taken: ReadonlySet<number>): number {
   const isSystems = like < 1000;
   let number = isSystems ? 998 : like;
@@ -105,15 +105,15 @@ export function namedInterfaces(site: readonly Row[], networks: readonly Row[]):
   return { dhcp: said('dhcpinterfaces') ?? '', ...(dns ? { dns } : {}), networks: [...new Set(local)] };
 }
 
-/** Another network, reached by way of a relay. */
+/** Whether the name stands for a remote network, reached through a DHCP relay. */
 function isRemote(name: string): boolean {
   return name.includes('!remote!');
 }
 
 /**
- * The interfaces that xCAT's tables name and a node has not: there the DHCP server does not start, or serves nobody, and named listens
- * only to the host itself. The advice is the form with a part for each node. `hostname` and `ip`: the virtual ones, which stand for
- * every node.
+ * Finds interfaces that xCAT's tables name but a node lacks. On that node the DHCP server would not start or would serve nobody, and named
+ * would listen only on the loopback interface. The advice is a value with one part for each node. `hostname` and `ip` are the virtual ones,
+ * which match every node.
  */
 export function interfaceDifferences(
   { dhcp, dns = '', networks }: NamedInterfaces,
@@ -134,7 +134,7 @@ export function interfaceDifferences(
   return differences.filter((one) => one !== undefined);
 }
 
-/** `where` names the interfaces of `parts`; `attribute` of the site can name others for each node. */
+/** `where` is the setting that `parts` came from. `attribute` is the site attribute that can name interfaces for each node. */
 function missingInterfaces(
   where: string,
   attribute: string,
@@ -174,7 +174,7 @@ function hasInterface(addresses: readonly OwnAddress[], name: string): boolean {
   return addresses.some(({ nic }) => nic === nicOf(name));
 }
 
-/** What faces the same network on this node as an interface of that name does on another one. */
+/** Returns this node's interface in the same network as the interface `name` of another node. */
 function counterpart(name: string, own: readonly OwnAddress[], nodes: readonly AddressesOfNode[]): string {
   const theirs = nodes.flatMap(({ addresses }) => addresses.filter(({ nic }) => nic === nicOf(name)));
   const found = own.find(({ ip, prefix }) => theirs.some((other) => sameNetwork(other.ip, ip, prefix)));

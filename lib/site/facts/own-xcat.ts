@@ -7,31 +7,33 @@ import { cfglocFile, parseCfgloc } from '../../xcat/cfgloc';
 import { readTable, readTableFile } from '../../xcat/client';
 import { configurationDirectory, type DatabaseEngine, xcatdUnit } from '../../xcat/layout';
 
-/* The xCAT that this node has before the set-up: what it holds, and the database that it is on. */
+/** The xCAT that this node has before the set-up: its content and its database engine. */
 
 /** What an xCAT contains, so that an administrator recognises it. */
 export interface Inventory {
   readonly nodes: number;
-  /** How many rows the tables have that administrators fill, those that have any. */
+  /** The row counts of the tables that administrators fill. Empty tables are left out. */
   readonly rows: Readonly<Record<string, number>>;
   /** When one of its tables was last changed, in ISO 8601; known with SQLite only. */
   readonly changed?: string;
 }
 
-/** Where a site's own work is; the first has a row for each node. */
+/** The tables that a site fills itself. The first has one row for each node. */
 const tables = ['nodelist', 'hosts', 'mac', 'nodehm', 'noderes', 'networks', 'osimage', 'site'];
 
-/** A set-up does not hang on an xcatd that does, ms. */
+/** Keeps a hung xcatd from blocking the set-up. */
 const queryLimitMs = 30_000;
 
-/** What this node's own xCAT holds; undefined where it does not say, as a server's tables without xcatd. Changes nothing. */
+/**
+ * Summarises this node's own xCAT. Returns undefined if the tables cannot be read, as with a database server and no xcatd. Changes nothing.
+ */
 export async function inventoryHere(
   engine: DatabaseEngine | 'other',
   deadline: Deadline,
 ): Promise<Inventory | undefined> {
   const runs = unitProcesses(xcatdUnit).length > 0;
   if (!runs && engine !== 'sqlite') return undefined;
-  // Without a daemon each look takes seconds, so one has to do.
+  // Without xcatd each table takes seconds to read, so read only one.
   const [asked, read] = runs ? [tables, readTable] : [tables.slice(0, 1), readTableFile];
   const limit = deadline.within(queryLimitMs);
   try {
@@ -49,7 +51,7 @@ function lastChange(): Pick<Inventory, 'changed'> {
   return times.length === 0 ? {} : { changed: new Date(Math.max(...times)).toISOString() };
 }
 
-/** An inventory in a line of a plan. */
+/** Formats an inventory as one line of a plan. */
 export function inventoryText(inventory: Inventory | undefined): string {
   if (!inventory) return 'how much it holds cannot be told while its xcatd does not answer';
   const { nodes, rows, changed } = inventory;

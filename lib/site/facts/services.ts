@@ -34,7 +34,7 @@ export interface RoleServiceFacts {
   readonly missing: readonly RequiredService[];
 }
 
-/** Undefined where the group is not registered, or nothing tells its services. `directory`: the shared one, if this node can read it. */
+/** Undefined if the group is not registered or its services are not known. `directory`: the shared directory, if this node can read it. */
 export async function roleServiceFacts(
   cluster: Cluster | undefined,
   directory: string | undefined,
@@ -84,8 +84,8 @@ export async function missingKeaDdns(deadline: Deadline): Promise<string | undef
 const variants = ['named-chroot', 'named-sdb-chroot', 'named-sdb', 'named-pkcs11'];
 
 /**
- * Those of them that run on this node or start at boot, and so would hold the port of the cluster's name server. None where the cluster
- * runs no name server, by its parameters or because `hasExternalDns`.
+ * The variants that run on this node or start at boot, and so would hold the port of the cluster's name server. Empty if the cluster runs
+ * no name server, because of its parameters or `hasExternalDns`.
  */
 export async function namedVariantsInUse(
   cib: Cib | undefined,

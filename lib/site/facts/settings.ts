@@ -30,7 +30,7 @@ export interface Settings {
   readonly setNameserver: boolean;
 }
 
-/** The settings that this node knows of: the registered group's, which an administrator may have changed, else those of its own set-up. */
+/** The settings of the registered group, which an administrator may have changed, or else those of this node's set-up. */
 export function configuredSettings(cib: Cib | undefined): Settings | undefined {
   const registered = cib && registeredParameters(cib);
   if (registered) return { ...settingsOf(registered), extraVips: registeredExtraVips(cib) };
@@ -38,7 +38,7 @@ export function configuredSettings(cib: Cib | undefined): Settings | undefined {
     const options = Journal.read()?.options;
     return options && requestedSettings(options);
   } catch {
-    return undefined; // what is wrong with the journal is told of the run itself
+    return undefined; // an unreadable journal is reported by the check setup-finished
   }
 }
 
@@ -49,7 +49,7 @@ export function requestedSettings(request: Request): Settings {
   return { ...settings, extraVips: (request.extraVips ?? []).map(readExtraVip) };
 }
 
-/** The settings by the parameters of the resources. */
+/** Derives the settings from the parameters of the resources. */
 function settingsOf(parameters: ReturnType<typeof parametersFor>): Omit<Settings, 'extraVips'> {
   const valueAt = (resource: ResourceDefinition, name: string) =>
     parameters[resource.name]?.[name] ?? resource.parameters[name]?.default;
@@ -67,7 +67,7 @@ function settingsOf(parameters: ReturnType<typeof parametersFor>): Omit<Settings
     hostname: valueAt(vip, 'hostname'),
     database,
     attach: valueAt(shareddata, 'attach') === 'bind' ? 'bind' : 'symlink',
-    // Present attachments have the file system that they were made from.
+    // Prefer current attachments, which record the file system that they were made from.
     attachments: configuredAttachments(
       directory,
       links === undefined ? standardPaths(database) : [...new Set(wordsOf(links))],

@@ -28,7 +28,7 @@ export type StorageFacts = Awaited<ReturnType<typeof storageFacts>>;
  * @throws Failure `storage-*` when it does not answer.
  */
 export async function storageFacts(directory: string, deadline: Deadline) {
-  // First of all and alone: while this one waits for dead storage, nothing else is sent after it.
+  // Send one request first, so that only one child blocks if the storage hangs.
   await onStorage(directory, { op: 'kinds', paths: [directory] }, deadline, storageLimitMs);
   const facts = await directoryFacts(directory, deadline);
   const isThere = facts.kind === 'directory';
@@ -48,7 +48,7 @@ export async function storageFacts(directory: string, deadline: Deadline) {
   };
 }
 
-/** The records of all nodes that have ever joined, those that the cluster has lost since included. @throws Failure `storage-*`. */
+/** The records of all nodes that have ever joined, including those since removed from the cluster. @throws Failure `storage-*`. */
 async function nodeRecords(directory: string, deadline: Deadline): Promise<NodeRecord[]> {
   const place = join(recordsDirectory(directory), 'nodes');
   const listing = await programOnStorage(directory, ['/bin/ls', '-1', '--', place], deadline, storageLimitMs);
@@ -61,23 +61,23 @@ async function nodeRecords(directory: string, deadline: Deadline): Promise<NodeR
   return records;
 }
 
-/** How far below each path, and for how long, s, is looked for owners that came after the data was taken. */
+/** The depth and duration of the scan for file owners that appeared after the data was copied. */
 const depth = 3;
 const scanSeconds = '3';
 
 /**
- * Whose files are there, by number: as noted when the data was taken, and what a short look shows of later ones. `from`: the node that
- * it was taken from, whose names for the numbers are meant; undefined where an older xcatha took it. @throws Failure `storage-*`.
+ * The UIDs and GIDs that own shared files: those recorded when the data was copied, and those that a short scan finds. `from`: the node
+ * that the data came from, whose account names apply; undefined if an earlier release copied it. @throws Failure `storage-*`.
  */
 export async function fileOwners(
   directory: string,
   { origin, manifest }: { readonly origin?: Origin | undefined; readonly manifest?: Manifest | undefined },
   deadline: Deadline,
 ) {
-  // The database's own files are given to its account by each start.
+  // The database's files are left out: each start changes their owner to the database account.
   const shares = manifest?.paths.filter((path) => !standardPaths(manifest.database).includes(path)) ?? [];
   const paths = [...shares, ...standardPaths('sqlite')].map((path) => join(directory, path));
-  // It ends by itself: one that is late would be taken for storage that hangs.
+  // Limit the scan's own run time: a child that overruns would be taken for hung storage.
   const words = ['/usr/bin/timeout', scanSeconds, ...ownersCommand(paths, depth)];
   const seen = parseOwners((await programOnStorage(directory, words, deadline, storageLimitMs)).stdout);
   const both = (kind: keyof FileOwners) => [...new Set([...(origin?.owners[kind] ?? []), ...seen[kind]])];
@@ -107,7 +107,7 @@ export async function delegationFacts(directory: string, deadline: Deadline): Pr
     return returnedDelegations(mount) > before;
   };
   const areGranted = await getsOne().catch((error: unknown) => {
-    // Another client has one.
+    // Another client holds a delegation.
     if (error instanceof Failure && error.id === 'storage-delayed') return true;
     throw error;
   });

@@ -7,7 +7,7 @@ import { type Row, readTable, readTableFile, type SiteTable, siteOf } from '../.
 import { xcatdUnit } from '../../xcat/layout';
 import { engineHere } from './own-xcat';
 
-/** A set-up does not hang on an xcatd that does, ms. */
+/** Keeps a hung xcatd from blocking the set-up. */
 const queryLimitMs = 30_000;
 
 /** A table of the xCAT on this node, through xcatd or without it. @throws Error where its database is stopped; Failure as readTable. */

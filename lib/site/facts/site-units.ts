@@ -6,7 +6,7 @@ import type { Cib } from '../../pacemaker/cib';
 /** A service unit on this node. */
 export interface LocalUnit {
   readonly name: string;
-  /** The name that systemd knows it by; another one where `name` is an alias. */
+  /** The unit's primary name, which differs if `name` is an alias. */
   readonly realName: string;
   /** systemd can start it: it has a valid unit file, and is not masked. */
   readonly installed: boolean;
@@ -14,7 +14,7 @@ export interface LocalUnit {
   readonly running: boolean;
 }
 
-/** Asks systemd. */
+/** Queries systemd for the state of these units. */
 export function localUnits(names: readonly string[], deadline: Deadline): Promise<LocalUnit[]> {
   return Promise.all(
     names.map(async (name) => {

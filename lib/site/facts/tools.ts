@@ -18,7 +18,7 @@ export const requiredTools: readonly Tool[] = [
   { names: ['mount'], purpose: 'attach=bind', from: 'util-linux' },
 ];
 
-/** Without these something is not noticed, or takes longer. */
+/** Without these, some faults go undetected or some steps take longer. */
 export const usefulTools: readonly Tool[] = [
   {
     names: ['arping'],
@@ -30,14 +30,14 @@ export const usefulTools: readonly Tool[] = [
   { names: ['openssl'], purpose: "xCAT's certificates", from: 'openssl' },
 ];
 
-/** What the engine needs of client programs: without it xcat-db does not start, or with SQLite does not see damage. */
+/** The client program for a database engine. Without it xcat-db does not start, or with SQLite cannot detect damage. */
 export function databaseTool(engine: DatabaseEngine): Tool {
   if (engine === 'sqlite')
     return { names: ['sqlite3'], purpose: 'backups, and finding damaged tables', from: 'sqlite3 (sqlite)' };
   return { ...serverKinds[engine].client, purpose: "asking xCAT's database" };
 }
 
-/** Which of all these are there, and which shell over Pacemaker's tools; none of those is needed. */
+/** Whether each of these tools is installed, and whether the optional cluster shells crm and pcs are. */
 export function toolFacts(): Record<string, boolean> {
   const tools = [...requiredTools, ...usefulTools, ...databaseEngines.map(databaseTool)];
   const names = [...tools.flatMap((tool) => tool.names), 'crm', 'pcs'];

@@ -29,7 +29,7 @@ export async function starterFacts(
   return { managed: startersOf(local, managed, site), site: startersOf(local, site) };
 }
 
-/** The same with the units that were registered with --unit. */
+/** Like starterFacts, for the units that were registered with --unit. */
 export function registeredStarterFacts(
   database: DatabaseEngine,
   cib: Cib | undefined,

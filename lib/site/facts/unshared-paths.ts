@@ -28,7 +28,7 @@ export interface OutsidePlace {
   readonly path: string;
   /** It is on other storage that both nodes can have: on the network, or mounted by the cluster. */
   readonly isRemote: boolean;
-  /** Else, what is there on this node. `data`: data of xCAT, DNS or DHCP, which can be shared as it is. */
+  /** For a path that is not remote, what exists on this node. `data`: data of xCAT, DNS or DHCP, which can be shared as it is. */
   readonly found?: 'data' | 'other' | 'absent';
 }
 
@@ -40,12 +40,12 @@ export interface HostFiles {
   readonly synced: readonly string[];
 }
 
-/** What a place is compared with. */
+/** The shared data that paths are checked against. */
 export interface SharedData {
   readonly directory: string;
   /** The paths that are shared. */
   readonly paths: readonly string[];
-  /** They lead to the shared directory now. */
+  /** Whether the paths lead to the shared directory now. */
   readonly isAttached: boolean;
   readonly cib?: Cib | undefined;
 }
@@ -54,7 +54,7 @@ export interface SharedData {
 const packaged = ['/opt/xcat', '/usr/share'];
 /** A list may name these as well: programs, which packages install too, and root's keys, which the agents carry along. */
 const onEachHost = ['/usr/bin', '/usr/sbin', '/usr/lib', '/usr/lib64', '/usr/libexec', '/root/.ssh'];
-/** A setting may name these, but they are the host's. */
+/** A setting may name these directories, but they belong to the host. */
 const generalDirectories = ['/home', '/media', '/mnt', '/srv'];
 
 /** The paths in xCAT's tables, and in the configuration of DNS and DHCP. Throws what `read` throws, and system errors. */
@@ -80,7 +80,7 @@ export async function outsidePlaces(
     if (isBelow(path, inside)) return [];
     const real = pathBehindLinks(mounts, path);
     if (isBelow(real, inside)) return [];
-    // Not looked at: network storage that is gone would not answer.
+    // Do not touch the path: unreachable network storage would hang.
     if (isOnOtherStorage(real, shared, mounts)) return [{ namedBy, path, isRemote: true }];
     const local = attempt(() => localPath(path), 'ELOOP', 'ENAMETOOLONG');
     const isShareable =
@@ -163,7 +163,7 @@ async function linksIn(
   deadline: Deadline,
 ): Promise<NamedPlace[]> {
   const links = ['-H', ...trees, '-maxdepth', '2', '-type', 'l', '-printf', '%p\\0%l\\0'];
-  // It ends by itself: a child that is late would be taken for storage that hangs.
+  // Limit find's own run time: a child that overruns would be taken for hung storage.
   const find = ['/usr/bin/timeout', '3', 'find', ...links];
   const { stdout } = await programOnStorage(
     isAttached ? directory : configurationDirectory,

@@ -6,12 +6,12 @@ import type { DatabaseEngine } from '../../xcat/layout';
 import type { NodeRecord } from '../../xcat/manifest';
 import { databaseContext } from '../local-services';
 
-/** What has to be of the same version on all nodes. */
+/** The versions that must match on all nodes. */
 export type Versions = Pick<NodeRecord, 'xcatVersion' | 'distribution' | 'databaseVersion'>;
 
 /**
- * The versions on this node; for an xcatd that is starting, and does not answer yet, its `own` record does. `records`: those of all
- * nodes that have joined. @throws Error.
+ * The versions on this node. While xcatd is starting and does not answer, the xCAT version comes from this node's `own` record. `records`:
+ * those of all nodes that have joined. @throws Error.
  */
 export async function versionsHere(
   database: DatabaseEngine,

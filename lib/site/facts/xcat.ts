@@ -9,8 +9,8 @@ import { storageLimitMs } from '../../xcat/manifest';
 import { readServerTables } from '../../xcat/references/corrections';
 
 /**
- * The text of one of xCAT's files; null when there is none. It is read on the shared directory, which both nodes see, or where that is
- * undefined, on this node's own disk. Either way by a child: a link that a crash left may lead to dead storage.
+ * Reads one of xCAT's files; null if it does not exist. It is read from the shared `directory`, or if that is undefined, from the local
+ * disk. A child process reads it in both cases, because a link left by a crash may lead to hung storage.
  * @throws Failure `storage-*`.
  */
 async function readXcatFile(directory: string | undefined, path: string, deadline: Deadline): Promise<string | null> {
@@ -18,7 +18,7 @@ async function readXcatFile(directory: string | undefined, path: string, deadlin
   return (await onStorage(directory ?? configurationDirectory, request, deadline, storageLimitMs)).text;
 }
 
-/** The text of cfgloc, with its password: never for a fact. @throws Failure `storage-*`. */
+/** The text of cfgloc. It contains the password, so never store it in a fact. @throws Failure `storage-*`. */
 export function cfglocText(directory: string | undefined, deadline: Deadline): Promise<string | null> {
   return readXcatFile(directory, cfglocFile, deadline);
 }
@@ -32,7 +32,7 @@ export async function tableFacts(deadline: Deadline) {
 
 export type Tables = Awaited<ReturnType<typeof tableFacts>>;
 
-/** @throws Error: xCAT's commands would only wait for it. */
+/** @throws Error unless xcatd runs on this node, since xCAT's commands would only wait for it. */
 export function requireXcatd(): void {
   if (unitProcesses(xcatdUnit).length === 0) throw new Error('xcatd does not run on this node');
 }
@@ -42,18 +42,20 @@ export interface CertificateFacts {
   readonly file: string;
   readonly names: readonly string[];
   readonly expires: Date;
-  /** Signed by the authority of xcatd's certificates; undefined where that one is not there. */
+  /** Whether xcatd's CA has signed it; undefined if the CA certificate is missing. */
   readonly trusted: boolean | undefined;
 }
 
-/** xCAT's certificates, those that are there. xcatd has its own in `configDirectory`. @throws Failure `storage-*`; Error for one that cannot be read as such. */
+/**
+ * Reads those of xCAT's certificates that exist. xcatd's are in `configDirectory`. @throws Failure `storage-*`; Error for a malformed one.
+ */
 export async function certificateFacts(
   directory: string | undefined,
   deadline: Deadline,
   configDirectory = configurationDirectory,
 ): Promise<CertificateFacts[]> {
   const authority = join(configDirectory, 'cert/ca.pem');
-  // Each is refused once it has expired.
+  // The expiry of any of these makes requests fail.
   const certificateFiles = [join(configDirectory, 'cert/server-cert.pem'), authority, '/root/.xcat/client-cred.pem'];
   const found: { readonly file: string; readonly certificate: X509Certificate }[] = [];
   for (const file of certificateFiles) {
@@ -70,7 +72,7 @@ export async function certificateFacts(
   }));
 }
 
-/** The names that a certificate is made out to: its common name first. */
+/** The names that a certificate is issued for, its common name first. */
 function namesIn({ subject, subjectAltName }: X509Certificate): string[] {
   const common = /^CN=(.*)$/m.exec(subject)?.[1];
   const others = (subjectAltName ?? '').split(/,\s*/).flatMap((entry) => /^DNS:(.*)$/.exec(entry)?.[1] ?? []);

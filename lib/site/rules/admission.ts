@@ -55,7 +55,7 @@ export function crashProblem(attached: readonly string[], directory: string, clu
   );
 }
 
-/** Whether this node, which belongs to the data set `own`, and the shared directory belong together. */
+/** Why this node, which belongs to the data set `own`, does not match the shared directory. */
 export function dataSetProblem(
   directory: string,
   manifest: Manifest | undefined,
@@ -65,7 +65,7 @@ export function dataSetProblem(
 ): Finding | undefined {
   const activeOn = groupNode(cluster);
   if (!manifest && activeOn !== undefined && activeOn !== cluster.node) {
-    // A disk that two nodes have mounted is destroyed.
+    // Mounting a disk on two nodes corrupts it.
     return problem(
       `${directory} holds no data set here, and the management node runs on ${activeOn}`,
       remedy`if the cluster mounts it, run this there, or move the management node here first (${{ move: groupId }}), and never mount it by hand; else mount it; ${lostStorageAdvice}`,
@@ -114,7 +114,7 @@ export function linkProblem(nic: string, state: string): Finding | undefined {
   return state === 'down' ? problem(`interface ${nic} has no link`, 'bring it up, or give another --nic') : undefined;
 }
 
-/** The prefix of an address that makes no route: a usual thing for one that moves. */
+/** A host prefix adds no route, and is common for a floating address. */
 const hostPrefix = 32;
 
 /** Any mask other than the network's adds an unwanted route. */

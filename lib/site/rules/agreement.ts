@@ -20,7 +20,7 @@ export interface InheritedOptions {
   readonly ping: readonly string[] | undefined;
 }
 
-/** Works out what was left out. @throws Error when the virtual address has no name. */
+/** Fills in omitted options from the records of earlier nodes. @throws Error if the virtual address has no name. */
 export function inheritOptions(options: Request, records: readonly NodeRecord[], hosts = ''): InheritedOptions {
   const first = records[0];
   const recorded = first?.filesystem && withDevicePath(first.filesystem);
@@ -28,7 +28,7 @@ export function inheritOptions(options: Request, records: readonly NodeRecord[],
     hostname: options.hostname ?? first?.hostname ?? nameFromHosts(options.ip, hosts),
     // A bind mount cannot be replaced by other content, as a link can.
     attach: options.attach ?? first?.attach ?? 'bind',
-    // One registers the storage, the other names it: giving one here excludes the other.
+    // --device registers the storage resource and --after names an existing one, so giving either overrides the other's recorded value.
     after: options.after ?? (options.device ? undefined : first?.after),
     filesystem: fileSystemOf(options) ?? (options.after === undefined ? recorded : undefined),
     nodes: options.nodes ?? widestNodes(records),
@@ -42,7 +42,7 @@ function widestNodes(records: readonly NodeRecord[]): readonly string[] | undefi
   return records.flatMap(({ nodes }) => (nodes ? [nodes] : [])).sort((one, other) => other.length - one.length)[0];
 }
 
-/** A record as it counts now: nodes that the cluster has lost are no longer waited for, and need not be named. A `successor` takes their place. */
+/** Returns a record without the nodes that were removed from the cluster, which are no longer waited for. A `successor` replaces them. */
 export function withoutRemovedNodes(
   record: NodeRecord,
   clusterNodes: readonly string[],
@@ -82,9 +82,8 @@ function nameFromHosts(ip: string, hosts: string): string {
 }
 
 /**
- * Why a name cannot be that of the virtual address: the node that bears a cluster node's name would be taken for that node, by
- * the cluster's tools and by whoever looks the name up; and one that `hosts` (the text of /etc/hosts) gives another address
- * leads to that one.
+ * Why a name cannot be used for the virtual address. With a cluster node's name, the cluster tools and name lookups would mistake the
+ * active node for that node. A name that `hosts` (the text of /etc/hosts) maps to another address would resolve to that address.
  */
 export function hostnameProblem(
   hostname: string,
@@ -137,7 +136,7 @@ export function disagreements(
   });
 }
 
-/** What the data set was made with is part of it: of xCAT's tables, of links, of the cluster's configuration. */
+/** These options cannot be changed in place: they are stored in xCAT's tables, in links and in the cluster configuration. */
 const toChange = 'to change it, first run xcatha-setup remove on each node that is set up';
 
 function deviceText(filesystem: FileSystemRequest | undefined): string | undefined {
@@ -158,8 +157,8 @@ export function databaseProblem({ directory, database }: Request, manifest: Mani
 }
 
 /**
- * Why this node cannot join the data set that is on the shared directory. The version is compared with that of the nodes
- * that have joined: the manifest's is the one that the data was made with, before any upgrade.
+ * Why this node cannot join the data set on the shared directory. Versions are compared with those of the nodes that have joined, because
+ * the manifest has the version that created the data, before any upgrade.
  */
 export function joinProblems(
   { directory, database }: Request,
@@ -180,7 +179,7 @@ export function joinProblems(
   return problems;
 }
 
-/** What of this node's versions is another one than on a node that has joined, each with what to do. */
+/** One problem for each version that differs between this node and a node that has joined. */
 export function versionProblems(here: Versions, there: Versions, node: string): Finding[] {
   const compared: readonly (readonly [string, string | undefined, string | undefined])[] = [
     ['xCAT', here.xcatVersion, there.xcatVersion],
@@ -195,12 +194,12 @@ export function versionProblems(here: Versions, there: Versions, node: string): 
   });
 }
 
-/** A difference of clocks that does no harm yet, s: certificates and logs are of minutes. */
+/** The clock difference that is still harmless for certificates and logs. */
 export const clockToleranceSeconds = 60;
 
 /**
- * Nodes whose clocks are ahead of this one's: they have joined in its future. One that is behind cannot be told from one that
- * joined earlier. `now` is the time here, in seconds since 1970.
+ * Reports nodes whose join time is in this node's future, so their clocks are ahead. A clock that is behind cannot be told from an earlier
+ * join. `now` is the local time, in seconds since 1970.
  */
 export function clockProblems(records: readonly NodeRecord[], now: number): Finding[] {
   return records.flatMap(({ node, joined }) => {
@@ -215,7 +214,7 @@ export function clockProblems(records: readonly NodeRecord[], now: number): Find
   });
 }
 
-/** The accounts that own shared files, and have other numbers on this node. */
+/** Warns about accounts that own shared files and have another UID or GID on this node. */
 export function accountWarnings(context: {
   origin: Origin | undefined;
   records: readonly NodeRecord[];
@@ -225,7 +224,7 @@ export function accountWarnings(context: {
 }): Finding[] {
   const { origin, records, node, accounts, directory } = context;
   if (!origin) return [];
-  // The node that the data was taken from comes first: its names for the owners count.
+  // The node that the data came from goes first, because its account names are the reference.
   const others = records
     .filter((record) => record.node !== node)
     .sort((one, other) => Number(other.node === origin.node) - Number(one.node === origin.node));

@@ -7,10 +7,10 @@ const dayMs = 24 * 3600 * 1000;
 /** xcatconfig also rewrites a policy rule. Service nodes have copies of the certificates, and goconserver reads them when it starts. */
 const regenerate =
   'xcatconfig -c on the active node (it replaces the CA and restarts xcatd), then xcatha-setup again, makeconservercf (with goconserver: systemctl restart goconserver), and updatenode SERVICENODES -k where there are service nodes';
-/** How long before its end a certificate is spoken of, in days. */
+/** How many days before its expiry a certificate causes a warning. */
 const earlyDays = 30;
 
-/** What xcatd and its clients show each other. */
+/** Checks of the certificates of xcatd and its clients. */
 export const certificateChecks: readonly Check[] = [
   check('certificates-there', 'xcatd and root have certificates from the same CA', (look) => {
     const all = valueOrSkip(look.certificates);

@@ -21,7 +21,7 @@ export const clusterChecks: readonly Check[] = [
     const { node, situation } = cluster.known;
     return ok(`Pacemaker ${situation.release ?? ''}, this node is ${node}`);
   }),
-  // Also without an answer from the cluster: crm_mon of a release before 2.0.3 gives none that we can read.
+  // This runs even without an answer from the cluster: before Pacemaker 2.0.3, crm_mon has no output that xcatha can read.
   check('cluster-release', 'Pacemaker is 2.1.0 or later', (look) => {
     const here = valueOrSkip(look.pacemakerRelease);
     const ofDc = valueIfKnown(look.cluster)?.situation.release;
@@ -110,7 +110,7 @@ export function quorumDeviceFinding(units: readonly { unit: string; running: boo
   );
 }
 
-/** What resources that run the database are called, by systemd's units or by the agents that come with the cluster. */
+/** The resource types that run each database: systemd unit names and standard resource agents. */
 const databaseTypes = {
   sqlite: [],
   other: [],

@@ -21,7 +21,7 @@ import {
 import { lostStorageAdvice } from './removal';
 import { type SharedPlaces, sharePathProblem } from './shares';
 
-/** xCAT's data: the right set, attached where it has to be and nowhere else. */
+/** Checks that the shared directory holds the right data set, and that it is attached on the active node only. */
 export const dataChecks: readonly Check[] = [
   check('data-set', 'the shared directory holds the data set of this node, with all paths', (look) => {
     if (
@@ -117,7 +117,7 @@ export interface Unshared {
   readonly hostCredentials: Fact<readonly string[]>;
 }
 
-/** For the set-up of the first node: what it leaves outside the shared data. */
+/** For the set-up of the first node: reports the paths that it leaves outside the shared data. */
 export function unsharedFindings({ outside, hostFiles, hostCredentials }: Unshared, shared: SharedPlaces): Finding[] {
   const later = 'afterwards, run xcatha-setup check on the active node';
   if ('why' in outside) {
@@ -155,7 +155,7 @@ function pathsText(paths: readonly string[]): string {
   );
 }
 
-/** Only a reminder where the other node can have the place too: on network storage, or mounted by the cluster. */
+/** Warns about paths outside the shared data. It is only a reminder if all are on network storage or mounted by the cluster. */
 export function outsideFinding(
   places: readonly OutsidePlace[],
   settings: Omit<SharedPlaces, 'shares'>,
@@ -176,7 +176,7 @@ export function outsideFinding(
   return warning(evidence, shareable.length === local.length ? bySetup : `${bySetup}; for the others, ${byHand}`);
 }
 
-/** Whether this node belongs to the set that is there. */
+/** Whether this node belongs to the data set on the shared directory. */
 function setFinding(look: Facts, { set }: Manifest): Finding {
   const found = `${settingsOrSkip(look).directory} holds data set ${set}`;
   if (look.localSet === set) return ok(set);
@@ -194,7 +194,7 @@ function setFinding(look: Facts, { set }: Manifest): Finding {
   );
 }
 
-/** Whether the set has what the group attaches. */
+/** Whether the data set has the group's database engine and all paths that the group attaches. */
 function contentFinding(look: Facts, manifest: Manifest): Finding {
   const { attachments, database } = settingsOrSkip(look);
   if (manifest.database !== database) {

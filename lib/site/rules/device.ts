@@ -7,7 +7,7 @@ import { NotApplicable } from '../fact';
 import { type Finding, mergeFindings, ok, problem } from '../finding';
 import { type Check, check, registeredCluster, settingsOrSkip } from '../site';
 
-/** A resource with a tag for its device runs as long as the mount that was made by hand lasts, and never starts again. */
+/** A Filesystem resource whose device is a tag (LABEL=, UUID=) runs only as long as the manual mount lasts, and cannot start again. */
 export const deviceCheck: Check = check(
   'group-device',
   'the Filesystem resource names its device by a path',

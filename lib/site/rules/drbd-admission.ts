@@ -9,7 +9,7 @@ import { type Finding, problem } from '../finding';
 
 // Whether this node may be set up with --drbd.
 
-/** This node, as far as it decides its part. */
+/** The state of this node that decides its part in the DRBD set-up. */
 export interface Candidate {
   readonly node: string;
   /** The data set that it belongs to, and the one of an interrupted run. */
@@ -81,7 +81,7 @@ export function hostsProblem(
   return problem(`the replication address of ${wrong.node}, ${wrong.ip}, ${what}`, `configure it, or ${advice}`);
 }
 
-/** Where a new host may replicate: `given` by --drbd-address, `held` by this node, and as corosync knows it. */
+/** The candidate replication addresses of a new host: `given` by --drbd-address, `held` by this node, and its corosync address. */
 export interface NewHost {
   readonly node: string;
   readonly given: string | undefined;
@@ -90,8 +90,8 @@ export interface NewHost {
 }
 
 /**
- * The two nodes once a new host has taken the place of the one of its name, or of the one that has left the cluster. It keeps that one's
- * address if it has it, and else takes its own in the network of the other node. Unchanged where no place is free.
+ * Returns the two DRBD hosts after a new host has replaced the one with its name, or the one that has left the cluster. The new host keeps
+ * the old address if it holds it, and otherwise uses its own address in the other node's network. Unchanged if it replaces neither.
  */
 export function withReplacementHost(
   hosts: DrbdLayout['hosts'],
@@ -115,7 +115,7 @@ export function noPlaceProblem(hosts: DrbdLayout['hosts'], node: string): Findin
   );
 }
 
-/** What is on a disk that is not this data set's. `hasMetadata`: DRBD's, which wipefs may overlook. */
+/** Refuses a disk that is not blank. `hasMetadata`: it has DRBD metadata, which wipefs may overlook. */
 export function signatureProblem(
   given: string,
   { bytes }: BlockDevice,
@@ -132,7 +132,7 @@ export function signatureProblem(
   );
 }
 
-/** Less than any xCAT and its file system need. */
+/** A smaller disk cannot hold any xCAT installation. */
 const minimumBytes = 128 * 1024 * 1024;
 
 export function sizeProblem(given: string, { bytes }: BlockDevice, record?: DrbdRecord): Finding | undefined {

@@ -10,7 +10,7 @@ import { type Finding, listText, mergeFindings, ok, problem, warning } from '../
 import { type Check, check, type Facts, registeredCluster } from '../site';
 import { copyFinding, replicaNodes, replicationReport, replicationText } from './replication';
 
-/** DRBD below the shared directory, whoever has configured it. */
+/** Checks of the DRBD resources under the shared directory, whether xcatha or the site configured them. */
 export const drbdChecks: readonly Check[] = [
   check('drbd-replication', 'both DRBD copies are connected and up to date', (look) => {
     const cluster = replicatedCluster(look);

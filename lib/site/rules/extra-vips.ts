@@ -12,7 +12,7 @@ import { type Check, check, type Facts, isActive, settingsOrSkip } from '../site
 import { isColocated } from './registration';
 import { bootAddressFinding } from './vip';
 
-// Further virtual addresses: whether the set-up may add one, and whether they work.
+// Extra virtual addresses: whether the set-up may add one, and whether they work.
 
 /** This node's own address in the network of a virtual address, on its interface if it has one. */
 export function ownAddressBeside({ ip, nic }: VirtualAddress, own: readonly HeldAddress[]): HeldAddress | undefined {

@@ -109,7 +109,8 @@ export const fencingChecks: readonly Check[] = [
       throw new NotApplicable('there is no fencing');
     if (cluster.clusterNodes.length !== 2) throw new NotApplicable('quorum decides who may fence');
     if (hasQuorumDevice(look.corosync ?? '')) return ok('a quorum device decides');
-    // A delay decides only who is first: with priority-fencing-delay a management node without a network shoots the healthy one.
+    // A delay only decides who fences first: with priority-fencing-delay, a management node that has lost its network fences the healthy
+    // node.
     if (cluster.clusterNodes.every((node) => isGuarded(fencing, node))) return headStartFinding(fencing);
     const commands = arbiterCommands(fencing, cluster.clusterNodes, {
       ip: look.settings?.ip ?? 'ADDRESS',
@@ -124,7 +125,7 @@ export const fencingChecks: readonly Check[] = [
     const { cib, situation } = clusterOrSkip(look);
     const watched = fencingState(cib).enabled ? readFencing(cib).devices.filter(({ isEnabled }) => isEnabled) : [];
     const failed = situation.failures.filter(({ resource }) => watched.some(({ id }) => id === resource));
-    // An older failure that a success followed is history.
+    // Only the latest event for each node counts, so a failure followed by a success is ignored.
     const latest = situation.fencing.filter(
       (event, at, all) => all.findIndex(({ target }) => target === event.target) === at,
     );
@@ -150,7 +151,7 @@ function actingDevices({ devices }: Fencing): Device[] {
   return devices.filter(({ kind, isEnabled }) => isEnabled && kind !== 'arbiter' && kind !== 'watchdog');
 }
 
-/** Whether an arbiter is asked before anything is done to a node. */
+/** Whether every fencing level that can harm a node has an arbiter. */
 function isGuarded(fencing: Fencing, node: string): boolean {
   const levels = levelsFor(fencing, node);
   return levels.length > 0 && levels.every((level) => hasArbiter(fencing, level) || !canHarm(fencing, level));
@@ -174,7 +175,7 @@ function headStartFinding(fencing: Fencing): Finding {
   return ok(`${fencing.devices.find(({ kind }) => kind === 'arbiter')?.id} is asked first`);
 }
 
-/** The commands that put the arbiter in front of the site's devices, and keep all that these do. */
+/** The commands that put the arbiter in front of the site's devices and preserve their behaviour. */
 function arbiterCommands(fencing: Fencing, nodes: readonly string[], own: Device['params']): Remedy[] {
   const wanted = withNewArbiter(fencing, nodes);
   const added = wanted.devices.filter(({ id }) => !deviceOf(fencing, id));

@@ -5,7 +5,7 @@ import { databaseTool, requiredTools, type Tool, usefulTools } from '../facts/to
 import { type Finding, listText, mergeFindings, ok, problem, warning } from '../finding';
 import { type Check, check, type Facts, settingsOrSkip } from '../site';
 
-/** systemd reads no changed units with less free in /run (its RELOAD_DISK_SPACE_MIN), and every start changes some. */
+/** systemd refuses to reload with less space free in /run (RELOAD_DISK_SPACE_MIN), and every start needs a reload. */
 const runBytes = 16 * 1024 * 1024;
 const lowBytes = 64 * 1024 * 1024;
 const lowInodes = 500;
@@ -13,7 +13,7 @@ const lowInodes = 500;
 /** Runs of xcatha-setup on this node. */
 export type OwnRuns = Pick<Facts, 'atWork' | 'unfinished' | 'removing'>;
 
-/** A run of xcatha-setup that is at work on this node, or that was interrupted. Throws where that cannot be seen. */
+/** Reports a run of xcatha-setup that is in progress on this node, or was interrupted. Throws if that cannot be determined. */
 export function unfinishedRun({ atWork, unfinished, removing }: OwnRuns): Finding | undefined {
   if (atWork !== undefined) {
     return warning(`xcatha-setup is at work on this node (process ${atWork})`, 'wait for it, then check again');
@@ -103,7 +103,7 @@ export function databaseToolFinding(look: Facts): Finding {
   return toolFinding(valueOrSkip(look.tools), [databaseTool(database)], database !== 'sqlite');
 }
 
-/** Judges some of the tools; where an agent needs them, a missing one is a problem. */
+/** Reports missing tools: as a problem if they are `needed`, else as a warning. */
 export function toolFinding(
   installed: Readonly<Record<string, boolean>>,
   tools: readonly Tool[],
@@ -120,7 +120,7 @@ export function toolFinding(
 export const selinuxCheck: Check = check('selinux', 'SELinux is disabled or permissive', (look) => {
   const state = valueOrSkip(look.selinux);
   const finding = selinuxFinding(state) ?? ok('it is not enforcing, now or after a reboot');
-  // On the active node the services are seen to work. On a passive one they may not start.
+  // On the active node the services evidently work. On a passive node they might fail to start.
   return state.isEnforcing && look.role === 'passive' ? { ...finding, severity: 'problem' } : finding;
 });
 

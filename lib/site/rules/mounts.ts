@@ -7,8 +7,8 @@ import { type Finding, problem } from '../finding';
 const agentFile = '/usr/lib/ocf/resource.d/heartbeat/Filesystem';
 
 /**
- * Why the file system that the cluster is going to mount is not what the set-up would work on. Until it is registered the
- * administrator mounts it, on one node at a time, and makes sure that no other host has it mounted.
+ * Checks that the file system mounted for the set-up is the one that the cluster will mount. Until it is registered, the administrator
+ * mounts it by hand, on one node at a time.
  */
 export function mountProblems(filesystem: FileSystemRequest, directory: string, mounts: readonly Mount[]): Finding[] {
   const problems: Finding[] = [];
@@ -68,7 +68,7 @@ function deviceProblem(device: string, { source, mountPoint, device: mounted }: 
   );
 }
 
-/** What to do before the set-up of the next node; undefined where both may have it mounted. */
+/** How to move the mount before the set-up of the next node; undefined if both nodes may mount it at once. */
 export function remountAdvice(filesystem: FileSystemRequest, directory: string): string | undefined {
   if (isNfs(filesystem.type)) return undefined;
   return `before that, umount ${directory} here, and there ${mountCommand(filesystem, directory)}`;

@@ -3,7 +3,7 @@ import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import { listText, mergeFindings, ok, warning } from '../finding';
 import { check, isActive, settingsOrSkip } from '../site';
 
-/** What keeps NFS clients from working on through a failover. docs/guide/nfs.md explains each. */
+/** Checks for whatever would disrupt NFS clients in a failover. docs/guide/nfs.md explains each warning. */
 export const nfsCheck = check('exports-failover', 'NFS clients keep their mounts and locks at a failover', (look) => {
   const { attach } = settingsOrSkip(look);
   const facts = valueOrSkip(look.nfs);

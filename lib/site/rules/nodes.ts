@@ -17,7 +17,7 @@ export const nodeChecks: readonly Check[] = [
     'nodes-agree',
     'the nodes were set up for this data, and for the address, name and directory of the group',
     (look) => {
-      // How the data is attached may be changed later, and each start follows the group.
+      // The attach mode is not compared: it may be changed later, and each start uses the group's value.
       const { ip, hostname, directory, database } = settingsOrSkip(look);
       const wanted = { ip, hostname, directory, database };
       const keys = Object.keys(wanted) as (keyof typeof wanted)[];
@@ -53,7 +53,7 @@ export const nodeChecks: readonly Check[] = [
   check('nodes-resolve', 'the names of all nodes are in /etc/hosts', (look) => {
     const { clusterNodes } = clusterOrSkip(look);
     const { hosts } = valueOrSkip(look.names);
-    // Debian's installer gives a host the address 127.0.1.1, at which no other one reaches it.
+    // Debian's installer maps the host name to 127.0.1.1, which other hosts cannot reach.
     const isReached = (address: string) => !sameNetwork(address, '127.0.0.1', 8);
     const missing = clusterNodes.filter((name) => !addressesOfName(hosts, name).some(isReached));
     if (missing.length === 0) return ok(clusterNodes.join(', '));
@@ -91,10 +91,10 @@ export const nodeChecks: readonly Check[] = [
     const named = namedInterfaces(site, networks);
     const different = interfaceDifferences(named, nodes, hostname, ip);
     const sources = different.map(({ source }) => source);
-    // A name that a node lacks is the cause of whatever else is wrong with DHCP.
+    // If site.dhcpinterfaces names an interface that a node lacks, the other DHCP findings only follow from that.
     const rest = sources.includes('site.dhcpinterfaces') ? [] : interfaceFindings(look, sources);
     if (different.length + rest.length === 0) return ok(named.dhcp || named.networks.join(', ') || 'none is named');
-    // Of the networks' interfaces only Kea makes use.
+    // Only Kea uses networks.mgtifname.
     const judge = ({ source }: Difference) => (source === 'networks.mgtifname' ? warning : problem);
     return mergeFindings(...different.map((one) => judge(one)(one.text, one.advice)), ...rest);
   }),
@@ -154,7 +154,10 @@ function recordsOf(look: Facts): readonly NodeRecord[] {
   return records;
 }
 
-/** What the other nodes recorded when they joined, and how it is on this one now, by name. @throws NotApplicable where no other has. */
+/**
+ * Returns what the other nodes recorded when they joined, and this node's current value, sorted by node name. @throws NotApplicable if no
+ * other node has recorded it.
+ */
 function valuesOfAllNodes<T extends object>(look: Facts, said: (record: NodeRecord) => T | undefined, here: T) {
   const { node } = clusterOrSkip(look);
   const others = recordsOf(look).flatMap((record) => {

@@ -16,8 +16,8 @@ interface LocalHost {
 }
 
 /**
- * Why a node does not join: it knows nodes, and the shared data none or clearly fewer, as when the first set-up was made on the
- * wrong host. `own` and `shared` are numbers of nodes; `from`: the node of this cluster that the shared data was taken from.
+ * Refuses a join if this node's xCAT defines far more nodes than the shared data, as when the first set-up ran on the wrong host. `own` and
+ * `shared` are node counts; `from` is the node of this cluster that the shared data came from.
  */
 export function leftBehindProblem(
   own: number,
@@ -31,7 +31,7 @@ export function leftBehindProblem(
       ? `that on ${directory}, which a former cluster began with, knew`
       : `that on ${directory}, taken from ${from},`;
   const here = `this node's xCAT knows ${own} node${own === 1 ? '' : 's'}, ${there} ${shared || 'none'}`;
-  // The data of a former cluster may have grown since, and be all that is left of a site.
+  // The data of a former cluster may have grown since, and may be the site's only copy.
   const begin =
     from === undefined
       ? 'give another, empty directory'
@@ -43,8 +43,8 @@ export function leftBehindProblem(
 }
 
 /**
- * This node's xCAT must use the requested database on this node: the data set is made from its data. A database as xCAT's own
- * set-up programs leave it can be switched to the virtual address.
+ * This node's xCAT must use the requested engine, running on this node, because the data set is made from its data. A database created by
+ * pgsqlsetup or mysqlsetup can be switched to the virtual address.
  */
 export function engineProblem(
   database: DatabaseEngine,
@@ -69,7 +69,7 @@ export function engineProblem(
   );
 }
 
-/** Why a database cannot go with the management node: no server of this node has it. */
+/** Refuses a database on another host, which cannot move with the management node. */
 export function remoteDatabaseProblem(host: string, here: LocalHost): Finding | undefined {
   const isUnknown = !isIPv4(host) && addressesOfName(here.hosts, host).length === 0;
   if (isUnknown || isHere(host, here)) return undefined;

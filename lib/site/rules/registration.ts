@@ -12,15 +12,15 @@ import {
 } from '../../pacemaker/cib';
 import { durationMs } from '../../pacemaker/time';
 
-// How the resources are registered: the time they have, and what they are tied to.
+// Rules about the registered resources: their operation timeouts and their constraints.
 
 /** Pacemaker's default timeout of an operation. */
 const usualTimeout = '20s';
 
-/** What earlier releases registered for the start of xcat-shareddata, s. Only a lease of NFSv4 needs more. */
+/** The start timeout that earlier releases registered for xcat-shareddata, in seconds. Only waiting for an NFSv4 lease needs more. */
 const startWithoutLease = 90;
 
-/** Where the registered operations have less time than the agents' meta-data advise, or a monitor is missing; one line each. */
+/** Lists the registered operations whose timeout is shorter than the agent's meta-data advise, and the missing monitors. */
 export function operationProblems(
   cib: Cib,
   isOnNfs4: boolean,
@@ -42,7 +42,7 @@ export function operationProblems(
       const timeouts = own.length === 0 ? [usual] : own.map(({ attributes }) => attributes.timeout ?? usual);
       const needsLess = name === shareddata.name && action.name === 'start' && !isOnNfs4;
       const needed = needsLess ? startWithoutLease : action.timeout;
-      // 0, and what is no time, is no limit.
+      // A timeout of 0, or one that cannot be parsed, counts as unlimited.
       return timeouts
         .filter((timeout) => (durationMs(timeout) || Number.POSITIVE_INFINITY) < needed * 1000)
         .map((timeout) => ({ resource: name, fault: `${what} has ${timeout}, advised ${action.timeout}s` }));
@@ -58,7 +58,7 @@ function isOperationFor(operation: XmlElement, { name, depth = 0 }: AdvertisedAc
 
 const mandatoryScore = /^\+?INFINITY$/;
 
-/** The mandatory order that lets a resource start after another one: `needed`, or whichever there is. */
+/** The mandatory order constraint that starts `resource` after `needed`, or after any resource if that is omitted. */
 export function orderOf(cib: Cib, resource: string, needed?: string): XmlElement | undefined {
   return constraints(cib).find(({ name, attributes }) => {
     const { first, kind = 'Mandatory', score = 'INFINITY' } = attributes;
@@ -67,13 +67,13 @@ export function orderOf(cib: Cib, resource: string, needed?: string): XmlElement
   });
 }
 
-/** What should bind a resource to the one that it needs, and does not. */
+/** Which of the order and colocation constraints between `resource` and `needed` are missing. */
 export function missingConstraints(cib: Cib, resource: string, needed?: string): string[] {
   const isTogether = isColocated(cib, resource, needed);
   return [...(orderOf(cib, resource, needed) ? [] : ['no order']), ...(isTogether ? [] : ['no colocation'])];
 }
 
-/** Whether a resource must run where another one does: `needed`, or whichever there is. */
+/** Whether `resource` has a mandatory colocation with `needed`, or with any resource if that is omitted. */
 export function isColocated(cib: Cib, resource: string, needed?: string): boolean {
   return constraints(cib).some(({ name, attributes: { rsc, 'with-rsc': other, score = '' } }) => {
     return name === 'rsc_colocation' && rsc === resource && other === (needed ?? other) && mandatoryScore.test(score);

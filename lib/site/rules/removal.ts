@@ -9,13 +9,13 @@ export interface RemovalState {
   /** The data set that this node belongs to, and the one that the shared directory holds. */
   readonly set: string;
   readonly found: string | undefined;
-  /** The set that was copied back from there to a node before that one was made. */
+  /** The data set that was copied back to a node before the present one was created. */
   readonly copiedBack: string | undefined;
   /** The group is in the cluster's configuration; afterwards the data may have been copied back to another node. */
   readonly registered: boolean;
   /** A removal has begun on this node, and the data is not all copied back yet. */
   readonly copyingBack: boolean;
-  /** The node that is the management node, and the one that was it last. */
+  /** The active node, and the last owner of the shared data. */
   readonly active: string | undefined;
   readonly lastOwner: string | undefined;
 }

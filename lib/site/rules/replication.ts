@@ -29,7 +29,7 @@ export function replicationReport(cluster: Cluster, replication: Replication) {
   const link = linkTo(cluster, replication, cluster.node);
   return {
     resource: replication.resource,
-    /** DRBD's word, or Down if the resource is down on this node, or Unknown. */
+    /** DRBD's connection state, or Down if the resource is down on this node, or Unknown. */
     connection: link?.connection ?? (state ? 'StandAlone' : 'known' in replication.state ? 'Down' : 'Unknown'),
     inSync: state !== undefined && link !== undefined && isInSync(state, link),
     percent: link?.percent,
@@ -69,7 +69,7 @@ export function copyFinding(cluster: Cluster, node: string): Finding | undefined
   return findings.length > 0 ? mergeFindings(...findings) : undefined;
 }
 
-/** Why no node serves, if that is because this one has survived with old data. */
+/** Reports that no node is active because the only available one, this node, has outdated data. */
 export function outdatedSurvivor(cluster: Cluster): Finding | undefined {
   if (!isAlone(cluster)) return undefined;
   return cluster.replications
@@ -105,7 +105,7 @@ function judgeCopy(cluster: Cluster, replication: Replication, node: string): Fi
   if (link?.connection === 'Connected') {
     return diskFinding(resource, copy, link) ?? (clone && promotionFinding(cluster, clone, copy));
   }
-  // A disconnected Secondary goes on calling its disk UpToDate, whatever the Primary writes meanwhile.
+  // A disconnected Secondary still reports its disk as UpToDate, whatever the Primary has written since.
   const disconnected = linkFinding(cluster, resource, link);
   if (writing.length > 0 || node !== cluster.node) return disconnected;
   const stale = survivorFinding(cluster, replication);
@@ -220,7 +220,7 @@ function writers(cluster: Cluster, { clone, state }: Replication): string[] {
   );
 }
 
-/** The connection between this node and `node`; for this node itself, that to the other one of the pair. */
+/** The DRBD connection between this node and `node`. If `node` is this node, the connection to its peer. */
 function linkTo(cluster: Cluster, { state }: Replication, node: string): DrbdPeer | undefined {
   const peers = valueIfKnown(state)?.peers ?? [];
   const wanted = node === cluster.node ? replicaNodes(cluster) : [node];

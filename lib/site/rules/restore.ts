@@ -42,7 +42,7 @@ export function restoreProblem(target: RestoreTarget): Finding | undefined {
   );
 }
 
-/** The storage may be mounted on the other node only. */
+/** Refuses a restore while the management node runs. This asks the cluster, since the storage may be mounted on the other node only. */
 export function runningProblem({ cib, situation }: Cluster): Finding | undefined {
   const data = situation.resources.find(({ id }) => id === shareddata.name);
   if (!data || !isStarted(data) || stoppedOnPurpose(cib).includes(groupId)) return undefined;
@@ -60,12 +60,12 @@ function unmanagedProblem({ situation }: Cluster): Finding | undefined {
   return problem(`Pacemaker does not manage ${groupId}, so it cannot stop it`, remedy`first run ${action}`);
 }
 
-/** The management node would start on a directory of this node's own disk. */
+/** Refuses a restore into a directory on this node's own disk. */
 function unmountedProblem({ options, cluster, storage, hadDrbd }: RestoreTarget): Finding | undefined {
   const { directory, drbd, after } = options;
   const { cib, situation } = cluster;
   const isRegistered = registeredParameters(cib) !== undefined;
-  // There the set-up has it mounted first.
+  // With --drbd or --after, the set-up mounts the storage first.
   if (storage.ownFileSystem === undefined || (!isRegistered && (drbd ?? after) !== undefined)) return undefined;
   const evidence = `${directory} is on ${storage.ownFileSystem}`;
   const [resource] = isRegistered ? filesystemsOf(cib, directory).flat() : [];

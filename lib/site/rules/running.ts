@@ -16,7 +16,7 @@ function neededIds({ cib, situation }: Cluster): string[] {
   return [...situation.resources.map(({ id }) => id), ...storageIds(cib)];
 }
 
-/** What has failed of the group or its storage since the last cleanup, and which of its resources run degraded. */
+/** The failed actions of the group and its storage since the last cleanup, and the degraded results of its resources. */
 export function groupFailures(cluster: Cluster) {
   const {
     cib,
@@ -31,14 +31,14 @@ export function groupFailures(cluster: Cluster) {
   ];
   return {
     failed: own.filter((one) => !isDegraded(one)),
-    // One for each resource, where it runs: the cluster keeps the last result, also of a node that is no longer the management node.
+    // One result per resource, from the node where it runs: the cluster also keeps the last result of a formerly active node.
     degraded: resources.flatMap(
       ({ id, nodes }) => said.find(({ resource, node }) => resource === id && nodes.includes(node)) ?? [],
     ),
   };
 }
 
-/** The group as it runs. */
+/** Checks of the group's runtime state. */
 export const runningChecks: readonly Check[] = [
   check('group-started', 'all resources are started on one node', (look) => {
     const cluster = registeredCluster(look);

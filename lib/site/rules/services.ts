@@ -9,7 +9,7 @@ import { nfsCheck } from './nfs';
 import { siteUnitsCheck } from './site-units';
 import { managedUnitStarters } from './unit-starters';
 
-/** The services of the management node: the cluster's alone to start and stop. */
+/** Checks of the management node's services, which only the cluster may start and stop. */
 export const serviceChecks: readonly Check[] = [
   check('services-at-boot', 'no managed service starts at boot', (look) => {
     if (look.role === 'plain') throw new NotApplicable('this node is not set up');

@@ -7,7 +7,7 @@ import type { LocalPath } from '../facts/local-path';
 
 const below = (top: string, names: string): string[] => names.split(' ').map((name) => `${top}/${name}`);
 
-/** What each host needs of its own to boot, to let root in and to run the cluster. Nothing in or above these can be shared. */
+/** What each host needs locally to boot, to allow root logins and to run the cluster. No path inside or above these can be shared. */
 export const hostPaths: readonly string[] = [
   ...below('', '.xcatha bin boot dev lib lib32 lib64 proc run sbin sys tmp opt/xcat root/.ssh'),
   ...below('/usr', 'bin sbin lib lib64 libexec share/xcatha share/pacemaker local/lib/xcatha'),
@@ -28,7 +28,7 @@ export interface SharedPlaces {
   readonly shares: readonly string[];
 }
 
-/** Why a path cannot be shared, by its name alone; to be read behind the path. */
+/** Why a path cannot be shared, judged by its name alone. The text follows the path in a message. */
 export function sharePathProblem(text: string, { directory, database, shares }: SharedPlaces): string | undefined {
   const malformed = absolutePathProblem(text);
   if (malformed) return malformed;
@@ -52,7 +52,7 @@ export function sharePathProblem(text: string, { directory, database, shares }: 
   );
 }
 
-/** Why a path cannot be copied from this node and then be covered by the copy; to be read behind the path. */
+/** Why a path cannot be copied from this node and then covered by the copy. The text follows the path in a message. */
 export function localPathProblem({ path, kind, real, remoteType }: LocalPath): string | undefined {
   if (remoteType) return `is on network storage (${remoteType}): mount that on both nodes instead`;
   if (kind === 'absent') return 'does not exist on this node: create it first, with the right owner';

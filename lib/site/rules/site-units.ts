@@ -19,13 +19,13 @@ import { foreignStarters } from './unit-starters';
 
 // The site's own services, which run with the management node (--unit).
 
-/** What each host needs to boot, to let root in and to run the cluster. */
+/** The units that each host needs to boot, to allow root logins and to run the cluster. */
 const hostUnits =
   /^(xcatha-.*|pacemaker.*|corosync.*|pcsd.*|sbd|dlm|drbd.*|systemd-.*|dbus.*|sshd?|network|networking|NetworkManager|wicked.*|iscsid?|multipathd)$/;
 
 const databaseUnits = { sqlite: undefined, postgresql: /^postgresql/, mariadb: /^(mariadb|mysqld?)$/ } as const;
 
-/** Why the cluster cannot run a unit for the site; to be read behind its name. Without a `cib`, by the name alone. */
+/** Why the cluster cannot run a site unit. The text follows its name in a message. Without a `cib`, only the name is judged. */
 export function unitRefusal(name: string, database: DatabaseEngine, cib?: Cib): string | undefined {
   if (hostUnits.test(name) || loggerUnits.includes(name)) return 'is needed on each host';
   const managed = serviceNames.flatMap((service) => [...catalogue[service].candidates(), ...unitsOf(service)]);
@@ -38,7 +38,7 @@ export function unitRefusal(name: string, database: DatabaseEngine, cib?: Cib): 
   return other && `is run by the cluster already, as the resource ${other.attributes.id}: delete that first`;
 }
 
-/** What is wrong with the units as the cluster runs them. One that an administrator has stopped is in order. */
+/** Reports site units that have failed or do not run. A unit that an administrator has stopped is not reported as down. */
 export function unitFindings({ cib, situation }: Pick<Cluster, 'cib' | 'situation'>): Finding[] {
   const findingOf = ({ id, name, role, disabled, failures }: UnitState): Finding[] => {
     const advice = remedy`journalctl -u ${name} on that node says why; after the repair: ${{ cleanup: id }}`;

@@ -6,7 +6,7 @@ import { type Finding, mergeFindings, ok, problem, warning } from '../finding';
 import { type Check, check, type Facts, settingsOrSkip, storageOrSkip } from '../site';
 
 const mib = 1024 * 1024;
-/** Less than this and xCAT, its database or a monitor's probe will soon not be able to write. */
+/** With less space, writes by xCAT, its database or a monitor may soon fail. */
 const lowBytes = 1024 * mib;
 const criticalBytes = 64 * mib;
 const lowInodes = 10_000;

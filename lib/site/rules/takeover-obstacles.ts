@@ -113,7 +113,7 @@ export function takeoverObstacle(cluster: Cluster, name: string): Finding | unde
   );
 }
 
-/** Whether Pacemaker still goes by a probe that found something missing on a node. */
+/** Whether a node is still banned by a probe that returned "not installed". */
 export function probeFinding(cib: Cib, name: string): Finding | undefined {
   const ids = bannedByProbe(cib, name, essentialIds(cib));
   if (ids.length === 0) return undefined;
@@ -134,7 +134,7 @@ export function failCountFinding(cib: Cib, name: string): Finding | undefined {
   return warning(`${name} cannot take over because of the fail count of ${reached.resource}`, advice);
 }
 
-/** The cleanup of resources of which some may be the group's storage, which a cleanup of the group does not reach. */
+/** The cleanup commands for these resources. Storage resources get their own, because a cleanup of the group does not reach them. */
 export function cleanupWithStorage(cib: Cib, ids: readonly string[]): Remedy {
   const storage = storageIds(cib).filter((id) => ids.includes(id));
   const own = ids.filter((id) => !storage.includes(id));

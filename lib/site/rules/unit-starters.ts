@@ -3,7 +3,7 @@ import { type Finding, listText, problem } from '../finding';
 
 // Only the cluster may start its units. Anything else would run them on the passive node, or cancel a stop and get the node fenced.
 
-/** For a unit of the site: the starters that the set-up cannot make follow it. */
+/** Reports what can start a site unit outside the cluster and cannot be corrected by the set-up. */
 export function foreignStarters({ name, others }: Pick<Starters, 'name' | 'others'>): Finding[] {
   if (others.length === 0) return [];
   return [

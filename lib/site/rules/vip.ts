@@ -5,7 +5,7 @@ import { NotApplicable, valueOrSkip } from '../fact';
 import { type Finding, listText, ok, problem, warning } from '../finding';
 import { type Check, check, isActive, requireFinished, settingsOrSkip } from '../site';
 
-/** The virtual address: on the management node alone, and put there by the cluster. */
+/** Checks that only the active node has the virtual address, and that only the cluster adds it. */
 export const networkChecks: readonly Check[] = [
   check('vip-held', 'only the active node has the address, on the right interface', (look) => {
     const { ip, nic, prefix } = settingsOrSkip(look);

@@ -10,12 +10,12 @@ import type { Tables } from '../facts/xcat';
 import { type Finding, listText, mergeFindings, ok, problem, warning } from '../finding';
 import { type Check, check, type Facts, requireActive, settingsOrSkip } from '../site';
 
-/** Of a table with thousands of nodes only the first ones are named. */
+/** A finding names only this many rows, since a table may have thousands. */
 const shownRows = 5;
 
 const setUpAgain = 'run xcatha-setup on this node again: it corrects tables and boot files without nodeset';
 
-/** xCAT itself, and what of its tables has to name the virtual address. */
+/** Checks of xCAT itself, and of the attributes that must name the virtual address. */
 export const xcatChecks: readonly Check[] = [
   check('xcat-installed', 'xCAT is installed and configured', ({ missingOfXcat, versions }) => {
     if (missingOfXcat.length > 0)
@@ -67,7 +67,9 @@ export const xcatChecks: readonly Check[] = [
   }),
 ];
 
-/** Judges the attributes that have to name a virtual address: all of them and whether an xcatmaster is missing, or `only` some. */
+/**
+ * Checks the attributes that must name a virtual address. With `only`, it checks just those selected, and ignores unset ones in noderes.
+ */
 export function attributesFinding(look: Facts, only?: (wrong: AttributeChange) => boolean): Finding {
   const { ip } = settingsOrSkip(look);
   const all = corrections(tablesOrSkip(look), valueOrSkip(look.addressing));
@@ -99,14 +101,14 @@ function firstFew(items: readonly string[]): string {
   return `${items.slice(0, shownRows).join(', ')}${more}`;
 }
 
-/** The same for one attribute of the site table; where it is right, the evidence is its value. */
+/** Like attributesFinding, for one attribute of the site table. If it is correct, the evidence is its value. */
 export function siteFinding(look: Facts, name: string): Finding {
   const finding = attributesFinding(look, ({ table, attribute }) => table === 'site' && attribute === name);
   if (finding.severity !== 'ok') return finding;
   return ok(tablesOrSkip(look).site.find(({ key }) => key === name)?.value || 'not set');
 }
 
-/** The tables, on the management node. @throws NotApplicable elsewhere, Error where xcatd does not give them. */
+/** Returns xCAT's tables. @throws NotApplicable unless this node is active; Error if xcatd did not return them. */
 function tablesOrSkip(look: Facts): Tables {
   requireActive(look);
   return valueOrSkip(look.tables);

@@ -10,14 +10,14 @@ const scriptPlaces = ['pxelinux.cfg', 'xcat/xnba', 'boot/grub2', 'petitboot', 'e
 /** Each match ends with the name of a kernel, an initrd or a root image. */
 const loading = String.raw`^\s*(kernel|linux(efi|16)?|initrd(efi|16)?|imgfetch(\s+-n\s+\S+)?)\s+\K\S+|\b(initrd|imgurl|image)=\K[^\s"]*/[^\s"]+`;
 
-/** A file that boot files load: the first of them, and how many there are. */
+/** A file that boot files load, with the first boot file that names it and the number of references. */
 export interface BootTarget {
   readonly path: string;
   readonly namedBy: string;
   readonly count: number;
 }
 
-/** What the boot files load from the management node. @throws Error. */
+/** Returns the files that the boot files load from the management node. @throws Error. */
 export async function bootTargets(
   directories: { readonly install: string; readonly tftp: string },
   deadline: Deadline,
@@ -46,7 +46,10 @@ export async function bootTargets(
   return [...targets.values()];
 }
 
-/** Undefined for what xCAT does not serve, for a module of the boot loader, and for a name with a variable. */
+/**
+ * Maps a name in a boot file to a local path. Returns undefined for a file that xCAT does not serve, a boot loader module, or a name with a
+ * variable.
+ */
 function servedPath(
   name: string,
   { install, tftp }: { readonly install: string; readonly tftp: string },

@@ -4,7 +4,7 @@ import { pathsIn } from '../data-paths';
 import { enabledRows, type TableRows } from '../references/rows';
 import { siteDirectories } from './table-files';
 
-// The large files that xCAT's commands can make again.
+// The large files that xCAT's commands can regenerate.
 
 export interface Reproducible {
   readonly path: string;

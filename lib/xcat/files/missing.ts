@@ -17,7 +17,7 @@ export interface MissingFile {
 export const missingAdvice =
   'put the files back, or correct what names them; repeat copycds for media, and genimage, packimage and nodeset for images';
 
-/** The files that tables, lists and boot files need, and that the active node lacks. Network storage is not looked at. @throws Error. */
+/** Returns the files that tables, lists and boot files need but the active node lacks. Network storage is skipped. @throws Error. */
 export async function missingFiles(tables: TableRows, directory: string, deadline: Deadline): Promise<MissingFile[]> {
   const skipped = foreignMounts(directory);
   const required = namedFiles(tables, skipped).files.filter(({ isRequired }) => isRequired);

@@ -21,7 +21,7 @@ export interface NamedFile {
   /** For messages: `linuximage.pkglist of compute`. */
   readonly namedBy: string;
   readonly kind: FileKind;
-  /** False where xCAT works without it, creates it, or may mean another host's. */
+  /** False if xCAT works without the file or creates it, or if the path may be on another host. */
   readonly isRequired: boolean;
   /** The variables of its image, as in osimage.environvar. */
   readonly environment?: string;
@@ -85,7 +85,7 @@ const columns: Readonly<Record<string, Readonly<Record<string, PathColumn>>>> = 
   zone: { sshkeydir: {} },
 };
 
-/** As many requests to xcatd as a check makes at once. */
+/** The maximum number of parallel requests to xcatd. */
 const requestsAtOnce = 4;
 
 /** Reads all tables that this directory's functions need. @throws what `read` throws. */

@@ -10,7 +10,10 @@ import type { TableRows } from '../references/rows';
 
 const lookupMs = 60_000;
 
-/** The home directories of those users who have an account. An outage of LDAP must stop neither a backup nor a restore. @throws Error. */
+/**
+ * Returns the home directories of the users that exist. Falls back to /etc/passwd, so that an LDAP outage stops neither a backup nor a
+ * restore. @throws Error.
+ */
 export async function homesOf(users: readonly string[], warn: (text: string) => void): Promise<Map<string, string>> {
   try {
     return await homeDirectories(users, Deadline.in(lookupMs));
@@ -25,8 +28,8 @@ export async function homesOf(users: readonly string[], warn: (text: string) => 
 }
 
 /**
- * The home directories of xCAT's users other than root. A rule of the policy table may admit everybody, so all local accounts are
- * tried. A home on `foreign` storage is not looked at, and counts if the table names its user. @throws Error.
+ * Returns the home directories, other than root's, that hold xCAT credentials. All local accounts are tried, because a policy rule may
+ * admit everybody. A home on `foreign` storage is not accessed; it is included if the policy table names its user. @throws Error.
  */
 export async function credentialHomes(
   tables: TableRows,

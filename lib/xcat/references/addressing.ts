@@ -20,14 +20,14 @@ export interface Addressing {
   readonly extraVips: readonly string[];
   readonly retired: readonly string[];
   readonly exchange: ServerReplacements;
-  /** Addresses and names of single hosts in networks without a virtual address: nothing can replace them. */
+  /** Addresses and names of individual hosts in networks that have no virtual address to replace them. */
   readonly stranded: readonly string[];
-  /** This host's networks, each with its virtual address if it has one. None after a removal: xCAT's default is right then. */
+  /** This host's networks, each with its virtual address if it has one. Empty for a removal, when xCAT's default is correct. */
   readonly networks: readonly (Network & { readonly server: string | undefined })[];
   readonly resolved: ResolvedNames;
 }
 
-/** What is known of the pair, on one of its hosts. */
+/** The addresses and names of the pair, as seen from one of its hosts. */
 export interface PairNetwork {
   /** The virtual addresses, the main one first. */
   readonly virtual: readonly [VirtualAddress, ...VirtualAddress[]];
@@ -82,7 +82,7 @@ export function singleHostAddressing(pair: PairNetwork): Addressing | undefined 
     const server = own.find(({ ip, prefix }) => sameNetwork(ip, address.ip, prefix))?.ip;
     return server === undefined ? [] : [address.ip, ...namesOf(address, pair)].map((word) => [word, server] as const);
   });
-  // Of two addresses with one name, the first counts.
+  // If two addresses share a name, the first one wins.
   const exchange = new Map(pairs.reverse());
   const master = exchange.get(virtual[0].ip);
   if (master === undefined) return undefined;
@@ -94,7 +94,7 @@ function namesOf({ ip, hostname }: VirtualAddress, pair: PairNetwork): string[] 
   return spellings([...namesOfAddress(pair.hosts, ip), ...(hostname ? [hostname] : [])], pair);
 }
 
-/** Each name as given, short, and in xCAT's domain. */
+/** Returns each name as given, in short form, and qualified with xCAT's domain. */
 function spellings(names: readonly string[], { domain }: PairNetwork): string[] {
   return names
     .filter((name) => /^\w[\w.-]*$/.test(name) && !/^localhost|^[\d.]+$/.test(name))
@@ -110,6 +110,6 @@ export function resolvedNames(hosts: string): ResolvedNames {
   const entries = lines.flatMap(({ address, names }) =>
     isIPv4(address) ? names.map((name) => [name, address] as const) : [],
   );
-  // The resolver takes the first.
+  // The resolver uses the first match.
   return new Map(entries.reverse());
 }

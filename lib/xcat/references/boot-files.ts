@@ -19,7 +19,7 @@ const tftpLink = /^([0-9A-F]{8}|yaboot\.conf.*)$/;
 /** Below the install directory: kickstart, AutoYaST, preseed and Windows files. */
 const installPlaces = ['autoinst', 'mypostscripts'];
 
-/** Where boot files are, as far as that is below the `shared` paths. Throws system errors. */
+/** Returns the directories and links that hold boot files, limited to those below the `shared` paths. Throws system errors. */
 export function bootFilePaths(tables: TableRows, shared: readonly string[]): string[] {
   const site = (name: string) => enabledRows(tables, 'site').find(({ key }) => key === name)?.value;
   const existing = (paths: readonly string[]) =>
@@ -58,7 +58,7 @@ export async function findBootFiles(
   };
   const options = ['--recursive', '--with-filename', '--null', '-I', '--devices=skip'];
   const words = ['--ignore-case', '--word-regexp', '--fixed-strings', `--regexp=${[...exchange.keys()].join('\n')}`];
-  // With a link for each node, the places do not fit on one command line.
+  // With a link for each node, the paths do not fit on one command line.
   const input = places.join('\0');
   const limits = { deadline, timeoutMs: deadline.remaining() };
   const result = await run('xargs', ['--null', 'grep', ...options, ...words, '--'], { ...limits, input, onOutput });
@@ -66,20 +66,20 @@ export async function findBootFiles(
   const errors = result.stderr.split('\n').filter((line) => !/^$|^grep: .*No such file or directory$/.test(line));
   if (result.code === undefined || errors.length > 0)
     throw new Error(`cannot search the boot files: ${failureText({ ...result, command: 'grep', stdout: '' })}`);
-  // A host's file, under any of its names, may have nothing but the host's own address.
+  // Skip the boot file of a cluster host, under all its hard links, if the only match is that host's own address.
   return linkGroups([...found].sort()).flatMap((names) => {
     const text = names.some((name) => isOfHost(name, exchange)) ? read(names) : undefined;
     return text !== undefined && replaceServersInText(text, exchange, true) === text ? [] : names;
   });
 }
 
-/** What undoes an exchange: the replaced words of a file, joined by blanks, each with the files that had them. */
+/** The data needed to undo a replacement. `files` maps the replaced words, joined by spaces, to the files that contained them. */
 export interface ReplacedWords {
   readonly addresses: readonly string[];
   readonly files: Readonly<Record<string, readonly string[]>>;
 }
 
-/** Reads what exchangeInFiles would replace. Throws system errors. */
+/** Returns the words that replaceServersInFiles would replace. Throws system errors. */
 export function wordsToReplace(paths: readonly string[], exchange: ServerReplacements): ReplacedWords {
   const addresses = [...new Set(exchange.values())];
   const files: Record<string, string[]> = {};
@@ -115,7 +115,7 @@ function exchanged(text: string, names: readonly string[], exchange: ServerRepla
   );
 }
 
-/** Whether a file is that of one of the hosts, defined as a node: mn2, mn2.uefi, mypostscript.mn2, mn2/user-data. */
+/** Whether a file belongs to a cluster host that is also defined as an xCAT node: mn2, mn2.uefi, mypostscript.mn2, mn2/user-data. */
 function isOfHost(path: string, exchange: ServerReplacements): boolean {
   return [...basename(path).split('.'), basename(dirname(path))].some((part) => exchange.has(part.toLowerCase()));
 }
@@ -146,12 +146,12 @@ async function edit(
   }
 }
 
-/** Byte for byte, whatever the encoding. */
+/** Reads as latin1, which preserves every byte whatever the encoding. */
 function read([first = '']: readonly string[]): string | undefined {
   return readLocalFile(first, 'latin1');
 }
 
-/** The paths that exist, those of one file together. */
+/** Groups the existing paths by inode, so that hard links stay together. */
 function linkGroups(paths: readonly string[]): string[][] {
   const groups = groupedBy(paths, (path) => {
     const stats = statSync(path, { throwIfNoEntry: false, bigint: true });

@@ -9,7 +9,7 @@ import { cellOf, rowsByKey } from './rows';
 
 const limitMs = 1_800_000;
 
-/** What a long change reports to, and is interrupted by. */
+/** The progress callback and abort signal of a long change. */
 export interface Progress {
   readonly progress: (text: string) => void;
   readonly stop?: AbortSignal;
@@ -48,7 +48,7 @@ export async function undoChanges(changes: readonly AttributeChange[], work: Pro
   await applyChanges(reversed.reverse(), work);
 }
 
-/** A change as a command for an administrator. */
+/** Formats a change as a command that an administrator can run. */
 export function commandText(change: AttributeChange): string {
   return redact(changeCommand(change).map(shellWord).join(' '));
 }
@@ -57,7 +57,7 @@ function changeText(change: AttributeChange): string {
   return `${commandText(change)} (now ${redact(change.found) || 'empty'})`;
 }
 
-/** Changes for a plan: the first few of each column, and the number of the others. */
+/** Formats changes for a plan: the first few of each column, then a count of the rest. */
 export function changeLines(changes: readonly AttributeChange[]): string[] {
   const shown = 5;
   return [...groupedBy(changes, ({ table, attribute }) => `${table}.${attribute}`)].flatMap(([column, all]) => [

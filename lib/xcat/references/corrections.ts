@@ -8,7 +8,7 @@ import { extraNetworkServers } from './extra-networks';
 import { cellOf, exchangedAttributes, rowsByKey, type TableRows, withChanges } from './rows';
 import { serverTables } from './schema';
 
-/** Each request is a Perl program and a child of xcatd. All at once, they can make other programs of a check time out. */
+/** Each request starts a Perl program and a child of xcatd. Too many at once can make the other programs of a check time out. */
 const requestsAtOnce = 4;
 
 /** All tables that the functions below need. @throws as readTable. */
@@ -24,8 +24,8 @@ export async function readServerTables(deadline: Deadline): Promise<TableRows> {
 }
 
 /**
- * The attributes that must change so that compute nodes use only the addresses of `addressing`. The site table comes first. `first`: changes
- * that the rules start from.
+ * Returns the attributes that must change so that compute nodes use only the addresses of `addressing`, with the site table first. The
+ * changes in `first` are applied before the rules.
  */
 export function corrections(
   tables: TableRows,
@@ -72,7 +72,7 @@ function masterOfAll(tables: TableRows, addressing: Addressing): AttributeChange
   return own.length === 0 ? [] : missingMaster(networks, noderes, [...hosts, ...addresses], addressing.master, own);
 }
 
-/** What names a single host in a network without a virtual address, and so cannot be corrected. */
+/** Describes the settings that cannot be corrected, because they name an individual host in a network without a virtual address. */
 export function uncorrectable(tables: TableRows, addressing: Addressing): string[] {
   const now = withChanges(tables, corrections(tables, addressing));
   const named = exchangedAttributes(now, new Map(addressing.stranded.map((word) => [word, '?'])));

@@ -42,13 +42,13 @@ function networkOf({ ip, attribute }: Node, { networks }: Addressing): Addressin
 /** The attributes for which xCAT would take the host's own address. Switches, BMCs and the like have no boot method, and need none. */
 const defaults: Readonly<Record<string, (node: Node) => boolean>> = {
   xcatmaster: ({ attribute }) => attribute('netboot') !== '' && attribute('xcatmaster') === '',
-  // For grub2 alone, this keyword does not mean the node's xcatmaster.
+  // Only with grub2 does this keyword not resolve to the node's xcatmaster.
   tftpserver: ({ attribute }) => attribute('netboot').startsWith('grub2') && attribute('tftpserver') === '<xcatmaster>',
 };
 
 /**
- * Gives such nodes the virtual address of their network. An xcatmaster goes to the node's largest group that it suits entirely, so that
- * new nodes inherit it.
+ * Returns changes that give the nodes that rely on these defaults the virtual address of their network. An xcatmaster is set on the node's
+ * largest group whose members all need the same value, so that new nodes inherit it.
  */
 export function missingServerAttributes(tables: TableRows, addressing: Addressing): AttributeChange[] {
   const nodes = nodesOf(tables, addressing);
@@ -77,7 +77,7 @@ export function missingServerAttributes(tables: TableRows, addressing: Addressin
   return [...changes.values()];
 }
 
-/** Such nodes in a network without a virtual address. */
+/** Returns the nodes that rely on these defaults in a network without a virtual address. */
 export function strandedNodes(nodes: readonly Node[], addressing: Addressing): string[] {
   const isStranded = (node: Node) => {
     const network = networkOf(node, addressing);

@@ -5,7 +5,7 @@ import type { AttributeChange } from '../tables';
 import type { Addressing } from './addressing';
 import { enabledRows, type TableRows } from './rows';
 
-// The rows of xCAT's table networks that further virtual addresses belong to.
+// Maintains the rows of xCAT's networks table for the additional virtual addresses.
 
 /** Whether an address is in a row's network. xCAT writes an IPv6 network as fd00::/64, with the mask /64. */
 function isInNetwork({ net = '', mask = '' }: Row, ip: string): boolean {

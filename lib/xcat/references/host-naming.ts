@@ -3,7 +3,7 @@ import type { VirtualAddress } from '../../host/network/virtual-address';
 import type { OwnAddress } from '../manifest';
 import { enabledRows, type TableRows } from './rows';
 
-// xCAT takes a name for its own if it resolves to an address of the host. The host name does not matter (docs/xcat.md, section 5).
+// xCAT treats a name as its own if it resolves to an address of the host. The host name does not matter (docs/xcat.md, section 5).
 
 /** A node of the cluster. It has no addresses until it is set up. */
 export interface Host {
@@ -23,12 +23,12 @@ export interface PairAddresses {
 /** The IPv4 addresses in /etc/hosts, by lower-case name. */
 export type ResolvedNames = ReadonlyMap<string, string>;
 
-/** Whom a name or address in a table stands for. */
+/** Tests for which host a name or address in a table refers to. */
 export interface HostNaming {
-  /** Whichever host is active. */
+  /** The name refers to whichever host is active. */
   readonly isVirtual: (name: string) => boolean;
   readonly isHost: (host: Host, name: string) => boolean;
-  /** The host, or a group of a node that is the host. */
+  /** The name refers to the host, or to a node group that contains it. */
   readonly includesHost: (host: Host, name: string) => boolean;
 }
 

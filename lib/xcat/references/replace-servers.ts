@@ -10,7 +10,7 @@ const word = /\w(?:[\w-]|\.(?=\w))*/g;
 const beforeServer =
   /(?::\/\/(?:[^\s/@]+@)?|\s@@?|(?:(?:servers?|master|xcatd?|syslog|loghost|dns\d?)(?:_ip|_hostname)?[=>]|(?:-servers?|\bnameserver|\/hostname string) +)["']?(?:[\w.-]+,)*)$/i;
 
-/** Enough of a line to recognise that. */
+/** How many characters around a word are examined. */
 const contextLength = 200;
 
 /** Replaces servers in a comma-separated list. */
@@ -39,13 +39,13 @@ export function replaceServersInText(text: string, exchange: ServerReplacements,
   });
 }
 
-/** For each of `addresses` in an exchanged text, in order, the word that the original had in its place. */
+/** For each occurrence of `addresses` in the changed text, in order, returns the word that the original text had there. */
 export function originalWords(original: string, exchanged: string, addresses: readonly string[]): string[] {
   const words = exchanged.match(word) ?? [];
   return (original.match(word) ?? []).filter((_found, index) => addresses.includes(words[index] ?? ''));
 }
 
-/** Puts these words back. A text that has another number of the addresses was written since, and stays as it is. */
+/** Puts the original words back. If the number of addresses differs, the text has been rewritten since, and is returned unchanged. */
 export function restoreWords(text: string, originals: readonly string[], addresses: readonly string[]): string {
   let count = 0;
   const restored = text.replace(word, (found) => (addresses.includes(found) ? (originals[count++] ?? found) : found));

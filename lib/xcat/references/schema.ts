@@ -9,8 +9,8 @@ export interface ServerColumns {
 }
 
 /**
- * Not among them: what describes a physical host, the interfaces that are given per host (dhcp/attributes.ts), and what one-host.ts
- * reports. docs/addresses.md has the reasons.
+ * The columns that can name the management node, by table. Left out are those that describe a physical host, the per-host interfaces
+ * (dhcp/attributes.ts), and the settings that single-host-settings.ts reports. docs/addresses.md has the reasons.
  */
 export const serverColumns: Readonly<Record<string, ServerColumns>> = {
   site: { key: 'key' },
@@ -41,7 +41,7 @@ export const serverColumns: Readonly<Record<string, ServerColumns>> = {
   vmmaster: { key: 'name', texts: ['storage'] },
 };
 
-/** The same for the site table, whose attributes are rows. */
+/** The keys of the site table that can name the management node. */
 export const siteColumns = {
   lists: [
     'master',

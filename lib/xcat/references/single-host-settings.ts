@@ -9,7 +9,7 @@ import { enabledRows, type TableRows } from './rows';
 export const oneHostAdvice = 'name both hosts there, or neither';
 
 const siteLists = ['dnsupdaters', 'forwarders', 'extntpservers'];
-/** What xcatd sets up on a host that is in the table servicenode, apart from the services that the cluster starts. */
+/** The services that xcatd sets up on a host in the servicenode table, apart from those that the cluster starts. */
 const hostServices = ['ftpserver', 'ldapserver', 'proxydhcp', 'ipforward'];
 
 /** The settings that name some of the hosts and not all, each as a sentence. */
@@ -41,7 +41,7 @@ function settings(tables: TableRows): Setting[] {
   return [...ofSite, ...policySettings(tables), ...ofServices];
 }
 
-/** A rule has one host at most, so rules that differ in nothing else count as one. */
+/** A policy rule names at most one host, so rules that differ only in the host count as one. */
 function policySettings(tables: TableRows): Setting[] {
   const rules = new Map<string, Setting>();
   for (const { priority, host, name, commands, noderange, parameters, rule } of enabledRows(tables, 'policy')) {
