@@ -36,8 +36,8 @@ export function roleUnits(): string[] {
 
 /** Returns the local files that xCAT's commands write for its services, and their .xcatbak backups. */
 export function generatedFiles({ bindConfig }: Pick<SiteTable, 'bindConfig'> = {}): string[] {
-  const usual = Object.values(catalogue).flatMap(({ generator: making, data }) => [
-    ...(making?.writes ?? []),
+  const usual = Object.values(catalogue).flatMap(({ generator, data }) => [
+    ...(generator?.writes ?? []),
     ...(data?.files ?? []),
   ]);
   const written = [...new Set([...usual, ...(bindConfig === undefined ? [] : [bindConfig])])];

@@ -129,7 +129,7 @@ async function restoreOne(
   log: Log,
 ): Promise<boolean> {
   const { directory, deadline } = roleState;
-  const { generator: making } = catalogue[service.name];
+  const { generator } = catalogue[service.name];
   const data = await dataOf(service.name, roleState);
   if (!data) return true;
   const saved = await readDataRecord(roleState, service.name);
@@ -155,7 +155,7 @@ async function restoreOne(
   }
   await Promise.all(places.map((place) => attach(place, 'bind', deadline)));
   await createSiteDirectories(data, absent, accounts, roleState);
-  const isForHere = making === undefined || saved.madeFor === configFlavour(service);
+  const isForHere = generator === undefined || saved.madeFor === configFlavour(service);
   const fitting = isForHere ? await withOwnInterfaces(service.name, saved, data, roleState) : undefined;
   const fits = fitting !== undefined;
   const { namesNode = [] } = data;

@@ -118,10 +118,10 @@ function readKeaSetup(): SiteConfiguration {
 
 /** conserver's file keeps its addresses: they are those of trusted hosts and terminal servers. */
 function readConsoleSetup(name: 'conserver' | 'goconserver'): SiteConfiguration {
-  const { generator: making, idleReason: idle } = catalogue[name];
+  const { generator, idleReason: idle } = catalogue[name];
   return {
     service: { name, units: unitsOf(name) },
-    files: plainFiles(making?.writes ?? []),
+    files: plainFiles(generator?.writes ?? []),
     state: stateOf(idle?.() === undefined, false),
     places: [],
     readdress: (text, exchange) => withServers(text, exchange, /^\s*host: .*/gm),

@@ -126,35 +126,35 @@ async function bringUp(
   } = catalogue[service.name];
   const provided = elsewhere?.(site);
   if (provided !== undefined) return provided;
-  const making = basis === 'asItIs' ? undefined : catalogue[service.name].generator;
+  const generator = basis === 'asItIs' ? undefined : catalogue[service.name].generator;
   const [unit = ''] = service.units;
   await stopConflictingUnits(service, deadline);
-  const unmade = making && (await configure(making, site, deadline));
+  const unmade = generator && (await configure(generator, site, deadline));
   const reason = unmade ?? idle?.() ?? (await prepare?.(site, deadline));
   if (reason) return reason;
   // Start the companion units first: Kea sends the name of a lease to its DDNS server only once, by UDP.
-  if (!making)
+  if (!generator)
     for (const other of beside?.() ?? []) if (service.units.includes(other)) await startUnit(other, deadline);
   if (unitProcesses(unit).length === 0) await startUnit(unit, deadline);
   // A service that ran before the virtual address was added may not listen on it.
-  else if (!making && !inKernel && (await askService(service.name, site, deadline, answerLimitMs))) {
+  else if (!generator && !inKernel && (await askService(service.name, site, deadline, answerLimitMs))) {
     await restartUnit(unit, deadline);
   }
-  for (const command of making?.after ?? []) await make(command, deadline);
+  for (const command of generator?.after ?? []) await make(command, deadline);
   await finish?.(deadline, site);
   await requireServing(service, site, deadline);
   return undefined;
 }
 
 /** Runs the commands that write the configuration. Returns why there is nothing to generate, if so. @throws Failure `make-failed`. */
-async function configure(making: ConfigGenerator, site: SiteTable, deadline: Deadline): Promise<string | undefined> {
-  const reason = making.impossibleReason?.(site);
+async function configure(generator: ConfigGenerator, site: SiteTable, deadline: Deadline): Promise<string | undefined> {
+  const reason = generator.impossibleReason?.(site);
   if (reason) return reason;
   try {
-    for (const command of making.before) await make(command, deadline);
+    for (const command of generator.before) await make(command, deadline);
     return undefined;
   } catch (error) {
-    if (making.idleMessage?.test(messageOf(error))) return 'no node has a console';
+    if (generator.idleMessage?.test(messageOf(error))) return 'no node has a console';
     throw error;
   }
 }
@@ -320,7 +320,7 @@ export function generateConfigurations(
   roleState: RoleState | undefined,
   context: ServiceContext,
 ): Promise<ReadonlyMap<ServiceName, string | undefined>> {
-  return withLockOrTimeout('/run/xcatha-making.lock', context.deadline, async () => {
+  return withLockOrTimeout('/run/xcatha-generator.lock', context.deadline, async () => {
     const problems = new Map<ServiceName, string | undefined>();
     for (const resource of running.resources()) {
       for (const service of servicesPendingConfig(resource)) {

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { fingerprint } from '../../host/files/fingerprint';
 import { namesIn, readLocalFile } from '../../host/files/local-file';
-import { run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
 import { flushHookFile } from '../../services/flush-hook';
+import { homeDirectories } from '../../xcat/files/users';
 import type { Scope } from './scope';
 
 /** Values by name. What a node does not have is left out. */
@@ -43,17 +43,6 @@ export async function measure({ sources, users, following }: Scope, deadline: De
 export function forwarding(): Values {
   const settings = ['net.ipv4.ip_forward', 'net.ipv6.conf.all.forwarding'];
   return valuesOf(settings, (name) => readLocalFile(`/proc/sys/${name.replaceAll('.', '/')}`)?.trim() ?? '0');
-}
-
-/** Looks up home directories with getent, since the accounts may be in LDAP. */
-export async function homeDirectories(users: readonly string[], deadline: Deadline): Promise<Map<string, string>> {
-  if (users.length === 0) return new Map();
-  const { stdout, timedOut } = await run('getent', ['passwd', ...users], { deadline, timeoutMs: 10_000 });
-  if (timedOut) throw new Error('getent passwd does not answer');
-  const accounts = stdout.split('\n').map((line) => line.split(':'));
-  return new Map(
-    accounts.flatMap(([name = '', , , , , home]) => (home?.startsWith('/') ? [[name, home] as const] : [])),
-  );
 }
 
 export function valuesOf(names: readonly string[], valueFor: (name: string) => string | undefined): Values {

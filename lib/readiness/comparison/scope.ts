@@ -6,6 +6,7 @@ import { catalogue } from '../../services/catalogue';
 import { timeConfigFiles } from '../../services/ntp/time-config';
 import { attachedSets } from '../../xcat/attached';
 import { synclistSources } from '../../xcat/files/synclist';
+import { policyUsers } from '../../xcat/files/users';
 import { storageLimitMs } from '../../xcat/manifest';
 import { enabledRows, type TableRows } from '../../xcat/references/rows';
 
@@ -53,13 +54,6 @@ export function imageSynclists(tables: TableRows): { readonly path: string; read
       synclists.split(',').map((path) => ({ path: path.trim(), environment })),
     )
     .filter(({ path }) => path.startsWith('/'));
-}
-
-/** The non-root names that the policy table allows. They include host names, which have no account and so no credentials. */
-export function policyUsers(tables: TableRows): string[] {
-  return enabledRows(tables, 'policy')
-    .filter(({ rule = '' }) => !/deny/i.test(rule))
-    .flatMap(({ name = '' }) => (name !== 'root' && /^\w[\w.@-]*$/.test(name) ? [name] : []));
 }
 
 /** Where xCAT looks for the synclist of a node that has no image. */

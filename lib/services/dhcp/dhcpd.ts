@@ -43,7 +43,7 @@ export const dhcpd: Service = {
     directories: ['/etc/dhcp', '/var/lib/dhcp', '/var/lib/dhcpd', ...kea.directories],
     // ISC dhcpd flushes its leases itself.
     unflushed: kea.directories,
-    stateDirectories: kea.madeByUnit,
+    stateDirectories: kea.stateDirectories,
     files: ['/etc/dhcpd.conf', '/etc/default/isc-dhcp-server', '/etc/sysconfig/dhcpd'],
     namesNode: ['/etc/dhcp/dhcpd.conf', '/etc/dhcpd.conf', ...kea.namesNode],
     discovery: ['xcat/xnba/nets', 'pxelinux.cfg', 'pxelinux.cfg/p', 'etc'].map((path) => `/tftpboot/${path}`),
@@ -57,7 +57,7 @@ export const dhcpd: Service = {
     runsOnOldConfig: true,
   },
   externalReason: ({ externalDhcp }) => (externalDhcp ? 'site.externaldhcpservers is set' : undefined),
-  companionUnits: kea.beside,
+  companionUnits: kea.companionUnits,
   ask: hangProblem,
 };
 

@@ -31,13 +31,13 @@ export const kea = {
   files: parts.map(({ file }) => file),
   namesNode: [parts[0].file, parts[2].file],
   directories: ['/etc/kea', '/var/lib/kea'],
-  madeByUnit: { 'kea-dhcp4-server': '/var/lib/kea' },
+  stateDirectories: { 'kea-dhcp4-server': '/var/lib/kea' },
   accounts: ['_kea', 'kea'],
 
   /**
    * Returns the other Kea units that are configured. xCAT writes plain JSON, whereas the packaged examples have comments and no real data.
    */
-  beside(): string[] {
+  companionUnits(): string[] {
     const hasData = /"ddns-domains"\s*:\s*\[\s*\{|"subnet"\s*:\s*"(?!2001:db8:)/;
     const isConfigured = (text = '') => typeof jsonValue(text) === 'object' || hasData.test(withoutComments(text));
     const configured = parts.slice(1).filter(({ file }) => isConfigured(readLocalFile(file)));

@@ -2,11 +2,10 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { localAccounts } from '../../host/accounts';
 import { isSkipped } from '../../host/files/path-lookup';
+import { run } from '../../host/programs/run';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
-import { homeDirectories } from '../../readiness/comparison/measure';
-import { policyUsers } from '../../readiness/comparison/scope';
-import type { TableRows } from '../references/rows';
+import { enabledRows, type TableRows } from '../references/rows';
 
 const lookupMs = 60_000;
 
@@ -43,4 +42,22 @@ export async function credentialHomes(
     return home !== '/root' && (isSkipped(credentials, foreign) ? named.includes(user) : existsSync(credentials));
   });
   return Object.fromEntries(homes);
+}
+
+/** The non-root names that the policy table allows. They include host names, which have no account and so no credentials. */
+export function policyUsers(tables: TableRows): string[] {
+  return enabledRows(tables, 'policy')
+    .filter(({ rule = '' }) => !/deny/i.test(rule))
+    .flatMap(({ name = '' }) => (name !== 'root' && /^\w[\w.@-]*$/.test(name) ? [name] : []));
+}
+
+/** Looks up home directories with getent, since the accounts may be in LDAP. */
+export async function homeDirectories(users: readonly string[], deadline: Deadline): Promise<Map<string, string>> {
+  if (users.length === 0) return new Map();
+  const { stdout, timedOut } = await run('getent', ['passwd', ...users], { deadline, timeoutMs: 10_000 });
+  if (timedOut) throw new Error('getent passwd does not answer');
+  const accounts = stdout.split('\n').map((line) => line.split(':'));
+  return new Map(
+    accounts.flatMap(([name = '', , , , , home]) => (home?.startsWith('/') ? [[name, home] as const] : [])),
+  );
 }

@@ -45,7 +45,7 @@ test('up takes names, trees and switches', async (t) => {
 });
 
 test('up takes a profile', async (t) => {
-  t.match((await parse('up', '--profile', 'rhel9', '--no-xcat')).calls, [['up', { profile: 'rhel9' }]]);
+  t.match((await parse('up', '--profile', 'rhel9', '--no-xcat', '--no-xcatha')).calls, [['up', { profile: 'rhel9' }]]);
 });
 
 test('a command in a node keeps its own options', async (t) => {

@@ -41,9 +41,9 @@ function cluster(t: Test) {
     '../../../../lib/pacemaker/corosync': { corosyncNodes: () => [{ name: 'mn1' }, { name: 'mn2' }] },
     '../../../../lib/host/programs/run': { run, runOk: run },
   });
-  /** Starts to ask, and waits until the request is in the cluster. */
+  /** Starts to sendRequest, and waits until the request is in the cluster. */
   const send = async (request: object) => {
-    const answered: Promise<unknown> = channel.ask('mn2', request);
+    const answered: Promise<unknown> = channel.sendRequest('mn2', request);
     while (!properties.has(own)) await new Promise(setImmediate);
     return { answered };
   };
@@ -51,9 +51,9 @@ function cluster(t: Test) {
 }
 
 test('only the asking process can read the answer, and nothing stays in the cluster', async (t) => {
-  const { send, serve, properties, written } = cluster(t);
+  const { send, serveRequests, properties, written } = cluster(t);
   const { answered } = await send({ name: 'look' });
-  await serve(async (node: string, request: object) => ({ node, request, key: 'private' }));
+  await serveRequests(async (node: string, request: object) => ({ node, request, key: 'private' }));
   t.same(await answered, { node: 'mn2', request: { name: 'look' }, key: 'private' });
   t.equal(properties.size, 0);
   t.match(written, [/^request\./, /^answer\./]);
@@ -61,23 +61,23 @@ test('only the asking process can read the answer, and nothing stays in the clus
 });
 
 test('an error on the active node reaches the asking one', async (t) => {
-  const { send, serve } = cluster(t);
+  const { send, serveRequests } = cluster(t);
   const refused = t.rejects((await send({})).answered, /^on the active node: disk full$/);
-  await serve(() => Promise.reject(new Error('disk full')));
+  await serveRequests(() => Promise.reject(new Error('disk full')));
   await refused;
 });
 
 test('without an answer the request is withdrawn', async (t) => {
-  const { ask, properties } = cluster(t);
-  await t.rejects(ask('mn2', {}), /no answer from the active node/);
+  const { sendRequest, properties } = cluster(t);
+  await t.rejects(sendRequest('mn2', {}), /no answer from the active node/);
   t.equal(properties.size, 0);
 });
 
 test('a request in the node attribute, which no ACL protects, only gets the advice to upgrade', async (t) => {
-  const { serve, attributes } = cluster(t);
+  const { serveRequests, attributes } = cluster(t);
   const keys = newKeys();
   attributes.set('mn2', messageText('request', [keys.getPublicKey(), pack({ name: 'look', details: {} })]));
-  await serve(async () => 'the host keys');
+  await serveRequests(async () => 'the host keys');
   t.strictSame(decrypt(keys, partsOf(attributes.get('mn2'), 'answer') ?? []), {
     error: 'its xcatha is newer: install the same release on mn2, and run the command again',
   });
@@ -92,7 +92,7 @@ test('an answer in the node attribute is not believed', async (t) => {
 });
 
 test('damaged messages, and the answer to a killed run, are not acted on and do not stay', async (t) => {
-  const { serve, properties } = cluster(t);
+  const { serveRequests, properties } = cluster(t);
   const key = newKeys().getPublicKey();
   const handled: unknown[] = [];
   for (const parts of [
@@ -102,7 +102,7 @@ test('damaged messages, and the answer to a killed run, are not acted on and do 
     [key, pack(['x'.repeat(5e6)])],
   ]) {
     properties.set(own, messageText('request', parts));
-    for (const _run of [1, 2]) await serve(async (_node: string, request: unknown) => handled.push(request));
+    for (const _run of [1, 2]) await serveRequests(async (_node: string, request: unknown) => handled.push(request));
     t.strictSame([handled, properties.size], [[], 0]);
   }
 });

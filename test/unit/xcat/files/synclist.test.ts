@@ -1,6 +1,7 @@
 import { test } from 'tap';
-import { imageSynclists, policyUsers } from '../../../../lib/readiness/comparison/scope';
+import { imageSynclists } from '../../../../lib/readiness/comparison/scope';
 import { synclistSources } from '../../../../lib/xcat/files/synclist';
+import { policyUsers } from '../../../../lib/xcat/files/users';
 
 const synclist = `# accounts -> nodes
 /etc/passwd -> /etc/passwd
