@@ -320,7 +320,7 @@ export function generateConfigurations(
   roleState: RoleState | undefined,
   context: ServiceContext,
 ): Promise<ReadonlyMap<ServiceName, string | undefined>> {
-  return withLockOrTimeout('/run/xcatha-generator.lock', context.deadline, async () => {
+  return withLockOrTimeout('/run/xcatha-making.lock', context.deadline, async () => {
     const problems = new Map<ServiceName, string | undefined>();
     for (const resource of running.resources()) {
       for (const service of servicesPendingConfig(resource)) {
