@@ -47,6 +47,7 @@ export const extended: readonly string[] = [
   // These need the git history and the npm registry.
   'cluster/upgrade/from-3e3a6b7',
   'cluster/upgrade/from-4ca9e03',
+  'cluster/upgrade/from-e528c78',
   'cluster/npm',
 ];
 
@@ -55,6 +56,7 @@ const longestFirst: readonly string[] = [
   'conformance/services',
   'cluster/upgrade/from-3e3a6b7',
   'cluster/upgrade/from-4ca9e03',
+  'cluster/upgrade/from-e528c78',
   'sweep/setup',
   'cluster/comeback',
   'cluster/shared-storage',

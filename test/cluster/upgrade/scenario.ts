@@ -109,6 +109,8 @@ export function upgradeFrom(release: Release, choices: SiteChoices): void {
     // Not site.waitActive: 3e3a6b7 has no xcat-network.
     await site.lab.cluster.waitActive('xcat-services', { node: node.name, timeoutMs: limitMs });
     await idle(node);
+    if ((await site.lab.cluster.activeNode('xcat-network')) === node.name)
+      t.equal(await site.client.resolve(site.fullName), site.lab.vip, 'DNS answers once xcat-network has started');
     await site.waitServed(limitMs);
     t.strictSame(site.holders(), [node.name]);
     t.notMatch(await node.run(['crm_mon', '--one-shot', '--output-as=xml']), /<failure /, 'no action has failed');

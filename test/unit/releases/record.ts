@@ -90,7 +90,7 @@ test('the journal of a set-up that was interrupted after its first change', asyn
   const node = machine(t, { files: { ...ownFiles, ...sharedFiles }, ...software });
   const interrupt = new AbortController();
   const reporter = { ...recordingReporter(), end: () => interrupt.abort() };
-  const checked = plan.filter(({ id }) => id !== 'vip-free').map((step) => ({ step, finding }));
+  const checked = plan.filter(({ id }) => id !== 'drbd' && id !== 'vip-free').map((step) => ({ step, finding }));
   await t.rejects(performPlan(checked, firstNode(), reporter, interrupt.signal), Interrupted);
   writeFileSync(join(target, 'journal-interrupted.json'), node.files()['/var/lib/xcatha/journal.json'] ?? '');
 });

@@ -12,7 +12,7 @@ test('every name that a release has published is still there', async (t) => {
   const surface = await publicSurface();
   // A key that was null in the recording may have any type.
   const today = new Set([...surface, ...surface.map((line) => line.replace(/^(json .*) \w+$/, '$1'))]);
-  t.ok(releases.length >= 2);
+  t.ok(releases.length >= 3);
   for (const release of releases) {
     const published = recordOf(release, 'surface.txt').trimEnd().split('\n');
     t.strictSame(

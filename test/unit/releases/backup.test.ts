@@ -1,25 +1,25 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
-import { restoreFiles } from '../../../../lib/backup/restore/files';
-import { restorePlan, restoreWarnings } from '../../../../lib/backup/restore/plan';
-import { openSource } from '../../../../lib/backup/restore/source';
-import { unpack } from '../../../../lib/host/files/archive';
-import { setSelfCommand } from '../../../../lib/host/programs/self';
-import type { OwnerLease } from '../../../../lib/steps/owner-lease';
-import { attachmentsOf, standardPaths } from '../../../../lib/xcat/layout';
-import { options, recordingReporter, sampleContext } from '../../setup/samples';
-import { compiledProgram, sourceTree } from '../../support';
-import { writeFiles } from '../lived-in-files';
+import { restoreFiles } from '../../../lib/backup/restore/files';
+import { restorePlan, restoreWarnings } from '../../../lib/backup/restore/plan';
+import { openSource } from '../../../lib/backup/restore/source';
+import { unpack } from '../../../lib/host/files/archive';
+import { setSelfCommand } from '../../../lib/host/programs/self';
+import type { OwnerLease } from '../../../lib/steps/owner-lease';
+import { attachmentsOf, standardPaths } from '../../../lib/xcat/layout';
+import { writeFiles } from '../backup/lived-in-files';
+import { options, recordingReporter, sampleContext } from '../setup/samples';
+import { compiledProgram, sourceTree } from '../support';
 
-// backup-e528c78.tar.gz has a backup that was written by the code of that commit, from a small data set with site.tftpdir=/srv/tftp.
+// e528c78/backup.tar.gz has a backup that was written by the code of that commit, from a small data set with site.tftpdir=/srv/tftp.
 
 test('a backup of e528c78 is restored', async (t) => {
   setSelfCommand(compiledProgram);
   const top = t.testdir();
   const directory = join(top, 'shared');
   const stop = new AbortController().signal;
-  await unpack(join(sourceTree, 'test/unit/backup/restore/backup-e528c78.tar.gz'), top, 'names', stop);
+  await unpack(join(sourceTree, 'test/unit/releases/e528c78/backup.tar.gz'), top, 'names', stop);
   const source = await openSource(join(top, 'backup-e528c78'), stop);
   const context = sampleContext(join(top, 'journal'), {
     options: { ...options, restore: { ...source, shares: ['/srv/tftp'], kept: [], records: [] } },

@@ -1,0 +1,3 @@
+import { upgradeFrom } from './scenario';
+
+upgradeFrom('e528c78', { engine: 'mariadb' });
