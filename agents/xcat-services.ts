@@ -3,10 +3,11 @@ import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/
 import type { KnownValues, ParameterTable, ParameterValues } from '../lib/ocf/parameters';
 import { ReturnCode } from '../lib/ocf/return-codes';
 import { announceTestSupport } from '../lib/pacemaker/readiness-support';
+import { monitoredServices, outdatedOutcome, watchServices, xcatdElsewhere } from '../lib/services/actions/health';
+import { maintainUnits } from '../lib/services/actions/unit-maintenance';
 import { catalogue, serviceNames } from '../lib/services/catalogue';
-import { monitoredServices, outdatedOutcome, watchServices, xcatdElsewhere } from '../lib/services/health';
-import { recordServices, reportServices } from '../lib/services/reports';
-import { withMissing } from '../lib/services/required-services';
+import { recordServices, reportServices } from '../lib/services/required/reports';
+import { withMissing } from '../lib/services/required/required-services';
 import { recallRunning } from '../lib/services/running';
 import {
   exceptProblem,
@@ -15,7 +16,6 @@ import {
   serviceListProblem,
   servicesProblem,
 } from '../lib/services/selection';
-import { maintainUnits } from '../lib/services/unit-maintenance';
 import { requireSharedData } from '../lib/xcat/attached';
 import { type DatabaseEngine, databaseEngines } from '../lib/xcat/layout';
 
@@ -106,7 +106,7 @@ export const agent: Agent<typeof parameters> = {
 };
 
 async function start(values: Values, context: ActionContext): Promise<void> {
-  const steps = await import('../lib/services/resource-start.js');
+  const steps = await import('../lib/services/actions/resource-start.js');
   requireSharedData(context.log);
   const startup = await steps.prepareStart(values, context);
   await steps.startServices(startup);
@@ -115,7 +115,7 @@ async function start(values: Values, context: ActionContext): Promise<void> {
 }
 
 async function stop(values: KnownValues<typeof parameters>, context: ActionContext): Promise<void> {
-  const steps = await import('../lib/services/resource-stop.js');
+  const steps = await import('../lib/services/actions/resource-stop.js');
   const shutdown = await steps.prepareStop(values, context);
   await steps.stopServices(shutdown, () => isDatabaseSilent(values.database, context));
   await steps.finishStop(shutdown);

@@ -108,7 +108,7 @@ async function start(values: Values, context: ActionContext): Promise<void> {
   const steps = await import('../lib/shared-data/start.js');
   const { databaseFor, serverKinds } = await import('../lib/database/engines.js');
   const { withdrawFlushReport: withdrawReport } = await import('../lib/shared-data/flush-report.js');
-  const { endXcatdOnOwnData } = await import('../lib/services/stop.js');
+  const { endXcatdOnOwnData } = await import('../lib/services/actions/stop-service.js');
   const { database } = values;
   const { deadline, log } = context;
   if (values.owner_timeout < shortOwnerTimeoutMs) {

@@ -143,7 +143,7 @@ async function start(values: Values, context: ActionContext): Promise<void> {
   const { planAddress, bringUpAddress, applyNames } = await import('../lib/vip/start.js');
   const { holdClients } = await import('../lib/vip/drop-refusals.js');
   const { holdUntilExported } = await import('../lib/services/nfs/block-clients.js');
-  const { stopStrayXcatd } = await import('../lib/services/stop.js');
+  const { stopStrayXcatd } = await import('../lib/services/actions/stop-service.js');
   const ip = canonicalIp(values.ip);
   const earlier = vipState.recall(context.instance);
   if (earlier && earlier.address.ip !== ip) await stop(values, context);

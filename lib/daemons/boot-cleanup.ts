@@ -8,10 +8,10 @@ import { type Log, noLog } from '../ocf/log';
 import { savedCib } from '../pacemaker/access';
 import { dropRoleLines } from '../role-state/hosts-entries';
 import { restoreOwnRootKeys } from '../role-state/root-keys';
-import { removeFlushHook } from '../services/flush-hook';
 import { cleanUpNfsAtBoot } from '../services/nfs/stop';
 import { restoreOwnTimeConfig } from '../services/ntp/time-config';
 import { roleOwnedUnits } from '../services/selection';
+import { removeFlushHook } from '../services/xcatd/flush-hook';
 import { configuredSettings } from '../site/facts/settings';
 import { Journal } from '../site/journal';
 

@@ -5,7 +5,7 @@ import { attachmentState } from '../host/storage/attachment';
 import { Deadline } from '../ocf/deadline';
 import { savedCib } from '../pacemaker/access';
 import { pacemakerRuns } from '../pacemaker/installation';
-import { requestedByParameters, serviceResources } from '../services/role-services';
+import { requestedByParameters, serviceResources } from '../services/required/role-services';
 import { configuredSettings } from '../site/facts/settings';
 import { lockFile } from '../site/journal';
 import { attachedSet } from '../xcat/attached';

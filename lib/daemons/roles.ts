@@ -30,12 +30,12 @@ const roles: Readonly<Record<string, Role>> = {
 
   // Started by the unit xcatha-NAME.
   async carry() {
-    return (await import('../services/save-state.js')).saveChanges();
+    return (await import('../services/data/save-state.js')).saveChanges();
   },
   async clients({ say }) {
     const stop = new AbortController();
     process.on('SIGTERM', () => stop.abort());
-    await (await import('../services/client-tracker.js')).trackClients(stop.signal, say);
+    await (await import('../services/clients/client-tracker.js')).trackClients(stop.signal, say);
   },
   /** With `--now`, `check` asks for a fresh report. */
   async compare({ args, write, say }) {
@@ -45,7 +45,7 @@ const roles: Readonly<Record<string, Role>> = {
   },
   /** With `--once`, an xCAT command saves its result before it returns. */
   async flush({ args, say }) {
-    if (args[0] === '--once') return (await import('../services/save-state.js')).saveCommandResult(say);
+    if (args[0] === '--once') return (await import('../services/data/save-state.js')).saveCommandResult(say);
     await (await import('../shared-data/flush.js')).keepFlushing(say);
     return 0;
   },

@@ -1,6 +1,6 @@
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
-import { publishedRequests, requestsText, runningRequests, type XcatdRequests } from '../services/requests';
+import { publishedRequests, requestsText, runningRequests, type XcatdRequests } from '../services/xcatd/requests';
 import type { FailoverPlan } from './plan';
 
 /** The active node publishes its requests every second. */

@@ -9,7 +9,7 @@ import type { Deadline } from '../ocf/deadline';
 import { Failure, messageOf } from '../ocf/failure';
 import { ReturnCode } from '../ocf/return-codes';
 import { savedCib } from '../pacemaker/access';
-import { packagesText } from '../services/required-services';
+import { packagesText } from '../services/required/required-services';
 import { claimantFor, readOwner } from '../shared-data/owner';
 import { Journal } from '../site/journal';
 import { standardPaths } from '../xcat/layout';

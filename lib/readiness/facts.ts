@@ -14,7 +14,7 @@ import { attempt } from '../ocf/failure';
 import { valuesOf } from '../pacemaker/cib';
 import { isConsoleServer } from '../services/consoles';
 import { programOf } from '../services/packages';
-import { installedServices } from '../services/required-services';
+import { installedServices } from '../services/required/required-services';
 import { type Answers, fact, NotApplicable, once } from '../site/fact';
 import type { Cluster } from '../site/facts/cluster';
 import type { Settings } from '../site/facts/settings';

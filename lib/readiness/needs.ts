@@ -12,7 +12,7 @@ import { attempt } from '../ocf/failure';
 import { publishRecord, readRecords } from '../pacemaker/private-attributes';
 import { catalogue, type ServiceName } from '../services/catalogue';
 import { running } from '../services/running';
-import { tftpPort } from '../services/xcatd';
+import { tftpPort } from '../services/xcatd/service';
 import {
   accountsShape,
   addressShape,

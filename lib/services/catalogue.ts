@@ -6,7 +6,7 @@ import { http } from './http';
 import { exportsBelongToRole, nfs } from './nfs/service';
 import { ntp } from './ntp/service';
 import { tftp } from './tftp';
-import { xcatd } from './xcatd';
+import { xcatd } from './xcatd/service';
 
 /** All services by name. Parameters and help texts are derived from this list. */
 export const catalogue = { xcatd, named, dhcpd, conserver, goconserver, http, nfs, ntp, tftp } as const;

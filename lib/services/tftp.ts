@@ -10,7 +10,7 @@ import { type Deadline, waitUntil } from '../ocf/deadline';
 import { attempt, Failure } from '../ocf/failure';
 import type { SiteTable } from '../xcat/client';
 import type { Service } from './service';
-import { holderText, runsTftp, tftpPort } from './xcatd';
+import { holderText, runsTftp, tftpPort } from './xcatd/service';
 
 // xcatd's own TFTP server starts seconds after DHCP and stops before it. This one replaces it, with the same options.
 

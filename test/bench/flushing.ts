@@ -1,4 +1,4 @@
-import { flushHookFile } from '../../lib/services/flush-hook';
+import { flushHookFile } from '../../lib/services/xcatd/flush-hook';
 import { defineImage, image } from '../cluster/netboot';
 import type { Site } from '../cluster/site';
 import { defineComputeNodes } from './computenodes';

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { xcatdTitles } from '../../lib/services/xcatd';
+import { xcatdTitles } from '../../lib/services/xcatd/service';
 import { isIdle } from '../bench/idle';
 import type { Site } from '../cluster/site';
 import { DeadStorage } from '../conformance/deadstorage';

@@ -1,4 +1,4 @@
-import { xcatdTitles } from '../../lib/services/xcatd';
+import { xcatdTitles } from '../../lib/services/xcatd/service';
 import type { Sight } from '../cluster/observer';
 import { members, type Site } from '../cluster/site';
 import type { LabNode } from '../lab';

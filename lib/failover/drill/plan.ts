@@ -8,7 +8,7 @@ import { pacemakerRuns } from '../../pacemaker/installation';
 import { freshReadiness, readReadiness } from '../../readiness/exchange';
 import { readinessText } from '../../readiness/verdict';
 import { type ServiceName, serviceNames } from '../../services/catalogue';
-import { roleServices } from '../../services/role-services';
+import { roleServices } from '../../services/required/role-services';
 import { configuredSettings, type Settings } from '../../site/facts/settings';
 import { findingText, mergeFindings } from '../../site/finding';
 import { destinations, type FailoverState, readFailoverState } from '../failover-state';

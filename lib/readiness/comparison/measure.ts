@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { fingerprint } from '../../host/files/fingerprint';
 import { namesIn, readLocalFile } from '../../host/files/local-file';
 import type { Deadline } from '../../ocf/deadline';
-import { flushHookFile } from '../../services/flush-hook';
+import { flushHookFile } from '../../services/xcatd/flush-hook';
 import { homeDirectories } from '../../xcat/files/users';
 import type { Scope } from './scope';
 

@@ -6,7 +6,7 @@ import { unitProcesses } from '../../host/programs/unit-processes';
 import { Deadline } from '../../ocf/deadline';
 import { virtualAddressesHere } from '../../vip/state';
 import { readShared } from '../../xcat/manifest';
-import { withServers } from '../peer-addresses';
+import { withServers } from '../data/peer-addresses';
 import { dhcpUnits } from './dhcpd';
 
 // makedhcp names the host's first address in a network wherever xCAT's tables leave a server open, and both DHCP servers use that address

@@ -13,17 +13,22 @@ import { type RoleState, roleStateIn } from '../../role-state/role-state';
 import { readSavedSite } from '../../role-state/saved-site';
 import { catalogue } from '../../services/catalogue';
 import { type ConsoleServer, isConsoleServer, saveConsoleServer } from '../../services/consoles';
-import { chooseDhcp, dhcpUnits } from '../../services/dhcp/dhcpd';
-import { correctDnsConfiguration, dnsCorrections } from '../../services/dns/addresses';
-import { updateOwnRecords } from '../../services/dns/own-records';
-import type { ServiceInstance } from '../../services/selection';
-import { backUpConfiguration, dropDataRecords, recordGenerated, serviceAttachments } from '../../services/service-data';
+import {
+  backUpConfiguration,
+  dropDataRecords,
+  recordGenerated,
+  serviceAttachments,
+} from '../../services/data/service-data';
 import {
   readdressedFiles,
   readdressUnit,
   type SiteConfiguration,
   siteConfigurations,
-} from '../../services/site-configuration';
+} from '../../services/data/site-configuration';
+import { chooseDhcp, dhcpUnits } from '../../services/dhcp/dhcpd';
+import { correctDnsConfiguration, dnsCorrections } from '../../services/dns/addresses';
+import { updateOwnRecords } from '../../services/dns/own-records';
+import type { ServiceInstance } from '../../services/selection';
 import { addressingHere } from '../../site/facts/host-addresses';
 import { readOwnTable } from '../../site/facts/site-table';
 import { existsOnStorage, makeParents, moveTree, removeEmptyParents, removeRecord } from '../../steps/copy';

@@ -33,7 +33,9 @@ import { roleStateIn } from '../../role-state/role-state';
 import { makeRootKeysPermanent } from '../../role-state/root-keys';
 import { makeHostsEntriesPermanent } from '../../role-state/saved-hosts';
 import { readSavedSite } from '../../role-state/saved-site';
+import { isNonXcatd, type NonXcatdService, startService } from '../../services/actions/start-service';
 import { catalogue, generatedFiles, isIndependent, serviceNames, unitsOf } from '../../services/catalogue';
+import { readdressUnit, siteConfigurations } from '../../services/data/site-configuration';
 import { runningDhcp } from '../../services/dhcp/configuration';
 import { correctDnsConfiguration } from '../../services/dns/addresses';
 import { updateOwnRecords } from '../../services/dns/own-records';
@@ -48,8 +50,6 @@ import { stopServer } from '../../services/nfs/server';
 import { exportsBelongToRole, hasExportsMark, nfs, nfsRuns, reexport } from '../../services/nfs/service';
 import { makeTimeConfigPermanent } from '../../services/ntp/time-config';
 import { chooseServices, roleOwnedUnits, type ServiceInstance, withChosenDhcp } from '../../services/selection';
-import { readdressUnit, siteConfigurations } from '../../services/site-configuration';
-import { isNonXcatd, type NonXcatdService, startService } from '../../services/start';
 import { bootUnits, idleUnits, runningServices, stopServices } from '../../site/local-services';
 import { savedProgress } from '../../site/removal-progress';
 import {

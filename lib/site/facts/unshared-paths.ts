@@ -10,7 +10,7 @@ import { attempt } from '../../ocf/failure';
 import type { Cib } from '../../pacemaker/cib';
 import { followingPaths } from '../../readiness/comparison/scope';
 import { catalogue } from '../../services/catalogue';
-import { configurationPlaces, siteConfigurations } from '../../services/site-configuration';
+import { configurationPlaces, siteConfigurations } from '../../services/data/site-configuration';
 import { type Row, siteOf } from '../../xcat/client';
 import { type NamedPlace, namedPlaces, type PlaceTable } from '../../xcat/data-paths';
 import { namedFiles } from '../../xcat/files/includes';

@@ -1,5 +1,5 @@
-import { flushHookFile } from '../../services/flush-hook';
-import { packagesText } from '../../services/required-services';
+import { packagesText } from '../../services/required/required-services';
+import { flushHookFile } from '../../services/xcatd/flush-hook';
 import { flushUnit } from '../../shared-data/flush';
 import { NotApplicable, valueOrSkip } from '../fact';
 import { type Finding, listText, mergeFindings, ok, problem, warning } from '../finding';

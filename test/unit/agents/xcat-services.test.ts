@@ -4,9 +4,9 @@ import { agent as database } from '../../../agents/xcat-db';
 import { agent } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
 import { agent as vip } from '../../../agents/xcat-vip';
-import { flushHookFile } from '../../../lib/services/flush-hook';
+import { saveCommandResult } from '../../../lib/services/data/save-state';
 import { running } from '../../../lib/services/running';
-import { saveCommandResult } from '../../../lib/services/save-state';
+import { flushHookFile } from '../../../lib/services/xcatd/flush-hook';
 import { type Machine, machine } from './machine';
 
 const titles = [

@@ -1,5 +1,5 @@
 import { type Test, test } from 'tap';
-import { xcatdTitles } from '../../../lib/services/xcatd';
+import { xcatdTitles } from '../../../lib/services/xcatd/service';
 import { bannedResources } from '../../campaign/bans';
 import type { Sight } from '../../cluster/observer';
 import type { Site } from '../../cluster/site';

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { requestsText } from '../../../lib/services/requests';
+import { requestsText } from '../../../lib/services/xcatd/requests';
 
 const request = (title: string) => ({ pid: 1, title, began: 0 });
 const noRequests = { count: 0, oldest: [] };
@@ -10,7 +10,7 @@ const plan = { stops: { node: 'mn1', isHere: false } };
 function withAnswers(t, ...answers: unknown[]) {
   const publishedRequests = async () => (answers.length > 1 ? answers.shift() : answers[0]);
   return t.mockRequire('../../../lib/failover/requests', {
-    '../../../lib/services/requests': { publishedRequests, requestsText },
+    '../../../lib/services/xcatd/requests': { publishedRequests, requestsText },
   });
 }
 

@@ -18,7 +18,7 @@ import {
 import { Deadline, waitUntil } from '../../../../lib/ocf/deadline';
 import { Failure } from '../../../../lib/ocf/failure';
 import { noLog } from '../../../../lib/ocf/log';
-import { startDuringRecall } from '../../../../lib/services/delegations';
+import { startDuringRecall } from '../../../../lib/services/data/delegations';
 import { unknownSite } from '../../../../lib/xcat/client';
 import { compiledProgram, failureFrom } from '../../support';
 

@@ -1,7 +1,7 @@
 import { test } from 'tap';
+import { afterMove, withServers } from '../../../../lib/services/data/peer-addresses';
 import { chooseDhcp } from '../../../../lib/services/dhcp/dhcpd';
 import { named } from '../../../../lib/services/dns/named';
-import { afterMove, withServers } from '../../../../lib/services/peer-addresses';
 import { type DhcpBackend, distributionOf } from '../../../../lib/xcat/distribution';
 
 const namedData = named.data as NonNullable<typeof named.data>;

@@ -6,7 +6,7 @@ import { upgradedUnattended } from '../../../../lib/host/packages';
 import { selinuxState } from '../../../../lib/host/selinux';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { noLog } from '../../../../lib/ocf/log';
-import { installedServices, missingServices, packagesText } from '../../../../lib/services/required-services';
+import { installedServices, missingServices, packagesText } from '../../../../lib/services/required/required-services';
 import { packagedFileFacts } from '../../../../lib/site/facts/packaged-files';
 import { missingKeaDdns } from '../../../../lib/site/facts/services';
 import { machine, type Program } from '../../agents/machine';

@@ -1,6 +1,6 @@
 import { networkInterfaces } from 'node:os';
 import { dirname } from 'node:path';
-import { resolveLinks } from '../host/files/atomic-file';
+import { resolveLinks } from '../../host/files/atomic-file';
 import {
   type ConfigFiles,
   editedFiles,
@@ -9,24 +9,24 @@ import {
   readConfigFiles,
   statementsOf,
   writeConfigFiles,
-} from '../host/files/config-files';
-import { readLocalFile } from '../host/files/local-file';
-import { isBelow } from '../host/files/paths';
-import { isIPv4, prefixLength, sameNetwork } from '../host/network/ip-address';
-import { unitProcesses } from '../host/programs/unit-processes';
-import { startUnit, stopUnit } from '../host/programs/units';
-import type { Deadline } from '../ocf/deadline';
-import type { SiteTable } from '../xcat/client';
-import type { NamedPlace } from '../xcat/data-paths';
-import type { ServerReplacements } from '../xcat/references/replace-servers';
-import { catalogue, unitsOf } from './catalogue';
-import { dhcpUnits } from './dhcp/dhcpd';
-import { kea } from './dhcp/kea';
-import { listenLists, sourceOptions } from './dns/named';
-import { absoluteName, readNamedConf, zoneIncludes, zonesIn } from './dns/named-conf';
+} from '../../host/files/config-files';
+import { readLocalFile } from '../../host/files/local-file';
+import { isBelow } from '../../host/files/paths';
+import { isIPv4, prefixLength, sameNetwork } from '../../host/network/ip-address';
+import { unitProcesses } from '../../host/programs/unit-processes';
+import { startUnit, stopUnit } from '../../host/programs/units';
+import type { Deadline } from '../../ocf/deadline';
+import type { SiteTable } from '../../xcat/client';
+import type { NamedPlace } from '../../xcat/data-paths';
+import type { ServerReplacements } from '../../xcat/references/replace-servers';
+import { catalogue, unitsOf } from '../catalogue';
+import { dhcpUnits } from '../dhcp/dhcpd';
+import { kea } from '../dhcp/kea';
+import { listenLists, sourceOptions } from '../dns/named';
+import { absoluteName, readNamedConf, zoneIncludes, zonesIn } from '../dns/named-conf';
+import type { ServiceInstance } from '../selection';
+import { isGeneratedByXcat } from '../service';
 import { withServers } from './peer-addresses';
-import type { ServiceInstance } from './selection';
-import { isGeneratedByXcat } from './service';
 
 // The DNS, DHCP and console configuration of this node, with all that the site has added by hand. The set-up and the removal change only
 // the addresses in it.

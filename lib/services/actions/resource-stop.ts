@@ -1,24 +1,23 @@
-import { releaseUnits } from '../host/programs/owned-units';
-import { unitProcesses } from '../host/programs/unit-processes';
-import { stopTrigger } from '../host/programs/units';
-import type { ActionContext } from '../ocf/agent';
-import { attempt, Failure, messageOf } from '../ocf/failure';
-import { dropRoleLines } from '../role-state/hosts-entries';
-import { openRoleState, type RoleState } from '../role-state/role-state';
-import { restoreOwnRootKeys } from '../role-state/root-keys';
-import { saveHostsEntries } from '../role-state/saved-hosts';
-import { holdClients } from '../vip/drop-refusals';
-import { vipState } from '../vip/state';
-import { attachedSet, sharedStorageAnswers } from '../xcat/attached';
-import { isSetUp } from '../xcat/manifest';
-import { stopClientTracking } from './client-tracker-unit';
-import { removeFlushHook } from './flush-hook';
-import { handOverNfs, saveExportsBeforeStop } from './nfs/stop';
-import { restoreOwnTimeConfig, saveTimeConfig } from './ntp/time-config';
-import { lastRecorded } from './reports';
-import { requestsText, runningRequests } from './requests';
-import { forgetSite, type Running, recallRunning, running } from './running';
-import { saveBeforeStop, saveTrigger } from './save-state';
+import { releaseUnits } from '../../host/programs/owned-units';
+import { unitProcesses } from '../../host/programs/unit-processes';
+import { stopTrigger } from '../../host/programs/units';
+import type { ActionContext } from '../../ocf/agent';
+import { attempt, Failure, messageOf } from '../../ocf/failure';
+import { dropRoleLines } from '../../role-state/hosts-entries';
+import { openRoleState, type RoleState } from '../../role-state/role-state';
+import { restoreOwnRootKeys } from '../../role-state/root-keys';
+import { saveHostsEntries } from '../../role-state/saved-hosts';
+import { holdClients } from '../../vip/drop-refusals';
+import { vipState } from '../../vip/state';
+import { attachedSet, sharedStorageAnswers } from '../../xcat/attached';
+import { isSetUp } from '../../xcat/manifest';
+import { stopClientTracking } from '../clients/client-tracker-unit';
+import { saveBeforeStop, saveTrigger } from '../data/save-state';
+import { detachServiceData, saveServiceDirectories, saveServiceFiles } from '../data/service-data';
+import { handOverNfs, saveExportsBeforeStop } from '../nfs/stop';
+import { restoreOwnTimeConfig, saveTimeConfig } from '../ntp/time-config';
+import { lastRecorded } from '../required/reports';
+import { forgetSite, type Running, recallRunning, running } from '../running';
 import {
   ownedUnitNames,
   type RequestedServices,
@@ -27,12 +26,13 @@ import {
   type ServiceOptions,
   serviceNamesOf,
   servicesToStop,
-} from './selection';
-import { detachServiceData, saveServiceDirectories, saveServiceFiles } from './service-data';
-import { restartedMeanwhile, stopService } from './stop';
+} from '../selection';
+import { removeFlushHook } from '../xcatd/flush-hook';
+import { requestsText, runningRequests } from '../xcatd/requests';
+import { restartedMeanwhile, stopService } from './stop-service';
 import { runWithRetries, type ServiceContext, serviceContext } from './with-retries';
 
-// The steps of a stop of xcat-services. stop.ts has the stop of a single service.
+// The steps of a stop of xcat-services. stop-service.ts has the stop of a single service.
 
 interface Shutdown {
   readonly context: ActionContext;

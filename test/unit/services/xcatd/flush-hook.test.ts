@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
-import { flushHookText } from '../../../lib/services/flush-hook';
+import { flushHookText } from '../../../../lib/services/xcatd/flush-hook';
 
 // The module runs in Perl, below the outline of xCAT's programs. What happens is printed in its order.
 

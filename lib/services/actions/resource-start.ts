@@ -1,25 +1,26 @@
-import { takeOverUnits } from '../host/programs/owned-units';
-import { identify } from '../host/programs/processes';
-import { unitProcesses } from '../host/programs/unit-processes';
-import { disableAtBoot } from '../host/programs/units';
-import type { ActionContext } from '../ocf/agent';
-import { raceTimeout } from '../ocf/deadline';
-import { Failure, messageOf } from '../ocf/failure';
-import { openRoleState, type RoleState, restoreOrWarn } from '../role-state/role-state';
-import { restoreRootKeys } from '../role-state/root-keys';
-import { restoreHostsEntries } from '../role-state/saved-hosts';
-import { readSavedSite, saveSite } from '../role-state/saved-site';
-import { readSite, type SiteTable, unknownSite } from '../xcat/client';
-import { catalogue, roleUnits, type ServiceName, unitsOf } from './catalogue';
-import { startClientTracking } from './client-tracker-unit';
-import { saveConsoleServer } from './consoles';
-import { adoptInterfaces } from './dhcp/adopt-interfaces';
-import { installFlushHook } from './flush-hook';
-import { nfsRuns } from './nfs/service';
-import { prepareNfs, startWithoutNfs, takeOverNfs } from './nfs/start';
-import { restoreTimeConfig } from './ntp/time-config';
-import { recordServices } from './reports';
-import { missingAtStart, missingReason, readServiceRecord } from './required-services';
+import { takeOverUnits } from '../../host/programs/owned-units';
+import { identify } from '../../host/programs/processes';
+import { unitProcesses } from '../../host/programs/unit-processes';
+import { disableAtBoot } from '../../host/programs/units';
+import type { ActionContext } from '../../ocf/agent';
+import { raceTimeout } from '../../ocf/deadline';
+import { Failure, messageOf } from '../../ocf/failure';
+import { openRoleState, type RoleState, restoreOrWarn } from '../../role-state/role-state';
+import { restoreRootKeys } from '../../role-state/root-keys';
+import { restoreHostsEntries } from '../../role-state/saved-hosts';
+import { readSavedSite, saveSite } from '../../role-state/saved-site';
+import { readSite, type SiteTable, unknownSite } from '../../xcat/client';
+import { catalogue, roleUnits, type ServiceName, unitsOf } from '../catalogue';
+import { startClientTracking } from '../clients/client-tracker-unit';
+import { saveConsoleServer } from '../consoles';
+import { watchForChanges } from '../data/save-state';
+import { backUpConfiguration, restoreServiceData } from '../data/service-data';
+import { adoptInterfaces } from '../dhcp/adopt-interfaces';
+import { nfsRuns } from '../nfs/service';
+import { prepareNfs, startWithoutNfs, takeOverNfs } from '../nfs/start';
+import { restoreTimeConfig } from '../ntp/time-config';
+import { recordServices } from '../required/reports';
+import { missingAtStart, missingReason, readServiceRecord } from '../required/required-services';
 import {
   cacheSiteTable,
   isSiteCached,
@@ -28,8 +29,7 @@ import {
   recordStarted,
   running,
   updateState,
-} from './running';
-import { watchForChanges } from './save-state';
+} from '../running';
 import {
   chooseServices,
   needsNoXcatd,
@@ -41,8 +41,10 @@ import {
   type ServiceOptions,
   serviceNamesOf,
   withChosenDhcp,
-} from './selection';
-import { backUpConfiguration, restoreServiceData } from './service-data';
+} from '../selection';
+import { updateTftp } from '../tftp';
+import { installFlushHook } from '../xcatd/flush-hook';
+import { runsTftp, xcatdIsUp } from '../xcatd/service';
 import {
   correctDhcp,
   generateConfigurations,
@@ -53,12 +55,10 @@ import {
   startService,
   startXcatd,
   stopConflictingUnits,
-} from './start';
-import { updateTftp } from './tftp';
+} from './start-service';
 import { type ServiceContext, serviceContext } from './with-retries';
-import { runsTftp, xcatdIsUp } from './xcatd';
 
-// The steps of a start of xcat-services. start.ts has the start of a single service.
+// The steps of a start of xcat-services. start-service.ts has the start of a single service.
 
 /** How long a service waits for another whose start hangs: DHCP for a server of boot files, NFS for DNS, ms. */
 const otherServiceMs = 30_000;

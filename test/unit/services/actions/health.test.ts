@@ -1,6 +1,6 @@
 import { test } from 'tap';
-import { databaseProblem } from '../../../lib/services/health';
-import { parseCfgloc } from '../../../lib/xcat/cfgloc';
+import { databaseProblem } from '../../../../lib/services/actions/health';
+import { parseCfgloc } from '../../../../lib/xcat/cfgloc';
 
 function problem(engine: string, host: string | undefined, cfgloc: string, database: string) {
   return databaseProblem({ engine, host }, { database, databaseHost: parseCfgloc(cfgloc).host });

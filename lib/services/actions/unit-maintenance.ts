@@ -1,10 +1,10 @@
-import { updateOwnedUnits } from '../host/programs/owned-units';
-import { disableAtBoot } from '../host/programs/units';
-import type { ActionContext } from '../ocf/agent';
-import { messageOf } from '../ocf/failure';
-import type { Running } from './running';
-import { ownedUnitNames, roleOwnedUnits, serviceNamesOf } from './selection';
-import { updateTftp } from './tftp';
+import { updateOwnedUnits } from '../../host/programs/owned-units';
+import { disableAtBoot } from '../../host/programs/units';
+import type { ActionContext } from '../../ocf/agent';
+import { messageOf } from '../../ocf/failure';
+import type { Running } from '../running';
+import { ownedUnitNames, roleOwnedUnits, serviceNamesOf } from '../selection';
+import { updateTftp } from '../tftp';
 
 /** For the deep monitor: keeps the units of healthy services under the cluster's control. Failures are only logged. */
 export async function maintainUnits({ services, site }: Running, { deadline, log }: ActionContext): Promise<void> {

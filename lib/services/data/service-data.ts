@@ -1,29 +1,32 @@
 import { chownSync, existsSync, mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { type Accounts, localAccounts } from '../host/accounts';
-import { replaceFile, resolveLinks } from '../host/files/atomic-file';
-import { readLocalFile } from '../host/files/local-file';
-import { isBelow } from '../host/files/paths';
-import { errorLine } from '../host/programs/error-line';
-import { type Attachment, attach, attachmentState, detach, withMountDetails } from '../host/storage/attachment';
-import { copyIn } from '../host/storage/replacement';
-import { onStorage, programOnStorage } from '../host/storage/storage';
-import type { Deadline } from '../ocf/deadline';
-import { Failure } from '../ocf/failure';
-import type { Log } from '../ocf/log';
-import type { RoleState } from '../role-state/role-state';
-import { readSavedSite } from '../role-state/saved-site';
-import { attachmentsOf, recordsDirectory } from '../xcat/layout';
-import { readShared, storageLimitMs } from '../xcat/manifest';
-import { replaceServersInText } from '../xcat/references/replace-servers';
-import { catalogue, type ServiceName, serviceNames } from './catalogue';
+import { type Accounts, localAccounts } from '../../host/accounts';
+import { replaceFile, resolveLinks } from '../../host/files/atomic-file';
+import { readLocalFile } from '../../host/files/local-file';
+import { isBelow } from '../../host/files/paths';
+import { errorLine } from '../../host/programs/error-line';
+import { type Attachment, attach, attachmentState, detach, withMountDetails } from '../../host/storage/attachment';
+import { copyIn } from '../../host/storage/replacement';
+import { onStorage, programOnStorage } from '../../host/storage/storage';
+import type { Deadline } from '../../ocf/deadline';
+import { Failure } from '../../ocf/failure';
+import type { Log } from '../../ocf/log';
+import type { RoleState } from '../../role-state/role-state';
+import { readSavedSite } from '../../role-state/saved-site';
+import { attachmentsOf, recordsDirectory } from '../../xcat/layout';
+import { readShared, storageLimitMs } from '../../xcat/manifest';
+import { replaceServersInText } from '../../xcat/references/replace-servers';
+import { catalogue, type ServiceName, serviceNames } from '../catalogue';
 import {
   type ConfiguredInterfaces,
   configuredInterfaces,
   interfacesHere,
   renamingFor,
   withRenamedInterfaces,
-} from './dhcp/interface-names';
+} from '../dhcp/interface-names';
+import { running, updateState } from '../running';
+import type { ServiceInstance } from '../selection';
+import type { ServiceData } from '../service';
 import {
   afterMove,
   discoveryFiles,
@@ -32,9 +35,6 @@ import {
   formerHostsFor,
   noFormerHosts,
 } from './peer-addresses';
-import { running, updateState } from './running';
-import type { ServiceInstance } from './selection';
-import type { ServiceData } from './service';
 
 // The data of a service (zones, leases, hosts, its configuration) is on the shared directory while it runs, so that the next management
 // node answers as this one did, also after a power cut. Bind mounts keep the paths that the service, AppArmor and SELinux expect.

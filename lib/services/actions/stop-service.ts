@@ -1,17 +1,17 @@
-import { isSuspended, killProcess } from '../host/programs/processes';
-import { unitProcesses } from '../host/programs/unit-processes';
-import { killUnit, notStoppedUnits, stopUnit } from '../host/programs/units';
-import type { ActionContext } from '../ocf/agent';
-import { type Deadline, waitUntil } from '../ocf/deadline';
-import { attempt, Failure, messageOf } from '../ocf/failure';
-import type { Log } from '../ocf/log';
-import { attachedSet } from '../xcat/attached';
-import { xcatdUnit } from '../xcat/layout';
-import { localSet } from '../xcat/manifest';
-import { catalogue } from './catalogue';
-import type { ServiceInstance } from './selection';
+import { isSuspended, killProcess } from '../../host/programs/processes';
+import { unitProcesses } from '../../host/programs/unit-processes';
+import { killUnit, notStoppedUnits, stopUnit } from '../../host/programs/units';
+import type { ActionContext } from '../../ocf/agent';
+import { type Deadline, waitUntil } from '../../ocf/deadline';
+import { attempt, Failure, messageOf } from '../../ocf/failure';
+import type { Log } from '../../ocf/log';
+import { attachedSet } from '../../xcat/attached';
+import { xcatdUnit } from '../../xcat/layout';
+import { localSet } from '../../xcat/manifest';
+import { catalogue } from '../catalogue';
+import type { ServiceInstance } from '../selection';
+import { xcatdConsoleRequests, xcatdProcesses, xcatdWaitingToEnd } from '../xcatd/service';
 import { runWithRetries, type ServiceContext } from './with-retries';
-import { xcatdConsoleRequests, xcatdProcesses, xcatdWaitingToEnd } from './xcatd';
 
 /** How long a unit may take to stop before it is killed, ms. */
 const usualMs = 20_000;

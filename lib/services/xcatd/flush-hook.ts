@@ -1,8 +1,8 @@
-import { removeFile, replaceFile } from '../host/files/atomic-file';
-import { readLocalFile } from '../host/files/local-file';
-import { openFiles } from '../host/programs/processes';
-import { selfCommand } from '../host/programs/self';
-import { configurationDirectory } from '../xcat/layout';
+import { removeFile, replaceFile } from '../../host/files/atomic-file';
+import { readLocalFile } from '../../host/files/local-file';
+import { openFiles } from '../../host/programs/processes';
+import { selfCommand } from '../../host/programs/self';
+import { configurationDirectory } from '../../xcat/layout';
 
 // A Perl module that makes xCAT flush a command's result before it reports success (docs/xcat.md, section 11). A plugin could not do
 // that, because the plugins of a command run in parallel.

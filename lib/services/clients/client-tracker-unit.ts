@@ -1,8 +1,8 @@
-import { hasUnitFile, startUnit, stopUnit } from '../host/programs/units';
-import type { ActionContext } from '../ocf/agent';
-import { messageOf } from '../ocf/failure';
-import { running } from './running';
-import { needsNoXcatd, type RequestedServices } from './selection';
+import { hasUnitFile, startUnit, stopUnit } from '../../host/programs/units';
+import type { ActionContext } from '../../ocf/agent';
+import { messageOf } from '../../ocf/failure';
+import { running } from '../running';
+import { needsNoXcatd, type RequestedServices } from '../selection';
 
 // xcatha-clients.service (client-tracker.ts) runs with the network services. The management node works without it, so its failure never
 // fails an action.

@@ -1,14 +1,14 @@
-import { withFields } from '../host/files/json';
-import type { Outcome } from '../ocf/agent';
-import { ReturnCode } from '../ocf/return-codes';
-import type { RoleState } from '../role-state/role-state';
-import type { SiteTable } from '../xcat/client';
-import { catalogue, isIndependent, type ServiceName, serviceNames, unitsOf } from './catalogue';
-import { isConsoleServer, savedConsoleServer } from './consoles';
-import { dhcpUnits, wantedDhcp } from './dhcp/dhcpd';
-import { packageOf, programOf } from './packages';
-import type { RequestedServices, RequiredService } from './selection';
-import { configuredUnit } from './service-data';
+import { withFields } from '../../host/files/json';
+import type { Outcome } from '../../ocf/agent';
+import { ReturnCode } from '../../ocf/return-codes';
+import type { RoleState } from '../../role-state/role-state';
+import type { SiteTable } from '../../xcat/client';
+import { catalogue, isIndependent, type ServiceName, serviceNames, unitsOf } from '../catalogue';
+import { isConsoleServer, savedConsoleServer } from '../consoles';
+import { configuredUnit } from '../data/service-data';
+import { dhcpUnits, wantedDhcp } from '../dhcp/dhcpd';
+import { packageOf, programOf } from '../packages';
+import type { RequestedServices, RequiredService } from '../selection';
 
 // A resource runs the services that its node has installed. So that none is dropped unnoticed on a node that lacks a package, the role
 // state records which ones it has been running. A site drops a service with the parameter `except` or `services`.

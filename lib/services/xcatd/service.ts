@@ -1,5 +1,5 @@
-import { uptimeSeconds } from '../host/clock';
-import { type ListeningPorts, listenersAmong, listeningPorts, whoListens } from '../host/network/ports';
+import { uptimeSeconds } from '../../host/clock';
+import { type ListeningPorts, listenersAmong, listeningPorts, whoListens } from '../../host/network/ports';
 import {
   commandLine,
   findProcesses,
@@ -7,12 +7,12 @@ import {
   parentOf,
   processStartTime,
   programName,
-} from '../host/programs/processes';
-import { unitProcesses } from '../host/programs/unit-processes';
-import { Failure } from '../ocf/failure';
-import type { SiteTable } from '../xcat/client';
-import { xcatdUnit } from '../xcat/layout';
-import { runBy, type Service } from './service';
+} from '../../host/programs/processes';
+import { unitProcesses } from '../../host/programs/unit-processes';
+import { Failure } from '../../ocf/failure';
+import type { SiteTable } from '../../xcat/client';
+import { xcatdUnit } from '../../xcat/layout';
+import { runBy, type Service } from '../service';
 
 /** How long xcatd may take to stop before it is killed, ms. It lets a running command finish, and its unit allows 30 s. */
 export const xcatdStopTimeoutMs = 40_000;

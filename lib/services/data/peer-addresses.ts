@@ -1,14 +1,14 @@
-import { editStatements } from '../host/files/config-files';
-import { heldAddresses } from '../host/network/addresses';
-import { sameNetwork } from '../host/network/ip-address';
-import { onStorage, programOnStorage } from '../host/storage/storage';
-import { corosyncNodes } from '../pacemaker/corosync';
-import type { RoleState } from '../role-state/role-state';
-import { readSavedSite } from '../role-state/saved-site';
-import { virtualAddressesHere } from '../vip/state';
-import { readNodeRecord, readShared, storageLimitMs } from '../xcat/manifest';
-import { replaceServersInText, type ServerReplacements } from '../xcat/references/replace-servers';
-import type { ServiceData } from './service';
+import { editStatements } from '../../host/files/config-files';
+import { heldAddresses } from '../../host/network/addresses';
+import { sameNetwork } from '../../host/network/ip-address';
+import { onStorage, programOnStorage } from '../../host/storage/storage';
+import { corosyncNodes } from '../../pacemaker/corosync';
+import type { RoleState } from '../../role-state/role-state';
+import { readSavedSite } from '../../role-state/saved-site';
+import { virtualAddressesHere } from '../../vip/state';
+import { readNodeRecord, readShared, storageLimitMs } from '../../xcat/manifest';
+import { replaceServersInText, type ServerReplacements } from '../../xcat/references/replace-servers';
+import type { ServiceData } from '../service';
 
 // Unless its tables say otherwise, xCAT uses the first address of its host as boot, log and time server and as gateway, never the virtual
 // address. After a failover those addresses belong to the other host, so they are replaced.

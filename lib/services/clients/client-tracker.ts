@@ -6,16 +6,16 @@ import {
   openConnections,
   type TcpConnection,
   tickle,
-} from '../host/network/connections';
-import { onStorage } from '../host/storage/storage';
-import { Deadline } from '../ocf/deadline';
-import { messageOf } from '../ocf/failure';
-import { pacemakerRuns } from '../pacemaker/installation';
-import { roleStateDirectory } from '../role-state/role-state';
-import { attachedSet } from '../xcat/attached';
-import { readShared, storageLimitMs } from '../xcat/manifest';
-import { nfsChangeSaver } from './nfs/saved-clients';
-import { noRequests, publishRequests, runningRequests } from './requests';
+} from '../../host/network/connections';
+import { onStorage } from '../../host/storage/storage';
+import { Deadline } from '../../ocf/deadline';
+import { messageOf } from '../../ocf/failure';
+import { pacemakerRuns } from '../../pacemaker/installation';
+import { roleStateDirectory } from '../../role-state/role-state';
+import { attachedSet } from '../../xcat/attached';
+import { readShared, storageLimitMs } from '../../xcat/manifest';
+import { nfsChangeSaver } from '../nfs/saved-clients';
+import { noRequests, publishRequests, runningRequests } from '../xcatd/requests';
 
 // The program of xcatha-clients.service. A monitor would be too slow for this: in a boot storm, nearly every open connection is
 // younger than a monitor's interval.

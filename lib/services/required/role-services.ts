@@ -1,10 +1,10 @@
-import type { Deadline } from '../ocf/deadline';
-import { wordsOf } from '../ocf/parameters';
-import { roleStateIn } from '../role-state/role-state';
-import type { ServiceName } from './catalogue';
+import type { Deadline } from '../../ocf/deadline';
+import { wordsOf } from '../../ocf/parameters';
+import { roleStateIn } from '../../role-state/role-state';
+import type { ServiceName } from '../catalogue';
+import { type RequiredService, requestedServices, servicesProblem } from '../selection';
 import { runningOn } from './reports';
 import { readServiceRecord } from './required-services';
-import { type RequiredService, requestedServices, servicesProblem } from './selection';
 
 /** The resources of the agent xcat-services. */
 export const serviceResources = ['xcat-network', 'xcat-services'] as const;

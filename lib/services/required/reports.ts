@@ -1,17 +1,17 @@
-import { run } from '../host/programs/run';
-import { unitProcesses } from '../host/programs/unit-processes';
-import { ResourceMemory } from '../host/run-state';
-import type { ActionContext } from '../ocf/agent';
-import type { Deadline } from '../ocf/deadline';
-import { messageOf } from '../ocf/failure';
-import { wordsOf } from '../ocf/parameters';
-import { pacemakerRuns } from '../pacemaker/installation';
-import { openRoleState } from '../role-state/role-state';
-import { catalogue, isIndependent, serviceNames, unitsOf } from './catalogue';
-import { programOf } from './packages';
+import { run } from '../../host/programs/run';
+import { unitProcesses } from '../../host/programs/unit-processes';
+import { ResourceMemory } from '../../host/run-state';
+import type { ActionContext } from '../../ocf/agent';
+import type { Deadline } from '../../ocf/deadline';
+import { messageOf } from '../../ocf/failure';
+import { wordsOf } from '../../ocf/parameters';
+import { pacemakerRuns } from '../../pacemaker/installation';
+import { openRoleState } from '../../role-state/role-state';
+import { catalogue, isIndependent, serviceNames, unitsOf } from '../catalogue';
+import { programOf } from '../packages';
+import type { Running } from '../running';
+import type { RequestedServices, RequiredService } from '../selection';
 import { installedServices, writeServiceRecord } from './required-services';
-import type { Running } from './running';
-import type { RequestedServices, RequiredService } from './selection';
 
 // Nodes report their services to each other in private node attributes, because the other node may not have the shared directory mounted.
 // Pacemaker keeps private attributes out of the CIB, so a change causes no transition.

@@ -1,9 +1,9 @@
-import { uptimeSeconds } from '../host/clock';
-import { jsonValue, withFields } from '../host/files/json';
-import { commandLine, findProcesses, parentOf, processStartTime } from '../host/programs/processes';
-import type { Deadline } from '../ocf/deadline';
-import { printable } from '../ocf/parameters';
-import { attributeOf, setAttribute } from '../pacemaker/node-attributes';
+import { uptimeSeconds } from '../../host/clock';
+import { jsonValue, withFields } from '../../host/files/json';
+import { commandLine, findProcesses, parentOf, processStartTime } from '../../host/programs/processes';
+import type { Deadline } from '../../ocf/deadline';
+import { printable } from '../../ocf/parameters';
+import { attributeOf, setAttribute } from '../../pacemaker/node-attributes';
 
 /** The requests that xcatd is processing, which a move would cut off. */
 export interface XcatdRequests {

@@ -1,7 +1,11 @@
 import { type Test, test } from 'tap';
-import { configurationPlaces, readdressedFiles, siteConfigurations } from '../../../lib/services/site-configuration';
-import { unknownSite } from '../../../lib/xcat/client';
-import { machine } from '../agents/machine';
+import {
+  configurationPlaces,
+  readdressedFiles,
+  siteConfigurations,
+} from '../../../../lib/services/data/site-configuration';
+import { unknownSite } from '../../../../lib/xcat/client';
+import { machine } from '../../agents/machine';
 
 const site = { ...unknownSite, domain: 'xl.test' };
 const units = ['named', 'isc-dhcp-server', 'kea-dhcp4-server'];

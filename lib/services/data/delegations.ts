@@ -1,9 +1,9 @@
-import { recallDelegations } from '../host/storage/delegations';
-import type { Deadline } from '../ocf/deadline';
-import { messageOf } from '../ocf/failure';
-import type { Log } from '../ocf/log';
-import type { SiteTable } from '../xcat/client';
-import type { Service } from './service';
+import { recallDelegations } from '../../host/storage/delegations';
+import type { Deadline } from '../../ocf/deadline';
+import { messageOf } from '../../ocf/failure';
+import type { Log } from '../../ocf/log';
+import type { SiteTable } from '../../xcat/client';
+import type { Service } from '../service';
 
 /**
  * Starts a service while a dead node's NFSv4 delegations on its files are recalled. A service that only reads the files, such as named,

@@ -1,11 +1,11 @@
-import { withFields } from '../host/files/json';
-import { identify, type ProcessIdentity, stillRuns } from '../host/programs/processes';
-import { forget, recall, remember } from '../host/run-state';
-import type { ActionContext } from '../ocf/agent';
-import type { Deadline } from '../ocf/deadline';
-import { messageOf } from '../ocf/failure';
-import type { Log } from '../ocf/log';
-import type { ServiceOptions } from './selection';
+import { withFields } from '../../host/files/json';
+import { identify, type ProcessIdentity, stillRuns } from '../../host/programs/processes';
+import { forget, recall, remember } from '../../host/run-state';
+import type { ActionContext } from '../../ocf/agent';
+import type { Deadline } from '../../ocf/deadline';
+import { messageOf } from '../../ocf/failure';
+import type { Log } from '../../ocf/log';
+import type { ServiceOptions } from '../selection';
 
 /** The deadline and retry settings for starting and stopping services. Times in ms. */
 export interface ServiceContext {
