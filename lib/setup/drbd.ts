@@ -47,7 +47,7 @@ import {
   sizeProblem,
   withReplacementHost,
 } from '../site/rules/drbd-admission';
-import { localSet } from '../xcat/manifest';
+import { localSet, type Manifest } from '../xcat/manifest';
 
 // The preflight for --drbd: determines what it involves on this node, before anything is changed.
 
@@ -185,6 +185,35 @@ export async function resolveDrbd(
     activeFile,
     needsFormat,
   };
+}
+
+/** Whether the step "drbd" must run before the shared directory can be examined. */
+export function waitsForDrbd(options: SetupOptions, setup: DrbdSetup | undefined): boolean {
+  return (
+    options.drbd !== undefined && !(setup && (setup.needsFormat || isMounted(setup.filesystem, options.directory)))
+  );
+}
+
+/** Adds the options that --drbd implies: its file system and its two nodes. */
+export function withDrbd(
+  options: SetupOptions,
+  setup: DrbdSetup | undefined,
+  clusterNodes: readonly string[],
+): SetupOptions {
+  if (!setup) return options;
+  const { device, type: fstype, options: mountOptions } = setup.filesystem;
+  const nodes = clusterNodes.length > 2 && { nodes: nodesOf(setup.record) };
+  return { ...options, ...nodes, device, fstype, ...(mountOptions && { mountOptions }) };
+}
+
+/** The second node must find the first node's data set on the replicated file system. */
+export function emptyReplicaProblem(
+  { part, record }: DrbdSetup,
+  directory: string,
+  manifest: Manifest | undefined,
+): string | undefined {
+  if (part !== 'second' || manifest) return undefined;
+  return `${directory} holds no data set: run xcatha-setup remove on ${record.first}, then begin again`;
 }
 
 export function nodesOf({ hosts }: DrbdLayout): string[] {

@@ -7,11 +7,14 @@ import type { HeldAddress } from '../host/network/addresses';
 import { isIPv4 } from '../host/network/ip-address';
 import { type VirtualAddress, virtualAddressIn } from '../host/network/virtual-address';
 import type { Cib } from '../pacemaker/cib';
-import type { Finding } from '../site/finding';
+import { filesWithAddress } from '../site/facts/host';
+import { type Finding, isProblem } from '../site/finding';
+import type { SetupOptions } from '../site/options';
 import { maskWarning } from '../site/rules/admission';
 import { identityFinding, interfaceFinding, networkFinding, ownAddressBeside } from '../site/rules/extra-vips';
+import { bootAddressFinding } from '../site/rules/vip';
 import type { ExtraVip, SetupContext } from '../steps/step';
-import { vipState } from '../vip/state';
+import { vipState, virtualAddressesHere } from '../vip/state';
 import type { NodeRecord } from '../xcat/manifest';
 
 /** The facts about the node and the cluster against which the addresses are checked. */
@@ -35,6 +38,18 @@ export function recordedExtraVips(records: readonly NodeRecord[]): VirtualAddres
 
 function withoutRepeats(addresses: readonly VirtualAddress[]): VirtualAddress[] {
   return addresses.filter(({ ip }, index) => addresses.findIndex((other) => other.ip === ip) === index);
+}
+
+/** The preflight of the further addresses. `held` are all of this node's addresses. */
+export async function examineExtraVips(
+  options: SetupOptions,
+  { held, ...facts }: Omit<ExtraVipFacts, 'own'> & { readonly held: readonly HeldAddress[] },
+) {
+  const started = virtualAddressesHere().map(({ ip }) => ip);
+  const own = held.filter(({ ip }) => !started.includes(ip));
+  const { extraVips, findings } = await placeExtraVips(options.extraVips ?? [], { ...facts, own });
+  const atBoot = extraVips.map(({ ip }) => bootAddressFinding(ip, filesWithAddress(ip)));
+  return { extraVips, problems: findings.filter(isProblem), warnings: [...findings, ...atBoot] };
 }
 
 /**

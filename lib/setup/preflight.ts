@@ -18,8 +18,8 @@ import { findResource } from '../pacemaker/cib';
 import { arbiterId, hasWatchdog } from '../pacemaker/fencing/devices';
 import { requiredValue, valueIfKnown, valueOrSkip } from '../site/fact';
 import { type Cluster, requiredCluster } from '../site/facts/cluster';
-import { filesWithAddress } from '../site/facts/host';
 import { clusterAddresses } from '../site/facts/host-addresses';
+import type { StorageFacts } from '../site/facts/shared-directory';
 import { versionsHere } from '../site/facts/versions';
 import { type Finding, findingText, isProblem } from '../site/finding';
 import { Journal } from '../site/journal';
@@ -42,6 +42,7 @@ import {
   databaseProblem,
   disagreements,
   hostnameProblem,
+  type InheritedOptions,
   inheritOptions,
   joinProblems,
   nodesProblem,
@@ -62,16 +63,16 @@ import { bootAddressFinding } from '../site/rules/vip';
 import { setupQuestions } from '../site/site';
 import { OwnerLease } from '../steps/owner-lease';
 import { isNewHost, type SetupContext } from '../steps/step';
-import { virtualAddressesHere } from '../vip/state';
 import { notInstalledReason } from '../xcat/installation';
 import { configuredAttachments, standardPaths } from '../xcat/layout';
 import type { OwnAddress } from '../xcat/manifest';
 import { databasePassword } from './database-preflight';
-import { type DrbdSetup, isMounted, nodesOf, resolveDrbd, storageAfterFormat } from './drbd';
-import { placeExtraVips } from './extra-vips';
+import { type DrbdSetup, emptyReplicaProblem, resolveDrbd, storageAfterFormat, waitsForDrbd, withDrbd } from './drbd';
+import { examineExtraVips } from './extra-vips';
 import { reviewFencing } from './fencing';
 import { drbdFirst, fencingFirst, type Preliminary } from './preliminary';
 import { relayedView } from './relay/active-node';
+import type { RelayedView } from './relay/protocol';
 import { resolveExtras } from './shares-and-units';
 
 const lookMs = 60_000;
@@ -85,6 +86,44 @@ function refuseProblems(...findings: readonly (Finding | undefined)[]): Finding[
   return findings.filter((one) => one?.remedy !== undefined) as Finding[];
 }
 
+/** Collects problems, so that one refusal names as many as possible. */
+class Problems {
+  readonly found: (Finding | string)[] = [];
+
+  get any(): boolean {
+    return this.found.length > 0;
+  }
+
+  add(...problems: readonly (Finding | string | undefined)[]): void {
+    this.found.push(...problems.filter((one) => one !== undefined));
+  }
+
+  /** Returns the result of a check. If it throws, adds its problems and returns undefined. */
+  async attempt<T>(check: () => T | Promise<T>): Promise<T | undefined> {
+    try {
+      return await check();
+    } catch (error) {
+      this.add(...(error instanceof Refusal ? error.problems : [messageOf(error)]));
+      return undefined;
+    }
+  }
+
+  refusal(): Refusal {
+    return new Refusal(this.found);
+  }
+}
+
+/** What every phase of the preflight works with. */
+interface Survey {
+  readonly options: SetupOptions;
+  readonly site: Site;
+  readonly deadline: Deadline;
+  readonly problems: Problems;
+}
+
+type Host = Awaited<ReturnType<typeof examineHost>> & { readonly storage: StorageFacts };
+type Membership = ReturnType<typeof membershipOf>;
+
 /**
  * Checks the node, the cluster and the shared directory without changing anything, and builds the context of the set-up. If a preliminary
  * step must first make the shared directory available, returns that step instead.
@@ -96,217 +135,286 @@ export async function preflight(
   earlier: Journal | undefined,
   log: Log,
 ): Promise<SetupContext | Preliminary> {
-  const { directory, database, ip, restore } = options;
   const relayed = await relayedView(options);
   const deadline = Deadline.in(lookMs);
-  const site = setupQuestions(deadline, options);
-  const problems: (Finding | string)[] = [];
-  const add = (...found: readonly (Finding | string | undefined)[]) =>
-    problems.push(...found.filter((one) => one !== undefined));
-  const tried = async <T>(look: () => T | Promise<T>): Promise<T | undefined> => {
-    try {
-      return await look();
-    } catch (error) {
-      add(...(error instanceof Refusal ? error.problems : [messageOf(error)]));
-      return undefined;
-    }
-  };
-  const examined = await tried(() => examineCluster(site, options, deadline));
-  const placed = await tried(() => placeVip(site, options));
-  await tried(() => checkTemplates(options.templates, options.drbd !== undefined));
+  const survey = { options, site: setupQuestions(deadline, options), deadline, problems: new Problems() };
+  const host = await examineHost(survey, earlier, relayed);
+  const { cluster, drbd, storage } = host;
+  if (storage) return admit(survey, { ...host, storage }, earlier, log);
+  return drbd ? drbdFirst(options, cluster, drbd, earlier, log) : fencingFirst(options, cluster);
+}
+
+/** Checks what does not depend on the data set. `storage` is undefined if a preliminary step must mount it. @throws XcatMissing; Refusal. */
+async function examineHost(survey: Survey, earlier: Journal | undefined, relayed: RelayedView | undefined) {
+  const { options, site, deadline, problems } = survey;
+  const examined = await problems.attempt(() => examineCluster(survey));
+  const placed = await problems.attempt(() => placeVip(site, options));
+  await problems.attempt(() => checkTemplates(options.templates, options.drbd !== undefined));
   const unfinished = earlier?.unfinished ? earlier : undefined;
   const drbd =
-    examined && (await tried(() => resolveDrbd(options, examined.cluster, unfinished, deadline, relayed?.drbdFile)));
+    examined &&
+    (await problems.attempt(() => resolveDrbd(options, examined.cluster, unfinished, deadline, relayed?.drbdFile)));
   const needsFencing = examined !== undefined && (await isStorageHeldBack(site, options, examined.cluster));
-  const needsDrbd =
-    options.drbd !== undefined && !(drbd && (drbd.needsFormat || isMounted(drbd.filesystem, directory)));
+  const isUnmounted = needsFencing || waitsForDrbd(options, drbd);
   const storage =
     relayed?.storage ??
-    (needsFencing || needsDrbd ? undefined : await tried(() => usableStorage(site, directory, drbd)));
+    (isUnmounted ? undefined : await problems.attempt(() => usableStorage(site, options.directory, drbd)));
   const missing = await site.missingOfXcat();
   const installable = notInstalledReason() !== undefined;
-  if (problems.length === 0 && installable) throw new XcatMissing(missing);
+  if (!problems.any && installable) throw new XcatMissing(missing);
   // What this run installs itself is not a problem.
-  if (!installable || options.xcatInstall === undefined) add(...missing);
-  if (!examined || !placed || problems.length > 0) throw new Refusal(problems);
-  if (!storage)
-    return drbd ? drbdFirst(options, examined.cluster, drbd, earlier, log) : fencingFirst(options, examined.cluster);
+  if (!installable || options.xcatInstall === undefined) problems.add(...missing);
+  if (!examined || !placed || problems.any) throw problems.refusal();
+  return { ...examined, ...placed, drbd, storage, relayed };
+}
 
-  const { cluster, parameters } = examined;
-  const { node, clusterNodes } = cluster;
+/** Checks that this node can create the data set, or join it, and builds the context. @throws Refusal. */
+async function admit(survey: Survey, host: Host, earlier: Journal | undefined, log: Log): Promise<SetupContext> {
+  const { options, site, deadline, problems } = survey;
+  const { directory, database, restore } = options;
+  const { cluster, parameters, storage, drbd, address } = host;
+  const { node, clusterNodes, cib } = cluster;
   const { manifest, origin } = storage;
-  const registered = parameters !== undefined;
-  // A restore stops the group first.
-  const activeOn = restore ? undefined : groupNode(cluster);
-  const recorded = manifest ? storage.records.filter(({ set }) => set === manifest.set) : (restore?.records ?? []);
-  const records = clusterNodes.flatMap((name) => recorded.filter((one) => one.node === name));
   const { hosts } = valueOrSkip(await site.names());
-  const usesOwnTables = !manifest && !restore?.backup;
-  const engine = usesOwnTables ? await site.ownEngine() : database;
-  const moves = !manifest && engine === 'sqlite' && database !== 'sqlite';
-  if (usesOwnTables && !moves) add(engineProblem(database, ip, await site.ownCfgloc(), { held: placed.held, hosts }));
-  add(...(provisionFor(database)?.missing() ?? []), moves ? sqliteReaderProblem() : undefined);
-  const password = moves
-    ? await tried(() => databasePassword(database, options.databasePasswordFile, process.env))
-    : undefined;
-  const localSet = requiredValue(await site.ownSet());
-  // The journal of a removal that was killed at its very end no longer describes this node.
-  const former = localSet === undefined ? undefined : earlier;
-  const isReplacing = registered && (former === undefined || isNewHost({ journal: former }));
-  const departed = isReplacing
-    ? storage.records.flatMap(({ node: name }) => (clusterNodes.includes(name) ? [] : name))
-    : [];
-  const living = records.map((record) =>
-    withoutRemovedNodes(record, clusterNodes, departed.length > 0 ? node : undefined),
-  );
-  const settled = await tried(() =>
-    inheritOptions(drbd ? withDrbd(options, drbd, clusterNodes) : options, living, hosts),
+  const member = membershipOf(options, host, earlier, requiredValue(await site.ownSet()));
+  const { records, interrupted } = member;
+
+  const engines = await examineDatabase(survey, host, hosts);
+  const inherited = await problems.attempt(() =>
+    inheritOptions(withDrbd(options, drbd, clusterNodes), member.living, hosts),
   );
   // An xcatd that is still starting does not answer; the versions then come from the node's record.
-  const ownRecord = records.find((record) => record.node === node);
-  const versions =
-    problems.length > 0 ? undefined : await tried(() => versionsHere(database, deadline, ownRecord, records));
-  if (!settled || !versions) throw new Refusal(problems);
+  const versions = problems.any
+    ? undefined
+    : await problems.attempt(() => versionsHere(database, deadline, member.ownRecord, records));
+  if (!inherited || !versions) throw problems.refusal();
 
-  // The step "drbd" comes before a node is admitted to the data set.
-  const isBegun = unfinished?.entries.some(({ step }) => step !== 'drbd') ?? false;
-  const interrupted = isBegun ? earlier : undefined;
-  // Only the first node, and later the active one, has the tables and the data that they name.
-  const takesData = manifest ? activeOn === node : !interrupted?.isDone('data');
-  const outside = takesData && !restore ? await site.outside() : { known: [] };
+  const outside = member.takesData ? await site.outside() : { known: [] };
   const needed = (valueIfKnown(outside) ?? []).flatMap(({ path, found }) => (found === 'data' ? [path] : []));
   const extras = await resolveExtras(
     { options, cluster, manifest, realDirectory: storage.real, records, interrupted, needed },
     deadline,
   );
-  // Once a data set exists, the step "shares" handles the site's own paths.
-  const attachments = configuredAttachments(directory, standardPaths(database), manifest ? [] : extras.shares);
-  const registeredNic = parameters?.['xcat-vip']?.nic;
-  const registeredAttach = parameters?.['xcat-shareddata']?.attach as AttachMode | undefined;
-  add(
-    restore ? undefined : dataSetProblem(directory, manifest, cluster, localSet, valueOrSkip(await site.removing())),
-    hostnameProblem(settled.hostname, ip, clusterNodes, hosts),
-    ...disagreements(options, settled, placed.address.prefix, records),
-    nodesProblem(node, settled.nodes, living),
-  );
-  if (registeredNic && (await site.link(registeredNic)).state === 'absent')
-    add(nicProblem(registeredNic, placed.address.nic));
-  if (settled.after && !manifest && storage.ownFileSystem && !activeOn)
-    add(notMountedProblem(directory, settled.after));
-  add(namedVariantFinding(valueIfKnown(await site.namedVariants()) ?? []));
-  add(symlinkFinding(directory, storage, registeredAttach ?? settled.attach));
-  if (drbd?.part === 'second' && !manifest)
-    add(`${directory} holds no data set: run xcatha-setup remove on ${drbd.record.first}, then begin again`);
-  if (settled.filesystem && !registered && !drbd)
-    add(...mountProblems(settled.filesystem, directory, await site.mounts()));
-  if (settled.filesystem && relayed && !drbd) add(...absentDeviceProblems(settled.filesystem));
-  if (manifest) add(databaseProblem(options, manifest));
-  if (manifest && localSet === undefined && !isBegun) {
-    const attached = valueOrSkip(await site.paths()).flatMap(({ path, state }) => (state === 'attached' ? [path] : []));
-    add(crashProblem(attached, directory, cluster));
-  }
-  const others = records.filter((record) => record.node !== node);
-  const started = virtualAddressesHere().map((one) => one.ip);
-  const { extraVips, findings: ofExtraVips } = await placeExtraVips(options.extraVips ?? [], {
+  await checkAgreement(survey, host, member, inherited, hosts);
+  await checkStorage(survey, host, member, inherited);
+  const further = await examineExtraVips(options, {
     ...cluster,
-    main: { ip, hostname: settled.hostname },
-    records: others,
-    own: placed.held.filter((one) => !started.includes(one.ip)),
+    main: { ip: options.ip, hostname: inherited.hostname },
+    records: member.others,
+    held: host.held,
     hosts,
     link: site.link,
   });
-  add(...ofExtraVips.filter(isProblem));
-  const hasRecord = others.length < records.length;
-  // The record may belong to replaced hardware with the same name.
-  const isNew = !hasRecord || (localSet === undefined && !isBegun);
-  if (manifest && isNew) add(...joinProblems(options, manifest, versions, others));
-  if (problems.length > 0) throw new Refusal(problems);
-  // Until a management node has run on the shared data, it defines only the nodes that it had when it was copied.
-  let unusedNodes: number | undefined;
-  if (origin?.nodes !== undefined && !hasRecord && !isBegun && !registered && !options.giveUpOwnData) {
-    unusedNodes = (await site.inventory())?.nodes ?? 0;
-    const from = clusterNodes.includes(origin.node) ? origin.node : undefined;
-    refuseProblems(leftBehindProblem(unusedNodes, origin.nodes, directory, from));
-  }
+  const { extraVips } = further;
+  problems.add(...further.problems);
+  if (manifest && member.isNew) problems.add(...joinProblems(options, manifest, versions, member.others));
+  if (problems.any) throw problems.refusal();
+  const unusedNodes = await countUnusedNodes(survey, host, member);
 
-  const mode = manifest ? 'join' : 'create';
   const set = manifest?.set ?? drbd?.record.set ?? restore?.set ?? randomUUID();
-  const journal = unfinished ?? Journal.begin({ options, mode, node, set }, former);
-  const { address } = placed;
-  const ownAddresses = ownAddressesOf(placed.held, [address, ...extraVips]);
-  const compared = {
-    node,
-    directory,
-    origin,
-    records,
-    ownAddresses,
-    accounts: valueOrSkip(await site.accounts()),
-    ...settled,
-  };
+  const journal = earlier?.unfinished
+    ? earlier
+    : Journal.begin({ options, mode: manifest ? 'join' : 'create', node, set }, member.former);
+  const accounts = valueOrSkip(await site.accounts());
   const findings = [
-    ...examined.findings,
-    maskWarning(address, placed.held),
-    // These may be corrected after the set-up, so they do not stop it.
-    bootAddressFinding(ip, valueIfKnown(await site.persistent()) ?? []),
-    ...ofExtraVips,
-    ...extraVips.map((one) => bootAddressFinding(one.ip, filesWithAddress(one.ip))),
-    resolverFinding(ip, valueIfKnown(await site.resolverObstacle())),
-    selinuxFinding(valueIfKnown(await site.selinux())),
-    manifest ? undefined : keaDdnsFinding(valueIfKnown(await site.missingKeaDdns())),
-    quorumDeviceFinding(valueIfKnown(await site.clusterUnits()) ?? []),
-    exportsFinding(valueIfKnown(await site.exportsWithoutFsid()) ?? [], storage.type),
-    ...accountWarnings(compared),
+    ...(await hostWarnings(survey, host, further.warnings)),
+    ...accountWarnings({ origin, records, node, accounts, directory }),
   ];
   const inventory = manifest || restore ? undefined : await site.inventory();
   // Last, because without xcatd each table takes seconds to read.
-  if (takesData && !restore && !manifest) {
+  if (member.takesData && !manifest) {
     const unshared = { outside, hostFiles: await site.hostFiles(), hostCredentials: await site.hostCredentials() };
     findings.push(...unsharedFindings(unshared, { directory, database, shares: extras.shares }));
   }
   return {
-    ...compared,
+    ...inherited,
     ...extras,
+    ...engines,
     options,
-    drbd,
+    directory,
     database,
-    clusterNodes,
-    clusterAddresses: clusterAddresses(cluster.cib),
-    registered,
-    registeredAttach,
-    findsOwnNic: registered && registeredNic === undefined,
-    activeOn,
-    hasWatchdog: hasWatchdog(cluster.cib),
-    addsLaterResources: examined.addsLaterResources || extraVips.some((one) => one.registeredAs === undefined),
-    warnings: [
-      ...findings.flatMap((one) => (one?.remedy ? [findingText(one)] : [])),
-      ...examined.fencingWarnings,
-      ...extras.warnings,
-    ],
+    drbd,
     address,
     extraVips,
+    ownAddresses: ownAddressesOf(host.held, [address, ...extraVips]),
+    // Once a data set exists, the step "shares" handles the site's own paths.
+    attachments: configuredAttachments(directory, standardPaths(database), manifest ? [] : extras.shares),
+    node,
+    clusterNodes,
+    clusterAddresses: clusterAddresses(cib),
+    unlisted: host.unlisted,
+    registered: parameters !== undefined,
+    registeredAttach: host.registeredAttach,
+    findsOwnNic: parameters !== undefined && host.registeredNic === undefined,
+    hasWatchdog: hasWatchdog(cib),
+    addsLaterResources: host.addsLaterResources || extraVips.some((one) => one.registeredAs === undefined),
     manifest,
+    origin,
     owner: storage.owner,
     fileSystem: storage.type,
     ownFileSystem: storage.ownFileSystem,
-    attachments,
+    relayed: host.relayed,
+    records,
+    activeOn: member.activeOn,
+    isNew: member.isNew,
+    departed: member.departed,
     versions,
-    journal,
-    mode: journal.mode,
-    isNew,
-    departed,
-    unlisted: examined.unlisted,
-    relayed,
-    set: manifest?.set ?? journal.set,
-    engine: engine === 'other' ? database : engine,
-    databasePassword: password,
+    accounts,
     unusedNodes,
     inventory,
+    journal,
+    mode: journal.mode,
+    set: manifest?.set ?? journal.set,
     hold: new OwnerLease(directory, node, log),
+    warnings: [
+      ...findings.flatMap((one) => (one?.remedy ? [findingText(one)] : [])),
+      ...host.fencingWarnings,
+      ...extras.warnings,
+    ],
   };
 }
 
+/** Determines this node's place in the data set. `localSet` is the set that this node belongs to, if any. */
+function membershipOf(
+  { restore }: SetupOptions,
+  { cluster, parameters, storage }: Host,
+  earlier: Journal | undefined,
+  localSet: string | undefined,
+) {
+  const { node, clusterNodes } = cluster;
+  const { manifest } = storage;
+  const recorded = manifest ? storage.records.filter(({ set }) => set === manifest.set) : (restore?.records ?? []);
+  const records = clusterNodes.flatMap((name) => recorded.filter((one) => one.node === name));
+  const ownRecord = records.find((record) => record.node === node);
+  // The journal of a removal that was killed at its very end no longer describes this node.
+  const former = localSet === undefined ? undefined : earlier;
+  const isReplacing = parameters !== undefined && (former === undefined || isNewHost({ journal: former }));
+  const departed = isReplacing
+    ? storage.records.flatMap(({ node: name }) => (clusterNodes.includes(name) ? [] : name))
+    : [];
+  // The step "drbd" comes before a node is admitted to the data set.
+  const interrupted = earlier?.unfinished && earlier.entries.some(({ step }) => step !== 'drbd') ? earlier : undefined;
+  const isUnattached = localSet === undefined && !interrupted;
+  // A restore stops the group first.
+  const activeOn = restore ? undefined : groupNode(cluster);
+  return {
+    localSet,
+    former,
+    interrupted,
+    records,
+    ownRecord,
+    others: records.filter((record) => record.node !== node),
+    /** The records, without the nodes that have left the cluster. */
+    living: records.map((record) => withoutRemovedNodes(record, clusterNodes, departed.length > 0 ? node : undefined)),
+    departed,
+    activeOn,
+    /** This node belongs to no data set, and has not begun to join one. */
+    isUnattached,
+    // The record may belong to replaced hardware with the same name.
+    isNew: !ownRecord || isUnattached,
+    // Only the first node, and later the active one, has the tables and the data that they name.
+    takesData: !restore && (manifest ? activeOn === node : !interrupted?.isDone('data')),
+  };
+}
+
+/** Checks that the requested database can be used. Returns the present engine, and the password if the tables are to be migrated. */
+async function examineDatabase({ options, site, problems }: Survey, { storage, held }: Host, hosts: string) {
+  const { database, ip, restore } = options;
+  const usesOwnTables = !storage.manifest && !restore?.backup;
+  const engine = usesOwnTables ? await site.ownEngine() : database;
+  const migrates = engine === 'sqlite' && database !== 'sqlite';
+  if (usesOwnTables && !migrates) problems.add(engineProblem(database, ip, await site.ownCfgloc(), { held, hosts }));
+  problems.add(...(provisionFor(database)?.missing() ?? []), migrates ? sqliteReaderProblem() : undefined);
+  const password = migrates
+    ? await problems.attempt(() => databasePassword(database, options.databasePasswordFile, process.env))
+    : undefined;
+  return { engine: engine === 'other' ? database : engine, databasePassword: password };
+}
+
+/** Checks that this node and its options fit the other nodes and the registered group. */
+async function checkAgreement(
+  { options, site, problems }: Survey,
+  { cluster, storage, address, registeredNic }: Host,
+  { localSet, records, living }: Membership,
+  inherited: InheritedOptions,
+  hosts: string,
+): Promise<void> {
+  const { directory, ip, restore } = options;
+  if (!restore)
+    problems.add(dataSetProblem(directory, storage.manifest, cluster, localSet, valueOrSkip(await site.removing())));
+  problems.add(
+    hostnameProblem(inherited.hostname, ip, cluster.clusterNodes, hosts),
+    ...disagreements(options, inherited, address.prefix, records),
+    nodesProblem(cluster.node, inherited.nodes, living),
+  );
+  if (registeredNic && (await site.link(registeredNic)).state === 'absent')
+    problems.add(nicProblem(registeredNic, address.nic));
+}
+
+/** Checks that the shared directory is provided as the options say, and that this node can attach its data. */
+async function checkStorage(
+  { options, site, problems }: Survey,
+  { cluster, parameters, storage, drbd, relayed, registeredAttach }: Host,
+  { activeOn, isUnattached }: Membership,
+  { after, attach, filesystem }: InheritedOptions,
+): Promise<void> {
+  const { directory } = options;
+  const { manifest } = storage;
+  if (after && !manifest && storage.ownFileSystem && !activeOn) problems.add(notMountedProblem(directory, after));
+  problems.add(
+    namedVariantFinding(valueIfKnown(await site.namedVariants()) ?? []),
+    symlinkFinding(directory, storage, registeredAttach ?? attach),
+  );
+  if (drbd) problems.add(emptyReplicaProblem(drbd, directory, manifest));
+  else if (filesystem) {
+    if (!parameters) problems.add(...mountProblems(filesystem, directory, await site.mounts()));
+    if (relayed) problems.add(...absentDeviceProblems(filesystem));
+  }
+  if (!manifest) return;
+  problems.add(databaseProblem(options, manifest));
+  if (isUnattached) {
+    const attached = valueOrSkip(await site.paths()).flatMap(({ path, state }) => (state === 'attached' ? [path] : []));
+    problems.add(crashProblem(attached, directory, cluster));
+  }
+}
+
+/**
+ * Counts the nodes in the local xCAT of a joining node. Until a management node has run on the shared data, that defines only the nodes
+ * that it had when it was copied. @throws Refusal if the local xCAT has more.
+ */
+async function countUnusedNodes(
+  { options, site }: Survey,
+  { cluster, parameters, storage: { origin } }: Host,
+  { ownRecord, interrupted }: Membership,
+): Promise<number | undefined> {
+  if (origin?.nodes === undefined || ownRecord || interrupted || parameters || options.giveUpOwnData) return undefined;
+  const count = (await site.inventory())?.nodes ?? 0;
+  const from = cluster.clusterNodes.includes(origin.node) ? origin.node : undefined;
+  refuseProblems(leftBehindProblem(count, origin.nodes, options.directory, from));
+  return count;
+}
+
+/** Returns what may be corrected after the set-up, and so does not stop it. `ofAddresses` is listed after the main address's findings. */
+async function hostWarnings(
+  { options: { ip }, site }: Survey,
+  { findings, address, held, storage }: Host,
+  ofAddresses: readonly (Finding | undefined)[],
+): Promise<(Finding | undefined)[]> {
+  return [
+    ...findings,
+    maskWarning(address, held),
+    bootAddressFinding(ip, valueIfKnown(await site.persistent()) ?? []),
+    ...ofAddresses,
+    resolverFinding(ip, valueIfKnown(await site.resolverObstacle())),
+    selinuxFinding(valueIfKnown(await site.selinux())),
+    storage.manifest ? undefined : keaDdnsFinding(valueIfKnown(await site.missingKeaDdns())),
+    quorumDeviceFinding(valueIfKnown(await site.clusterUnits()) ?? []),
+    exportsFinding(valueIfKnown(await site.exportsWithoutFsid()) ?? [], storage.type),
+  ];
+}
+
 /** @throws Refusal; Failure where the cluster does not answer, has no fencing or no resource for --after, or --fence cannot be read. */
-async function examineCluster(site: Site, options: SetupOptions, deadline: Deadline) {
+async function examineCluster({ site, options, deadline }: Survey) {
   const answer = await site.cluster();
   // Check the release first, since the output of an old crm_mon cannot be parsed.
   const findings = refuseProblems(
@@ -337,6 +445,8 @@ async function examineCluster(site: Site, options: SetupOptions, deadline: Deadl
     cluster,
     unlisted,
     parameters,
+    registeredNic: parameters?.['xcat-vip']?.nic,
+    registeredAttach: parameters?.['xcat-shareddata']?.attach as AttachMode | undefined,
     findings: [...findings, ...safety],
     addsLaterResources: [network.name, ...(fences.length > 0 ? [arbiterId] : [])].some((id) => !findResource(cib, id)),
     fencingWarnings: await reviewFencing(cib, fences, { ...options, unlisted }, deadline),
@@ -357,17 +467,6 @@ function ownAddressesOf(held: readonly HeldAddress[], virtual: readonly { readon
   const firstBeside = ({ nic, ip, prefix }: HeldAddress) =>
     own.find((other) => other.nic === nic && other.prefix === prefix && sameNetwork(other.ip, ip, prefix));
   return own.filter((address) => firstBeside(address) === address).map(({ nic, ip, prefix }) => ({ nic, ip, prefix }));
-}
-
-/** Adds the options that --drbd implies: its file system and its two nodes. */
-function withDrbd(
-  options: SetupOptions,
-  { filesystem, record }: DrbdSetup,
-  clusterNodes: readonly string[],
-): SetupOptions {
-  const { device, type: fstype, options: mountOptions } = filesystem;
-  const nodes = clusterNodes.length > 2 && { nodes: nodesOf(record) };
-  return { ...options, ...nodes, device, fstype, ...(mountOptions && { mountOptions }) };
 }
 
 /** Whether the resource of --after cannot mount the directory, because the cluster has no fencing yet. */
