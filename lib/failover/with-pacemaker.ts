@@ -11,6 +11,7 @@ import { readReadiness } from '../readiness/exchange';
 import { readinessText } from '../readiness/verdict';
 import { findingText } from '../site/finding';
 import { unitFindings } from '../site/rules/site-units';
+import { runStage } from '../steps/runner';
 import {
   clearCommand,
   clearConstraint,
@@ -102,17 +103,8 @@ async function readinessWarnings(
  */
 async function move(found: FailoverState, own: OwnConstraint, targets: readonly string[], work: FailoverIo) {
   const { show, stop } = work;
-  const stage = async <T>(number: number, title: string, act: () => Promise<T>): Promise<T> => {
-    show.begin(number, 3, title);
-    try {
-      const result = await act();
-      show.end('passed', '');
-      return result;
-    } catch (error) {
-      show.end(stop.aborted ? 'stopped' : 'failed', '');
-      throw error;
-    }
-  };
+  const stage = <T>(number: number, title: string, act: () => Promise<T>) =>
+    runStage(show, { number, total: 3, title, stop }, act);
   await stage(1, `the cluster is asked to move ${groupId} ${own.way} ${own.node}`, () => requestMove(own));
   try {
     try {

@@ -12,6 +12,7 @@ import { savedCib } from '../pacemaker/access';
 import { packagesText } from '../services/required/required-services';
 import { claimantFor, readOwner } from '../shared-data/owner';
 import { Journal } from '../site/journal';
+import { runStage } from '../steps/runner';
 import { standardPaths } from '../xcat/layout';
 import { type NodeRecord, readManifest, readNodeRecord } from '../xcat/manifest';
 import { missingHere, refuseMissing } from './missing-services';
@@ -109,12 +110,10 @@ async function actOnAll(
       const advice = 'run it again to continue, or the opposite command to undo it';
       throw new Failure('failover-interrupted', `interrupted: ${advice}`);
     }
-    show.begin(index + 1, resources.length, `${action} of ${definition.name}`);
+    const stage = { number: index + 1, total: resources.length, title: `${action} of ${definition.name}` };
     try {
-      await runAgent(definition, action, record);
-      show.end('passed', '');
+      await runStage(show, stage, () => runAgent(definition, action, record));
     } catch (error) {
-      show.end('failed', '');
       // As under Pacemaker, a failed extra address does not keep the management node from serving the other networks.
       if (action === 'start' && record.extraVips.includes(definition.name)) {
         show.warn(`continuing without ${definition.name}: ${messageOf(error)}; fix that and run this command again`);

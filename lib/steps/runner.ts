@@ -20,6 +20,31 @@ export interface CheckedStep<AStep> {
   readonly finding: StepPlan;
 }
 
+/** One line of a command's progress. */
+interface Stage {
+  readonly number: number;
+  readonly total: number;
+  readonly title: string;
+  /** Once this is aborted, an error counts as an interruption. Omitted for work that cannot be interrupted. */
+  readonly stop?: AbortSignal;
+  /** Whether the line of a failed stage includes the error. */
+  readonly showsError?: boolean;
+}
+
+/** Shows a stage while `work` runs, and then its result. @throws what `work` throws. */
+export async function runStage<T>(reporter: Reporter, stage: Stage, work: () => Promise<T>): Promise<T> {
+  reporter.begin(stage.number, stage.total, stage.title);
+  try {
+    const result = await work();
+    reporter.end('passed', '');
+    return result;
+  } catch (error) {
+    if (stage.stop?.aborted) reporter.end('stopped', '');
+    else reporter.end('failed', stage.showsError ? messageOf(error) : '');
+    throw error;
+  }
+}
+
 /** Runs the check of every step. @throws Refusal with all problems if a step is impossible, or with the error if a check fails. */
 export async function checkPlan<Context, AStep extends { check(context: Context): Promise<StepPlan> }>(
   steps: readonly AStep[],
@@ -101,20 +126,15 @@ export async function performSteps<Context extends DiskContext>(
 }
 
 /** Runs one step that is outside the journal, and is never rolled back. @throws Interrupted; what `work` throws. */
-export async function performUnjournaled(
+export function performUnjournaled(
   title: string,
   reporter: Reporter,
   stop: AbortSignal,
   work: () => Promise<void>,
 ): Promise<void> {
-  reporter.begin(1, 1, title);
-  try {
-    await work();
-    reporter.end('passed', '');
-  } catch (error) {
-    reporter.end(stop.aborted ? 'stopped' : 'failed', stop.aborted ? '' : messageOf(error));
+  return runStage(reporter, { number: 1, total: 1, title, stop, showsError: true }, work).catch((error: unknown) => {
     throw stop.aborted ? new Interrupted([]) : error;
-  }
+  });
 }
 
 /** Runs the steps of a removal. After a failure, the next run resumes at the failed step. @throws Error naming the step. */
@@ -151,16 +171,15 @@ async function runInOrder<
   try {
     for (const [index, { step, finding }] of checked.entries()) {
       if (stop.aborted) throw await ended();
-      reporter.begin(index + 1, checked.length, step.title(context));
+      const stage = { number: index + 1, total: checked.length, title: step.title(context), stop, showsError: true };
       if (finding.state !== 'todo') {
+        reporter.begin(stage.number, stage.total, stage.title);
         reporter.end(finding.state === 'done' ? 'already' : 'unneeded', detailOf(finding));
         continue;
       }
       try {
-        await perform(step, running);
-        reporter.end('passed', '');
+        await runStage(reporter, stage, () => perform(step, running));
       } catch (error) {
-        reporter.end(stop.aborted ? 'stopped' : 'failed', stop.aborted ? '' : messageOf(error));
         throw await ended(step, error);
       }
     }

@@ -8,6 +8,7 @@ import { readSavedSite } from '../../role-state/saved-site';
 import { queryCluster } from '../../site/facts/cluster';
 import { type Finding, findingText, listText } from '../../site/finding';
 import { takeoverObstacle } from '../../site/rules/takeover-obstacles';
+import { runStage } from '../../steps/runner';
 import { type SiteTable, unknownSite } from '../../xcat/client';
 import { clearConstraint, clearMove, type OwnConstraint, requestMove, requireOnlyMove } from '../constraint';
 import { requireCleanMove } from '../incidents';
@@ -101,12 +102,11 @@ export class Drill {
     const { show, stop } = this.work;
     const title = stepTitles(this.plan)[id];
     const began = performance.now();
-    show.begin(stepIds.indexOf(id) + 1, stepIds.length, title);
-    const { result, detail } = await act().then(
+    const stage = { number: stepIds.indexOf(id) + 1, total: stepIds.length, title, stop };
+    const { result, detail } = await runStage(show, stage, act).then(
       () => ({ result: 'passed', detail: '' }) as const,
       (error: unknown) => ({ result: stop.aborted ? 'stopped' : 'failed', detail: messageOf(error) }) as const,
     );
-    show.end(result, '');
     this.steps.push({ id, title, result, detail, seconds: Math.round((performance.now() - began) / 100) / 10 });
     return result === 'passed';
   }
