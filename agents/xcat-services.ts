@@ -2,7 +2,6 @@ import { waitingForLeases } from '../lib/host/storage/storage';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
 import type { KnownValues, ParameterTable, ParameterValues } from '../lib/ocf/parameters';
 import { ReturnCode } from '../lib/ocf/return-codes';
-import { announceTestSupport } from '../lib/pacemaker/readiness-support';
 import { monitoredServices, outdatedOutcome, watchServices, xcatdElsewhere } from '../lib/services/actions/health';
 import { maintainUnits } from '../lib/services/actions/unit-maintenance';
 import { catalogue, serviceNames } from '../lib/services/catalogue';
@@ -124,7 +123,7 @@ async function stop(values: KnownValues<typeof parameters>, context: ActionConte
 async function monitor(values: Values, context: ActionContext): Promise<Outcome> {
   const state = recallRunning(context.instance);
   const asked = requestedForAction(values, context, state?.asked);
-  if (context.isProbe) await Promise.all([reportServices(state, asked, context), announceTestSupport()]);
+  if (context.isProbe) await reportServices(state, asked, context);
   if (!state) return { code: ReturnCode.notRunning };
   const { critical, database } = values;
   const watched = { ...state, database, services: monitoredServices(state, asked) };

@@ -39,6 +39,14 @@ export function attempt<T>(work: () => T, ...names: readonly string[]): T | unde
   }
 }
 
+/** Whether `work` succeeds, for a caller that can go on without it. Never throws. */
+export function succeeds(work: Promise<unknown>): Promise<boolean> {
+  return work.then(
+    () => true,
+    () => false,
+  );
+}
+
 /** Runs a file operation and adds `path` to any error message that lacks it, as those of calls on a descriptor do. */
 export function withPathInErrors<T>(path: string, work: () => T): T {
   try {

@@ -1,6 +1,8 @@
 import { run } from '../host/programs/run';
 import { forget, recall, remember } from '../host/run-state';
 import type { Deadline } from '../ocf/deadline';
+import { succeeds } from '../ocf/failure';
+import { degradedPrefix, deleteAttribute, nodeAttributes, setAttribute } from './node-attributes';
 
 /*
  * Pacemaker records a recurring monitor as pending when it schedules it, and only a result of 0 replaces that entry. After a first result
@@ -19,12 +21,11 @@ export interface ClusterAction {
   readonly interval: number;
 }
 
-const attributePrefix = 'xcatha-degraded-';
 const toolMs = 3000;
 
 /** The monitor that a node attribute reports as degraded; undefined for any other attribute. */
 export function monitorOfAttribute(name: string): Omit<ClusterAction, 'node'> | undefined {
-  const [, resource, interval] = new RegExp(`^${attributePrefix}(.+)-(\\d+)$`).exec(name) ?? [];
+  const [, resource, interval] = new RegExp(`^${degradedPrefix}(.+)-(\\d+)$`).exec(name) ?? [];
   return resource === undefined ? undefined : { resource, interval: Number(interval) };
 }
 
@@ -34,14 +35,16 @@ export function monitorOfAttribute(name: string): Omit<ClusterAction, 'node'> | 
  */
 export async function deferDegraded(monitor: ClusterAction, reason: string, deadline: Deadline): Promise<boolean> {
   if (!(await isPending(monitor, deadline))) return false;
-  const { resource, interval } = monitor;
+  const { resource, node, interval } = monitor;
   try {
     remember(memoryOf(resource), [...new Set([...publishedIntervals(resource), interval])]);
   } catch {
     return false;
   }
   // Pacemaker's tools refuse an argument that is not ASCII in the C locale. The log has the reason unchanged.
-  return updateAttribute(monitor, `--update=${reason.replace(/[^ -~]/gu, '?')}`, deadline);
+  const text = reason.replace(/[^ -~]/gu, '?');
+  const target = { node, deadline: deadline.within(toolMs) };
+  return succeeds(setAttribute(nodeAttributes.degraded(resource, interval), text, target));
 }
 
 /**
@@ -49,10 +52,11 @@ export async function deferDegraded(monitor: ClusterAction, reason: string, dead
  * program if there is no attribute. The next call retries a failed deletion. Never throws.
  */
 export async function withdrawDegraded(action: ClusterAction, deadline: Deadline): Promise<void> {
-  const { resource } = action;
+  const { resource, node } = action;
   const over = publishedIntervals(resource).filter((one) => action.interval === 0 || one === action.interval);
   for (const interval of over) {
-    if (!(await updateAttribute({ ...action, interval }, '--delete', deadline))) continue;
+    const target = { node, deadline: deadline.within(toolMs) };
+    if (!(await succeeds(deleteAttribute(nodeAttributes.degraded(resource, interval), target)))) continue;
     const left = publishedIntervals(resource).filter((one) => one !== interval);
     try {
       if (left.length > 0) remember(memoryOf(resource), left);
@@ -68,11 +72,6 @@ async function isPending({ resource, node, interval }: ClusterAction, deadline: 
   const entry = `@id='${resource}_monitor_${interval}' and @rc-code='193'`;
   const args = ['--query', '--xpath', `//node_state[@uname='${node}']//lrm_rsc_op[${entry}]`];
   return (await run('cibadmin', args, { timeoutMs: toolMs, deadline })).code === 0;
-}
-
-async function updateAttribute(monitor: ClusterAction, change: string, deadline: Deadline): Promise<boolean> {
-  const args = ['--name', `${attributePrefix}${monitor.resource}-${monitor.interval}`, '--node', monitor.node, change];
-  return (await run('attrd_updater', args, { timeoutMs: toolMs, deadline })).code === 0;
 }
 
 /** The monitors of a resource that have an attribute. Pacemaker runs one action of a resource at a time. */

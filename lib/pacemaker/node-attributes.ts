@@ -1,23 +1,101 @@
-import { run } from '../host/programs/run';
-import type { Deadline } from '../ocf/deadline';
+import { run, runOk } from '../host/programs/run';
+import { Deadline } from '../ocf/deadline';
 
-// Transient node attributes. Pacemaker erases them when it stops on that node, so a missing one proves nothing.
+// Transient node attributes: what the nodes tell each other without the shared directory. Pacemaker erases them when it stops on that
+// node, so a missing one proves nothing. It logs each new value, and every member of the group haclient can read and write them, whatever
+// the ACLs say. So they hold no secret, and a reader checks every field.
+//
+// A write that fails throws; a read that fails finds nothing.
 
-const limitMs = 5000;
-
-/** Sets an attribute of this node. A private one stays out of the CIB, so that it interrupts no transition. Never throws. */
-export async function setAttribute(name: string, value: string, scope: 'public' | 'private'): Promise<void> {
-  const words = ['--name', name, '--update', value, ...(scope === 'private' ? ['--private'] : ['--delay', '0'])];
-  await run('attrd_updater', words, { timeoutMs: limitMs });
+export interface Attribute {
+  readonly name: string;
+  /** A private attribute stays out of the CIB, so a change causes no transition. */
+  readonly isPrivate: boolean;
 }
 
-export async function deleteAttribute(name: string): Promise<void> {
-  await run('attrd_updater', ['--name', name, '--delete', '--delay', '0'], { timeoutMs: limitMs });
+const privateOne = (name: string): Attribute => ({ name, isPrivate: true });
+const publicOne = (name: string): Attribute => ({ name, isPrivate: false });
+
+export const degradedPrefix = 'xcatha-degraded-';
+
+/** All attributes of xcatha. Nodes with other releases read them, so neither a name nor the format of a value may change. */
+export const nodeAttributes = {
+  /** The reason of a degraded monitor that has exited with 0 (deferred-degraded.ts). */
+  degraded: (resource: string, interval: number) => publicOne(`${degradedPrefix}${resource}-${interval}`),
+
+  /** Up to when the node has flushed its writes to a shared directory. */
+  flushed: (directory: string) => privateOne(`xcatha-flushed${directory.replace(/[^\w.]/g, '-')}`),
+  /** Set while the storage hangs after a stop. Earlier releases read only this one. */
+  pendingWrites: publicOne('xcatha-pending-writes'),
+
+  installedServices: privateOne('xcatha-installed-services'),
+  runningServices: (resource: string) => privateOne(`xcatha-running-${resource}`),
+  /** The requests that xcatd is processing, which a move would cut off. */
+  xcatdRequests: privateOne('xcatha-requests'),
+
+  /** The node's report for the comparison of the hosts. */
+  comparison: privateOne('xcatha-compare'),
+  /** Separate, because Pacemaker logs every new value and the report is long and seldom changes. */
+  comparisonTime: privateOne('xcatha-compare-time'),
+
+  /** Tells a node whose timer does not run from one whose release has no readiness test. */
+  testSupported: privateOne('xcatha-test-supported'),
+  /** Any node: a command wants a test now. */
+  testDemand: privateOne('xcatha-test-demand'),
+  /** A passive node: it has begun a test, and waits for probes. */
+  testRequest: privateOne('xcatha-test-request'),
+  /** The active node: what the management node needs of a host. */
+  testNeeds: privateOne('xcatha-test-needs'),
+  /** The active node: its needs are current, and the probes are sent. */
+  testAnswer: privateOne('xcatha-test-answer'),
+  /** A passive node: the result. */
+  testVerdict: privateOne('xcatha-test-verdict'),
+  /** The result for crm_mon. Each change causes a transition, so it holds no time and no measured value. */
+  ready: publicOne('xcatha-ready'),
+
+  /** The requests of earlier releases' set-ups to the active node. */
+  relay: publicOne('xcatha-relay'),
+} as const;
+
+/** Stands for "nothing", since an attribute cannot be empty. */
+export const noValue = '-';
+
+interface Target {
+  /** By default, this node. */
+  readonly node?: string;
+  readonly deadline?: Deadline;
 }
 
-/** Undefined where the node has no such attribute, or the query fails. */
-export async function attributeOf(node: string, name: string, deadline: Deadline): Promise<string | undefined> {
-  const words = ['--name', name, '--query', '--node', node];
-  const { code, stdout } = await run('attrd_updater', words, { deadline, timeoutMs: limitMs });
+const shortMs = 5000;
+const longestMs = 15_000;
+
+/** @throws Failure as runOk. */
+export function setAttribute(attribute: Attribute, value: string, target: Target = {}): Promise<void> {
+  return change(attribute, `--update=${value}`, target);
+}
+
+/** @throws Failure as runOk. */
+export function deleteAttribute(attribute: Attribute, target: Target = {}): Promise<void> {
+  return change(attribute, '--delete', target);
+}
+
+async function change({ name, isPrivate }: Attribute, action: string, target: Target): Promise<void> {
+  const { node, deadline = Deadline.in(shortMs) } = target;
+  const where = node === undefined ? [] : ['--node', node];
+  const args = ['--name', name, action, ...where, ...(isPrivate ? ['--private'] : ['--delay', '0'])];
+  await runOk('attrd_updater', args, { deadline, timeoutMs: longestMs });
+}
+
+/** The values of all nodes, except `noValue`. */
+export async function readAttribute({ name }: Attribute, deadline: Deadline): Promise<Map<string, string>> {
+  const args = ['--name', name, '--query', '--all'];
+  const { stdout } = await run('attrd_updater', args, { deadline, timeoutMs: longestMs });
+  const pairs = [...stdout.matchAll(/ host="([^"]*)" value="([^"]+)"/g)];
+  return new Map(pairs.flatMap(([, node = '', value = '']) => (value === noValue ? [] : [[node, value] as const])));
+}
+
+export async function attributeOf(node: string, { name }: Attribute, deadline: Deadline): Promise<string | undefined> {
+  const args = ['--name', name, '--query', '--node', node];
+  const { code, stdout } = await run('attrd_updater', args, { deadline, timeoutMs: shortMs });
   return code === 0 ? /\bvalue="([^"]+)"/.exec(stdout)?.[1] : undefined;
 }

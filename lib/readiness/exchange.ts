@@ -1,9 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { type Deadline, waitUntil } from '../ocf/deadline';
-import { publishAttribute, readAttribute } from '../pacemaker/private-attributes';
-import { supportAttribute } from '../pacemaker/readiness-support';
+import { nodeAttributes, readAttribute, setAttribute } from '../pacemaker/node-attributes';
 import type { Cluster } from '../site/facts/cluster';
-import { readinessAttributes } from './attributes';
 import { readVerdicts } from './messages';
 import { notReportingFinding, type Published, type Readiness, readinessOf } from './verdict';
 
@@ -18,7 +16,7 @@ export async function readReadiness(cluster: Cluster, deadline: Deadline): Promi
 /** Asks the passive nodes to test themselves now, and waits for their verdicts, usually less than a minute. @throws Failure as runOk. */
 export async function freshReadiness(cluster: Cluster, deadline: Deadline): Promise<Readiness[]> {
   const demand = randomUUID().slice(0, 8);
-  await publishAttribute(readinessAttributes.demand, demand, deadline);
+  await setAttribute(nodeAttributes.testDemand, demand, { deadline });
   const before = await readPublished(deadline);
   const isOnline = (node: string) => cluster.situation.nodes.some(({ name, online }) => name === node && online);
   let awaited = readinessOf(cluster, before, Date.now() / 1000)
@@ -42,6 +40,9 @@ export async function freshReadiness(cluster: Cluster, deadline: Deadline): Prom
 }
 
 async function readPublished(deadline: Deadline): Promise<Published> {
-  const [verdicts, testing] = await Promise.all([readVerdicts(deadline), readAttribute(supportAttribute, deadline)]);
+  const [verdicts, testing] = await Promise.all([
+    readVerdicts(deadline),
+    readAttribute(nodeAttributes.testSupported, deadline),
+  ]);
   return { verdicts, testing: [...testing.keys()] };
 }

@@ -10,12 +10,14 @@ import {
   type Shape,
   word,
 } from '../host/files/shape';
+import { stopExpectingProbes } from '../host/network/firewall-probe';
 import { isIPv4 } from '../host/network/ip-address';
 import type { Port } from '../host/network/sockets';
 import type { Deadline } from '../ocf/deadline';
-import { publishAttribute, publishRecord, readAttribute, readRecords } from '../pacemaker/private-attributes';
+import { succeeds } from '../ocf/failure';
+import { publishRecord, readRecords } from '../pacemaker/attribute-records';
+import { deleteAttribute, nodeAttributes, noValue, readAttribute, setAttribute } from '../pacemaker/node-attributes';
 import { type Finding, severities } from '../site/finding';
-import { readinessAttributes } from './attributes';
 
 // What the nodes send each other for the readiness test. Every run of the timer reads some of it, so this file loads little.
 
@@ -66,17 +68,17 @@ const verdictShape = fields<Verdict>({
 });
 
 export function readVerdicts(deadline: Deadline): Promise<Map<string, Verdict>> {
-  return readRecords(readinessAttributes.verdict, verdictShape, deadline);
+  return readRecords(nodeAttributes.testVerdict, verdictShape, deadline);
 }
 
 /** @throws Failure as runOk. */
 export function publishVerdict(verdict: Verdict, deadline: Deadline): Promise<void> {
-  return publishRecord(readinessAttributes.verdict, verdict, deadline);
+  return publishRecord(nodeAttributes.testVerdict, verdict, deadline);
 }
 
 /** The last demand for a test from each node. */
 export async function readDemands(deadline: Deadline): Promise<string[]> {
-  return [...(await readAttribute(readinessAttributes.demand, deadline)).values()].sort();
+  return [...(await readAttribute(nodeAttributes.testDemand, deadline)).values()].sort();
 }
 
 export interface TestRequest {
@@ -86,7 +88,7 @@ export interface TestRequest {
 }
 
 export async function readRequests(deadline: Deadline): Promise<Map<string, TestRequest>> {
-  const requests = [...(await readAttribute(readinessAttributes.request, deadline))].map(([node, text]) => {
+  const requests = [...(await readAttribute(nodeAttributes.testRequest, deadline))].map(([node, text]) => {
     const [id = '', address = ''] = text.split(',');
     return [node, { id, address: isIPv4(address) ? address : undefined }] as const;
   });
@@ -95,16 +97,24 @@ export async function readRequests(deadline: Deadline): Promise<Map<string, Test
 
 /** @throws Failure as runOk. */
 export function publishRequest({ id, address = '' }: TestRequest, deadline: Deadline): Promise<void> {
-  return publishAttribute(readinessAttributes.request, `${id},${address}`, deadline);
+  return setAttribute(nodeAttributes.testRequest, `${id},${address}`, { deadline });
 }
 
 /** When `node` answered a request, by its own clock; undefined if it has not. */
 export async function readAnswer(node: string, request: string, deadline: Deadline): Promise<number | undefined> {
-  const [at, ...ids] = (await readAttribute(readinessAttributes.answer, deadline)).get(node)?.split(',') ?? [];
+  const [at, ...ids] = (await readAttribute(nodeAttributes.testAnswer, deadline)).get(node)?.split(',') ?? [];
   return ids.includes(request) ? Number(at) : undefined;
 }
 
 /** @throws Failure as runOk. */
 export function publishAnswer(requests: readonly string[], deadline: Deadline): Promise<void> {
-  return publishAttribute(readinessAttributes.answer, [Math.round(Date.now() / 1000), ...requests].join(), deadline);
+  return setAttribute(nodeAttributes.testAnswer, [Math.round(Date.now() / 1000), ...requests].join(), { deadline });
+}
+
+/** For a node that is no longer passive. Never throws. */
+export async function withdrawReadiness(deadline: Deadline): Promise<void> {
+  await succeeds(setAttribute(nodeAttributes.testRequest, noValue, { deadline }));
+  await succeeds(setAttribute(nodeAttributes.testVerdict, noValue, { deadline }));
+  await succeeds(deleteAttribute(nodeAttributes.ready));
+  await stopExpectingProbes(deadline);
 }

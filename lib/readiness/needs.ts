@@ -9,7 +9,8 @@ import { isSamePort, type ListeningSocket, listeningSockets, type Port } from '.
 import { unitProcesses } from '../host/programs/unit-processes';
 import type { Deadline } from '../ocf/deadline';
 import { attempt } from '../ocf/failure';
-import { publishRecord, readRecords } from '../pacemaker/private-attributes';
+import { publishRecord, readRecords } from '../pacemaker/attribute-records';
+import { nodeAttributes } from '../pacemaker/node-attributes';
 import { catalogue, type ServiceName } from '../services/catalogue';
 import { running } from '../services/running';
 import { tftpPort } from '../services/xcatd/service';
@@ -30,7 +31,6 @@ import { readTable, type SiteTable, serviceNodes } from '../xcat/client';
 import type { DatabaseEngine } from '../xcat/layout';
 import type { FileOwners, NamedInterfaces, OwnAddress } from '../xcat/manifest';
 import { modulesInUse } from '../xcat/perl-modules';
-import { readinessAttributes } from './attributes';
 import { cached } from './cache';
 import { portFields, readDemands, type ServicePort } from './messages';
 
@@ -85,7 +85,7 @@ const needsShape = fields<Needs>({
 });
 
 export async function readNeeds(node: string, deadline: Deadline): Promise<Needs | undefined> {
-  return (await readRecords(readinessAttributes.needs, needsShape, deadline)).get(node);
+  return (await readRecords(nodeAttributes.testNeeds, needsShape, deadline)).get(node);
 }
 
 /**
@@ -126,7 +126,7 @@ export async function publishNeeds(settings: Settings, deadline: Deadline): Prom
       },
     },
   };
-  await publishRecord(readinessAttributes.needs, needs, deadline);
+  await publishRecord(nodeAttributes.testNeeds, needs, deadline);
   return needs;
 }
 

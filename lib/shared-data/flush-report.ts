@@ -1,17 +1,17 @@
 import { join } from 'node:path';
 import { uptimeSeconds } from '../host/clock';
 import { withFields } from '../host/files/json';
-import { run, runOk } from '../host/programs/run';
+import { run } from '../host/programs/run';
 import { startInBackground } from '../host/programs/self';
 import { bootId, recall, remember } from '../host/run-state';
 import { mountOf, readMounts } from '../host/storage/mounts';
 import { onStorage, programOnStorage } from '../host/storage/storage';
 import { Deadline, waitUntil } from '../ocf/deadline';
-import { messageOf } from '../ocf/failure';
+import { messageOf, succeeds } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 import { withdrawFencingRequest } from '../pacemaker/fencing/terminate';
 import { pacemakerRuns } from '../pacemaker/installation';
-import { attributeOf, deleteAttribute, setAttribute } from '../pacemaker/node-attributes';
+import { attributeOf, deleteAttribute, nodeAttributes, setAttribute } from '../pacemaker/node-attributes';
 import { recordsDirectory } from '../xcat/layout';
 import { readShared, storageLimitMs } from '../xcat/manifest';
 
@@ -41,15 +41,13 @@ interface UnreleasedStop {
   readonly hangs: boolean;
 }
 
-/** Set while the storage hangs. Nodes with an earlier release use only this attribute. */
-const hangingAttribute = 'xcatha-pending-writes';
 const syncLimitMs = 10_000;
 const dayMs = 24 * 3600 * 1000;
 /** How long to retry storing the report on storage that is still recovering. */
 const storingMs = 30_000;
 const pauseMs = 1000;
 
-/** The name of an attribute or of a value in the run state, for one shared directory. */
+/** The name of a value in the run state, for one shared directory. */
 function nameFor(what: 'stopped' | 'flushed' | 'reported', directory: string): string {
   return `xcatha-${what}${directory.replace(/[^\w.]/g, '-')}`;
 }
@@ -87,8 +85,7 @@ export async function reportRelease(directory: string, log: Log): Promise<void> 
  */
 export async function withdrawFlushReport(directory: string, deadline: Deadline): Promise<void> {
   if (reportedUpTo(directory) === 0) return;
-  const words = ['--name', nameFor('flushed', directory), '--update', `${bootId()}/0`, '--private'];
-  if (pacemakerRuns()) await runOk('attrd_updater', words, { deadline, timeoutMs: syncLimitMs });
+  if (pacemakerRuns()) await setAttribute(nodeAttributes.flushed(directory), `${bootId()}/0`, { deadline });
   remember(nameFor('reported', directory), 0);
 }
 
@@ -117,7 +114,7 @@ export async function notePendingWrites(
       device: earlier?.device ?? device ?? mountOf(readMounts(), directory)?.device,
       hangs: hangs || earlier?.hangs === true,
     };
-    if (stop.hangs) await setAttribute(hangingAttribute, '1', 'public');
+    if (stop.hangs) await succeeds(setAttribute(nodeAttributes.pendingWrites, '1'));
     remember(nameFor('stopped', directory), stop);
     await startInBackground(['written', directory, node]);
   } catch (error) {
@@ -134,7 +131,11 @@ export async function flushPendingWrites(directory: string, node: string): Promi
   if (!isLatest()) return;
   remember(nameFor('reported', directory), stop.at);
   remember(nameFor('flushed', directory), stop.at);
-  await Promise.all([publishFlushReport(directory), deleteAttribute(hangingAttribute), withdrawFencingRequest()]);
+  await Promise.all([
+    publishFlushReport(directory),
+    succeeds(deleteAttribute(nodeAttributes.pendingWrites)),
+    withdrawFencingRequest(),
+  ]);
   await waitUntil(() => storeReport(directory, node).catch(() => false), Deadline.in(storingMs), pauseMs);
 }
 
@@ -162,8 +163,8 @@ async function storeReport(directory: string, node: string): Promise<boolean> {
 
 /** Publishes this node's flush state in node attributes. The probe calls it too, because a restart of Pacemaker erases them. */
 export async function publishFlushReport(directory: string): Promise<void> {
-  await setAttribute(nameFor('flushed', directory), ownReport(directory), 'private');
-  if (pendingStop(directory)?.hangs) await setAttribute(hangingAttribute, '1', 'public');
+  await succeeds(setAttribute(nodeAttributes.flushed(directory), ownReport(directory)));
+  if (pendingStop(directory)?.hangs) await succeeds(setAttribute(nodeAttributes.pendingWrites, '1'));
 }
 
 /** What another node has reported: `current` through the cluster, in its present boot; `stored` in any boot. @throws Failure `storage-*`. */
@@ -173,7 +174,7 @@ export async function flushReportsOf(
   deadline: Deadline,
 ): Promise<Record<'current' | 'stored', FlushReport | undefined>> {
   const [current, stored] = await Promise.all([
-    attributeOf(node, nameFor('flushed', directory), deadline),
+    attributeOf(node, nodeAttributes.flushed(directory), deadline),
     readShared(directory, reportPath(directory, node), deadline),
   ]);
   return { current: parseReport(current ?? ''), stored: parseReport(stored ?? '') };
@@ -186,5 +187,5 @@ function parseReport(text: string): FlushReport | undefined {
 
 /** Whether another node says that its storage hangs. False proves nothing. */
 export async function reportsHanging(node: string, deadline: Deadline): Promise<boolean> {
-  return (await attributeOf(node, hangingAttribute, deadline)) === '1';
+  return (await attributeOf(node, nodeAttributes.pendingWrites, deadline)) === '1';
 }

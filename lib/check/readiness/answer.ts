@@ -1,11 +1,11 @@
 import { uptimeSeconds } from '../../host/clock';
 import { sendProbes } from '../../host/network/firewall-probe';
 import type { Deadline } from '../../ocf/deadline';
-import { runTool } from '../../pacemaker/access';
-import { readyAttribute, withdrawReadiness } from '../../readiness/attributes';
+import { succeeds } from '../../ocf/failure';
+import { nodeAttributes, setAttribute } from '../../pacemaker/node-attributes';
 import { saveState } from '../../readiness/cache';
 import { readReadiness } from '../../readiness/exchange';
-import { publishAnswer, type TestRequest } from '../../readiness/messages';
+import { publishAnswer, type TestRequest, withdrawReadiness } from '../../readiness/messages';
 import { publicPorts, publishNeeds } from '../../readiness/needs';
 import { isVerdictNotDue } from '../../readiness/verdict';
 import { valueIfKnown } from '../../site/fact';
@@ -38,7 +38,7 @@ export async function answerRequests({ activeSince, last, fresh, silent }: Work,
   const excused = silent.length > 0 ? (await readReadiness(cluster, deadline)).filter(isVerdictNotDue) : [];
   const overdue = silent.filter((name) => !excused.some(({ node }) => node === name));
   for (const [node, known] of Object.entries(nodes).filter(([name]) => overdue.includes(name))) {
-    await runTool('attrd_updater', ['--node', node, '--name', readyAttribute, '--update', 'stale'], { deadline });
+    await succeeds(setAttribute(nodeAttributes.ready, 'stale', { node, deadline }));
     nodes[node] = { ...known, isStale: true };
   }
   const requests = [...fresh].filter(([node]) => node !== cluster.node);

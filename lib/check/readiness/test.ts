@@ -6,10 +6,8 @@ import { isIPv4 } from '../../host/network/ip-address';
 import { isInstalled } from '../../host/programs/run';
 import { bootId } from '../../host/run-state';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
-import { messageOf } from '../../ocf/failure';
-import { attributeOf, setAttribute } from '../../pacemaker/node-attributes';
-import { supportAttribute } from '../../pacemaker/readiness-support';
-import { readyAttribute } from '../../readiness/attributes';
+import { messageOf, succeeds } from '../../ocf/failure';
+import { attributeOf, nodeAttributes, setAttribute } from '../../pacemaker/node-attributes';
 import { type ExchangeResult, readinessQuestions } from '../../readiness/facts';
 import { publishRequest, publishVerdict, readAnswer, type Verdict } from '../../readiness/messages';
 import { publicPorts, readNeeds, unknownNeeds } from '../../readiness/needs';
@@ -56,7 +54,7 @@ export async function testReadiness(
   const { blocked } = exchanged;
   const verdict = { boot: bootId(), uptime, at, activeAt, unansweredSince, demands, reasons, remarks, blocked };
   await publishVerdict(verdict, deadline);
-  await setAttribute(readyAttribute, summary(reasons), 'public');
+  await succeeds(setAttribute(nodeAttributes.ready, summary(reasons)));
   if (summary(reasons) === summary(last?.reasons ?? [])) return;
   if (reasons.length === 0) say('this node is ready to fail over again');
   for (const reason of reasons) say(`this node is not ready: ${findingText(reason)}`);
@@ -68,7 +66,8 @@ function summary(reasons: readonly Finding[]): string {
 
 /** Whether the node runs a release that has the readiness test. */
 async function hasTest(node: string, deadline: Deadline): Promise<boolean> {
-  return ((await attributeOf(node, supportAttribute, deadline)) ?? (await readNeeds(node, deadline))) !== undefined;
+  const supported = await attributeOf(node, nodeAttributes.testSupported, deadline);
+  return (supported ?? (await readNeeds(node, deadline))) !== undefined;
 }
 
 interface Parties {

@@ -14,7 +14,7 @@ import { attachedSet } from '../../xcat/attached';
 import { readTable } from '../../xcat/client';
 import { xcatdUnit } from '../../xcat/layout';
 import { isSetUp } from '../../xcat/manifest';
-import { withdrawReadiness } from '../attributes';
+import { withdrawReadiness } from '../messages';
 import { forwarding, measure } from './measure';
 import {
   confirmReport,

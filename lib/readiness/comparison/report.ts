@@ -1,22 +1,15 @@
 import { createECDH, createHmac } from 'node:crypto';
 import { anyText, fields, line, listOf, mapOf, number, word } from '../../host/files/shape';
 import type { Deadline } from '../../ocf/deadline';
-import {
-  publishAttribute,
-  publishRecord,
-  readAttribute,
-  readRecords,
-  withdrawAttribute,
-} from '../../pacemaker/private-attributes';
+import { succeeds } from '../../ocf/failure';
+import { publishRecord, readRecords } from '../../pacemaker/attribute-records';
+import { nodeAttributes, noValue, readAttribute, setAttribute } from '../../pacemaker/node-attributes';
 import { type Digests, type Values, valuesOf } from './measure';
 import type { Scope } from './scope';
 
 // Nodes exchange their reports in private node attributes, which are not secret. So each digest is keyed with a secret that two nodes derive
 // from each other's public keys.
 
-const reportAttribute = 'xcatha-compare';
-/** The time has its own attribute, because Pacemaker logs every new value and the report is long and seldom changes. */
-const timeAttribute = 'xcatha-compare-time';
 const curve = 'prime256v1';
 
 /** What a node tells the others about its local files and settings. */
@@ -87,8 +80,8 @@ export function areComparable(own: Report, other: Report): boolean {
 /** The reports of all nodes that have one, this node's included; none where Pacemaker does not run. */
 export async function readReports(deadline: Deadline): Promise<NodeReport[]> {
   const [reports, times] = await Promise.all([
-    readRecords(reportAttribute, reportShape, deadline),
-    readAttribute(timeAttribute, deadline),
+    readRecords(nodeAttributes.comparison, reportShape, deadline),
+    readAttribute(nodeAttributes.comparisonTime, deadline),
   ]);
   return [...reports].map(([node, report]) => ({
     ...report,
@@ -99,15 +92,15 @@ export async function readReports(deadline: Deadline): Promise<NodeReport[]> {
 
 /** @throws Failure as runOk. */
 export function publishReport(report: Report, deadline: Deadline): Promise<void> {
-  return publishRecord(reportAttribute, report, deadline);
+  return publishRecord(nodeAttributes.comparison, report, deadline);
 }
 
 /** Confirms that this node's report was still valid at time `at`, in seconds since 1970. @throws Failure as runOk. */
 export function confirmReport(at: number, deadline: Deadline): Promise<void> {
-  return publishAttribute(timeAttribute, String(at), deadline);
+  return setAttribute(nodeAttributes.comparisonTime, String(at), { deadline });
 }
 
 /** For a node that leaves the pair. Never throws. */
-export function withdrawReport(deadline: Deadline): Promise<void> {
-  return withdrawAttribute(reportAttribute, deadline);
+export async function withdrawReport(deadline: Deadline): Promise<void> {
+  await succeeds(setAttribute(nodeAttributes.comparison, noValue, { deadline }));
 }

@@ -1,11 +1,11 @@
-import { run } from '../../host/programs/run';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { ResourceMemory } from '../../host/run-state';
 import type { ActionContext } from '../../ocf/agent';
 import type { Deadline } from '../../ocf/deadline';
-import { messageOf } from '../../ocf/failure';
+import { messageOf, succeeds } from '../../ocf/failure';
 import { wordsOf } from '../../ocf/parameters';
 import { pacemakerRuns } from '../../pacemaker/installation';
+import { type Attribute, attributeOf, nodeAttributes, noValue, setAttribute } from '../../pacemaker/node-attributes';
 import { openRoleState } from '../../role-state/role-state';
 import { catalogue, isIndependent, serviceNames, unitsOf } from '../catalogue';
 import { programOf } from '../packages';
@@ -14,12 +14,7 @@ import type { RequestedServices, RequiredService } from '../selection';
 import { installedServices, writeServiceRecord } from './required-services';
 
 // Nodes report their services to each other in private node attributes, because the other node may not have the shared directory mounted.
-// Pacemaker keeps private attributes out of the CIB, so a change causes no transition.
 
-const installedAttribute = 'xcatha-installed-services';
-const runningAttribute = (resource: string) => `xcatha-running-${resource}`;
-/** An attribute cannot be empty. */
-const none = '-';
 const limitMs = 3000;
 
 /** What each resource has last recorded: a monitor writes only when that has changed. */
@@ -34,7 +29,7 @@ export async function recordServices(known: Running, asked: RequestedServices, c
   const text = JSON.stringify([asked, expected, running]);
   if (lastRecorded.recall(instance)?.text === text) return;
   try {
-    const isReported = publish(runningAttribute(instance), running, deadline);
+    const isReported = publish(nodeAttributes.runningServices(instance), running, deadline);
     const roleState = await openRoleState(node, deadline);
     if (roleState) await writeServiceRecord(instance, { asked, expected }, roleState);
     if (await isReported) lastRecorded.remember(instance, { text });
@@ -43,26 +38,27 @@ export async function recordServices(known: Running, asked: RequestedServices, c
   }
 }
 
-/** For a probe: reports what is installed on this node, and what the resource runs here, if anything. Never throws. */
+/** For a probe: reports the installed services, those that the resource runs here, and support for the readiness test. Never throws. */
 export async function reportServices(
   known: Running | undefined,
   asked: RequestedServices,
   { instance, deadline }: ActionContext,
 ): Promise<void> {
   await Promise.all([
-    publish(installedAttribute, installedServices(), deadline),
-    known && publish(runningAttribute(instance), servicesOf(known, asked).running, deadline),
+    publish(nodeAttributes.installedServices, installedServices(), deadline),
+    known && publish(nodeAttributes.runningServices(instance), servicesOf(known, asked).running, deadline),
+    pacemakerRuns() && succeeds(setAttribute(nodeAttributes.testSupported, 'yes')),
   ]);
 }
 
 /** The services that `node` had installed when it was last probed; undefined where it has not reported them. */
 export function installedOn(node: string, deadline: Deadline): Promise<RequiredService[] | undefined> {
-  return query(installedAttribute, node, deadline);
+  return query(nodeAttributes.installedServices, node, deadline);
 }
 
 /** The services that a resource runs on `node`; undefined where it has not reported them. */
 export function runningOn(node: string, resource: string, deadline: Deadline): Promise<RequiredService[] | undefined> {
-  return query(runningAttribute(resource), node, deadline);
+  return query(nodeAttributes.runningServices(resource), node, deadline);
 }
 
 function servicesOf(known: Running, asked: RequestedServices): Record<'expected' | 'running', RequiredService[]> {
@@ -88,17 +84,18 @@ function servicesOf(known: Running, asked: RequestedServices): Record<'expected'
 }
 
 /** Returns whether the attribute was set. Without Pacemaker there is nothing to set, which counts as success. */
-async function publish(attribute: string, services: readonly RequiredService[], deadline: Deadline): Promise<boolean> {
+async function publish(
+  attribute: Attribute,
+  services: readonly RequiredService[],
+  deadline: Deadline,
+): Promise<boolean> {
   if (!pacemakerRuns()) return true;
   const words = services.map(({ name, unit }) => `${name}:${unit}`);
-  const args = ['--name', attribute, '--private', `--update=${words.join(',') || none}`];
-  return (await run('attrd_updater', args, { deadline, timeoutMs: limitMs })).code === 0;
+  return succeeds(setAttribute(attribute, words.join(',') || noValue, { deadline: deadline.within(limitMs) }));
 }
 
-async function query(attribute: string, node: string, deadline: Deadline): Promise<RequiredService[] | undefined> {
-  const args = ['--name', attribute, '--query', '--all'];
-  const { stdout } = await run('attrd_updater', args, { deadline, timeoutMs: limitMs });
-  const value = [...stdout.matchAll(/ host="([^"]*)" value="([^"]+)"/g)].find(([, host]) => host === node)?.[2];
+async function query(attribute: Attribute, node: string, deadline: Deadline): Promise<RequiredService[] | undefined> {
+  const value = await attributeOf(node, attribute, deadline.within(limitMs));
   if (value === undefined) return undefined;
   return wordsOf(value).flatMap((word) => {
     const [service, unit = ''] = word.split(':');

@@ -2,8 +2,9 @@ import { uptimeSeconds } from '../../host/clock';
 import { jsonValue, withFields } from '../../host/files/json';
 import { commandLine, findProcesses, parentOf, processStartTime } from '../../host/programs/processes';
 import type { Deadline } from '../../ocf/deadline';
+import { succeeds } from '../../ocf/failure';
 import { printable } from '../../ocf/parameters';
-import { attributeOf, setAttribute } from '../../pacemaker/node-attributes';
+import { attributeOf, nodeAttributes, setAttribute } from '../../pacemaker/node-attributes';
 
 /** The requests that xcatd is processing, which a move would cut off. */
 export interface XcatdRequests {
@@ -19,7 +20,6 @@ const titleLength = 100;
 const prefix = 'xcatd SSL: ';
 /** A connection that has sent no request yet, and the queries of the monitors and of console servers. */
 const harmless = /^xcatd SSL: (Instance|lsxcatd|tabdump|get[a-z]*cons)( |:|$)/;
-const attribute = 'xcatha-requests';
 
 /** The requests on this node. */
 export function runningRequests(): XcatdRequests {
@@ -39,13 +39,14 @@ export function runningRequests(): XcatdRequests {
 }
 
 /** Publishes the requests in a private node attribute for the other node. Never throws. */
-export function publishRequests(requests: XcatdRequests): Promise<void> {
-  return setAttribute(attribute, Buffer.from(JSON.stringify(requests)).toString('base64url'), 'private');
+export async function publishRequests(requests: XcatdRequests): Promise<void> {
+  const value = Buffer.from(JSON.stringify(requests)).toString('base64url');
+  await succeeds(setAttribute(nodeAttributes.xcatdRequests, value));
 }
 
 /** The requests that `node` has published; undefined where it does not report them. */
 export async function publishedRequests(node: string, deadline: Deadline): Promise<XcatdRequests | undefined> {
-  const value = (await attributeOf(node, attribute, deadline)) ?? '';
+  const value = (await attributeOf(node, nodeAttributes.xcatdRequests, deadline)) ?? '';
   return withFields<XcatdRequests>(jsonValue(Buffer.from(value, 'base64url').toString()), {
     count: 'number',
     oldest: 'list',

@@ -2,9 +2,9 @@ import { deletePropertySet, putPropertySet } from '../../cluster/property-set';
 import { anyText, anything, fields, optional, requireShape } from '../../host/files/shape';
 import { run } from '../../host/programs/run';
 import { Deadline } from '../../ocf/deadline';
-import { attempt, messageOf } from '../../ocf/failure';
+import { attempt, messageOf, succeeds } from '../../ocf/failure';
 import { corosyncNodes } from '../../pacemaker/corosync';
-import { readAttribute } from '../../pacemaker/private-attributes';
+import { nodeAttributes, readAttribute, setAttribute } from '../../pacemaker/node-attributes';
 import { decrypt, encrypterFor, messageText, newKeys, pack, partsOf, unpack } from './encryption';
 
 // A set-up writes its request to its own property set in the CIB, and the active node replaces it with the answer. Pacemaker enforces the
@@ -95,12 +95,10 @@ async function answerTo(message: string, work: (request: Buffer) => Promise<unkn
  * unpacking their requests.
  */
 async function refuseEarlierReleases(deadline: Deadline): Promise<void> {
-  for (const [node, message] of await readAttribute(prefix, deadline)) {
+  for (const [node, message] of await readAttribute(nodeAttributes.relay, deadline)) {
     const refusal = new Error(`its xcatha is newer: install the same release on ${node}, and run the command again`);
     const answer = await answerTo(message, () => Promise.reject(refusal));
-    if (answer === undefined) continue;
-    const words = [`--node=${node}`, '--name', prefix, '--update', answer, '--delay', '0'];
-    await run('attrd_updater', words, { deadline, timeoutMs: toolMs });
+    if (answer !== undefined) await succeeds(setAttribute(nodeAttributes.relay, answer, { node, deadline }));
   }
 }
 

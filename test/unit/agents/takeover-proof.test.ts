@@ -154,9 +154,11 @@ test('without fencing a silent owner is replaced, unless it says that its storag
   });
 });
 
+const valueIn = ([, , update = '']: readonly string[]) => update.replace('--update=', '');
+
 test('a stop that cannot release the record reports a flush only after one has succeeded', async (t) => {
   const told: string[] = [];
-  const attrd_updater: Program = (args) => void (args.includes('--private') && told.push(args[3] ?? ''));
+  const attrd_updater: Program = (args) => void (args.includes('--private') && told.push(valueIn(args)));
   const sync: Program = (args) => ({ code: args.length > 0 ? 1 : 0 });
   const mn1 = machine(t, { files: data, programs: { attrd_updater, sync, cibadmin: () => undefined } });
   mn1.systemd.begin('/usr/sbin/pacemakerd', 4_900_000);
@@ -191,8 +193,8 @@ test('a stop releases the directory that was attached, whatever the parameter sa
 async function reportAfter(t: Test, then: (node: Machine) => unknown, beforeStop = () => {}): Promise<string> {
   let report = 'this-boot/0';
   await t.test('the former owner', async (t) => {
-    const attrd_updater: Program = ([, name, , value = '']) => {
-      if (name === 'xcatha-flushed-shared') report = value;
+    const attrd_updater: Program = (args) => {
+      if (args[1] === 'xcatha-flushed-shared') report = valueIn(args);
       return undefined;
     };
     const node = machine(t, { files: data, programs: { attrd_updater, sync: () => undefined } });
@@ -241,7 +243,7 @@ test('a clean stop proves nothing once the node has claimed the data again', asy
 
 test('a node that cannot withdraw its report does not claim the data', async (t) => {
   await reportAfter(t, async (node) => {
-    node.refuse('attrd_updater --name xcatha-flushed-shared --update this-boot/0 --private');
+    node.refuse('attrd_updater --name xcatha-flushed-shared --update=this-boot/0 --private');
     const { code } = await node.run(agent, 'start', parameters);
     node.refuse(undefined);
     t.strictSame([code, JSON.parse(readFileSync(record, 'utf8')).state], [1, 'released']);

@@ -10,7 +10,7 @@ const deadline = Deadline.in(600_000);
 function simulated(t: Test) {
   process.env.HA_RSCTMP = t.testdir({});
   const cluster = { isPending: true, answers: true, attributes: new Map<string, string>(), ran: [] as string[] };
-  const run = async (program: string, [, attribute = '', , , change = '']: readonly string[]) => {
+  const run = async (program: string, [, attribute = '', change = '']: readonly string[]) => {
     cluster.ran.push(program);
     if (program === 'cibadmin') return { code: cluster.isPending ? 0 : 105 };
     // In the C locale attrd_updater refuses what is not ASCII.
@@ -19,7 +19,10 @@ function simulated(t: Test) {
     else cluster.attributes.set(attribute, change.replace('--update=', ''));
     return { code: 0 };
   };
-  const mocks = { '../../../lib/host/programs/run.js': { run } };
+  const runOk = async (program: string, args: readonly string[]) => {
+    if ((await run(program, args)).code !== 0) throw new Error('refused');
+  };
+  const mocks = { '../../../lib/host/programs/run.js': { run, runOk } };
   return { cluster, ...t.mockRequire<typeof FirstResult>('../../../lib/pacemaker/deferred-degraded.js', mocks) };
 }
 

@@ -22,7 +22,7 @@ function cluster(t: Test) {
     const option = (flag: string) => new RegExp(`${flag}[ =](\\S+)`).exec(words.join(' '))?.[1] ?? '';
     if (program === 'crm_attribute')
       return option('--type') === 'crm_config' ? properties.get(option('--name')) : attributes.get(option('--node'));
-    if (program === 'attrd_updater' && words.includes('--update')) attributes.set(option('--node'), option('--update'));
+    if (program === 'attrd_updater' && option('--update')) attributes.set(option('--node'), option('--update'));
     if (program === 'attrd_updater')
       return [...attributes].map(([node, text]) => ` host="${node}" value="${text}"`).join('\n');
     if (words.includes('--delete')) properties.delete(`${/id="(.*)"/.exec(words.join())?.[1]}-message`);

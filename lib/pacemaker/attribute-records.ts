@@ -1,0 +1,30 @@
+import { deflateSync, inflateSync } from 'node:zlib';
+import { jsonValue } from '../host/files/json';
+import { hasShape, type Shape } from '../host/files/shape';
+import type { Deadline } from '../ocf/deadline';
+import { attempt } from '../ocf/failure';
+import { type Attribute, readAttribute, setAttribute } from './node-attributes';
+
+// Records in node attributes, as compressed JSON. They have their own file so that the agents do not load zlib.
+
+/** The size limit of an uncompressed record, in bytes. */
+const maxOutputLength = 16 * 1024 * 1024;
+
+/** @throws Failure as runOk. */
+export function publishRecord(attribute: Attribute, record: object, deadline: Deadline): Promise<void> {
+  return setAttribute(attribute, deflateSync(JSON.stringify(record)).toString('base64url'), { deadline });
+}
+
+/** The records of all nodes. One that has another shape, as another release's may, is left out. */
+export async function readRecords<T>(
+  attribute: Attribute,
+  shape: Shape<T>,
+  deadline: Deadline,
+): Promise<Map<string, T>> {
+  const records = [...(await readAttribute(attribute, deadline))].flatMap(([node, text]) => {
+    const json = attempt(() => inflateSync(Buffer.from(text, 'base64url'), { maxOutputLength }).toString());
+    const record = jsonValue(json);
+    return hasShape(record, shape) ? [[node, record] as const] : [];
+  });
+  return new Map(records);
+}
