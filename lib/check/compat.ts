@@ -7,22 +7,15 @@ import { readFencing } from '../pacemaker/fencing/topology';
 import { NotApplicable, valueOrSkip } from '../site/fact';
 import { type Finding, mergeFindings, ok, problem } from '../site/finding';
 import { groupObstacles, nodeFinding } from '../site/rules/takeover-obstacles';
-import {
-  type Check,
-  clusterOrSkip,
-  type Facts,
-  isActive,
-  registeredCluster,
-  settingsOrSkip,
-  storageOrSkip,
-} from '../site/site';
+import { type Check, clusterOrSkip, isActive, registeredCluster, settingsOrSkip, storageOrSkip } from '../site/site';
+import type { CheckFacts } from './inspect';
 
 /**
  * Checks of earlier releases that have been merged into wider ones. Each applies the current rules to its original subject, usually by
  * passing its successor only the facts about that subject. lib/cli/compat.ts maps the old ids to them.
  */
 
-export type FormerCheck = (look: Facts, successor: Check['judge']) => Finding;
+export type FormerCheck = (look: CheckFacts, successor: Check<CheckFacts>['judge']) => Finding;
 
 /** The half of a check that applies to the passive node. */
 export const onPassiveNode: FormerCheck = (look, successor) => {
@@ -51,7 +44,7 @@ export const maintenance: FormerCheck = (look) => {
   );
 };
 
-function nodesIn(mode: 'standby' | 'maintenance', look: Facts): Finding[] {
+function nodesIn(mode: 'standby' | 'maintenance', look: CheckFacts): Finding[] {
   return clusterOrSkip(look).situation.nodes.flatMap((node) => {
     const inModeOnly: NodeStatus = { ...node, online: true, unclean: false, standby: mode === 'standby' };
     const obstacle = node[mode] && nodeFinding(node.name, inModeOnly);
@@ -86,7 +79,7 @@ export const fencingDevices: FormerCheck = (look, successor) => {
 
 export const fencingHistory: FormerCheck = (look, successor) => successor(withSituation(look, { failures: [] }));
 
-function withSituation(look: Facts, changes: Partial<Situation>): Facts {
+function withSituation(look: CheckFacts, changes: Partial<Situation>): CheckFacts {
   const cluster = clusterOrSkip(look);
   return { ...look, cluster: { known: { ...cluster, situation: { ...cluster.situation, ...changes } } } };
 }

@@ -1,7 +1,9 @@
 import { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
-import { readinessCheck } from '../readiness/check';
-import { answersTo, NotApplicable } from '../site/fact';
+import { readinessCheck, verdictQuestions } from '../readiness/check';
+import { localStateChecks } from '../readiness/comparison/checks';
+import { comparisonQuestions } from '../readiness/comparison/facts';
+import { type Answers, answersTo, NotApplicable } from '../site/fact';
 import type { Finding, Severity } from '../site/finding';
 import { certificateChecks } from '../site/rules/certificates';
 import { clusterChecks } from '../site/rules/cluster';
@@ -12,7 +14,6 @@ import { extraVipsCheck } from '../site/rules/extra-vips';
 import { fencingChecks } from '../site/rules/fencing';
 import { groupChecks } from '../site/rules/group';
 import { hostChecks, selinuxCheck } from '../site/rules/host';
-import { localStateChecks } from '../site/rules/local-state';
 import { nameChecks } from '../site/rules/names';
 import { networkdCheck, resolverCheck } from '../site/rules/network-managers';
 import { nodeChecks } from '../site/rules/nodes';
@@ -22,10 +23,18 @@ import { storageChecks } from '../site/rules/storage';
 import { upgradeChecks } from '../site/rules/upgrades';
 import { networkChecks, sshCheck } from '../site/rules/vip';
 import { xcatChecks } from '../site/rules/xcat';
-import { type Check, type Facts, siteQuestions } from '../site/site';
+import { type Check, siteQuestions } from '../site/site';
+
+/** The questions behind all checks: the site's, and those that the higher layers bring. */
+export function checkQuestions(deadline: Deadline) {
+  const site = siteQuestions(deadline);
+  return { ...site, ...comparisonQuestions(site, deadline), ...verdictQuestions(site, deadline) };
+}
+
+export type CheckFacts = Answers<ReturnType<typeof checkQuestions>>;
 
 /** All checks by group, in display order, with each group's heading. */
-export const checkGroups: Readonly<Record<string, readonly [about: string, checks: readonly Check[]]>> = {
+export const checkGroups: Readonly<Record<string, readonly [about: string, checks: readonly Check<CheckFacts>[]]>> = {
   host: ['this node', [...hostChecks, selinuxCheck]],
   cluster: ['the cluster', clusterChecks],
   fencing: ['fencing', fencingChecks],
@@ -53,18 +62,18 @@ export interface CheckResult extends Finding {
 const gatherTimeoutMs = 60_000;
 
 /** Gathers the facts for all checks, and changes nothing. Never throws: a fact that cannot be determined is marked as unknown. */
-export function gatherSiteFacts(): Promise<Facts> {
-  return answersTo(siteQuestions(Deadline.in(gatherTimeoutMs)));
+export function gatherSiteFacts(): Promise<CheckFacts> {
+  return answersTo(checkQuestions(Deadline.in(gatherTimeoutMs)));
 }
 
 /** Runs every check on the gathered facts, in the order of `checkGroups`. Never throws. */
-export function inspect(look: Facts): CheckResult[] {
+export function inspect(look: CheckFacts): CheckResult[] {
   return Object.entries(checkGroups).flatMap(([group, [, checks]]) =>
     checks.map(({ id, title, judge }) => ({ ...findingOf(judge, look), id, group, title })),
   );
 }
 
-export function checkNamed(id: string): Check {
+export function checkNamed(id: string): Check<CheckFacts> {
   const found = Object.values(checkGroups)
     .flatMap(([, checks]) => checks)
     .find((check) => check.id === id);
@@ -73,7 +82,7 @@ export function checkNamed(id: string): Check {
 }
 
 /** Runs one check. An exception becomes a `skipped` or `unknown` finding. */
-export function findingOf(judge: Check['judge'], look: Facts): Finding {
+export function findingOf(judge: Check<CheckFacts>['judge'], look: CheckFacts): Finding {
   try {
     return judge(look);
   } catch (error) {

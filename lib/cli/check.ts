@@ -1,10 +1,9 @@
 import type { Command } from 'commander';
-import { type CheckResult, checkGroups, exitCodeOf, gatherSiteFacts, inspect } from '../check/inspect';
+import { type CheckFacts, type CheckResult, checkGroups, exitCodeOf, gatherSiteFacts, inspect } from '../check/inspect';
 import { localClusterShell, remedyText } from '../cluster/remedy';
 import { awaitJoin } from '../cluster/state/joining';
 import { valueIfKnown } from '../site/fact';
 import { type Finding, type Severity, severities } from '../site/finding';
-import type { Facts } from '../site/site';
 import { addReadOnlyCommand } from './command';
 import { checkAliases } from './compat';
 import { coloured, print, standardTerminal, type Terminal } from './terminal';
@@ -28,7 +27,7 @@ export function addCheckCommand(program: Command): void {
 }
 
 /** Prepares findings for output, with each remedy written for this node's cluster shell. */
-export function withAdvice<T extends Finding>(findings: readonly T[], { tools }: Facts) {
+export function withAdvice<T extends Finding>(findings: readonly T[], { tools }: CheckFacts) {
   const shell = localClusterShell((name) => valueIfKnown(tools)?.[name]);
   return findings.map((one) => ({ ...one, state: one.severity, advice: remedyText(one.remedy ?? '', shell) }));
 }
@@ -85,7 +84,7 @@ function summary(results: readonly Row[], terminal: Terminal): string {
 }
 
 /** Formats the results as a JSON array, with the aliases last. The keys and their order must not change. */
-export function resultsAsJson(results: readonly CheckResult[], look: Facts): string {
+export function resultsAsJson(results: readonly CheckResult[], look: CheckFacts): string {
   const all: (Omit<CheckResult, 'title'> & { replacedBy?: readonly string[] })[] = [...results, ...checkAliases(look)];
   const keys = ['id', 'group', 'state', 'evidence', 'advice', 'replacedBy'];
   return `${JSON.stringify(withAdvice(all, look), keys, 2)}\n`;

@@ -1,5 +1,5 @@
 import * as former from '../check/compat';
-import { type CheckResult, checkNamed, findingOf } from '../check/inspect';
+import { type CheckFacts, type CheckResult, checkNamed, findingOf } from '../check/inspect';
 import { valueOrSkip } from '../site/fact';
 import { requiredTools, usefulTools } from '../site/facts/tools';
 import type { StepId } from '../site/journal';
@@ -8,7 +8,6 @@ import { bannedNodesFinding } from '../site/rules/group';
 import { databaseToolFinding, toolFinding } from '../site/rules/host';
 import { joinedFinding, setsFinding, versionFinding } from '../site/rules/nodes';
 import { attributesFinding, siteFinding } from '../site/rules/xcat';
-import type { Facts } from '../site/site';
 
 type CheckAlias = readonly [group: string, replacedBy: readonly [string, ...string[]], judge: former.FormerCheck];
 type StepAlias = readonly [replacedBy: StepId, title: string];
@@ -65,7 +64,9 @@ function columns(table: string, ...names: string[]): former.FormerCheck {
 }
 
 /** Returns the results of the replaced checks. An exception in a check becomes its finding. */
-export function checkAliases(look: Facts): (Omit<CheckResult, 'title'> & { readonly replacedBy: readonly string[] })[] {
+export function checkAliases(
+  look: CheckFacts,
+): (Omit<CheckResult, 'title'> & { readonly replacedBy: readonly string[] })[] {
   return Object.entries(aliases.checks).map(([id, [group, replacedBy, judge]]) => {
     const successor = checkNamed(replacedBy[0]);
     return { ...findingOf(() => judge(look, successor.judge), look), id, group, replacedBy };

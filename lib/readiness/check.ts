@@ -1,13 +1,29 @@
-import { NotApplicable } from '../site/fact';
+import type { Deadline } from '../ocf/deadline';
+import { type Answers, NotApplicable, once, valueIfKnown } from '../site/fact';
 import { type Finding, mergeFindings, ok } from '../site/finding';
-import { type Check, check } from '../site/site';
+import { type Check, check, type SiteQuestions } from '../site/site';
+import { readReadiness } from './exchange';
 import { type Readiness, readinessText } from './verdict';
 
+export function verdictQuestions(site: SiteQuestions, deadline: Deadline) {
+  return {
+    /** The last verdicts of the passive nodes. */
+    readiness: once(async () => {
+      const here = valueIfKnown(await site.cluster());
+      return here ? readReadiness(here, deadline) : [];
+    }),
+  };
+}
+
 /** Shows the verdicts of the readiness test, whose own rules need an exchange with the active node that `check` does not wait for. */
-export const readinessCheck: Check = check('nodes-ready', 'the passive node has passed its readiness test', (look) => {
-  if (look.readiness.length === 0) throw new NotApplicable('no node is passive, or the management node does not run');
-  return mergeFindings(...look.readiness.map(verdictFinding));
-});
+export const readinessCheck: Check<Answers<ReturnType<typeof verdictQuestions>>> = check(
+  'nodes-ready',
+  'the passive node has passed its readiness test',
+  (look) => {
+    if (look.readiness.length === 0) throw new NotApplicable('no node is passive, or the management node does not run');
+    return mergeFindings(...look.readiness.map(verdictFinding));
+  },
+);
 
 /** A warning at most: the verdict may be minutes old, and the repair already done. */
 function verdictFinding(readiness: Readiness): Finding {

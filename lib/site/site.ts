@@ -18,8 +18,6 @@ import { Deadline } from '../ocf/deadline';
 import { ReturnCode } from '../ocf/return-codes';
 import { findConstraint } from '../pacemaker/cib';
 import { corosyncConf } from '../pacemaker/corosync';
-import { readScope } from '../readiness/comparison/scope';
-import { readReadiness } from '../readiness/exchange';
 import { assumptions } from '../services/assumptions';
 import { runningDhcp } from '../services/dhcp/configuration';
 import { activePlacement } from '../services/dhcp/placement';
@@ -35,9 +33,8 @@ import { xcatInstallationProblems } from '../xcat/installation';
 import { type DatabaseEngine, standardPaths } from '../xcat/layout';
 import { readCopiedBack, localSet as readLocalSet } from '../xcat/manifest';
 import { bootFilePaths, findBootFiles } from '../xcat/references/boot-files';
-import { type Answers, fact, NotApplicable, once, requiredValue, valueIfKnown, valueOrSkip } from './fact';
+import { type Answers, type Fact, fact, NotApplicable, once, requiredValue, valueIfKnown, valueOrSkip } from './fact';
 import { type Cluster, installedRelease, queryCluster } from './facts/cluster';
-import { comparisonFacts } from './facts/comparison';
 import { clientsWithoutAccess, databaseAnswer, databaseFilesOutside, databaseMisfit } from './facts/database';
 import { extraVipFacts } from './facts/extra-vips';
 import * as host from './facts/host';
@@ -70,12 +67,7 @@ export type Role = 'active' | 'passive' | 'plain';
 
 /**
  * The facts that can be collected about the site from this node. Collecting them changes nothing. To add one, add a line to the list at the
- * end. Its wrapper says where the value comes from, and so when it does not apply and its checks are skipped:
- *
- * - `fact`: from this node; `once` if it cannot fail
- * - `ofSetup`: from this node, if it is set up
- * - `ofXcat`: from xCAT's programs, or from paths such as /install, which lead to the shared directory on the active node
- * - `ofData`: from xCAT's data, which both nodes see on the shared directory
+ * end, with one of the `factWrappers`. A higher layer builds its own questions on these: see checkQuestions in lib/check/inspect.ts.
  *
  * With a `request`, the facts are for the options of that set-up instead of the registered ones.
  */
@@ -106,26 +98,7 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
   const addresses = fact(() => heldAddresses(deadline));
   const storage = fact(async () => storageFacts(settingsOrSkip({ settings: await registered() }).directory, deadline));
 
-  const ofSetup = <T>(look: (settings: Settings) => T | Promise<T>) =>
-    fact(async () => look(settingsOrSkip({ settings: await settings() })));
-  /**
-   * Skipped on the active node while the storage hangs, so that no second child blocks on it. `directory`: the shared directory, if it
-   * holds xCAT's files.
-   */
-  const ofXcat = <T>(look: (database: DatabaseEngine, directory: string | undefined) => T | Promise<T>) =>
-    fact(async () => {
-      const own = await settings();
-      const facts = own && (await storage());
-      if (facts && 'why' in facts && (await role()) === 'active') throw new NotApplicable(storageSilent);
-      return look(own?.database ?? 'sqlite', facts && valueIfKnown(facts)?.manifest ? own.directory : undefined);
-    });
-  /** Before the set-up the data is on the node's own disk. */
-  const ofData: typeof ofXcat = (look) =>
-    ofXcat(async (database, directory) => {
-      const own = await settings();
-      if (own) storageOrSkip({ settings: own, storage: await storage(), cluster: await cluster(), role: await role() });
-      return look(database, directory);
-    });
+  const { ofSetup, ofXcat, ofData } = factWrappers({ cluster, role, settings, storage });
 
   /** Also available on the passive node, which cannot read the tables. */
   const siteTable = ofXcat((_, directory) => siteSettings(directory, deadline));
@@ -146,11 +119,6 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
     };
     return addressingHere({ ...hosts, virtual: [own, ...own.extraVips] }, valueOrSkip(await tables()), deadline);
   });
-  const scope = ofXcat(async (_, directory) =>
-    directory !== undefined && (await role()) === 'active'
-      ? readScope(valueOrSkip(await tables()), directory, deadline)
-      : undefined,
-  );
 
   return {
     now: once(() => new Date()),
@@ -294,15 +262,6 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
     certificates: ofData(async (_, directory) =>
       certificateFacts(directory, deadline, directory && valueIfKnown(await siteTable())?.configDirectory),
     ),
-    /** What the nodes report of the files and settings that stay on each. */
-    comparison: ofSetup(async () =>
-      comparisonFacts(valueIfKnown(await cluster()), valueIfKnown(await scope()), deadline),
-    ),
-    /** The last verdicts of the passive nodes. */
-    readiness: once(async () => {
-      const here = valueIfKnown(await cluster());
-      return here ? readReadiness(here, deadline) : [];
-    }),
     selinux: fact(selinuxState),
     networkdLinks: ofSetup(async (own) => networkdLinks(own, valueOrSkip(await addresses()))),
     resolverObstacle: ofSetup(resolverObstacle),
@@ -330,6 +289,50 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
     pacemakerRelease: fact(() => installedRelease(deadline)),
     clusterUnits: fact(() => host.clusterUnits(deadline)),
   };
+}
+
+export type SiteQuestions = ReturnType<typeof siteQuestions>;
+
+/**
+ * A fact's wrapper says where its value comes from, and so when it does not apply and its checks are skipped:
+ *
+ * - `fact`: from this node; `once` if it cannot fail
+ * - `ofSetup`: from this node, if it is set up
+ * - `ofXcat`: from xCAT's programs, or from paths such as /install, which lead to the shared directory on the active node
+ * - `ofData`: from xCAT's data, which both nodes see on the shared directory
+ */
+export function factWrappers({
+  cluster,
+  role,
+  settings,
+  storage,
+}: {
+  readonly cluster: () => Promise<Fact<Cluster | undefined>>;
+  readonly role: () => Promise<Role>;
+  readonly settings: () => Promise<Settings | undefined>;
+  readonly storage: () => Promise<Fact<StorageFacts>>;
+}) {
+  const ofSetup = <T>(look: (settings: Settings) => T | Promise<T>) =>
+    fact(async () => look(settingsOrSkip({ settings: await settings() })));
+  /**
+   * Skipped on the active node while the storage hangs, so that no second child blocks on it. `directory`: the shared directory, if it
+   * holds xCAT's files.
+   */
+  const ofXcat = <T>(look: (database: DatabaseEngine, directory: string | undefined) => T | Promise<T>) =>
+    fact(async () => {
+      const own = await settings();
+      const facts = own && (await storage());
+      if (facts && 'why' in facts && (await role()) === 'active') throw new NotApplicable(storageSilent);
+      return look(own?.database ?? 'sqlite', facts && valueIfKnown(facts)?.manifest ? own.directory : undefined);
+    });
+  /** Before the set-up the data is on the node's own disk. */
+  const ofData: typeof ofXcat = (look) =>
+    ofXcat(async (database, directory) => {
+      const own = await settings();
+      if (own) storageOrSkip({ settings: own, storage: await storage(), cluster: await cluster(), role: await role() });
+      return look(database, directory);
+    });
+  return { ofSetup, ofXcat, ofData };
 }
 
 /** The time to read all tables that name files, apart from the deadline of the other questions. */
@@ -374,8 +377,8 @@ export function setupQuestions(deadline: Deadline, request: Request) {
   };
 }
 
-/** All facts that the checks use. */
-export type Facts = Answers<ReturnType<typeof siteQuestions>>;
+/** The facts that every check can use. */
+export type Facts = Answers<SiteQuestions>;
 
 // Preconditions of checks. Each throws NotApplicable, with the reason, if it does not hold on this node now.
 
@@ -466,15 +469,18 @@ export function isCopiedBack({ copiedBack, localSet }: Facts): boolean {
   return localSet !== undefined && valueIfKnown(copiedBack) === localSet;
 }
 
-/** A rule about the whole site. `judge` reads only the facts. It may throw NotApplicable, or any other error for "unknown". */
-export interface Check {
+/**
+ * A rule about the whole site. `judge` reads only the facts, which a higher layer may have extended. It may throw NotApplicable, or any
+ * other error for "unknown".
+ */
+export interface Check<Known = Facts> {
   /** Stable: scripts and docs/checks.md refer to it. */
   readonly id: string;
   /** What is true when the check passes. */
   readonly title: string;
-  readonly judge: (look: Facts) => Finding;
+  readonly judge: (look: Known) => Finding;
 }
 
-export function check(id: string, title: string, judge: Check['judge']): Check {
+export function check<Known = Facts>(id: string, title: string, judge: Check<Known>['judge']): Check<Known> {
   return { id, title, judge };
 }

@@ -3,7 +3,7 @@ import type { ReadinessFacts } from '../../readiness/facts';
 import { readinessRules } from '../../readiness/rules';
 import { NotApplicable } from '../../site/fact';
 import type { Finding } from '../../site/finding';
-import { checkNamed } from '../inspect';
+import { type CheckFacts, checkNamed } from '../inspect';
 
 /** The checks of `xcatha-setup check` that determine whether a passive node is ready. */
 const checks = [
@@ -27,8 +27,9 @@ const checks = [
 /** For these checks only a problem counts: their warnings do not prevent a takeover. */
 const checksForProblems = ['tools-installed', 'selinux', 'names-resolution'];
 
-type Rule = (look: ReadinessFacts) => Finding[];
-type Questions = { readonly [Name in keyof ReadinessFacts]: () => Promise<ReadinessFacts[Name]> };
+export type TestFacts = CheckFacts & ReadinessFacts;
+type Rule = (look: TestFacts) => Finding[];
+type Questions = { readonly [Name in keyof TestFacts]: () => Promise<TestFacts[Name]> };
 
 const rules: readonly (readonly [id: string, rule: Rule])[] = [
   ...checks.map((id) => [id, ofCheck(id, ['unknown', 'warning', 'problem'])] as const),
@@ -53,7 +54,7 @@ export async function reasonsNotReady(questions: Questions): Promise<Finding[]> 
 }
 
 class Unanswered extends Error {
-  constructor(readonly question: keyof ReadinessFacts) {
+  constructor(readonly question: keyof TestFacts) {
     super(question);
   }
 }
@@ -63,8 +64,8 @@ class Unanswered extends Error {
  * A rule is a pure function, so it is simply run again after each missing fact has been fetched.
  */
 async function evaluateRule(rule: Rule, questions: Questions, answers: Map<PropertyKey, unknown>): Promise<Finding[]> {
-  const look = new Proxy({} as ReadinessFacts, {
-    get(_target, name: keyof ReadinessFacts) {
+  const look = new Proxy({} as TestFacts, {
+    get(_target, name: keyof TestFacts) {
       if (answers.has(name)) return answers.get(name);
       throw new Unanswered(name);
     },

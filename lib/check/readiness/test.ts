@@ -8,15 +8,15 @@ import { bootId } from '../../host/run-state';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { messageOf, succeeds } from '../../ocf/failure';
 import { attributeOf, nodeAttributes, setAttribute } from '../../pacemaker/node-attributes';
+import { publishedComparison } from '../../readiness/comparison/facts';
 import { type ExchangeResult, readinessQuestions } from '../../readiness/facts';
 import { publishRequest, publishVerdict, readAnswer, type Verdict } from '../../readiness/messages';
 import { publicPorts, readNeeds, unknownNeeds } from '../../readiness/needs';
 import { fact, valueIfKnown } from '../../site/fact';
-import { publishedComparison } from '../../site/facts/comparison';
 import { type Finding, findingText, listText } from '../../site/finding';
 import { ownAddressBeside } from '../../site/rules/extra-vips';
-import { siteQuestions } from '../../site/site';
 import { attachedSet } from '../../xcat/attached';
+import { checkQuestions } from '../inspect';
 import { reasonsNotReady } from './judge';
 
 /** How long to wait for an answer: one period of the active node's timer, plus time for its work. */
@@ -33,7 +33,7 @@ export async function testReadiness(
   deadline: Deadline,
 ): Promise<void> {
   const uptime = uptimeSeconds();
-  const site = siteQuestions(deadline);
+  const site = checkQuestions(deadline);
   const cluster = valueIfKnown(await site.cluster());
   const settings = await site.settings();
   const activeNode = cluster?.situation.activeNode;

@@ -15,6 +15,7 @@ import { ReturnCode } from '../../ocf/return-codes';
 import { fencingState } from '../../pacemaker/cib';
 import { readFencing } from '../../pacemaker/fencing/topology';
 import { localTime, localTimeOf } from '../../pacemaker/time';
+import { verdictQuestions } from '../../readiness/check';
 import { retryUnderWay } from '../../services/actions/with-retries';
 import { packagesText } from '../../services/required/required-services';
 import { readLastBackup } from '../../shared-data/last-backup';
@@ -61,6 +62,8 @@ export type StatusFacts = Awaited<ReturnType<typeof statusFacts>>;
 
 /** Gathers the facts for the status, and changes nothing. Never throws. */
 export async function statusFacts() {
+  const deadline = Deadline.in(statusMs);
+  const site = siteQuestions(deadline);
   const {
     cluster,
     role,
@@ -73,8 +76,7 @@ export async function statusFacts() {
     removing,
     corosync,
     fenceTraits,
-    readiness,
-  } = siteQuestions(Deadline.in(statusMs));
+  } = site;
   return answersTo({
     ...{
       cluster,
@@ -88,8 +90,8 @@ export async function statusFacts() {
       removing,
       corosync,
       fenceTraits,
-      readiness,
     },
+    ...verdictQuestions(site, deadline),
     /** What an agent on this node is retrying. */
     retrying: fact(retryUnderWay),
     leaseWaits: fact(leaseWaits),

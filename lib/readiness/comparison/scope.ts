@@ -2,9 +2,7 @@ import { join } from 'node:path';
 import { isBelow } from '../../host/files/paths';
 import { programOnStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
-import { catalogue } from '../../services/catalogue';
-import { timeConfigFiles } from '../../services/ntp/time-config';
-import { attachedSets } from '../../xcat/attached';
+import { followingPaths } from '../../site/facts/unshared-paths';
 import { synclistSources } from '../../xcat/files/synclist';
 import { policyUsers } from '../../xcat/files/users';
 import { storageLimitMs } from '../../xcat/manifest';
@@ -21,15 +19,6 @@ export interface Scope {
 }
 
 export const emptyScope: Scope = { sources: [], users: [], following: [] };
-
-/** Local files that the agents change on the active node. */
-const roleFiles = [
-  ...['/etc/hosts', '/etc/resolv.conf', '/etc/nsswitch.conf', '/etc/exports', '/etc/exports.d'],
-  ...['rsa', 'ecdsa', 'ed25519'].flatMap((type) =>
-    ['', '.pub'].flatMap((half) => [`/root/.ssh/id_${type}${half}`, `/root/.ssh/.id_${type}${half}.xcatha-local`]),
-  ),
-  ...Object.values(timeConfigFiles),
-];
 
 /** Finds the scope on the active node, from the rows of three tables. @throws Failure `storage-*`. */
 export async function readScope(tables: TableRows, directory: string, deadline: Deadline): Promise<Scope> {
@@ -66,19 +55,6 @@ async function defaultSynclists(installdir: string, directory: string, deadline:
 /** Returns an empty text if the synclist is missing or not a file, although xCAT would fail on it. */
 async function readSynclist(path: string, directory: string, deadline: Deadline): Promise<string> {
   return (await programOnStorage(directory, ['/bin/cat', '--', path], deadline, storageLimitMs)).stdout;
-}
-
-/** What is attached now, and what the agents carry to the next active node. */
-export function followingPaths(): string[] {
-  const shared = attachedSets().flatMap(({ directory, attachments }) => [
-    directory,
-    ...attachments.map(({ path }) => path),
-  ]);
-  const ofServices = Object.values(catalogue).flatMap(({ data }) => [
-    ...(data?.directories ?? []),
-    ...(data?.files ?? []),
-  ]);
-  return sorted([...shared, ...ofServices, ...roleFiles]);
 }
 
 function sorted(words: readonly string[]): string[] {

@@ -8,9 +8,10 @@ import { pathBehindLinks, programOnStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { attempt } from '../../ocf/failure';
 import type { Cib } from '../../pacemaker/cib';
-import { followingPaths } from '../../readiness/comparison/scope';
 import { catalogue } from '../../services/catalogue';
 import { configurationPlaces, siteConfigurations } from '../../services/data/site-configuration';
+import { timeConfigFiles } from '../../services/ntp/time-config';
+import { attachedSets } from '../../xcat/attached';
 import { type Row, siteOf } from '../../xcat/client';
 import { type NamedPlace, namedPlaces, type PlaceTable } from '../../xcat/data-paths';
 import { namedFiles } from '../../xcat/files/includes';
@@ -180,4 +181,26 @@ async function linksIn(
       }),
     )
     .sort((one, other) => one.namedBy.localeCompare(other.namedBy));
+}
+
+/** Local files that the agents change on the active node. */
+const roleFiles = [
+  ...['/etc/hosts', '/etc/resolv.conf', '/etc/nsswitch.conf', '/etc/exports', '/etc/exports.d'],
+  ...['rsa', 'ecdsa', 'ed25519'].flatMap((type) =>
+    ['', '.pub'].flatMap((half) => [`/root/.ssh/id_${type}${half}`, `/root/.ssh/.id_${type}${half}.xcatha-local`]),
+  ),
+  ...Object.values(timeConfigFiles),
+];
+
+/** What is attached now, and what the agents carry to the next active node. */
+export function followingPaths(): string[] {
+  const shared = attachedSets().flatMap(({ directory, attachments }) => [
+    directory,
+    ...attachments.map(({ path }) => path),
+  ]);
+  const ofServices = Object.values(catalogue).flatMap(({ data }) => [
+    ...(data?.directories ?? []),
+    ...(data?.files ?? []),
+  ]);
+  return [...new Set([...shared, ...ofServices, ...roleFiles])].sort();
 }

@@ -1,7 +1,7 @@
+import type { CheckFacts } from '../../../lib/check/inspect';
 import { parseDrbdOptions } from '../../../lib/host/drbd/settings';
 import { parseDrbdStates } from '../../../lib/host/drbd/state';
 import { replicationsOf } from '../../../lib/site/facts/replication';
-import type { Facts } from '../../../lib/site/site';
 import { goodLook, passiveLook } from './samples';
 
 /** A pair on a DRBD that was built by hand, with the group on mn2. Each member changes something in it. */
@@ -69,7 +69,7 @@ exists -`;
 
 const same = (text: string) => text;
 
-export async function drbdLook(pair: Pair = {}): Promise<Facts> {
+export async function drbdLook(pair: Pair = {}): Promise<CheckFacts> {
   const { on, isLost, cib = same, mon = same, dump = same } = pair;
   const { drbd = `${on ? 'Secondary' : 'Primary'} UpToDate Connected Established UpToDate` } = pair;
   const { roles = isLost ? { mn1: 'Unpromoted' } : { mn1: 'Unpromoted', mn2: 'Promoted' } } = pair;

@@ -1,6 +1,6 @@
+import type { Comparison } from '../../../lib/readiness/comparison/facts';
 import type { Digests } from '../../../lib/readiness/comparison/measure';
 import type { Report } from '../../../lib/readiness/comparison/report';
-import type { Comparison } from '../../../lib/site/facts/comparison';
 
 const digests: Digests = {
   synclists: { '/etc/passwd': 'a' },

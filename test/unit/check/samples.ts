@@ -1,13 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { inspect } from '../../../lib/check/inspect';
+import { type CheckFacts, inspect } from '../../../lib/check/inspect';
 import { withAdvice } from '../../../lib/cli/check';
 import { buildModel, tuningProperties } from '../../../lib/cluster/configuration/model';
 import { render } from '../../../lib/cluster/configuration/render';
 import { clusterNodes, parseCib } from '../../../lib/pacemaker/cib';
 import { configuredSettings } from '../../../lib/site/facts/settings';
 import { toolFacts } from '../../../lib/site/facts/tools';
-import type { Facts } from '../../../lib/site/site';
 import type { NodeRecord } from '../../../lib/xcat/manifest';
 import { pairAddressing } from '../../../lib/xcat/references/addressing';
 import { sectionOf, templates, usual } from '../cluster/sources';
@@ -104,13 +103,13 @@ export const networkdLink = {
 const certificate = { names: ['xcatmn', 'xcatmn.xl.test'], expires: new Date('2046-11-20'), trusted: true };
 
 /** The node that is the management node of a pair where all is well. */
-export async function goodLook(changes: Partial<Facts> = {}, edits: Edits = {}): Promise<Facts> {
+export async function goodLook(changes: Partial<CheckFacts> = {}, edits: Edits = {}): Promise<CheckFacts> {
   const cluster = await clusterOf(edits);
   const settings = configuredSettings(cluster.cib);
   const corosync = ['mn1', 'mn2'].map((name, at) => `node {\nring0_addr: 10.88.0.${at + 1}\nname: ${name}\n}`);
   const own = { nic: 'eth0', ip: '10.88.0.2', prefix: 24, label: undefined };
   const vip = { nic: 'eth0', ip: '10.88.0.100', prefix: 24, label: 'eth0:0' };
-  const good: Facts = {
+  const good: CheckFacts = {
     now: new Date('2026-11-25'),
     role: 'active',
     cluster: { known: cluster },
@@ -259,7 +258,7 @@ export async function goodLook(changes: Partial<Facts> = {}, edits: Edits = {}):
 }
 
 /** What the passive node of the same pair looks like: the same edits, seen from mn1. */
-export async function passiveLook(changes: Partial<Facts> = {}, edits: Edits = {}): Promise<Facts> {
+export async function passiveLook(changes: Partial<CheckFacts> = {}, edits: Edits = {}): Promise<CheckFacts> {
   const look = await goodLook({}, edits);
   const paths = 'known' in look.paths ? look.paths.known : [];
   const cluster = 'known' in look.cluster ? look.cluster.known : undefined;
@@ -285,6 +284,6 @@ export async function passiveLook(changes: Partial<Facts> = {}, edits: Edits = {
 }
 
 /** The results of all checks, as they are printed. */
-export function checked(look: Facts) {
+export function checked(look: CheckFacts) {
   return withAdvice(inspect(look), look);
 }

@@ -1,12 +1,12 @@
 import { join } from 'node:path';
 import { test } from 'tap';
+import type { CheckFacts } from '../../../lib/check/inspect';
 import { describeResults, resultsAsJson } from '../../../lib/cli/check';
 import { JsonReporter, planAsJson, runAsJson } from '../../../lib/cli/json';
 import { plan } from '../../../lib/setup/plan';
 import type { PreparedSetup } from '../../../lib/setup/setup';
 import { valueOrSkip } from '../../../lib/site/fact';
 import { type Severity as State, severities as states } from '../../../lib/site/finding';
-import type { Facts } from '../../../lib/site/site';
 import { StepPlan } from '../../../lib/steps/step';
 import type { NodeRecord } from '../../../lib/xcat/manifest';
 import {
@@ -36,7 +36,7 @@ interface Row {
 
 type Fault = Pick<Defect, 'look' | 'edits' | 'on'>;
 
-function rowsOf(look: Facts): Row[] {
+function rowsOf(look: CheckFacts): Row[] {
   return JSON.parse(resultsAsJson(checked(look), look));
 }
 
@@ -62,13 +62,14 @@ const network = (changes: Record<string, string>): Fault => ({
 const cfgloc = (engine: 'sqlite' | 'postgresql', host: string): Fault => ({
   look: () => ({ cfgloc: { known: { engine, host, word: engine } } }),
 });
-const attached = (good: Facts) => ({
+const attached = (good: CheckFacts) => ({
   paths: { known: valueOrSkip(good.paths).map((path) => ({ ...path, state: 'attached' as const })) },
 });
-const untrusted = (good: Facts) => ({
+const untrusted = (good: CheckFacts) => ({
   certificates: { known: valueOrSkip(good.certificates).map((one) => ({ ...one, trusted: false })) },
 });
-const withoutPaths = (good: Facts) => storage({ manifest: { ...valueOrSkip(good.storage).manifest, paths: [] } })(good);
+const withoutPaths = (good: CheckFacts) =>
+  storage({ manifest: { ...valueOrSkip(good.storage).manifest, paths: [] } })(good);
 const maintenanceMode = inMon('maintenance-mode="false"', 'maintenance-mode="true"');
 
 /** A fault, and all aliases that report it. */

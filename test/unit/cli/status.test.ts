@@ -1,10 +1,10 @@
 import { test } from 'tap';
+import type { CheckFacts } from '../../../lib/check/inspect';
 import { buildStatusReport, type StatusReport, statusCode } from '../../../lib/check/status/report';
 import { describeStatus, statusAsJson } from '../../../lib/cli/status';
 import type { Terminal } from '../../../lib/cli/terminal';
 import { emptyLog } from '../../../lib/cluster/state/log';
 import { valueOrSkip } from '../../../lib/site/fact';
-import type { Facts } from '../../../lib/site/site';
 import { clusterOf, type Edits, goodLook, recorded } from '../check/samples';
 import { parseSituation } from '../crm-mon';
 
@@ -13,7 +13,7 @@ const coloured: Terminal = { ...plain, interactive: true, colour: true };
 const now = new Date('2026-11-25T04:10:00Z');
 
 async function report(
-  changes: Partial<Facts> = {},
+  changes: Partial<CheckFacts> = {},
   edits: Edits = {},
   retrying?: string,
   leaseWaits: string[] = [],
@@ -32,7 +32,7 @@ async function report(
 const notesOf = (one: StatusReport) => JSON.parse(statusAsJson(one)).notes;
 
 /** The recorded cluster after mn2 was fenced: mn1 has the group. */
-async function fencedCluster(): Promise<Facts['cluster']> {
+async function fencedCluster(): Promise<CheckFacts['cluster']> {
   const cluster = await clusterOf();
   return { known: { ...cluster, node: 'mn1', situation: await parseSituation(recorded('crm_mon-fenced.xml')) } };
 }
@@ -183,7 +183,7 @@ test('storage that hangs, and an owner record that names another node', async (t
   const good = await goodLook();
   const storage = {
     known: { ...('known' in good.storage ? good.storage.known : {}), owner: { node: 'mn1', state: 'held' } },
-  } as Facts['storage'];
+  } as CheckFacts['storage'];
   t.match(
     describeStatus(await report({ storage }), plain, now),
     /held by mn1, although the cluster has the group on mn2/,
@@ -304,7 +304,7 @@ test('while a restore is unfinished, no node advises starting the group', async 
   };
   const empty = { ...valueOrSkip((await goodLook()).storage), manifest: undefined };
   const start = /resource (start|enable) g-xcat/;
-  const views: Readonly<Record<string, Partial<Facts>>> = {
+  const views: Readonly<Record<string, Partial<CheckFacts>>> = {
     'the restoring node': { storage: { known: empty }, unfinished: { known: true } },
     'the other node': { storage: { known: { ...empty, unfinishedOn: 'mn2' } } },
     'the other node, before there is a manifest': { storage: { known: empty } },

@@ -1,10 +1,10 @@
-import type { Facts } from '../../../../lib/site/site';
+import type { CheckFacts } from '../../../../lib/check/inspect';
 import type { Defect } from './edits';
 
 /** What else is said of the sample, which is on SQLite, where its group has a server. */
 const others = ['data-set', 'nodes-agree', 'database-cfgloc', 'xcatd-answers'];
 
-function onMariadb({ settings }: Facts): Partial<Facts> {
+function onMariadb({ settings }: CheckFacts): Partial<CheckFacts> {
   return { settings: settings && { ...settings, database: 'mariadb' } };
 }
 

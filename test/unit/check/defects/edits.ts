@@ -1,5 +1,5 @@
+import type { CheckFacts } from '../../../../lib/check/inspect';
 import type { Tables } from '../../../../lib/site/facts/xcat';
-import type { Facts } from '../../../../lib/site/site';
 import type { Edits } from '../samples';
 
 /** Something that is wrong, and the check that names it. */
@@ -7,32 +7,32 @@ export interface Defect {
   readonly id: string;
   readonly state: 'warning' | 'problem';
   readonly evidence: RegExp;
-  readonly look?: (good: Facts) => Partial<Facts>;
+  readonly look?: (good: CheckFacts) => Partial<CheckFacts>;
   readonly edits?: Edits;
   /** Checks that see the same defect too. */
   readonly also?: readonly string[];
   readonly on?: 'passive';
 }
 
-export const storage = (changes: object) => (good: Facts) => ({
-  storage: { known: { ...('known' in good.storage ? good.storage.known : {}), ...changes } } as Facts['storage'],
+export const storage = (changes: object) => (good: CheckFacts) => ({
+  storage: { known: { ...('known' in good.storage ? good.storage.known : {}), ...changes } } as CheckFacts['storage'],
 });
-export const tables = (changes: Partial<Tables>) => (good: Facts) => ({
-  tables: { known: { ...('known' in good.tables ? good.tables.known : {}), ...changes } } as Facts['tables'],
+export const tables = (changes: Partial<Tables>) => (good: CheckFacts) => ({
+  tables: { known: { ...('known' in good.tables ? good.tables.known : {}), ...changes } } as CheckFacts['tables'],
 });
-export const names = (changes: object) => (good: Facts) => ({
-  names: { known: { ...('known' in good.names ? good.names.known : {}), ...changes } } as Facts['names'],
+export const names = (changes: object) => (good: CheckFacts) => ({
+  names: { known: { ...('known' in good.names ? good.names.known : {}), ...changes } } as CheckFacts['names'],
 });
-export const noTool = (name: string) => (good: Facts) => ({
-  tools: { known: { ...('known' in good.tools ? good.tools.known : {}), [name]: false } } as Facts['tools'],
+export const noTool = (name: string) => (good: CheckFacts) => ({
+  tools: { known: { ...('known' in good.tools ? good.tools.known : {}), [name]: false } } as CheckFacts['tools'],
 });
-export const site = (changes: Record<string, string>) => (good: Facts) => {
+export const site = (changes: Record<string, string>) => (good: CheckFacts) => {
   const rows = 'known' in good.tables ? good.tables.known.site : [];
   const kept = rows.filter(({ key }) => changes[key ?? ''] === undefined);
   return tables({ site: [...kept, ...Object.entries(changes).map(([key, value]) => ({ key, value }))] })(good);
 };
 /** Changes the provisioning network. */
-export const provisioning = (changes: Record<string, string>) => (good: Facts) => {
+export const provisioning = (changes: Record<string, string>) => (good: CheckFacts) => {
   const [row] = 'known' in good.tables ? good.tables.known.networks : [];
   return tables({ networks: [{ ...row, ...changes }] })(good);
 };
@@ -51,7 +51,7 @@ export const failure = (code: number, reason: string) =>
     '</resources>',
     `</resources><failures><failure op_key="xcat-services_monitor_20000" node="mn2" exitstatus="x" exitreason="${reason}" exitcode="${code}" task="monitor" last-rc-change="2026-11-25 04:06:07Z"/></failures>`,
   );
-export const day = (text: string) => (good: Facts) => ({
+export const day = (text: string) => (good: CheckFacts) => ({
   certificates: {
     known: ('known' in good.certificates ? good.certificates.known : []).map((one) => ({
       ...one,
@@ -60,7 +60,7 @@ export const day = (text: string) => (good: Facts) => ({
   },
 });
 
-export function goodAddresses(): Partial<Facts> {
+export function goodAddresses(): Partial<CheckFacts> {
   return {
     addresses: {
       known: [

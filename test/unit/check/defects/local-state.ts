@@ -1,8 +1,8 @@
-import type { Facts } from '../../../../lib/site/site';
+import type { CheckFacts } from '../../../../lib/check/inspect';
 import { comparison } from '../reports';
 import type { Defect } from './edits';
 
-const warning = (id: string, evidence: RegExp, look: Partial<Facts>): Defect => ({
+const warning = (id: string, evidence: RegExp, look: Partial<CheckFacts>): Defect => ({
   id,
   state: 'warning',
   evidence,

@@ -1,10 +1,10 @@
-import type { Facts } from '../../../../lib/site/site';
+import type { CheckFacts } from '../../../../lib/check/inspect';
 import { type Defect, goodAddresses, inCib } from './edits';
 
 /** A pair with a further IPv6 address, which this node does not hold. */
 const extraVip =
   (link = 'up', bootFiles: string[] = []) =>
-  ({ settings }: Facts): Partial<Facts> => ({
+  ({ settings }: CheckFacts): Partial<CheckFacts> => ({
     settings: settings && { ...settings, extraVips: [{ ip: 'fd00::100', prefix: 64, nic: 'eth1' }] },
     extraVips: { known: [{ ip: 'fd00::100', link: link as 'up', bootFiles }] },
   });

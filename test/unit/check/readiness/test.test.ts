@@ -1,9 +1,8 @@
 import { test } from 'tap';
-import { reasonsNotReady } from '../../../../lib/check/readiness/judge';
+import { reasonsNotReady, type TestFacts } from '../../../../lib/check/readiness/judge';
 import { minimumClockOffset } from '../../../../lib/check/readiness/test';
 import { operations } from '../../../../lib/cluster/state/history';
 import { isTestDue } from '../../../../lib/daemons/compare';
-import type { ReadinessFacts } from '../../../../lib/readiness/facts';
 import type { Verdict } from '../../../../lib/readiness/messages';
 import { type Needs, publicPorts, unknownNeeds } from '../../../../lib/readiness/needs';
 import { isVerdictNotDue, type Published, readinessOf } from '../../../../lib/readiness/verdict';
@@ -46,8 +45,8 @@ const holder = {
 } as const;
 
 /** The reasons against a passive node that is well but for `changes`, and the questions that were asked for them. */
-async function tested(changes: Partial<ReadinessFacts> = {}) {
-  const look: ReadinessFacts = {
+async function tested(changes: Partial<TestFacts> = {}) {
+  const look: TestFacts = {
     ...(await passiveLook()),
     exchanged,
     needs: { known: needs },
@@ -80,7 +79,7 @@ test('a healthy node is ready, and neither the database nor the virtual address 
 });
 
 test('each fault gives one reason', async (t) => {
-  const cases: [Partial<ReadinessFacts>, RegExp][] = [
+  const cases: [Partial<TestFacts>, RegExp][] = [
     [{ neededUnits: { known: [unit('named', false)] } }, /^standby-units: the unit named is masked/],
     [{ siteUnits: { known: [unit('slurmctld', false)] } }, /^standby-units: the unit slurmctld/],
     [

@@ -1,19 +1,19 @@
 import { writeFileSync } from 'node:fs';
 import { test } from 'tap';
 import { agent as xcatDb } from '../../../../agents/xcat-db';
+import type { CheckFacts } from '../../../../lib/check/inspect';
 import { staticHostname } from '../../../../lib/host/names/static-hostname';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { fact } from '../../../../lib/site/fact';
 import { backupJobFiles, nameFacts } from '../../../../lib/site/facts/host';
 import { engineProblem } from '../../../../lib/site/rules/own-xcat';
-import type { Facts } from '../../../../lib/site/site';
 import { parseCfgloc } from '../../../../lib/xcat/cfgloc';
 import { localSet, readManifest } from '../../../../lib/xcat/manifest';
 import { machine } from '../../agents/machine';
 import { checked, passiveLook } from '../../check/samples';
 import { printed } from '../../support';
 
-function resultOf(id: string, look: Facts) {
+function resultOf(id: string, look: CheckFacts) {
   return checked(look).find((result) => result.id === id);
 }
 

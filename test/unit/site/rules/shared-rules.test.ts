@@ -1,13 +1,13 @@
 import { test } from 'tap';
+import type { CheckFacts } from '../../../../lib/check/inspect';
 import { fencesOf } from '../../../../lib/cluster/configuration/fencing';
 import { exportsFinding } from '../../../../lib/site/rules/services';
-import type { Facts } from '../../../../lib/site/site';
 import { storage } from '../../check/defects/edits';
 import { checked, goodLook, passiveLook } from '../../check/samples';
 
 // The set-up and `check` apply the same rules.
 
-const resultOf = (id: string, look: Facts) => checked(look).find((one) => one.id === id);
+const resultOf = (id: string, look: CheckFacts) => checked(look).find((one) => one.id === id);
 
 test('--sbd needs no disk where the cluster has diskless SBD', async (t) => {
   t.same(fencesOf({ sbd: true }, true), []);

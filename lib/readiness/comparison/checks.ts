@@ -1,16 +1,16 @@
-import type { Digests, Values } from '../../readiness/comparison/measure';
-import { compareTimer } from '../../readiness/comparison/refresh';
-import { areComparable, type NodeReport, type Report } from '../../readiness/comparison/report';
-import { NotApplicable, valueOrSkip } from '../fact';
-import { staleSeconds } from '../facts/comparison';
-import { ageText, type Finding, mergeFindings, ok, warning } from '../finding';
-import { type Check, check, clusterOrSkip, type Facts, requireFinished } from '../site';
+import { NotApplicable, valueOrSkip } from '../../site/fact';
+import { ageText, type Finding, mergeFindings, ok, warning } from '../../site/finding';
+import { type Check, check, clusterOrSkip, requireFinished } from '../../site/site';
+import { type ComparisonFacts, staleSeconds } from './facts';
+import type { Digests, Values } from './measure';
+import { compareTimer } from './refresh';
+import { areComparable, type NodeReport, type Report } from './report';
 
 /** How many differences a finding names. */
 const namedLimit = 8;
 
 /** Compares what the management node depends on and what does not move with it. */
-export const localStateChecks: readonly Check[] = [
+export const localStateChecks: readonly Check<ComparisonFacts>[] = [
   check('nodes-reporting', 'this node reports its local files to the other nodes', (look) => {
     requireFinished(look);
     if (valueOrSkip(look.comparison).timerRuns) return ok(`${compareTimer} runs`);
@@ -53,7 +53,12 @@ export const localStateChecks: readonly Check[] = [
   ),
 ];
 
-function compareFiles(look: Facts, kind: keyof Digests, label: (name: string) => string, advice: string): Finding {
+function compareFiles(
+  look: ComparisonFacts,
+  kind: keyof Digests,
+  label: (name: string) => string,
+  advice: string,
+): Finding {
   return compareWithEach(look, (own, other) => {
     if (own.version === 0 && kind !== 'plugins')
       throw new NotApplicable("the active node has not read xCAT's tables yet");
@@ -71,7 +76,7 @@ function compareFiles(look: Facts, kind: keyof Digests, label: (name: string) =>
 }
 
 /** Adds the age of the other node's report to each finding. A stale report is no proof that the nodes agree. */
-function compareWithEach(look: Facts, compare: (own: Report, other: NodeReport) => Finding): Finding {
+function compareWithEach(look: ComparisonFacts, compare: (own: Report, other: NodeReport) => Finding): Finding {
   const { own, others } = valueOrSkip(look.comparison);
   if (others.length === 0)
     throw new NotApplicable('no other node has reported: it is offline, or not set up by this release');

@@ -3,11 +3,12 @@ import { failureCause, run } from '../../host/programs/run';
 import { selfCommand } from '../../host/programs/self';
 import { isTriggerActive } from '../../host/programs/units';
 import type { Deadline } from '../../ocf/deadline';
-import { compareTimer, type Demand, refreshReport } from '../../readiness/comparison/refresh';
-import { areComparable, type NodeReport, type Report, readReports } from '../../readiness/comparison/report';
-import type { Scope } from '../../readiness/comparison/scope';
-import { NotApplicable } from '../fact';
-import type { Cluster } from './cluster';
+import { type Answers, NotApplicable, valueIfKnown, valueOrSkip } from '../../site/fact';
+import type { Cluster } from '../../site/facts/cluster';
+import { type Facts, factWrappers, type SiteQuestions } from '../../site/site';
+import { compareTimer, type Demand, refreshReport } from './refresh';
+import { areComparable, type NodeReport, type Report, readReports } from './report';
+import { readScope, type Scope } from './scope';
 
 /** A node whose timer runs confirms its report more often than this, in seconds. */
 export const staleSeconds = 1200;
@@ -22,8 +23,25 @@ export interface Comparison {
   readonly timerRuns: boolean;
 }
 
+export type ComparisonFacts = Facts & Answers<ReturnType<typeof comparisonQuestions>>;
+
+export function comparisonQuestions(site: SiteQuestions, deadline: Deadline) {
+  const { ofSetup, ofXcat } = factWrappers(site);
+  const scope = ofXcat(async (_, directory) =>
+    directory !== undefined && (await site.role()) === 'active'
+      ? readScope(valueOrSkip(await site.tables()), directory, deadline)
+      : undefined,
+  );
+  return {
+    /** What the nodes report of the files and settings that stay on each. */
+    comparison: ofSetup(async () =>
+      freshComparison(valueIfKnown(await site.cluster()), valueIfKnown(await scope()), deadline),
+    ),
+  };
+}
+
 /** Refreshes this node's report. Where another node has yet to answer it, as after a change of a synclist, waits for that node's timer. */
-export async function comparisonFacts(
+async function freshComparison(
   cluster: Cluster | undefined,
   scope: Scope | undefined,
   deadline: Deadline,
@@ -42,7 +60,7 @@ export async function comparisonFacts(
   }
 }
 
-/** Like comparisonFacts, for the timer: measures only what is due, and does not wait for other nodes. */
+/** Like freshComparison, for the timer: measures only what is due, and does not wait for other nodes. */
 export async function publishedComparison(cluster: Cluster, deadline: Deadline): Promise<Comparison> {
   const own = await refreshReport();
   if (!own) throw new NotApplicable('this node is not set up');

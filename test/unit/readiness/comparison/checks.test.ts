@@ -1,9 +1,9 @@
 import { test } from 'tap';
-import type { Facts } from '../../../../lib/site/site';
+import type { CheckFacts } from '../../../../lib/check/inspect';
 import { comparison } from '../../check/reports';
 import { checked, goodLook } from '../../check/samples';
 
-async function synclists(reports: Facts['comparison']): Promise<string> {
+async function synclists(reports: CheckFacts['comparison']): Promise<string> {
   const found = checked(await goodLook({ comparison: reports })).find(({ id }) => id === 'nodes-synclists');
   return `${found?.state}: ${found?.evidence}`;
 }
