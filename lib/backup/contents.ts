@@ -8,7 +8,7 @@ import { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
 import { roleStateDirectory, roleStateIn } from '../role-state/role-state';
 import { readSavedSite } from '../role-state/saved-site';
-import { sharedServiceDirectories } from '../services/data/service-data';
+import { sharedServiceDirectories } from '../services/data/directories';
 import { named } from '../services/dns/named';
 import { existsOnStorage } from '../steps/copy';
 import { readTable, readTableFile, type SiteTable } from '../xcat/client';

@@ -7,7 +7,7 @@ import { Failure } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 import { wordsOf } from '../ocf/parameters';
 import { type Cib, primitives, valuesOf } from '../pacemaker/cib';
-import { sharedServiceDirectories } from '../services/data/service-data';
+import { sharedServiceDirectories } from '../services/data/directories';
 import { requiredValue } from '../site/fact';
 import { requiredCluster } from '../site/facts/cluster';
 import { Journal } from '../site/journal';

@@ -8,7 +8,7 @@ import { isBelow, trimSlash } from '../../host/files/paths';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { wordsOf } from '../../ocf/parameters';
-import { sharedServiceDirectories } from '../../services/data/service-data';
+import { sharedServiceDirectories } from '../../services/data/directories';
 import { type CompletedOptions, completeOptions, type KnownOptions } from '../../setup/known-options';
 import { closeFinishedRun } from '../../setup/setup';
 import { type Fact, requiredValue } from '../../site/fact';

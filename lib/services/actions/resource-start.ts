@@ -13,8 +13,9 @@ import { readSite, type SiteTable, unknownSite } from '../../xcat/client';
 import { catalogue, roleUnits, type ServiceName, unitsOf } from '../catalogue';
 import { startClientTracking } from '../clients/client-tracker-unit';
 import { saveConsoleServer } from '../consoles';
+import { backUpConfiguration } from '../data/directories';
+import { restoreServiceData } from '../data/restore';
 import { watchForChanges } from '../data/save-state';
-import { backUpConfiguration, restoreServiceData } from '../data/service-data';
 import { adoptInterfaces } from '../dhcp/adopt-interfaces';
 import { nfsRuns } from '../nfs/service';
 import { prepareNfs, startWithoutNfs, takeOverNfs } from '../nfs/start';
@@ -45,17 +46,15 @@ import {
 import { updateTftp } from '../tftp';
 import { installFlushHook } from '../xcatd/flush-hook';
 import { runsTftp, xcatdIsUp } from '../xcatd/service';
+import { correctDhcp, generateConfigurations, servicesPendingConfig } from './pending-config';
 import {
-  correctDhcp,
-  generateConfigurations,
   isConfigurationAtFault,
   isNonXcatd,
   type NonXcatdService,
-  servicesPendingConfig,
   startService,
-  startXcatd,
   stopConflictingUnits,
 } from './start-service';
+import { startXcatd } from './start-xcatd';
 import { type ServiceContext, serviceContext } from './with-retries';
 
 // The steps of a start of xcat-services. start-service.ts has the start of a single service.

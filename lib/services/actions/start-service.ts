@@ -1,27 +1,16 @@
-import { withLockOrTimeout } from '../../host/lock';
-import { listeningPorts } from '../../host/network/ports';
-import { killProcess } from '../../host/programs/processes';
 import { isInstalled, run } from '../../host/programs/run';
-import { recentLines, unitError } from '../../host/programs/unit-log';
+import { unitError } from '../../host/programs/unit-log';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { restartUnit, startUnit, stopUnit } from '../../host/programs/units';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
-import { attempt, Failure, messageOf } from '../../ocf/failure';
-import type { Log } from '../../ocf/log';
-import type { RoleState } from '../../role-state/role-state';
+import { Failure, messageOf } from '../../ocf/failure';
 import { predatesSharedData } from '../../xcat/attached';
-import { parseCfgloc, readCfgloc } from '../../xcat/cfgloc';
-import { type DatabaseInUse, databaseInUse, make, readSite, type SiteTable } from '../../xcat/client';
-import { xcatdUnit } from '../../xcat/layout';
+import { make, type SiteTable } from '../../xcat/client';
 import { belongsToRole, catalogue, conflictingUnits, type ServiceName } from '../catalogue';
 import { startDuringRecall } from '../data/delegations';
-import { backUpConfiguration, recordGenerated, restoreServiceData } from '../data/service-data';
-import { recordStarted, running, updateState } from '../running';
-import { type ServiceInstance, withChosenDhcp } from '../selection';
+import type { ServiceInstance } from '../selection';
 import type { ConfigGenerator } from '../service';
-import { holderText, orphanedTftp, xcatdProblem, xcatdProcesses, xcatdStopTimeoutMs } from '../xcatd/service';
-import { askService, databaseProblem, portProblem } from './health';
-import { wakeSuspended } from './stop-service';
+import { askService, portProblem } from './health';
 import { runWithRetries, type ServiceContext } from './with-retries';
 
 /** How long a started service may take to bind its ports, and an already running one to answer, ms. */
@@ -86,7 +75,7 @@ async function withDaemonError(
  * may return 0 on failure (docs/xcat.md, section 5). If generation fails, a service with `runsOnOldConfig` is started on its existing
  * configuration and marked as outdated. @throws Failure `make-failed`, or as startService.
  */
-async function generateAndStart(
+export async function generateAndStart(
   service: NonXcatdService,
   site: SiteTable,
   context: ServiceContext,
@@ -205,187 +194,4 @@ async function requireServing(service: NonXcatdService, site: SiteTable, deadlin
 /** Returns the service with only its running units, which are monitored from now on. */
 function withRunningUnits({ name, units: [first = '', ...others] }: NonXcatdService): ServiceInstance {
   return { name, units: [first, ...others.filter((unit) => unitProcesses(unit).length > 0)] };
-}
-
-/**
- * Starts xcatd and verifies that it uses the expected database, since it would also start on a passive node's empty local tables. Calls
- * `onUp` as soon as xcatd listens, before that check. `saved` has the expected ports. Returns the site settings and the database host
- * (undefined with SQLite).
- * @throws Failure `wrong-data`, or the reason why xcatd does not start.
- */
-export async function startXcatd(
-  database: string,
-  saved: SiteTable,
-  context: ServiceContext,
-  onUp: () => void,
-): Promise<{ readonly site: SiteTable; readonly databaseHost: string | undefined }> {
-  const [inUse, site] = await runWithRetries('start xcatd', (deadline) => tryStart(saved, deadline, onUp), context);
-  const databaseHost = await hostInCfgloc(context.deadline);
-  const problem = databaseProblem(inUse, { database, databaseHost });
-  if (!problem) return { site, databaseHost };
-  await stopUnit(xcatdUnit, context.deadline, xcatdStopTimeoutMs);
-  throw problem;
-}
-
-/** The host of the database server that xcatd is to work on; undefined with SQLite. @throws Failure `storage-*`. */
-async function hostInCfgloc(deadline: Deadline): Promise<string | undefined> {
-  return parseCfgloc(await readCfgloc(deadline)).host;
-}
-
-async function tryStart(
-  saved: SiteTable,
-  deadline: Deadline,
-  onUp: () => void,
-): Promise<readonly [DatabaseInUse, SiteTable]> {
-  const there = xcatdProcesses();
-  if (there.length === 0) requireFreePorts(saved);
-  // An incomplete xcatd, or one that works on this node's own data, is stopped first.
-  else if (xcatdProblem(saved, false) || there.some(predatesSharedData)) {
-    await stopUnit(xcatdUnit, deadline, xcatdStopTimeoutMs);
-  }
-  const stopping = Math.min(xcatdStopTimeoutMs, deadline.remaining() / 3);
-  try {
-    const patience = Math.min(300_000, Math.max(60_000, deadline.remaining() / 2));
-    const isUp = unblockXcatdStart(startUnit(xcatdUnit, deadline.reserving(stopping).within(patience)));
-    await untilListening(saved.xcatdPort, isUp, deadline);
-    onUp();
-    // Query sequentially: xCAT's clients are expensive, and other services have been waiting for xcatd too.
-    const questions = databaseInUse(deadline).then(async (inUse) => [inUse, await readSite(deadline)] as const);
-    const [answers] = await Promise.all([questions, isUp]);
-    return answers;
-  } catch (error) {
-    const reason = (await databaseWaitFailure(deadline)) ?? error;
-    await stopUnit(xcatdUnit, deadline, xcatdStopTimeoutMs);
-    throw reason;
-  }
-}
-
-/**
- * Waits until xcatd listens on its port, which happens half a second before its unit is up, or until the unit is up. Throws what `isUp`
- * throws.
- */
-async function untilListening(port: number, isUp: Promise<void>, deadline: Deadline): Promise<void> {
-  let hasEnded = false;
-  const unitIsUp = isUp.finally(() => {
-    hasEnded = true;
-  });
-  const listens = () => hasEnded || listeningPorts().has('tcp', port);
-  await Promise.race([unitIsUp, waitUntil(listens, deadline, 200)]);
-}
-
-/**
- * Keeps systemd from waiting minutes for a broken start. If xcatd is killed while it starts, its leftover in.tftpd is killed too, so that
- * systemd sees the failure. Stopped xcatd processes (SIGSTOP) are continued. Throws what `isStarted` throws.
- */
-async function unblockXcatdStart(isStarted: Promise<void>): Promise<void> {
-  const help = () => {
-    for (const pid of orphanedTftp()) killProcess(pid);
-    wakeSuspended(xcatdUnit);
-  };
-  const look = setInterval(() => attempt(help), 1000);
-  await isStarted.finally(() => clearInterval(look));
-}
-
-/** Without its database, xcatd retries for minutes, and `systemctl start` with it (docs/xcat.md, section 3). */
-async function databaseWaitFailure(deadline: Deadline): Promise<Failure | undefined> {
-  // Lines of earlier tries count too: the last one may have been too short to log anything.
-  const lines = await recentLines(xcatdUnit, deadline);
-  const isWaiting = /waiting the database|Failed to connect to site table/i;
-  if (!lines.slice(-15).some(({ text }) => isWaiting.test(text))) return undefined;
-  const databaseHost = await hostInCfgloc(deadline).catch(() => undefined);
-  const where = databaseHost === undefined ? '' : ` on ${databaseHost}`;
-  const advice = 'look whether that one answers, and at /etc/xcat/cfgloc';
-  return new Failure('xcatd-waits', `xcatd does not start: it waits for its database${where}; ${advice}`);
-}
-
-/**
- * xcatd takes its ports over from an older xcatd, but fails with an obscure error if another program holds them. @throws Failure
- * `port-taken`.
- */
-function requireFreePorts({ xcatdPort, installPort }: SiteTable): void {
-  const listening = listeningPorts();
-  for (const port of [xcatdPort, installPort]) {
-    if (!listening.has('tcp', port)) continue;
-    const holder = holderText('tcp', port) ?? 'another program';
-    throw new Failure('port-taken', `tcp port ${port} of xcatd is held by ${holder}; stop it`);
-  }
-}
-
-/**
- * Has xCAT generate the pending configurations of all resources on this node. They run one at a time, because in parallel they block each
- * other in xcatd (docs/xcat.md, section 5). Returns each service with its error, if any.
- */
-export function generateConfigurations(
-  site: SiteTable,
-  roleState: RoleState | undefined,
-  context: ServiceContext,
-): Promise<ReadonlyMap<ServiceName, string | undefined>> {
-  return withLockOrTimeout('/run/xcatha-making.lock', context.deadline, async () => {
-    const problems = new Map<ServiceName, string | undefined>();
-    for (const resource of running.resources()) {
-      for (const service of servicesPendingConfig(resource)) {
-        problems.set(service.name, undefined);
-        try {
-          // Where the site table names another DHCP server than expected, its directories are attached now.
-          if (roleState) await restoreServiceData(resource, [service], roleState, context.log);
-          const outdated = roleState && (await backUp(resource, service, roleState, context.log));
-          const made = await (outdated
-            ? startOnOldConfig(service, site, outdated, context)
-            : generateAndStart(service, site, context));
-          // A configuration that leaves the service idle also counts as generated, so the next start does not ask xCAT again.
-          const isMade = made ? made.outdated === undefined : catalogue[service.name].idleReason?.() !== undefined;
-          if (isMade && roleState) await recordGenerated(made ?? service, roleState);
-          recordStarted(resource, service.name, made);
-        } catch (error) {
-          problems.set(service.name, messageOf(error));
-        }
-      }
-    }
-    return problems;
-  });
-}
-
-/** Keeps a copy of the configuration that xCAT is about to replace. Returns why that has failed, if so. */
-async function backUp(
-  resource: string,
-  service: NonXcatdService,
-  roleState: RoleState,
-  log: Log,
-): Promise<string | undefined> {
-  const { knowledge = [], backedUp = [] } = running.recall(resource) ?? {};
-  try {
-    const copy = backedUp.includes(service.name) ? undefined : await backUpConfiguration(service, knowledge, roleState);
-    if (copy !== undefined)
-      log.warning(`xCAT regenerates the configuration of ${service.name}; the former one is kept in ${copy}`);
-    return undefined;
-  } catch (error) {
-    return `it was not regenerated, because it could not be backed up: ${messageOf(error)}`;
-  }
-}
-
-async function startOnOldConfig(
-  service: NonXcatdService,
-  site: SiteTable,
-  outdated: string,
-  context: ServiceContext,
-): Promise<ServiceInstance | undefined> {
-  const started = await startService(service, site, 'asItIs', context);
-  return started && { ...started, outdated };
-}
-
-/** Switches to the DHCP server that the site table selects, if the saved settings named the other, and schedules its configuration. */
-export function correctDhcp(site: SiteTable, log: Log): void {
-  for (const resource of running.resources()) {
-    updateState(resource, ({ services, unmade = [] }) => {
-      const chosen = withChosenDhcp(services, site, log);
-      const isOther = chosen.some(({ units }, index) => units[0] !== services[index]?.units[0]);
-      return isOther ? { services: chosen, unmade: [...new Set<ServiceName>([...unmade, 'dhcpd'])] } : {};
-    });
-  }
-}
-
-/** Returns the services of a resource whose configuration xCAT has yet to generate. */
-export function servicesPendingConfig(resource: string): NonXcatdService[] {
-  const { services = [], unmade = [] } = running.recall(resource) ?? {};
-  return services.filter(isNonXcatd).filter(({ name }) => unmade.includes(name));
 }

@@ -18,7 +18,7 @@ import { unsharedBindConfig } from '../dns/named';
 import { saveTimeConfig } from '../ntp/time-config';
 import { type Running, recallRunning, running } from '../running';
 import { serviceNamesOf } from '../selection';
-import { saveServiceFiles } from './service-data';
+import { saveServiceFiles } from './record';
 
 /** Calls `saveChanges` whenever a file has changed that belongs to the role state. */
 export const saveTrigger = 'xcatha-carry.path';

@@ -5,7 +5,7 @@ import type { RoleState } from '../../role-state/role-state';
 import type { SiteTable } from '../../xcat/client';
 import { catalogue, isIndependent, type ServiceName, serviceNames, unitsOf } from '../catalogue';
 import { isConsoleServer, savedConsoleServer } from '../consoles';
-import { configuredUnit } from '../data/service-data';
+import { configuredUnit } from '../data/record';
 import { dhcpUnits, wantedDhcp } from '../dhcp/dhcpd';
 import { packageOf, programOf } from '../packages';
 import type { RequestedServices, RequiredService } from '../selection';

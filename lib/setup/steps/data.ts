@@ -22,7 +22,7 @@ import { pseudoMountsBelow } from '../../host/storage/submounts';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { roleStateDirectory } from '../../role-state/role-state';
-import { sharedServiceDirectories } from '../../services/data/service-data';
+import { sharedServiceDirectories } from '../../services/data/directories';
 import { readOwner } from '../../shared-data/owner';
 import { reserveDirectory } from '../../shared-data/reserve';
 import { ownersCommand, parseOwners } from '../../site/facts/node-differences';

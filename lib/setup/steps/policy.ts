@@ -4,7 +4,7 @@ import { roleStateIn } from '../../role-state/role-state';
 import { dropRootKeys, saveRootKeys } from '../../role-state/root-keys';
 import { dropHostsEntries, saveInitialHostsEntries } from '../../role-state/saved-hosts';
 import { dropSavedSite, saveInitialSite } from '../../role-state/saved-site';
-import { recordInitialOwners } from '../../services/data/service-data';
+import { recordInitialOwners } from '../../services/data/record';
 import { namedInterfaces } from '../../site/facts/node-differences';
 import { isActiveHere, type SetupContext, type Step, StepPlan } from '../../steps/step';
 import { readSite, readTable } from '../../xcat/client';

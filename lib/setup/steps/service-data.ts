@@ -13,12 +13,8 @@ import { type RoleState, roleStateIn } from '../../role-state/role-state';
 import { readSavedSite } from '../../role-state/saved-site';
 import { catalogue } from '../../services/catalogue';
 import { type ConsoleServer, isConsoleServer, saveConsoleServer } from '../../services/consoles';
-import {
-  backUpConfiguration,
-  dropDataRecords,
-  recordGenerated,
-  serviceAttachments,
-} from '../../services/data/service-data';
+import { backUpConfiguration, serviceAttachments } from '../../services/data/directories';
+import { dropDataRecords, recordGenerated } from '../../services/data/record';
 import {
   readdressedFiles,
   readdressUnit,

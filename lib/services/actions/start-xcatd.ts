@@ -1,0 +1,118 @@
+import { listeningPorts } from '../../host/network/ports';
+import { killProcess } from '../../host/programs/processes';
+import { recentLines } from '../../host/programs/unit-log';
+import { startUnit, stopUnit } from '../../host/programs/units';
+import { type Deadline, waitUntil } from '../../ocf/deadline';
+import { attempt, Failure } from '../../ocf/failure';
+import { predatesSharedData } from '../../xcat/attached';
+import { parseCfgloc, readCfgloc } from '../../xcat/cfgloc';
+import { type DatabaseInUse, databaseInUse, readSite, type SiteTable } from '../../xcat/client';
+import { xcatdUnit } from '../../xcat/layout';
+import { holderText, orphanedTftp, xcatdProblem, xcatdProcesses, xcatdStopTimeoutMs } from '../xcatd/service';
+import { databaseProblem } from './health';
+import { wakeSuspended } from './stop-service';
+import { runWithRetries, type ServiceContext } from './with-retries';
+
+/**
+ * Starts xcatd and verifies that it uses the expected database, since it would also start on a passive node's empty local tables. Calls
+ * `onUp` as soon as xcatd listens, before that check. `saved` has the expected ports. Returns the site settings and the database host
+ * (undefined with SQLite).
+ * @throws Failure `wrong-data`, or the reason why xcatd does not start.
+ */
+export async function startXcatd(
+  database: string,
+  saved: SiteTable,
+  context: ServiceContext,
+  onUp: () => void,
+): Promise<{ readonly site: SiteTable; readonly databaseHost: string | undefined }> {
+  const [inUse, site] = await runWithRetries('start xcatd', (deadline) => tryStart(saved, deadline, onUp), context);
+  const databaseHost = await hostInCfgloc(context.deadline);
+  const problem = databaseProblem(inUse, { database, databaseHost });
+  if (!problem) return { site, databaseHost };
+  await stopUnit(xcatdUnit, context.deadline, xcatdStopTimeoutMs);
+  throw problem;
+}
+
+/** The host of the database server that xcatd is to work on; undefined with SQLite. @throws Failure `storage-*`. */
+async function hostInCfgloc(deadline: Deadline): Promise<string | undefined> {
+  return parseCfgloc(await readCfgloc(deadline)).host;
+}
+
+async function tryStart(
+  saved: SiteTable,
+  deadline: Deadline,
+  onUp: () => void,
+): Promise<readonly [DatabaseInUse, SiteTable]> {
+  const there = xcatdProcesses();
+  if (there.length === 0) requireFreePorts(saved);
+  // An incomplete xcatd, or one that works on this node's own data, is stopped first.
+  else if (xcatdProblem(saved, false) || there.some(predatesSharedData)) {
+    await stopUnit(xcatdUnit, deadline, xcatdStopTimeoutMs);
+  }
+  const stopping = Math.min(xcatdStopTimeoutMs, deadline.remaining() / 3);
+  try {
+    const patience = Math.min(300_000, Math.max(60_000, deadline.remaining() / 2));
+    const isUp = unblockXcatdStart(startUnit(xcatdUnit, deadline.reserving(stopping).within(patience)));
+    await untilListening(saved.xcatdPort, isUp, deadline);
+    onUp();
+    // Query sequentially: xCAT's clients are expensive, and other services have been waiting for xcatd too.
+    const questions = databaseInUse(deadline).then(async (inUse) => [inUse, await readSite(deadline)] as const);
+    const [answers] = await Promise.all([questions, isUp]);
+    return answers;
+  } catch (error) {
+    const reason = (await databaseWaitFailure(deadline)) ?? error;
+    await stopUnit(xcatdUnit, deadline, xcatdStopTimeoutMs);
+    throw reason;
+  }
+}
+
+/**
+ * Waits until xcatd listens on its port, which happens half a second before its unit is up, or until the unit is up. Throws what `isUp`
+ * throws.
+ */
+async function untilListening(port: number, isUp: Promise<void>, deadline: Deadline): Promise<void> {
+  let hasEnded = false;
+  const unitIsUp = isUp.finally(() => {
+    hasEnded = true;
+  });
+  const listens = () => hasEnded || listeningPorts().has('tcp', port);
+  await Promise.race([unitIsUp, waitUntil(listens, deadline, 200)]);
+}
+
+/**
+ * Keeps systemd from waiting minutes for a broken start. If xcatd is killed while it starts, its leftover in.tftpd is killed too, so that
+ * systemd sees the failure. Stopped xcatd processes (SIGSTOP) are continued. Throws what `isStarted` throws.
+ */
+async function unblockXcatdStart(isStarted: Promise<void>): Promise<void> {
+  const help = () => {
+    for (const pid of orphanedTftp()) killProcess(pid);
+    wakeSuspended(xcatdUnit);
+  };
+  const look = setInterval(() => attempt(help), 1000);
+  await isStarted.finally(() => clearInterval(look));
+}
+
+/** Without its database, xcatd retries for minutes, and `systemctl start` with it (docs/xcat.md, section 3). */
+async function databaseWaitFailure(deadline: Deadline): Promise<Failure | undefined> {
+  // Lines of earlier tries count too: the last one may have been too short to log anything.
+  const lines = await recentLines(xcatdUnit, deadline);
+  const isWaiting = /waiting the database|Failed to connect to site table/i;
+  if (!lines.slice(-15).some(({ text }) => isWaiting.test(text))) return undefined;
+  const databaseHost = await hostInCfgloc(deadline).catch(() => undefined);
+  const where = databaseHost === undefined ? '' : ` on ${databaseHost}`;
+  const advice = 'look whether that one answers, and at /etc/xcat/cfgloc';
+  return new Failure('xcatd-waits', `xcatd does not start: it waits for its database${where}; ${advice}`);
+}
+
+/**
+ * xcatd takes its ports over from an older xcatd, but fails with an obscure error if another program holds them. @throws Failure
+ * `port-taken`.
+ */
+function requireFreePorts({ xcatdPort, installPort }: SiteTable): void {
+  const listening = listeningPorts();
+  for (const port of [xcatdPort, installPort]) {
+    if (!listening.has('tcp', port)) continue;
+    const holder = holderText('tcp', port) ?? 'another program';
+    throw new Failure('port-taken', `tcp port ${port} of xcatd is held by ${holder}; stop it`);
+  }
+}

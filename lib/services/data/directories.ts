@@ -1,0 +1,148 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { resolveLinks } from '../../host/files/atomic-file';
+import { isBelow } from '../../host/files/paths';
+import { errorLine } from '../../host/programs/error-line';
+import { type Attachment, attachmentState, detach, withMountDetails } from '../../host/storage/attachment';
+import { copyIn } from '../../host/storage/replacement';
+import { onStorage, programOnStorage } from '../../host/storage/storage';
+import type { Deadline } from '../../ocf/deadline';
+import { Failure } from '../../ocf/failure';
+import type { Log } from '../../ocf/log';
+import type { RoleState } from '../../role-state/role-state';
+import { attachmentsOf, recordsDirectory } from '../../xcat/layout';
+import { storageLimitMs } from '../../xcat/manifest';
+import { catalogue } from '../catalogue';
+import type { ServiceInstance } from '../selection';
+import { dataOf, existingPaths, recordGenerated } from './record';
+
+// The data of a service (zones, leases, hosts, its configuration) is on the shared directory while it runs, so that the next management
+// node answers as this one did, also after a power cut. Bind mounts keep the paths that the service, AppArmor and SELinux expect.
+
+/**
+ * Returns an attachment for each service directory that exists on this node. Those in `attached` are skipped without being accessed,
+ * because their storage may be dead.
+ */
+export function serviceAttachments(
+  services: readonly ServiceInstance[],
+  directory: string,
+  attached: readonly Attachment[] = [],
+): Attachment[] {
+  return withMountDetails(
+    allServiceAttachments(services, directory, attached).filter(({ path }) => existsSync(path)),
+    'bind',
+  );
+}
+
+/**
+ * Like serviceAttachments, but includes directories that do not exist. For a symbolic link, such as to a larger disk, the target is used.
+ */
+function allServiceAttachments(
+  services: readonly ServiceInstance[],
+  directory: string,
+  attached: readonly Attachment[],
+): Attachment[] {
+  const paths = services.flatMap(({ name }) => catalogue[name].data?.directories ?? []);
+  const others = attachmentsOf(directory, paths).filter(({ source }) => !attached.some((one) => one.source === source));
+  const places = others.map((one) =>
+    attachmentState(one) === 'attached' ? one : { ...one, path: resolveLinks(one.path) },
+  );
+  // A link may also lead into another of them, or to the shared directory itself.
+  const covered = [directory, ...attached.map(({ path }) => path)];
+  return places.filter(
+    ({ path }, at) =>
+      !isBelow(path, [...covered, ...places.slice(0, at).map((other) => other.path)]) &&
+      !places.some((other) => path.startsWith(`${other.path}/`)),
+  );
+}
+
+/**
+ * Returns the service directories that exist both on the shared directory and on this node. A removal copies them back with the data.
+ * @throws Failure `storage-*`.
+ */
+export async function sharedServiceDirectories(directory: string, deadline: Deadline): Promise<string[]> {
+  const paths = Object.values(catalogue).flatMap(({ data }) => existingPaths(data?.directories));
+  const places = await filterBySharedKind('directory', attachmentsOf(directory, paths), directory, deadline);
+  return places.map(({ path }) => path);
+}
+
+/** Returns the attachments whose source on the shared directory is of the given kind. */
+export async function filterBySharedKind(
+  kind: 'absent' | 'directory',
+  places: readonly Attachment[],
+  directory: string,
+  deadline: Deadline,
+): Promise<Attachment[]> {
+  if (places.length === 0) return [];
+  const request = { op: 'kinds', paths: places.map(({ source }) => source) } as const;
+  const { kinds } = await onStorage(directory, request, deadline, storageLimitMs);
+  return places.filter((_place, index) => kinds[index] === kind);
+}
+
+/**
+ * Copies the data of stopped services to the shared directory if they ran on the local disk, as under an earlier release. Directories in
+ * `attached` are already there. @throws Failure `storage-*`; system errors.
+ */
+export async function saveServiceDirectories(
+  services: readonly ServiceInstance[],
+  attached: readonly Attachment[],
+  roleState: RoleState,
+): Promise<void> {
+  const { directory, deadline } = roleState;
+  for (const service of services) {
+    const left = serviceAttachments([service], directory, attached);
+    for (const place of left) await copyIn(place, directory, deadline);
+    if (left.length > 0 && service.outdated === undefined) await recordGenerated(service, roleState);
+  }
+}
+
+/** Detaches the directories of services from the shared data. @throws Failure `path-busy`. */
+export async function detachServiceData(
+  services: readonly ServiceInstance[],
+  attached: readonly Attachment[],
+  directory: string | undefined,
+  deadline: Deadline,
+  log: Log,
+): Promise<void> {
+  const unknown = directory === undefined ? [] : allServiceAttachments(services, directory, attached);
+  const bound = [...attached, ...unknown].filter((one) => attachmentState(one) === 'attached');
+  await Promise.all(bound.map((one) => detach(one, deadline, log.warning)));
+}
+
+/**
+ * Backs up a service's configuration, which may have manual edits, before xCAT regenerates it. `attached` lists the attached service
+ * directories. Returns the backup's path on the shared directory, or undefined if there was nothing to back up. @throws Failure
+ * `storage-*`.
+ */
+export async function backUpConfiguration(
+  { name }: ServiceInstance,
+  attached: readonly Attachment[],
+  roleState: RoleState,
+): Promise<string | undefined> {
+  const { directory, deadline } = roleState;
+  const { directories = [], files = [], siteDirectories = [] } = (await dataOf(name, roleState)) ?? {};
+  const isOwn = ({ source }: Attachment) => directories.some((path) => source === `${directory}${path}`);
+  const own = attached.filter(isOwn).map(({ path }) => path);
+  const former = [
+    ...own,
+    ...existingPaths([...files, ...siteDirectories.filter((path) => !isBelow(path, own)).map((path) => `${path}/`)]),
+  ];
+  if (former.length === 0) return undefined;
+  const time = new Date().toISOString().replace(/[:.]/g, '-');
+  const kept = join(recordsDirectory(directory), 'kept', `${name}-${time}`);
+  const work = (...words: string[]) => runOnStorage(directory, words, deadline, kept);
+  await work('/bin/mkdir', '--parents', '--mode=0700', '--', kept);
+  // A chroot of dhcpd, as on SUSE, has /proc mounted in it.
+  await work('/bin/cp', '--archive', '--one-file-system', '--parents', '--', ...former, kept);
+  return kept;
+}
+
+export async function runOnStorage(
+  directory: string,
+  words: string[],
+  deadline: Deadline,
+  place = directory,
+): Promise<void> {
+  const { code, stderr } = await programOnStorage(directory, words, deadline, storageLimitMs);
+  if (code !== 0) throw new Failure('storage-error', `${place}: ${errorLine(stderr)}`);
+}

@@ -1,0 +1,131 @@
+import { existsSync } from 'node:fs';
+import { type Accounts, localAccounts } from '../../host/accounts';
+import { readLocalFile } from '../../host/files/local-file';
+import { isBelow } from '../../host/files/paths';
+import type { RoleState } from '../../role-state/role-state';
+import { readSavedSite } from '../../role-state/saved-site';
+import { readShared } from '../../xcat/manifest';
+import { catalogue, type ServiceName, serviceNames } from '../catalogue';
+import { type ConfiguredInterfaces, configuredInterfaces, interfacesHere } from '../dhcp/interface-names';
+import type { ServiceInstance } from '../selection';
+import type { ServiceData } from '../service';
+
+/** What is saved in the role state about the data of a service. */
+export interface ServiceDataRecord extends ConfiguredInterfaces {
+  /** The `configFlavour` that xCAT generated the configuration for. Undefined if it has not been generated yet. */
+  readonly madeFor?: string;
+  /** The UIDs and GIDs that own the files in the directories. */
+  readonly accounts?: Accounts;
+  /** The texts of single files, by path. */
+  readonly files?: Readonly<Record<string, string>>;
+}
+
+/** Returns a service's data paths, with the site table's overrides. @throws Failure `storage-*`. */
+export async function dataOf(name: ServiceName, roleState: RoleState): Promise<ServiceData | undefined> {
+  const { data, dataAt } = catalogue[name];
+  return data && { ...data, ...dataAt?.(await readSavedSite(roleState)) };
+}
+
+export async function readDataRecord(roleState: RoleState, name: ServiceName): Promise<ServiceDataRecord> {
+  return ((await roleState.read(`service-${name}`)) ?? {}) as ServiceDataRecord;
+}
+
+export async function writeDataRecord(
+  roleState: RoleState,
+  name: ServiceName,
+  before: ServiceDataRecord,
+  note: ServiceDataRecord,
+): Promise<void> {
+  if (JSON.stringify(before) !== JSON.stringify(note)) await roleState.write(`service-${name}`, note);
+}
+
+/** For a set-up that is rolled back. @throws Failure `storage-*`. */
+export async function dropDataRecords(roleState: RoleState): Promise<void> {
+  for (const name of serviceNames.filter((each) => catalogue[each].data)) await roleState.remove(`service-${name}`);
+}
+
+/** Returns the unit that xCAT generated a service's configuration for, if any. @throws Failure `storage-*`. */
+export async function configuredUnit(name: ServiceName, roleState: RoleState): Promise<string | undefined> {
+  return (await readDataRecord(roleState, name)).madeFor?.split(' ')[0];
+}
+
+/** Records the owners of the directories that the site table names, for a first start on another node. @throws Failure `storage-*`. */
+export async function recordInitialOwners(roleState: RoleState): Promise<void> {
+  for (const name of serviceNames) {
+    const data = await dataOf(name, roleState);
+    if (data?.siteDirectories?.length) await writeDataRecord(roleState, name, {}, { accounts: accountsOf(data) });
+  }
+}
+
+/**
+ * Records that a service has a configuration for this node. `edit` changes the saved texts of single files. @throws Failure `storage-*`.
+ */
+export async function recordGenerated(
+  service: ServiceInstance,
+  roleState: RoleState,
+  edit = (text: string): string => text,
+): Promise<void> {
+  const data = await dataOf(service.name, roleState);
+  if (!data) return;
+  const note = await readDataRecord(roleState, service.name);
+  const files = Object.fromEntries(Object.entries(filesOf(data)).map(([path, text]) => [path, edit(text)]));
+  const interfaces = await interfacesIn(files, data, roleState);
+  await writeDataRecord(roleState, service.name, note, {
+    madeFor: configFlavour(service),
+    ...interfaces,
+    accounts: accountsOf(data),
+    files,
+  });
+}
+
+/**
+ * Saves the individual configuration files of services whose configuration xCAT has generated. @throws Failure `storage-*`; system errors.
+ */
+export async function saveServiceFiles(names: readonly ServiceName[], roleState: RoleState): Promise<void> {
+  for (const name of names) {
+    const data = await dataOf(name, roleState);
+    if (!data || existingPaths(data.files).length === 0) continue;
+    const note = await readDataRecord(roleState, name);
+    // A file is empty for a moment while xCAT rewrites it.
+    const texts = Object.entries(filesOf(data)).map(([path, text]) => [path, text || (note.files?.[path] ?? '')]);
+    const files = Object.fromEntries(texts);
+    if (note.madeFor === undefined || JSON.stringify(files) === JSON.stringify(note.files)) continue;
+    await writeDataRecord(roleState, name, note, { ...note, ...(await interfacesIn(files, data, roleState)), files });
+  }
+}
+
+async function interfacesIn(
+  files: Readonly<Record<string, string>>,
+  data: ServiceData,
+  { directory, deadline }: RoleState,
+): Promise<ConfiguredInterfaces> {
+  const shared = await Promise.all(
+    existingPaths(sharedFiles(data)).map((path) => readShared(directory, path, deadline)),
+  );
+  return configuredInterfaces([...Object.values(files), ...shared.map((text) => text ?? '')], interfacesHere());
+}
+
+/** Identifies the daemon and directory layout that a configuration is for. It does not fit a node where these differ. */
+export function configFlavour({ name, units }: ServiceInstance): string {
+  return [units[0], existingPaths(catalogue[name].data?.directories)[0]].join(' ');
+}
+
+/** Returns the host-specific files that are in shared directories. */
+export function sharedFiles({ namesNode = [], directories, siteDirectories = [] }: ServiceData): string[] {
+  return namesNode.filter((path) => isBelow(path, [...directories, ...siteDirectories]));
+}
+
+export function existingPaths(paths: readonly string[] = []): string[] {
+  return paths.filter((path) => existsSync(path));
+}
+
+function filesOf({ files }: ServiceData): Record<string, string> {
+  return Object.fromEntries(existingPaths(files).map((path) => [path, readLocalFile(path) ?? '']));
+}
+
+export function accountsOf({ accounts }: ServiceData): Accounts {
+  const { users, groups } = localAccounts();
+  const among = (numbers: Readonly<Record<string, number>>) =>
+    Object.fromEntries(Object.entries(numbers).filter(([name]) => accounts.includes(name)));
+  return { users: among(users), groups: among(groups) };
+}

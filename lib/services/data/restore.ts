@@ -1,0 +1,209 @@
+import { chownSync, existsSync, mkdirSync } from 'node:fs';
+import { dirname } from 'node:path';
+import type { Accounts } from '../../host/accounts';
+import { replaceFile } from '../../host/files/atomic-file';
+import { readLocalFile } from '../../host/files/local-file';
+import { isBelow } from '../../host/files/paths';
+import { type Attachment, attach, attachmentState } from '../../host/storage/attachment';
+import { copyIn } from '../../host/storage/replacement';
+import { onStorage, programOnStorage } from '../../host/storage/storage';
+import { Failure } from '../../ocf/failure';
+import type { Log } from '../../ocf/log';
+import type { RoleState } from '../../role-state/role-state';
+import { attachmentsOf } from '../../xcat/layout';
+import { readShared, storageLimitMs } from '../../xcat/manifest';
+import { replaceServersInText } from '../../xcat/references/replace-servers';
+import { catalogue, type ServiceName } from '../catalogue';
+import { interfacesHere, renamingFor, withRenamedInterfaces } from '../dhcp/interface-names';
+import { running, updateState } from '../running';
+import type { ServiceInstance } from '../selection';
+import type { ServiceData } from '../service';
+import { filterBySharedKind, runOnStorage, serviceAttachments } from './directories';
+import {
+  afterMove,
+  discoveryFiles,
+  editShared,
+  type FormerHosts,
+  formerHostsFor,
+  noFormerHosts,
+} from './peer-addresses';
+import {
+  accountsOf,
+  configFlavour,
+  dataOf,
+  readDataRecord,
+  type ServiceDataRecord,
+  sharedFiles,
+  writeDataRecord,
+} from './record';
+
+/**
+ * Records and then attaches the data of the services that a resource is about to start. Returns the services whose configuration xCAT must
+ * generate, because it is missing or does not fit this node.
+ * @throws Failure `storage-*`, `bind`; system errors.
+ */
+export async function restoreServiceData(
+  resource: string,
+  services: readonly ServiceInstance[],
+  roleState: RoleState,
+  log: Log,
+): Promise<ServiceName[]> {
+  for (const { name, units } of services) {
+    // On a node where it has never run, there would be nothing to attach, and it would write to the node's own disk.
+    const missing = catalogue[name].data?.stateDirectories?.[units[0] ?? ''];
+    if (missing !== undefined) mkdirSync(missing, { recursive: true, mode: 0o755 });
+  }
+  const places = serviceAttachments(services, roleState.directory);
+  const isOther = ({ path }: Attachment) => !places.some((place) => place.path === path);
+  updateState(resource, ({ knowledge = [] }) => ({ knowledge: [...knowledge.filter(isOther), ...places] }));
+  const { master = '' } = running.recall(resource)?.site ?? {};
+  let asked: Promise<FormerHosts> | undefined;
+  const formerHosts = () => {
+    asked ??= formerHostsFor(master, roleState);
+    return asked;
+  };
+  const fits = await Promise.all(services.map((service) => restoreOne(service, master, formerHosts, roleState, log)));
+  return services.filter((_service, index) => !fits[index]).map(({ name }) => name);
+}
+
+async function restoreOne(
+  service: ServiceInstance,
+  master: string,
+  formerHosts: () => Promise<FormerHosts>,
+  roleState: RoleState,
+  log: Log,
+): Promise<boolean> {
+  const { directory, deadline } = roleState;
+  const { generator } = catalogue[service.name];
+  const data = await dataOf(service.name, roleState);
+  if (!data) return true;
+  const saved = await readDataRecord(roleState, service.name);
+  const places = serviceAttachments([service], directory).filter((place) => attachmentState(place) !== 'attached');
+  const absent = await filterBySharedKind('absent', places, directory, deadline);
+  for (const place of absent) await copyIn(place, directory, deadline);
+  const accounts = accountsOf(data);
+  const ofSite = await filterBySharedKind(
+    'directory',
+    attachmentsOf(directory, data.siteDirectories ?? []),
+    directory,
+    deadline,
+  );
+  const sources = [...places.filter((place) => !absent.includes(place)), ...ofSite].map(({ source }) => source);
+  if (sources.length > 0) await remapOwners(accounts, saved.accounts, sources, roleState, log);
+  const unflushed = places.filter(({ source }) => data.unflushed?.some((path) => source === `${directory}${path}`));
+  if (unflushed.length > 0) {
+    // If the file system or this node does not support chattr, a power cut may lose the last seconds of writes.
+    const words = ['/usr/bin/chattr', '-R', '+S', ...unflushed.map(({ source }) => source)];
+    await programOnStorage(directory, words, deadline, storageLimitMs).catch((error: unknown) => {
+      if (error instanceof Failure) throw error;
+    });
+  }
+  await Promise.all(places.map((place) => attach(place, 'bind', deadline)));
+  await createSiteDirectories(data, absent, accounts, roleState);
+  const isForHere = generator === undefined || saved.madeFor === configFlavour(service);
+  const fitting = isForHere ? await withOwnInterfaces(service.name, saved, data, roleState) : undefined;
+  const fits = fitting !== undefined;
+  const { namesNode = [] } = data;
+  const hosts = namesNode.length > 0 ? await formerHosts() : noFormerHosts;
+  const { servers } = hosts;
+  const shared = sharedFiles(data);
+  const texts = Object.entries(fitting?.files ?? {});
+  for (const [path, former] of texts) {
+    const text = afterMove(former, hosts, data);
+    if (shared.includes(path))
+      await onStorage(directory, { op: 'write', path: directory + path, text }, deadline, storageLimitMs);
+    else if (readLocalFile(path) !== text) await restoreFile(path, text, accounts);
+  }
+  for (const path of fits && servers.size > 0 ? shared : []) {
+    await editShared(`${directory}${path}`, (text) => afterMove(text, hosts, data), roleState);
+  }
+  // makedns does not create the directory of its configuration.
+  for (const path of data.files ?? [])
+    if (namesNode.includes(path)) mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
+  for (const path of await discoveryFiles(data, master, servers, roleState)) {
+    await editShared(path, (text) => replaceServersInText(text, servers), roleState);
+  }
+  const single = fitting?.files && { files: Object.fromEntries(texts.filter(([path]) => !shared.includes(path))) };
+  const note = fitting ?? saved;
+  await writeDataRecord(roleState, service.name, note, { ...note, ...single, accounts });
+  return fits;
+}
+
+/**
+ * Returns the record with the interfaces renamed to this node's in all affected texts, or undefined if they cannot be matched. The record
+ * is saved before any file is written, so that a killed start never renames twice.
+ */
+async function withOwnInterfaces(
+  name: ServiceName,
+  saved: ServiceDataRecord,
+  data: ServiceData,
+  roleState: RoleState,
+): Promise<ServiceDataRecord | undefined> {
+  const renaming = renamingFor(saved, interfacesHere());
+  if (!renaming) return undefined;
+  if (renaming.names.size + renaming.added.length === 0) return saved;
+  const { directory, deadline } = roleState;
+  const files: Record<string, string> = {};
+  for (const path of new Set([...Object.keys(saved.files ?? {}), ...sharedFiles(data)])) {
+    const text = saved.files?.[path] ?? (await readShared(directory, directory + path, deadline));
+    if (text !== null) files[path] = withRenamedInterfaces(text, renaming);
+  }
+  const renamed = { ...saved, ...renaming.result, files };
+  await writeDataRecord(roleState, name, saved, renamed);
+  return renamed;
+}
+
+/** Creates site directories that exist only on the other node, and so are missing from those `copied` from this node at the first start. */
+async function createSiteDirectories(
+  { siteDirectories = [] }: ServiceData,
+  copied: readonly Attachment[],
+  { groups }: Accounts,
+  { directory, deadline }: RoleState,
+): Promise<void> {
+  const inside = attachmentsOf(directory, siteDirectories).filter(({ source }) =>
+    isBelow(
+      source,
+      copied.map((one) => one.source),
+    ),
+  );
+  const [group = 0] = Object.values(groups);
+  for (const { source } of await filterBySharedKind('absent', inside, directory, deadline)) {
+    await runOnStorage(
+      directory,
+      ['/usr/bin/install', '--directory', `--group=${group}`, '--mode=0775', '--', source],
+      deadline,
+    );
+  }
+}
+
+/** A file that is new on this node gets the service's group, so that the service can read it. */
+async function restoreFile(path: string, text: string, { groups }: Accounts): Promise<void> {
+  const isNew = !existsSync(path);
+  if (isNew) mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
+  await replaceFile(path, text, 0o640);
+  const [group] = Object.values(groups);
+  if (isNew && group !== undefined) chownSync(path, 0, group);
+}
+
+/**
+ * Files store numeric UIDs and GIDs, and an account may have a different one on this node. Changes the owners while the service is stopped.
+ */
+async function remapOwners(
+  own: Accounts,
+  before: Accounts | undefined,
+  sources: readonly string[],
+  { directory, deadline }: RoleState,
+  log: Log,
+): Promise<void> {
+  for (const kind of ['users', 'groups'] as const) {
+    const sign = kind === 'users' ? '' : ':';
+    for (const [name, number] of Object.entries(own[kind])) {
+      const former = before?.[kind][name];
+      if (former === undefined || former === number) continue;
+      log.info(`${sources.join(', ')}: changing the owner from id ${former} to ${name} (${number} on this node)`);
+      const change = [`--from=${sign}${former}`, `${sign}${number}`];
+      const words = ['/bin/chown', '--recursive', '--no-dereference', ...change, '--', ...sources];
+      await runOnStorage(directory, words, deadline);
+    }
+  }
+}
