@@ -11,7 +11,6 @@ import { useSeparateProcessGroups } from '../host/programs/run';
 import { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
 import type { Cib } from '../pacemaker/cib';
-import { writeLastBackup } from '../shared-data/last-backup';
 import { readOwner } from '../shared-data/owner';
 import { type Fact, requiredValue, valueIfKnown } from '../site/fact';
 import type { Cluster } from '../site/facts/cluster';
@@ -21,7 +20,9 @@ import { siteQuestions } from '../site/site';
 import type { StepIo } from '../steps/step';
 import { attachedSet } from '../xcat/attached';
 import { standardPaths } from '../xcat/layout';
-import { isSetUp, type NodeRecord } from '../xcat/manifest';
+import { lastBackupFile } from '../xcat/records/last-backup';
+import { isSetUp } from '../xcat/records/local-set';
+import type { NodeRecord } from '../xcat/records/node-record';
 import { type BackupJob, saveContents } from './contents';
 import { beginBackup, deleteOldBackups, discardPartial, examineDestination, finishBackup } from './destination';
 import { type BackupIndex, backupName, type LeftOut, type SavedOptions, sealBackup } from './format';
@@ -105,7 +106,7 @@ async function backUpHere(request: BackupRequest, directory: string, site: Site,
     throw new Error(`no backup was made: ${running.stop.aborted ? 'interrupted' : messageOf(error)}`);
   }
   try {
-    if (attachedSet()) await writeLastBackup(directory, { created, node: about.node, path }, Deadline.in(lookMs));
+    if (attachedSet()) await lastBackupFile(directory).write({ created, node: about.node, path }, Deadline.in(lookMs));
     if (keep !== undefined) deleteOldBackups(path, keep);
   } catch (error) {
     running.warn(`the backup is complete, but: ${messageOf(error)}`);

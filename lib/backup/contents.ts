@@ -14,7 +14,7 @@ import { existsOnStorage } from '../steps/copy';
 import { readTable, readTableFile, type SiteTable } from '../xcat/client';
 import { readFileTables } from '../xcat/files/table-files';
 import { configurationDirectory, standardPaths } from '../xcat/layout';
-import { type Manifest, manifestPath } from '../xcat/manifest';
+import { type Manifest, manifestFile } from '../xcat/records/manifest';
 import type { TableRows } from '../xcat/references/rows';
 import type { BackupIndex, FileArchive, TreeArchive } from './format';
 import { type BackupTarget, saveSiteFiles } from './site-files';
@@ -69,7 +69,7 @@ export async function saveContents(saving: BackupJob): Promise<Pick<BackupIndex,
   // makedhcp and dhcpd replace their files, so retry if something changed. Leases may be appended at any time, so the last pass is accepted
   // anyway.
   for (let count = 0; count < filePasses; count++)
-    if ((await save('xcat.tar', [...own, manifestPath('/')], saving, excluded)) === undefined) break;
+    if ((await save('xcat.tar', [...own, manifestFile('/').path], saving, excluded)) === undefined) break;
   await saveZones(dns, saving);
   const changes = [await save('shares.tar', shares, saving)];
   if (withInstall) changes.push(await save('install.tar', install, saving));

@@ -5,7 +5,7 @@ import { jsonValue, withFields } from '../host/files/json';
 import { textLines } from '../host/files/text-file';
 import type { Versions } from '../site/facts/versions';
 import type { DatabaseEngine } from '../xcat/layout';
-import type { NodeRecord } from '../xcat/manifest';
+import type { NodeRecord } from '../xcat/records/node-record';
 
 // What a backup looks like on disk. docs/guide/backup.md describes it for administrators.
 

@@ -8,7 +8,7 @@ import { recallState } from '../readiness/cache';
 import { refreshReport, stateDirectory } from '../readiness/comparison/refresh';
 import { readDemands, readRequests, readVerdicts, staleSeconds, type Verdict } from '../readiness/messages';
 import { attachedSet } from '../xcat/attached';
-import { isSetUp } from '../xcat/manifest';
+import { isSetUp } from '../xcat/records/local-set';
 
 /** Seconds from the start of one test to the next. Including the waits for both nodes' timers, a fault is detected within five minutes. */
 const periodSeconds = { ready: 220, notReady: 100 };

@@ -9,7 +9,7 @@ import { requestedByParameters, serviceResources } from '../services/required/ro
 import { configuredSettings } from '../site/facts/settings';
 import { lockFile } from '../site/journal';
 import { attachedSet } from '../xcat/attached';
-import { isSetUp } from '../xcat/manifest';
+import { isSetUp } from '../xcat/records/local-set';
 
 /**
  * The ExecCondition of the DHCP server: exit code 1 makes systemd skip the start. Package upgrades start the server, and on Ubuntu so does

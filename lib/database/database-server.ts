@@ -7,7 +7,7 @@ import { unitError } from '../host/programs/unit-log';
 import { unitProcesses } from '../host/programs/unit-processes';
 import { disableAtBoot, killUnit, startUnit, stopUnit } from '../host/programs/units';
 import { ResourceMemory } from '../host/run-state';
-import { programOnStorage } from '../host/storage/storage';
+import { sharedStorage } from '../host/storage/storage';
 import { type Deadline, waitUntil } from '../ocf/deadline';
 import { Failure, messageOf } from '../ocf/failure';
 import {
@@ -19,7 +19,7 @@ import {
 } from '../xcat/attached';
 import { type DatabaseConnection, parseConnection, readCfgloc } from '../xcat/cfgloc';
 import { serverPathsOf } from '../xcat/database-servers';
-import { isSetUp, storageLimitMs } from '../xcat/manifest';
+import { isSetUp } from '../xcat/records/local-set';
 import type { Database, DatabaseContext, Degradation } from './database';
 import { failureOf, type QueryResult, querySiteTable, type Server, type ServerKind } from './server-kind';
 
@@ -99,7 +99,7 @@ async function chownData(
   // The trailing slash makes a symbolic link resolve to its target.
   const trees = [...shared.filter((path) => path !== top), top].map((path) => `${path}/`);
   const look = ['/usr/bin/stat', '--format=%u %g', '--', `${data}/`, ...trees];
-  const seen = await programOnStorage(data, look, deadline, storageLimitMs);
+  const seen = await sharedStorage(data, deadline).run(look);
   const owners = seen.stdout.split('\n').map((line) => line.split(' ').map(Number));
   // Files that belong to root are meant to, so id 0 is ignored.
   const former = (at: 0 | 1, own: number | undefined) =>
@@ -112,7 +112,7 @@ async function chownData(
     if (from === undefined) continue;
     log.info(`the data is owned by id ${from}, which is not ${account} on this node: changing its owner`);
     const command = ['/bin/chown', '--recursive', '--no-dereference', ...words(from), '--', ...trees];
-    const { code, stderr } = await programOnStorage(data, command, deadline, deadline.remaining());
+    const { code, stderr } = await sharedStorage(data, deadline, deadline.remaining()).run(command);
     if (code === 0) continue;
     throw new Failure(
       'db-owner',

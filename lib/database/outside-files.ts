@@ -1,13 +1,12 @@
 import { basename, dirname, join, resolve } from 'node:path';
 import { isBelow } from '../host/files/paths';
 import { errorLine } from '../host/programs/error-line';
-import { programOnStorage } from '../host/storage/storage';
+import { sharedStorage } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { cfglocFile } from '../xcat/cfgloc';
 import { type ServerEngine, serverPathsOf } from '../xcat/database-servers';
 import { configurationDirectory, type DatabaseEngine } from '../xcat/layout';
-import { readShared } from '../xcat/manifest';
 import { serverKinds } from './engines';
 import type { FileLocation } from './provision';
 import { provisionFor } from './provisions';
@@ -100,7 +99,9 @@ async function serverLocations(
 
 /** A cfgloc of the form `SQLite:/some/directory` makes xCAT keep its tables there. */
 async function sqliteDirectory(directory: string | undefined, deadline: Deadline): Promise<FileLocation[]> {
-  const text = await readShared(directory ?? configurationDirectory, join(directory ?? '/', cfglocFile), deadline);
+  const text = await sharedStorage(directory ?? configurationDirectory, deadline).read(
+    join(directory ?? '/', cfglocFile),
+  );
   const path = /^SQLite:(\/.*)/i.exec(text?.trim() ?? '')?.[1];
   return path === undefined ? [] : [{ what: `named in ${cfglocFile}`, path }];
 }
@@ -119,7 +120,7 @@ export async function linksBelow(
   const innodb = ['-name', '*.isl', '-printf', '%p\\0', '-exec', 'cat', '{}', ';', '-printf', '\\0'];
   const words = ['/usr/bin/find', ...trees.map((tree) => `${root}${tree}/`), ...symbolic, '-o', ...innodb];
   const place = directory ?? trees.join(', ');
-  const { stdout, stderr } = await programOnStorage(place, words, deadline, walkLimitMs);
+  const { stdout, stderr } = await sharedStorage(place, deadline, walkLimitMs).run(words);
   // A running server deletes files, and one that never ran may have no directory.
   const error = errorLine(stderr.replace(/^.*: No such file or directory$/gm, ''));
   if (error) throw new Failure('storage-error', `${place}: ${error}`);

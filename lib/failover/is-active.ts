@@ -1,7 +1,7 @@
 import { notAttached } from '../host/storage/attachment';
 import { attachedSet } from '../xcat/attached';
 import { configurationDirectory } from '../xcat/layout';
-import { isSetUp } from '../xcat/manifest';
+import { isSetUp } from '../xcat/records/local-set';
 
 /**
  * Implements `xcatha-failover --is-active`. Returns 0 if the shared data is attached and 1 on a passive node. If it cannot tell, it prints

@@ -14,7 +14,8 @@ import { claimantFor, readOwner } from '../shared-data/owner';
 import { Journal } from '../site/journal';
 import { runStage } from '../steps/runner';
 import { standardPaths } from '../xcat/layout';
-import { type NodeRecord, readManifest, readNodeRecord } from '../xcat/manifest';
+import { readManifest } from '../xcat/records/manifest';
+import { type NodeRecord, nodeRecordFile } from '../xcat/records/node-record';
 import { missingHere, refuseMissing } from './missing-services';
 import type { Direction, FailoverIo, FailoverOptions, FailoverPlan } from './plan';
 import { startSiteUnits, stopSiteUnits, unitsToChange } from './site-units';
@@ -154,7 +155,7 @@ async function recordedSetup(deadline: Deadline): Promise<RecordedSetup & { read
       ...withExtraVips(journal?.node, registered, registeredExtraVipParameters(cib)),
       units: registeredUnits(cib),
     };
-  const record = journal && (await readNodeRecord(journal.options.directory, journal.node, deadline));
+  const record = journal && (await nodeRecordFile(journal.options.directory, journal.node).read(deadline));
   if (!record) throw new Failure('not-set-up', 'this node has not been set up: run xcatha-setup on both nodes first');
   const manifest = await readManifest(record.directory, deadline);
   const shares = manifest?.paths.filter((path) => !standardPaths(manifest.database).includes(path));

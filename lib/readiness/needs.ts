@@ -14,13 +14,6 @@ import { nodeAttributes } from '../pacemaker/node-attributes';
 import { catalogue, type ServiceName } from '../services/catalogue';
 import { running } from '../services/running';
 import { tftpPort } from '../services/xcatd/service';
-import {
-  accountsShape,
-  addressShape,
-  interfacesShape,
-  ownersFields,
-  versionsFields,
-} from '../shared-data/record-shapes';
 import { namedInterfaces } from '../site/facts/node-differences';
 import type { Settings } from '../site/facts/settings';
 import { fileOwners, storageFacts } from '../site/facts/shared-directory';
@@ -29,8 +22,10 @@ import { databaseContext } from '../site/local-services';
 import { parseConnection, readCfgloc } from '../xcat/cfgloc';
 import { readTable, type SiteTable, serviceNodes } from '../xcat/client';
 import type { DatabaseEngine } from '../xcat/layout';
-import type { FileOwners, NamedInterfaces, OwnAddress } from '../xcat/manifest';
 import { modulesInUse } from '../xcat/perl-modules';
+import type { OwnAddress } from '../xcat/records/node-record';
+import type { FileOwners, NamedInterfaces } from '../xcat/records/origin';
+import { accountsShape, addressShape, interfacesShape, ownersFields, versionsFields } from '../xcat/records/shapes';
 import { cached } from './cache';
 import { portFields, readDemands, type ServicePort } from './messages';
 

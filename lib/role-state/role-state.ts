@@ -1,13 +1,12 @@
 import { join } from 'node:path';
 import { jsonValue } from '../host/files/json';
 import { requireSize } from '../host/files/local-file';
-import { onStorage } from '../host/storage/storage';
+import { sharedStorage, storageLimitMs } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
 import { Failure, messageOf } from '../ocf/failure';
 import { claimantFor, owns } from '../shared-data/owner';
 import { attachedSet } from '../xcat/attached';
 import { recordsDirectory } from '../xcat/layout';
-import { readShared, storageLimitMs } from '../xcat/manifest';
 
 /**
  * State of the management node outside xCAT's own data, such as /etc/hosts entries, root's ssh keys and the console server in use. It is
@@ -48,7 +47,7 @@ const slowestBytesPerMs = 1000;
 /** The role state on a shared directory that the caller owns. */
 export function roleStateIn(directory: string, deadline: Deadline): RoleState {
   const pathOf = (name: string) => join(roleStateDirectory(directory), `${name}.json`);
-  const textOf = (name: string) => readShared(directory, pathOf(name), deadline);
+  const textOf = (name: string) => sharedStorage(directory, deadline).read(pathOf(name));
   return {
     directory,
     deadline,
@@ -60,10 +59,10 @@ export function roleStateIn(directory: string, deadline: Deadline): RoleState {
       // Never replace the stored value by one that is too large to read back.
       requireSize(pathOf(name), bytes);
       const limitMs = storageLimitMs + Math.floor(bytes / slowestBytesPerMs);
-      await onStorage(directory, { op: 'write', path: pathOf(name), text }, deadline, limitMs);
+      await sharedStorage(directory, deadline, limitMs).write(pathOf(name), text);
     },
     async remove(name) {
-      await onStorage(directory, { op: 'remove', path: pathOf(name) }, deadline, storageLimitMs);
+      await sharedStorage(directory, deadline).remove(pathOf(name));
     },
   };
 }

@@ -6,9 +6,9 @@ import {
   restoreOwnFiles,
 } from '../host/files/file-override';
 import { readLocalFile } from '../host/files/local-file';
+import { sharedStorage } from '../host/storage/storage';
 import type { Log } from '../ocf/log';
 import { attachedSet, currentAttachments } from '../xcat/attached';
-import { readShared } from '../xcat/manifest';
 import type { RoleState } from './role-state';
 import { readSavedSite } from './saved-site';
 
@@ -115,7 +115,9 @@ async function authorizedKeyMatcher(roleState: RoleState): Promise<(pair: KeyPai
   const words = new Set<string>();
   // xcatconfig writes below /install unless told otherwise, whatever the site table says.
   for (const top of new Set(['/install', installDirectory])) {
-    const text = await readShared(attachedSet()?.directory ?? top, join(top, authorizedKeys), roleState.deadline);
+    const text = await sharedStorage(attachedSet()?.directory ?? top, roleState.deadline).read(
+      join(top, authorizedKeys),
+    );
     for (const word of text?.split(/\s+/) ?? []) words.add(word);
   }
   // Compare only the key data: the options, type and comment around it may differ.

@@ -5,11 +5,11 @@ import { replaceFile } from '../host/files/atomic-file';
 import { readLocalFile } from '../host/files/local-file';
 import { killProcess, parentOf, processStartTime } from '../host/programs/processes';
 import { unitProcesses } from '../host/programs/unit-processes';
+import { sharedStorage } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
 import type { RoleState } from '../role-state/role-state';
 import { make } from '../xcat/client';
 import { configurationDirectory } from '../xcat/layout';
-import { readShared } from '../xcat/manifest';
 import { isGeneratedByXcat, runBy, type Service } from './service';
 
 /** Written by makeconservercf. */
@@ -97,7 +97,7 @@ export async function consoleServerInUse(
   if (running) return running;
   const saved = roleState && (await savedConsoleServer(roleState));
   if (saved) return saved;
-  const lock = await readShared(configurationDirectory, consoleLock, deadline);
+  const lock = await sharedStorage(configurationDirectory, deadline).read(consoleLock);
   if (lock) return /^.*goconserver/.test(lock) ? 'goconserver' : 'conserver';
   if (isGeneratedByXcat(readLocalFile(goconserverFile))) return 'goconserver';
   return existsSync(conserverFile) ? 'conserver' : 'goconserver';

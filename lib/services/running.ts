@@ -9,7 +9,7 @@ import type { ActionContext } from '../ocf/agent';
 import { forgetSavedSite } from '../role-state/saved-site';
 import { attachedSet } from '../xcat/attached';
 import type { SiteTable } from '../xcat/client';
-import { readNodeRecord } from '../xcat/manifest';
+import { nodeRecordFile } from '../xcat/records/node-record';
 import type { ServiceName } from './catalogue';
 import type { RequestedServices, RequiredService, ServiceInstance } from './selection';
 
@@ -104,7 +104,7 @@ async function correctedMaster({ master }: SiteTable, { node, deadline }: Action
   const own = Object.values(networkInterfaces()).flatMap((nic) => nic?.map(({ address }) => address) ?? []);
   const directory = attachedSet()?.directory;
   if (master === '' || own.includes(master) || !node || !directory) return undefined;
-  const ip = (await readNodeRecord(directory, node, deadline))?.ip;
+  const ip = (await nodeRecordFile(directory, node).read(deadline))?.ip;
   return ip !== undefined && own.includes(ip) ? ip : undefined;
 }
 

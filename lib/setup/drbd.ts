@@ -47,7 +47,8 @@ import {
   sizeProblem,
   withReplacementHost,
 } from '../site/rules/drbd-admission';
-import { localSet, type Manifest } from '../xcat/manifest';
+import { localSet } from '../xcat/records/local-set';
+import type { Manifest } from '../xcat/records/manifest';
 
 // The preflight for --drbd: determines what it involves on this node, before anything is changed.
 

@@ -15,7 +15,7 @@ import { identityFinding, interfaceFinding, networkFinding, ownAddressBeside } f
 import { bootAddressFinding } from '../site/rules/vip';
 import type { ExtraVip, SetupContext } from '../steps/step';
 import { vipState, virtualAddressesHere } from '../vip/state';
-import type { NodeRecord } from '../xcat/manifest';
+import type { NodeRecord } from '../xcat/records/node-record';
 
 /** The facts about the node and the cluster against which the addresses are checked. */
 export interface ExtraVipFacts {

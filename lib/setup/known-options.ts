@@ -19,7 +19,8 @@ import { storageFacts } from '../site/facts/shared-directory';
 import { Journal } from '../site/journal';
 import { type Options, type OptionTexts, optionKey, optionTextsOf } from '../site/options';
 import { ownAddressBeside } from '../site/rules/extra-vips';
-import { isSetUp, type NodeRecord } from '../xcat/manifest';
+import { isSetUp } from '../xcat/records/local-set';
+import type { NodeRecord } from '../xcat/records/node-record';
 import { pairOptions, pendingTexts } from './pending-options';
 
 // Fills in the options that were not given from what the pair already has.

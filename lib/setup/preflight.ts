@@ -65,7 +65,7 @@ import { OwnerLease } from '../steps/owner-lease';
 import { isNewHost, type SetupContext } from '../steps/step';
 import { notInstalledReason } from '../xcat/installation';
 import { configuredAttachments, standardPaths } from '../xcat/layout';
-import type { OwnAddress } from '../xcat/manifest';
+import type { OwnAddress } from '../xcat/records/node-record';
 import { databasePassword } from './database-preflight';
 import { type DrbdSetup, emptyReplicaProblem, resolveDrbd, storageAfterFormat, waitsForDrbd, withDrbd } from './drbd';
 import { examineExtraVips } from './extra-vips';

@@ -12,7 +12,7 @@ import type { Reporter } from '../site/reporter';
 import { OwnerLease } from '../steps/owner-lease';
 import { checkPlan, performSteps, performUnjournaled, undoSteps } from '../steps/runner';
 import { type DiskContext, StepPlan } from '../steps/step';
-import { localSet } from '../xcat/manifest';
+import { localSet } from '../xcat/records/local-set';
 import { type DrbdSetup, nodesOf } from './drbd';
 import { drbd } from './steps/drbd';
 

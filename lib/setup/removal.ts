@@ -26,7 +26,7 @@ import { OwnerLease } from '../steps/owner-lease';
 import type { RemovalContext } from '../steps/step';
 import { currentAttachments } from '../xcat/attached';
 import { attachmentsOf, standardPaths } from '../xcat/layout';
-import type { Manifest } from '../xcat/manifest';
+import type { Manifest } from '../xcat/records/manifest';
 import { recordedExtraVips } from './extra-vips';
 
 const lookMs = 60_000;

@@ -2,7 +2,7 @@ import { loggerUnits } from '../host/programs/loggers';
 import { run } from '../host/programs/run';
 import { writersOf } from '../host/programs/writers';
 import { attachmentState, checkAttachable } from '../host/storage/attachment';
-import { onStorage } from '../host/storage/storage';
+import { sharedStorage } from '../host/storage/storage';
 import { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
 import { localPath } from '../site/facts/local-path';
@@ -10,7 +10,6 @@ import { accountDifferences, ownersCommand, parseOwners } from '../site/facts/no
 import { bootUnits, runningServices } from '../site/local-services';
 import type { SetupContext } from '../steps/step';
 import { shareAttachments } from '../xcat/layout';
-import { storageLimitMs } from '../xcat/manifest';
 
 // What would keep the site's own paths from working on this node, or lose writes while they are copied.
 
@@ -27,10 +26,10 @@ async function obstacles({ directory, shares, newShares, manifest, relayed }: Se
   const shared = shareAttachments(directory, manifest ? shares.filter((path) => !newShares.includes(path)) : []);
   const detached = shared.filter((attachment) => attachmentState(attachment) !== 'attached');
   if (detached.length === 0) return [];
-  const request = { op: 'kinds', paths: detached.map(({ source }) => source) } as const;
+  const sources = detached.map(({ source }) => source);
   const kinds = relayed
-    ? request.paths.map((path) => relayed.kinds[path])
-    : (await onStorage(directory, request, Deadline.in(lookMs), storageLimitMs)).kinds;
+    ? sources.map((path) => relayed.kinds[path])
+    : await sharedStorage(directory, Deadline.in(lookMs)).kinds(sources);
   return detached.flatMap((attachment, at) => {
     const { path, source } = attachment;
     try {

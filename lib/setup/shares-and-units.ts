@@ -19,7 +19,8 @@ import { unitRefusal } from '../site/rules/site-units';
 import { optionProblem } from '../site/share-and-unit-options';
 import type { Extras } from '../steps/step';
 import { type DatabaseEngine, shareAttachments, standardPaths } from '../xcat/layout';
-import type { Manifest, NodeRecord } from '../xcat/manifest';
+import type { Manifest } from '../xcat/records/manifest';
+import type { NodeRecord } from '../xcat/records/node-record';
 import type { DataMemo } from './steps/data';
 
 // The site's own paths and units (--share, --unit): what the pair has, and what this run adds.

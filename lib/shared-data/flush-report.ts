@@ -5,7 +5,7 @@ import { run } from '../host/programs/run';
 import { startInBackground } from '../host/programs/self';
 import { bootId, recall, remember } from '../host/run-state';
 import { mountOf, readMounts } from '../host/storage/mounts';
-import { onStorage, programOnStorage } from '../host/storage/storage';
+import { sharedStorage, storageLimitMs } from '../host/storage/storage';
 import { Deadline, waitUntil } from '../ocf/deadline';
 import { messageOf, succeeds } from '../ocf/failure';
 import type { Log } from '../ocf/log';
@@ -13,7 +13,6 @@ import { withdrawFencingRequest } from '../pacemaker/fencing/terminate';
 import { pacemakerRuns } from '../pacemaker/installation';
 import { attributeOf, deleteAttribute, nodeAttributes, setAttribute } from '../pacemaker/node-attributes';
 import { recordsDirectory } from '../xcat/layout';
-import { readShared, storageLimitMs } from '../xcat/manifest';
 
 // A stop succeeds on hung storage, since the storage may be gone for good. The node may then still have writes in its kernel, which NFS
 // sends when the server answers again, overwriting whatever another node has written by then. So a node that could not release the owner
@@ -142,7 +141,8 @@ export async function flushPendingWrites(directory: string, node: string): Promi
 /** Flushes the file system, and returns whether all writes have reached it. */
 async function flush(directory: string, { device }: UnreleasedStop): Promise<boolean> {
   const words = ['/bin/sync', '--file-system', directory];
-  const result = await programOnStorage(directory, words, Deadline.in(syncLimitMs), syncLimitMs).catch(() => undefined);
+  const storage = sharedStorage(directory, Deadline.in(syncLimitMs), syncLimitMs);
+  const result = await storage.run(words).catch(() => undefined);
   // No exit code means that the storage still hangs, or that the child was killed.
   if (typeof result?.code !== 'number') return false;
   if (result.code === 0 && mountOf(readMounts(), directory)?.device === device) return true;
@@ -152,12 +152,10 @@ async function flush(directory: string, { device }: UnreleasedStop): Promise<boo
 
 /** Returns false where the storage is not mounted. @throws Failure `storage-*`. */
 async function storeReport(directory: string, node: string): Promise<boolean> {
-  const deadline = Deadline.in(2 * storageLimitMs);
-  const paths = [recordsDirectory(directory)];
-  const { kinds } = await onStorage(directory, { op: 'kinds', paths }, deadline, storageLimitMs);
-  if (kinds[0] !== 'directory') return false;
-  const request = { op: 'write', path: reportPath(directory, node), text: ownReport(directory) } as const;
-  await onStorage(directory, request, deadline, storageLimitMs);
+  const storage = sharedStorage(directory, Deadline.in(2 * storageLimitMs));
+  const [kind] = await storage.kinds([recordsDirectory(directory)]);
+  if (kind !== 'directory') return false;
+  await storage.write(reportPath(directory, node), ownReport(directory));
   return true;
 }
 
@@ -175,7 +173,7 @@ export async function flushReportsOf(
 ): Promise<Record<'current' | 'stored', FlushReport | undefined>> {
   const [current, stored] = await Promise.all([
     attributeOf(node, nodeAttributes.flushed(directory), deadline),
-    readShared(directory, reportPath(directory, node), deadline),
+    sharedStorage(directory, deadline).read(reportPath(directory, node)),
   ]);
   return { current: parseReport(current ?? ''), stored: parseReport(stored ?? '') };
 }

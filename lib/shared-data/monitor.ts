@@ -2,7 +2,7 @@ import { uptimeSeconds } from '../host/clock';
 import { trimSlash } from '../host/files/paths';
 import { notAttached } from '../host/storage/attachment';
 import { replacementAt } from '../host/storage/replacement';
-import { onStorage } from '../host/storage/storage';
+import { sharedStorage } from '../host/storage/storage';
 import type { Outcome } from '../ocf/agent';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
@@ -35,9 +35,9 @@ const writtenLimitMs = 20_000;
 
 /** Tries to write to the storage, and returns "degraded" if it is full. @throws Failure `storage-*`. */
 export async function probeWrite(directory: string, deadline: Deadline): Promise<Outcome | undefined> {
-  const request = { op: 'probe', directory: recordsDirectory(directory) } as const;
+  const storage = sharedStorage(directory, deadline, writtenLimitMs);
   try {
-    await onStorage(directory, request, deadline, writtenLimitMs);
+    await storage.perform({ op: 'probe', directory: recordsDirectory(directory) });
     return undefined;
   } catch (error) {
     return fullOutcome(error);

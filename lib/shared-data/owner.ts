@@ -3,12 +3,11 @@ import { jsonValue } from '../host/files/json';
 import { staticHostname } from '../host/names/static-hostname';
 import { bootId } from '../host/run-state';
 import { isNetworkMount, mountOf, readMounts } from '../host/storage/mounts';
-import { onStorage, programOnStorage, waitsForLeasesOn } from '../host/storage/storage';
+import { type SharedStorage, sharedStorage, storageLimitMs, waitsForLeasesOn } from '../host/storage/storage';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 import { type DatabaseEngine, recordsDirectory } from '../xcat/layout';
-import { readShared, storageLimitMs } from '../xcat/manifest';
 import { heartbeatPath, type OwnerRecord, ownerRecordPath } from './owner-record';
 
 export type { OwnerRecord };
@@ -35,9 +34,8 @@ export async function owns(directory: string, me: Claimant, deadline: Deadline):
 
 /** The current record, or undefined when there is none (or none that can be read as one). @throws Failure `storage-*`. */
 export async function readOwner(directory: string, deadline: Deadline): Promise<OwnerRecord | undefined> {
-  const record = jsonValue(await readShared(directory, ownerRecordPath(directory), deadline)) as
-    | OwnerRecord
-    | undefined;
+  const text = await sharedStorage(directory, deadline).read(ownerRecordPath(directory));
+  const record = jsonValue(text) as OwnerRecord | undefined;
   return typeof record?.node === 'string' ? record : undefined; // writes are atomic, so a malformed record names no owner
 }
 
@@ -61,10 +59,10 @@ export async function takeOwnership(
   const { drawOnReserve } = await import('./reserve.js');
   await drawOnReserve(directory, database, deadline, log);
   // Writes must not wait for a lease to expire: the decision to take over would be out of date by then.
-  const soon = () => deadline.within(storageLimitMs);
+  const soon = () => sharedStorage(directory, deadline.within(storageLimitMs));
   // The file system's figures may not show that it is full, as under a quota.
   const write = async (path: string, text: string, lastResort?: () => Promise<void>) => {
-    const attempt = () => onStorage(directory, { op: 'write', path, text }, soon(), storageLimitMs);
+    const attempt = () => soon().write(path, text);
     await attempt().catch(async (error: unknown) => {
       if (!(error instanceof Failure && error.id === 'storage-full')) throw error;
       await drawOnReserve(directory, database, deadline, log, true);
@@ -73,9 +71,9 @@ export async function takeOwnership(
     });
   };
   // Write the new heartbeat before the owner record.
-  await write(heartbeatPath(directory, me.node), nextHeartbeat(), () => reuseHeartbeatFile(directory, me, soon()));
+  await write(heartbeatPath(directory, me.node), nextHeartbeat(), () => reuseHeartbeatFile(soon(), me));
   if (former && former.node !== me.node) {
-    await onStorage(directory, { op: 'remove', path: heartbeatPath(directory, former.node) }, soon(), storageLimitMs);
+    await soon().remove(heartbeatPath(directory, former.node));
   }
   const record: OwnerRecord = { ...me, claim: crypto.randomUUID(), since: uptimeSeconds(), state: 'held' };
   await write(ownerRecordPath(directory), JSON.stringify(record));
@@ -135,11 +133,12 @@ async function awaitFormerOwner(
 }
 
 /** Renames a former owner's heartbeat file to this node's, for a disk too full to create one. */
-async function reuseHeartbeatFile(directory: string, me: Claimant, deadline: Deadline): Promise<void> {
+async function reuseHeartbeatFile(storage: SharedStorage, me: Claimant): Promise<void> {
+  const { directory } = storage;
   const own = heartbeatPath(directory, me.node);
   const others = ['-maxdepth', '1', '-name', 'owner.alive.*', '!', '-path', own];
   const words = ['/usr/bin/find', recordsDirectory(directory), ...others, '-exec', 'mv', '--', '{}', own, ';'];
-  await programOnStorage(directory, words, deadline, storageLimitMs);
+  await storage.run(words);
 }
 
 function isFree(record: OwnerRecord, me: Claimant): boolean {
@@ -159,7 +158,8 @@ async function waitForSilence(
   deadline: Deadline,
   log: Log,
 ): Promise<OwnerRecord | undefined> {
-  const readSequence = ({ node }: OwnerRecord) => readShared(directory, heartbeatPath(directory, node), deadline);
+  const readSequence = ({ node }: OwnerRecord) =>
+    sharedStorage(directory, deadline).read(heartbeatPath(directory, node));
   const refuse = ({ node }: OwnerRecord, why: string) => {
     const advice = 'stop the management node or the set-up there first';
     return new Failure('owned', `${directory} is owned by node ${node}, ${why}; ${advice}`);
@@ -197,8 +197,8 @@ async function waitForSilence(
 export async function renewOwnership(directory: string, me: Claimant, deadline: Deadline): Promise<void> {
   // On network storage, closing the file waits until the server has written it, which may queue behind a copy or backup.
   const isFar = isNetworkMount(mountOf(readMounts(), directory));
-  const request = { op: 'overwrite', path: heartbeatPath(directory, me.node), text: nextHeartbeat() } as const;
-  const { found } = await onStorage(directory, request, deadline, isFar ? 3 * storageLimitMs : storageLimitMs);
+  const storage = sharedStorage(directory, deadline, isFar ? 3 * storageLimitMs : storageLimitMs);
+  const found = await storage.overwrite(heartbeatPath(directory, me.node), nextHeartbeat());
   if (!found) throw ownerLostFailure(directory, me, await readOwner(directory, deadline));
 }
 
@@ -232,11 +232,12 @@ export async function releaseOwnership(directory: string, me: Claimant, deadline
   if (record?.node !== me.node || record.state === 'released') return false;
   const path = ownerRecordPath(directory);
   const text = JSON.stringify({ ...record, state: 'released' });
+  const storage = sharedStorage(directory, deadline);
   try {
-    await onStorage(directory, { op: 'write', path, text }, deadline, storageLimitMs);
+    await storage.write(path, text);
   } catch (error) {
     // A missing record counts as released, and removing it needs no disk space.
-    await onStorage(directory, { op: 'remove', path }, deadline, storageLimitMs).catch(() => Promise.reject(error));
+    await storage.remove(path).catch(() => Promise.reject(error));
   }
   return true;
 }

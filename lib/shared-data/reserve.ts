@@ -1,11 +1,10 @@
 import { join } from 'node:path';
 import { localAccounts } from '../host/accounts';
 import { readMounts } from '../host/storage/mounts';
-import { mountBehindLinks, programOnStorage } from '../host/storage/storage';
+import { mountBehindLinks, sharedStorage } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
 import type { Log } from '../ocf/log';
 import { type DatabaseEngine, recordsDirectory } from '../xcat/layout';
-import { storageLimitMs } from '../xcat/manifest';
 
 // Room for a takeover on a full shared disk. A start writes the owner record and the configuration of services; a database server
 // writes its pid file, temporary tables and a segment of its log. The reserve is one file that holds blocks and many empty ones that
@@ -54,7 +53,7 @@ export function reserveDirectory(directory: string): string {
 
 /** Undefined if the directory holds no data set, or its file system reports no figures. @throws Failure `storage-hung`. */
 export async function measureSpace(directory: string, deadline: Deadline): Promise<DiskSpace | undefined> {
-  const ask = async (...words: string[]) => (await programOnStorage(directory, words, deadline, storageLimitMs)).stdout;
+  const ask = async (...words: string[]) => (await sharedStorage(directory, deadline).run(words)).stdout;
   const format = '--format=%S %b %f %a %c %d %T';
   const figures = /^(\d+) ([1-9]\d*) (\d+) (\d+) (\d+) (\d+) (.*)/.exec(
     await ask('/usr/bin/stat', '--file-system', format, '--', recordsDirectory(directory)),
@@ -165,7 +164,7 @@ export async function shareRootBlocks(directory: string, account: string, deadli
   if (gid === undefined || mountPoint === undefined) return;
   const words = ['mount', '-o', `remount,resgid=${gid}`, mountPoint];
   log.warning(`${directory} is full: ${account} may use the blocks reserved for root (${words.join(' ')})`);
-  const { code, stderr } = await programOnStorage(directory, words, deadline, workLimitMs);
+  const { code, stderr } = await sharedStorage(directory, deadline, workLimitMs).run(words);
   if (code !== 0) log.warning(`the remount failed: ${stderr.trim()}`);
 }
 
@@ -180,7 +179,7 @@ function toolsFor(directory: string, deadline: Deadline) {
     path: (name: string) => join(reserveDirectory(directory), name),
     work: async (...words: string[]): Promise<boolean> => {
       const bounded = ['/usr/bin/timeout', String(workSeconds), ...words];
-      return (await programOnStorage(directory, bounded, deadline, workLimitMs)).code === 0;
+      return (await sharedStorage(directory, deadline, workLimitMs).run(bounded)).code === 0;
     },
   };
 }

@@ -10,13 +10,14 @@ import {
   withMountDetails,
 } from '../host/storage/attachment';
 import { finishReplacements } from '../host/storage/replacement';
-import { onStorage } from '../host/storage/storage';
+import { sharedStorage } from '../host/storage/storage';
 import type { ActionContext } from '../ocf/agent';
 import type { Deadline } from '../ocf/deadline';
 import { Failure, messageOf } from '../ocf/failure';
 import { attachedBy, rememberAttached } from '../xcat/attached';
 import { configurationDirectory, type DatabaseEngine, standardPaths } from '../xcat/layout';
-import { addToManifest, localSet, type Manifest, readAnyManifest, storageLimitMs } from '../xcat/manifest';
+import { localSet } from '../xcat/records/local-set';
+import { addToManifest, type Manifest, manifestFile } from '../xcat/records/manifest';
 import { maintainReserve, measureSpace, needsRootBlocks, shareRootBlocks } from './reserve';
 import { detachPaths } from './stop';
 
@@ -24,7 +25,7 @@ import { detachPaths } from './stop';
 
 /** @throws Failure when the directory is not there, or holds no finished set, another set or another database. */
 export async function requireSet(directory: string, database: string, context: ActionContext): Promise<Manifest> {
-  const manifest = await readAnyManifest(directory, context.deadline);
+  const manifest = await manifestFile(directory).read(context.deadline);
   if (!manifest) {
     const advice = 'is it mounted? If the data is lost, run xcatha-setup restore';
     throw new Failure('no-manifest', `${directory} holds no xCAT data set; ${advice}`);
@@ -44,7 +45,9 @@ export async function requireSet(directory: string, database: string, context: A
 /** For a probe that finds the data attached: Pacemaker would adopt what a killed set-up has left. @throws Failure `no-manifest`. */
 export async function refuseAdoption(directory: string, context: ActionContext): Promise<void> {
   // The rest of the monitor judges the storage.
-  const manifest = await readAnyManifest(directory, context.deadline).catch(() => undefined);
+  const manifest = await manifestFile(directory)
+    .read(context.deadline)
+    .catch(() => undefined);
   if (manifest) refuseUnfinished(manifest, context);
 }
 
@@ -73,8 +76,7 @@ export async function selectPaths(
   deadline: Deadline,
 ): Promise<PathSelection> {
   await finishReplacements(directory, configured, deadline);
-  const request = { op: 'kinds', paths: configured.map(({ source }) => source) } as const;
-  const { kinds } = await onStorage(directory, request, deadline, storageLimitMs);
+  const kinds = await sharedStorage(directory, deadline).kinds(configured.map(({ source }) => source));
   const ofSet = [...standardPaths(manifest.database), ...manifest.paths];
   // An additional resource of this agent has no xCAT to keep running, so a missing path fails its start.
   const holdsXcat = configured.some(({ path }) => path === configurationDirectory);

@@ -1,4 +1,4 @@
-import { programOnStorage } from '../host/storage/storage';
+import { sharedStorage } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import type { Log } from '../ocf/log';
@@ -6,7 +6,6 @@ import { lastFenced, stateIfKnown } from '../pacemaker/fencing/node-state';
 import { requestFencing, withdrawFencingRequest } from '../pacemaker/fencing/terminate';
 import { pacemakerRuns } from '../pacemaker/installation';
 import { recordsDirectory } from '../xcat/layout';
-import { storageLimitMs } from '../xcat/manifest';
 import { flushReportsOf, reportsHanging } from './flush-report';
 import { heartbeatPath, type OwnerRecord, ownerRecordPath } from './owner-record';
 
@@ -47,7 +46,7 @@ export async function proofOwnerStopped(
  * file server sets timestamps by its own clock, so they are compared with one made now. Returns infinity if that fails.
  */
 async function lastKnownAlive(directory: string, { node }: OwnerRecord, deadline: Deadline): Promise<number> {
-  const onFiles = (...words: string[]) => programOnStorage(directory, words, deadline, storageLimitMs);
+  const onFiles = (...words: string[]) => sharedStorage(directory, deadline).run(words);
   const paths = [recordsDirectory(directory), ownerRecordPath(directory), heartbeatPath(directory, node)];
   const touched = await onFiles('/usr/bin/touch', '--no-create', '--', recordsDirectory(directory));
   const now = Date.now() / 1000;

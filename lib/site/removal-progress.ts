@@ -1,7 +1,7 @@
 import { removeFile, replaceFile } from '../host/files/atomic-file';
 import { readLocalFile } from '../host/files/local-file';
 import type { ServiceName } from '../services/catalogue';
-import { writeLocalSet } from '../xcat/manifest';
+import { writeLocalSet } from '../xcat/records/local-set';
 
 /** The progress of a removal, so that it can resume after being killed. */
 const progressFile = '/var/lib/xcatha/home.json';

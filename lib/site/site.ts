@@ -22,7 +22,6 @@ import { assumptions } from '../services/assumptions';
 import { runningDhcp } from '../services/dhcp/configuration';
 import { activePlacement } from '../services/dhcp/placement';
 import { sshState } from '../services/ssh';
-import { readLastBackup } from '../shared-data/last-backup';
 import { attachedSet } from '../xcat/attached';
 import { cfglocFile, parseCfgloc } from '../xcat/cfgloc';
 import { databaseInUse, type Row, readTable } from '../xcat/client';
@@ -31,7 +30,9 @@ import { missingFiles } from '../xcat/files/missing';
 import { readFileTables } from '../xcat/files/table-files';
 import { xcatInstallationProblems } from '../xcat/installation';
 import { type DatabaseEngine, standardPaths } from '../xcat/layout';
-import { readCopiedBack, localSet as readLocalSet } from '../xcat/manifest';
+import { lastBackupFile } from '../xcat/records/last-backup';
+import { localSet as readLocalSet } from '../xcat/records/local-set';
+import { copiedBackFile } from '../xcat/records/manifest';
 import { bootFilePaths, findBootFiles } from '../xcat/references/boot-files';
 import { type Answers, type Fact, fact, NotApplicable, once, requiredValue, valueIfKnown, valueOrSkip } from './fact';
 import { type Cluster, installedRelease, queryCluster } from './facts/cluster';
@@ -132,7 +133,7 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
     /** The data set that a removal has last copied back from the shared directory. */
     copiedBack: ofSetup(async ({ directory }) =>
       requiredValue(await storage()).kind === 'directory'
-        ? (await readCopiedBack(directory, deadline))?.set
+        ? (await copiedBackFile(directory).read(deadline))?.set
         : undefined,
     ),
     delegations: ofData((_, directory) => {
@@ -283,7 +284,9 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
     }),
     ssh: ofSetup(() => sshState(deadline)),
     dumps: fact(host.backupJobFiles),
-    lastBackup: ofData((_, directory) => (directory === undefined ? undefined : readLastBackup(directory, deadline))),
+    lastBackup: ofData((_, directory) =>
+      directory === undefined ? undefined : lastBackupFile(directory).read(deadline),
+    ),
     nfs: fact(async () => nfsFacts((await settings())?.attachments ?? [])),
     exportsWithoutFsid: fact(async () => host.exportsWithoutFsid((await settings())?.attachments ?? [])),
     pacemakerRelease: fact(() => installedRelease(deadline)),

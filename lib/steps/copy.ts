@@ -4,7 +4,7 @@ import { findProcesses, killProcess } from '../host/programs/processes';
 import { failureText, type RunOptions, run, runOk } from '../host/programs/run';
 import { bytesText } from '../host/storage/directory';
 import { lacksAttributes, type Mount, mountOf, readMounts } from '../host/storage/mounts';
-import { onStorage, pathBehindLinks } from '../host/storage/storage';
+import { pathBehindLinks, sharedStorage } from '../host/storage/storage';
 import {
   literalPattern,
   mountsBelow,
@@ -16,7 +16,6 @@ import {
 import { Deadline, waitUntil } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { recordsDirectory } from '../xcat/layout';
-import { storageLimitMs } from '../xcat/manifest';
 import type { StepIo } from './step';
 
 type CopyIo = Pick<StepIo, 'progress' | 'stop'>;
@@ -231,7 +230,7 @@ export async function moveTree(from: string, to: string): Promise<void> {
 
 /** Whether `place` exists in the shared directory. @throws Failure `storage-*`. */
 export async function existsOnStorage(directory: string, place: string): Promise<boolean> {
-  const { kinds } = await onStorage(directory, { op: 'kinds', paths: [place] }, Deadline.in(smallMs), storageLimitMs);
+  const kinds = await sharedStorage(directory, Deadline.in(smallMs)).kinds([place]);
   return kinds[0] !== 'absent';
 }
 

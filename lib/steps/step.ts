@@ -13,7 +13,9 @@ import type { SetupOptions } from '../site/options';
 import type { Reporter } from '../site/reporter';
 import type { InheritedOptions } from '../site/rules/agreement';
 import type { DatabaseEngine } from '../xcat/layout';
-import type { Manifest, NodeRecord, Origin, OwnAddress } from '../xcat/manifest';
+import type { Manifest } from '../xcat/records/manifest';
+import type { NodeRecord, OwnAddress } from '../xcat/records/node-record';
+import type { Origin } from '../xcat/records/origin';
 import type { OwnerLease } from './owner-lease';
 
 /** The result of a step's check. */

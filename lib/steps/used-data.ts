@@ -8,7 +8,7 @@ import { savedCib } from '../pacemaker/access';
 import { running } from '../services/running';
 import { type OwnerRecord, readOwner } from '../shared-data/owner';
 import type { Journal } from '../site/journal';
-import { type Manifest, readAnyManifest } from '../xcat/manifest';
+import { type Manifest, manifestFile } from '../xcat/records/manifest';
 
 // A rollback removes the data set that the run created. That is safe only until a management node has been started on it: after that it may
 // hold the only copy of someone's work. Earlier releases let Pacemaker start even an unfinished set.
@@ -20,7 +20,7 @@ export async function isDataUsed(journal: Journal): Promise<boolean> {
   if (!journal.entry('data')) return false;
   const { directory } = journal.options;
   const deadline = Deadline.in(limitMs);
-  const manifest = await readAnyManifest(directory, deadline);
+  const manifest = await manifestFile(directory).read(deadline);
   if (manifest?.set !== journal.set) return false;
   return journal.isDataUsed || !(await isOwnClaim(await readOwner(directory, deadline), manifest, journal));
 }

@@ -4,12 +4,12 @@ import { bootId, ResourceMemory } from '../host/run-state';
 import { type Attachment, notAttached } from '../host/storage/attachment';
 import { isNetworkMount, mountOf, readMounts } from '../host/storage/mounts';
 import { replacementAt } from '../host/storage/replacement';
-import { onStorage } from '../host/storage/storage';
+import { sharedStorage } from '../host/storage/storage';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 import { configurationDirectory } from './layout';
-import { localSet } from './manifest';
+import { localSet } from './records/local-set';
 
 const memory = new ResourceMemory<AttachedSet>('shareddata', 'xcat-shareddata', {
   boot: 'string',
@@ -114,7 +114,7 @@ export function attachedPlaces(): string[] {
 export async function sharedStorageAnswers(): Promise<boolean> {
   const questions = attachedSets().map(({ directory }) => {
     const limit = quickMs[isNetworkMount(mountOf(readMounts(), directory)) ? 'far' : 'near'];
-    return onStorage(directory, { op: 'kinds', paths: [directory] }, Deadline.in(limit), limit);
+    return sharedStorage(directory, Deadline.in(limit), limit).kinds([directory]);
   });
   return Promise.all(questions).then(
     () => true,

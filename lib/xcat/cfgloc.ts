@@ -1,9 +1,9 @@
 import { encodingProblem, textLines } from '../host/files/text-file';
+import { sharedStorage } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { databaseServers, type ServerEngine, serverEngines } from './database-servers';
 import { configurationDirectory, type DatabaseEngine } from './layout';
-import { readShared } from './manifest';
 
 /** The file that tells xCAT how to connect to its database. */
 export const cfglocFile = `${configurationDirectory}/cfgloc`;
@@ -111,5 +111,5 @@ export function engineOf(word: string): DatabaseLocation['engine'] {
 
 /** The text of xCAT's cfgloc on the data that is attached; null when there is none, which means SQLite. @throws Failure `storage-*`. */
 export function readCfgloc(deadline: Deadline): Promise<string | null> {
-  return readShared(configurationDirectory, cfglocFile, deadline);
+  return sharedStorage(configurationDirectory, deadline).read(cfglocFile);
 }

@@ -3,11 +3,10 @@ import { trimSlash } from '../host/files/paths';
 import { listenersAmong } from '../host/network/ports';
 import { findProcesses, processStartTime } from '../host/programs/processes';
 import { type CommandResult, failureCause, failureText, type RunOptions, run } from '../host/programs/run';
-import { onStorage, rememberStuckChild } from '../host/storage/storage';
+import { rememberStuckChild, sharedStorage, storageLimitMs } from '../host/storage/storage';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { attachedSet } from './attached';
-import { storageLimitMs } from './manifest';
 
 const commandLimitMs = 15_000;
 
@@ -19,8 +18,7 @@ const commandLimitMs = 15_000;
 export async function xcat(command: string, args: readonly string[], options: RunOptions): Promise<CommandResult> {
   const directory = attachedSet()?.directory;
   if (directory !== undefined) {
-    const request = { op: 'kinds', paths: [directory] } as const;
-    await onStorage(directory, request, options.deadline ?? Deadline.in(storageLimitMs), storageLimitMs);
+    await sharedStorage(directory, options.deadline ?? Deadline.in(storageLimitMs)).kinds([directory]);
   }
   const env = { ...clientEnvironment(), ...options.env };
   const result = await run(command, args, { timeoutMs: commandLimitMs, ...options, env });

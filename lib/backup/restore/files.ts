@@ -21,7 +21,8 @@ import {
 import { type SetupContext, type Step, StepPlan, type StepRun } from '../../steps/step';
 import { attachedSet } from '../../xcat/attached';
 import { recordsDirectory } from '../../xcat/layout';
-import { manifestPath, nodeRecordPath, writeManifest, writeNodeRecord } from '../../xcat/manifest';
+import { manifestFile } from '../../xcat/records/manifest';
+import { nodeRecordFile } from '../../xcat/records/node-record';
 import { renewBootFiles } from './boot-files';
 import { type Restore, restoredPaths } from './source';
 
@@ -99,7 +100,7 @@ export const restoreFiles: Step<FilesMemo> = {
     return StepPlan.todo(
       ...plan,
       ...(restore.backup?.files.includes('boot.tar') ? [`extract boot.tar: ${bootArchiveText(restore)}`] : []),
-      ...records.map((record) => `write ${nodeRecordPath(directory, record.node)}`),
+      ...records.map((record) => `write ${nodeRecordFile(directory, record.node).path}`),
       `write ${directory}/.xcatha/manifest.json`,
     );
   },
@@ -127,10 +128,11 @@ export const restoreFiles: Step<FilesMemo> = {
     const copied = localPathsContext(context).attachments.map(({ path }) => path);
     await renewBootFiles(restore, { directory, copied, xcatVersion: context.versions.xcatVersion }, work);
     await removeStaging(staging);
-    for (const record of restore.records) await writeNodeRecord(directory, record, Deadline.in(smallMs));
+    for (const record of restore.records)
+      await nodeRecordFile(directory, record.node).write(record, Deadline.in(smallMs));
     progress('flushing to the storage');
     await flushStorage(directory);
-    await writeManifest(directory, { ...manifestOf(context), unfinishedOn: node }, Deadline.in(smallMs));
+    await manifestFile(directory).write({ ...manifestOf(context), unfinishedOn: node }, Deadline.in(smallMs));
   },
 
   /** Deleting is safe: no management node has used these files, and the backup still has them. */
@@ -202,7 +204,7 @@ export const guardedFiles: typeof restoreFiles = {
     const { directory, node, placed } = work.memo;
     if (!(await isOwnData({ directory, node, moved: placed }))) return;
     // Remove the manifest first, so that nothing starts on the partial data that a killed rollback leaves.
-    await removeRecord(manifestPath(directory));
+    await removeRecord(manifestFile(directory).path);
     const wasAttached = (await readOwner(directory, Deadline.in(limitMs)))?.byCluster;
     if (wasAttached && !attachedSet()) await setAside(directory, placed, work.warn);
     await restoreFiles.undo?.(work);

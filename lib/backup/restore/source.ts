@@ -2,7 +2,7 @@ import { readdirSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { attempt, messageOf } from '../../ocf/failure';
 import { Refusal } from '../../site/refusal';
-import type { NodeRecord } from '../../xcat/manifest';
+import type { NodeRecord } from '../../xcat/records/node-record';
 import { type BackupIndex, backupsIn, isBackup, readIndex, verifyBackup } from '../format';
 import { CsvScan } from './csv-scan';
 

@@ -18,7 +18,6 @@ import { localTime, localTimeOf } from '../../pacemaker/time';
 import { verdictQuestions } from '../../readiness/check';
 import { retryUnderWay } from '../../services/actions/with-retries';
 import { packagesText } from '../../services/required/required-services';
-import { readLastBackup } from '../../shared-data/last-backup';
 import { answersTo, fact, once, valueIfKnown } from '../../site/fact';
 import type { Cluster } from '../../site/facts/cluster';
 import { type Finding, mergeFindings } from '../../site/finding';
@@ -42,6 +41,7 @@ import {
 } from '../../site/rules/takeover-obstacles';
 import { startObstacles, unfinishedData } from '../../site/rules/unfinished-data';
 import { isGroupInTransition, isMountedElsewhere, siteQuestions } from '../../site/site';
+import { lastBackupFile } from '../../xcat/records/last-backup';
 import { lastMove, withoutDns } from './last-move';
 
 /** The overall timeout for gathering the status. */
@@ -98,7 +98,11 @@ export async function statusFacts() {
     isRetryTimerActive: fact(() => isTriggerActive('xcatha-retry.timer', Deadline.in(statusMs))),
     lastBackup: once(async () => {
       const directory = valueIfKnown(await storage())?.manifest && (await registered())?.directory;
-      return directory ? readLastBackup(directory, Deadline.in(backupRecordMs)).catch(() => undefined) : undefined;
+      return directory
+        ? lastBackupFile(directory)
+            .read(Deadline.in(backupRecordMs))
+            .catch(() => undefined)
+        : undefined;
     }),
     /** The cluster's log on this node. */
     log: once(async () => {

@@ -3,14 +3,13 @@ import { withSecretFile } from '../../host/files/secret-file';
 import { type CommandResult, isInstalled, type RunOptions, run } from '../../host/programs/run';
 import { runningUnits } from '../../host/programs/unit-processes';
 import { installedUnit } from '../../host/programs/units';
-import { onStorage } from '../../host/storage/storage';
+import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/return-codes';
 import type { DatabaseConnection } from '../../xcat/cfgloc';
 import { databaseServers, serverPathsOf } from '../../xcat/database-servers';
 import { type UnitNames, unitNames } from '../../xcat/distribution';
-import { storageLimitMs } from '../../xcat/manifest';
 import type { DatabaseContext } from '../database';
 import type { Server, ServerKind } from '../server-kind';
 
@@ -68,7 +67,7 @@ async function find(_connection: DatabaseConnection, context: DatabaseContext): 
 /** Requires a server at least as new as the data. It can upgrade older data, but must never open that of a newer version. */
 async function requireFittingVersion({ data }: Server, context: DatabaseContext): Promise<void> {
   const { deadline } = context;
-  const { kinds } = await onStorage(data, { op: 'kinds', paths: [join(data, 'mysql')] }, deadline, storageLimitMs);
+  const kinds = await sharedStorage(data, deadline).kinds([join(data, 'mysql')]);
   if (kinds[0] !== 'directory') {
     throw new Failure(
       'db-no-data',
@@ -105,7 +104,7 @@ type Version = readonly [major: number, minor: number];
 /** Returns the version that mariadb-upgrade recorded in the data directory, under the file's current or former name. */
 async function versionOfData(data: string, { deadline }: DatabaseContext): Promise<Version | undefined> {
   for (const name of ['mariadb_upgrade_info', 'mysql_upgrade_info']) {
-    const { text } = await onStorage(data, { op: 'read', path: join(data, name) }, deadline, storageLimitMs);
+    const text = await sharedStorage(data, deadline).read(join(data, name));
     const version = versionIn(text ?? '');
     if (version) return version;
   }

@@ -4,11 +4,10 @@ import { namesIn } from '../../host/files/local-file';
 import { trimSlash } from '../../host/files/paths';
 import { isInstalled, run } from '../../host/programs/run';
 import { unitProcesses } from '../../host/programs/unit-processes';
-import { programOnStorage } from '../../host/storage/storage';
+import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { databaseServers, serverPathsOf } from '../../xcat/database-servers';
-import { storageLimitMs } from '../../xcat/manifest';
 import type { Server } from '../server-kind';
 
 // PostgreSQL on distributions with RPM: the distribution's own package, and those of the PostgreSQL project (PGDG). Several versions of
@@ -99,7 +98,7 @@ function lastUsed([last, ...older]: readonly Initialized[]): Initialized | undef
 /** The PGDG units whose usual data directory exists, installed on this node or not. */
 async function unitsWithData(directory: string, deadline: Deadline): Promise<string[]> {
   const home = `${directory}${serverPathsOf('postgresql').shared[0]}`;
-  const { stdout } = await programOnStorage(home, ['/bin/ls', '-1', '--', `${home}/`], deadline, storageLimitMs);
+  const { stdout } = await sharedStorage(home, deadline).run(['/bin/ls', '-1', '--', `${home}/`]);
   return stdout.split('\n').flatMap((name) => (/^\d[\d.]*$/.test(name) ? [`${distributionUnit}-${name}`] : []));
 }
 
@@ -107,7 +106,7 @@ async function initialized(server: Server, directory: string, deadline: Deadline
   const data = `${directory}${server.data}`;
   const outputOf = async (words: readonly string[], ...files: string[]) => {
     const paths = files.map((file) => join(data, file));
-    return (await programOnStorage(data, [...words, '--', ...paths], deadline, storageLimitMs)).stdout;
+    return (await sharedStorage(data, deadline).run([...words, '--', ...paths])).stdout;
   };
   const times = await outputOf(['/usr/bin/stat', '--format=%.3Y %n'], 'global/pg_control', 'postmaster.pid');
   const written = /^([\d.]+) .*pg_control$/m.exec(times)?.[1];

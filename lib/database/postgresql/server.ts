@@ -5,13 +5,12 @@ import { errorLine } from '../../host/programs/error-line';
 import { identify } from '../../host/programs/processes';
 import { type CommandResult, run } from '../../host/programs/run';
 import { runningUnits } from '../../host/programs/unit-processes';
-import { onStorage, programOnStorage } from '../../host/storage/storage';
+import { sharedStorage, storageLimitMs } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/return-codes';
 import { cfglocFile, type DatabaseConnection, parseConnection } from '../../xcat/cfgloc';
 import { databaseServers, serverPathsOf } from '../../xcat/database-servers';
-import { readShared, storageLimitMs } from '../../xcat/manifest';
 import type { DatabaseContext } from '../database';
 import type { Server, ServerKind } from '../server-kind';
 import { chooseServer, pgdgProgram, pgdgVersionOf, psqlProgram, serverOf, serverUnits } from './installed-servers';
@@ -74,13 +73,13 @@ function bootUnits(unit?: string): string[] {
 
 async function dataBelow(directory: string, deadline: Deadline): Promise<Server[]> {
   if (!hasClusters()) {
-    const cfgloc = await readShared(directory, `${directory}${cfglocFile}`, deadline);
+    const cfgloc = await sharedStorage(directory, deadline).read(`${directory}${cfglocFile}`);
     const { unit, data } = await chooseServer(parseConnection(cfgloc ?? '').port, deadline, directory);
     return [{ unit, data: `${directory}${data}` }];
   }
   const top = `${directory}${serverPathsOf('postgresql').shared[0]}`;
   const words = ['/usr/bin/find', top, '-mindepth', '3', '-maxdepth', '3', '-name', 'PG_VERSION'];
-  const found = await programOnStorage(directory, words, deadline, storageLimitMs);
+  const found = await sharedStorage(directory, deadline).run(words);
   return found.stdout.split('\n').flatMap((file) => {
     const [, version, name] = /\/([\d.]+)\/([^/]+)\/PG_VERSION$/.exec(file) ?? [];
     return version ? [{ unit: `${template}@${version}-${name}`, data: `${top}/${version}/${name}` }] : [];
@@ -92,7 +91,7 @@ async function findCluster({ port }: DatabaseConnection, { unit, deadline }: Dat
   const program = '/usr/bin/pg_lsclusters';
   if (!existsSync(program))
     throw new Failure('db-no-server', 'PostgreSQL is not installed on this node', ReturnCode.installed);
-  const answer = await programOnStorage('/etc/postgresql', [program, '--no-header'], deadline, storageLimitMs * 2);
+  const answer = await sharedStorage('/etc/postgresql', deadline, storageLimitMs * 2).run([program, '--no-header']);
   const clusters = answer.stdout.split('\n').map((line) => line.trim().split(/\s+/));
   const found = clusters.find(([version, name, itsPort]) =>
     unit === undefined ? itsPort === String(port) : unit === `${template}@${version}-${name}`,
@@ -126,7 +125,7 @@ async function version(context: DatabaseContext, expected?: string): Promise<str
 /** PostgreSQL of one major version cannot work on the data of another. */
 async function requireFittingVersion({ unit, data }: Server, context: DatabaseContext): Promise<void> {
   const file = join(data, 'PG_VERSION');
-  const { text } = await onStorage(data, { op: 'read', path: file }, context.deadline, storageLimitMs);
+  const text = await sharedStorage(data, context.deadline).read(file);
   if (text === null) {
     throw new Failure(
       'db-no-data',
@@ -148,10 +147,12 @@ async function requireFittingVersion({ unit, data }: Server, context: DatabaseCo
 /** Returns the end of the newest file of the logging collector, which writes one for each day of the week. */
 async function ownLog({ data }: Server, deadline: Deadline): Promise<string> {
   const onData = (...words: string[]) =>
-    programOnStorage(data, words, deadline, storageLimitMs).then(
-      ({ stdout }) => stdout,
-      () => '',
-    );
+    sharedStorage(data, deadline)
+      .run(words)
+      .then(
+        ({ stdout }) => stdout,
+        () => '',
+      );
   const [newest] = (await onData('/bin/ls', '-t', join(data, 'log'))).split('\n');
   return newest ? onData('/usr/bin/tail', '--lines=20', join(data, 'log', newest)) : '';
 }
@@ -177,11 +178,11 @@ async function installedVersion(unit: string, { deadline }: DatabaseContext): Pr
  */
 async function removeStaleFiles({ data }: Server, { deadline, log }: DatabaseContext): Promise<void> {
   const path = join(data, 'postmaster.pid');
-  const { text } = await onStorage(data, { op: 'read', path }, deadline, storageLimitMs);
+  const text = await sharedStorage(data, deadline).read(path);
   const pid = Number(text?.split('\n')[0]);
   if (!(pid > 0) || identify(pid) === undefined) return;
   log.info(`${path} names process ${pid}, which is not PostgreSQL's (a crash left it): removing it`);
-  await onStorage(data, { op: 'remove', path }, deadline, storageLimitMs);
+  await sharedStorage(data, deadline).remove(path);
 }
 
 /** Runs a read-only query over xCAT's connection, with a timeout. */

@@ -1,10 +1,9 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorLine } from '../../host/programs/error-line';
-import { onStorage, programOnStorage } from '../../host/storage/storage';
+import { sharedStorage } from '../../host/storage/storage';
 import { Failure } from '../../ocf/failure';
 import { configurationDirectory } from '../../xcat/layout';
-import { storageLimitMs } from '../../xcat/manifest';
 import type { Database, DatabaseContext, Degradation } from '../database';
 
 /** The tables that xcatd cannot start without, one file each. */
@@ -46,8 +45,7 @@ export const sqlite: Database = {
 };
 
 async function requireTables({ deadline }: DatabaseContext): Promise<void> {
-  const request = { op: 'kinds', paths: tableFiles } as const;
-  const { kinds } = await onStorage(configurationDirectory, request, deadline, storageLimitMs);
+  const kinds = await sharedStorage(configurationDirectory, deadline).kinds(tableFiles);
   const missing = tableFiles.filter((_file, index) => kinds[index] !== 'file');
   if (missing.length === 0) return;
   throw new Failure('sqlite-tables', `xCAT's table ${missing.join(', ')} is not there; is the right data attached?`);
@@ -70,7 +68,7 @@ async function checkIntegrity(
     const words = [program, ...flags, '-cmd', `.timeout ${Math.floor(statementTimeoutMs * 0.8)}`, file];
     const query = [...words, 'PRAGMA quick_check(1)'];
     // sqlite3 may wait for the lock twice, for the schema and for the check. A busy table must not be taken for hung storage.
-    const result = await programOnStorage(configurationDirectory, query, deadline, 2 * statementTimeoutMs + 2000);
+    const result = await sharedStorage(configurationDirectory, deadline, 2 * statementTimeoutMs + 2000).run(query);
     if (result.code === 0 && result.stdout.trim() === 'ok') return undefined;
     const said = errorLine(result.stderr, result.stdout);
     if (/database is locked|database is busy/i.test(said)) {

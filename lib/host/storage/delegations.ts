@@ -1,6 +1,6 @@
 import type { Deadline } from '../../ocf/deadline';
 import { leaseSeconds } from './nfs-statistics';
-import { nfs4MountOf, onStorage, programOnStorage, waitsForLeasesOn } from './storage';
+import { nfs4MountOf, sharedStorage, waitsForLeasesOn } from './storage';
 
 // A daemon that hits a dead node's delegation or lock (delays.ts) times out and appears broken. So the start action accesses the files
 // first and does the waiting. Both functions do nothing outside a start, or on storage other than NFSv4.
@@ -23,7 +23,7 @@ export async function recallDelegations(places: readonly string[], deadline: Dea
   const paths = places.filter(waitsForLeasesOn);
   if (paths[0] === undefined) return false;
   const began = performance.now();
-  await onStorage(paths[0], { op: 'recall', paths }, deadline, recallMs);
+  await sharedStorage(paths[0], deadline, recallMs).perform({ op: 'recall', paths });
   return performance.now() - began > recallMs;
 }
 
@@ -37,5 +37,5 @@ export async function awaitDatabaseFiles(directory: string, deadline: Deadline):
   await recallDelegations([directory], deadline);
   const lock = ['/usr/bin/perl', '-e', lockEach, String(leaseSeconds(mount) + lockRetrySeconds)];
   const words = ['/usr/bin/find', `${directory}/`, '-maxdepth', '1', '-type', 'f', '-exec', ...lock, '{}', '+'];
-  await programOnStorage(directory, words, deadline, recallMs);
+  await sharedStorage(directory, deadline, recallMs).run(words);
 }

@@ -5,7 +5,7 @@ import { syncDirectory } from '../files/atomic-file';
 import { freeName, isThere, successorPath } from '../files/paths';
 import { errorLine } from '../programs/error-line';
 import { type Attachment, asidePath } from './attachment';
-import { onStorage, programOnStorage } from './storage';
+import { sharedStorage } from './storage';
 
 // Content that has replaced a link of ours: `xcatconfig -c`, a package or an administrator has removed the link and made a directory
 // there. It is newer than the shared data, and must not be lost.
@@ -80,7 +80,7 @@ export async function adoptReplacement(attachment: Attachment, directory: string
 export async function copyIn({ path, source }: Attachment, directory: string, deadline: Deadline): Promise<void> {
   const incoming = `${source}.xcatha-incoming`;
   const step = async (...words: string[]) => {
-    const { code, stderr } = await programOnStorage(directory, words, deadline, copyMs);
+    const { code, stderr } = await sharedStorage(directory, deadline, copyMs).run(words);
     if (code !== 0) throw new Error(errorLine(stderr) || `${words[0]} ended with ${code}`);
   };
   await step('rm', '--recursive', '--force', '--one-file-system', '--', incoming); // an incomplete earlier copy
@@ -88,7 +88,7 @@ export async function copyIn({ path, source }: Attachment, directory: string, de
   // A chroot of dhcpd, as on SUSE, may have /proc mounted in it.
   await step('cp', '--archive', '--one-file-system', '--no-target-directory', '--', path, incoming);
   await step('sync', '--file-system', incoming);
-  await onStorage(directory, { op: 'replace', path: source, by: incoming }, deadline, copyMs);
+  await sharedStorage(directory, deadline, copyMs).perform({ op: 'replace', path: source, by: incoming });
 }
 
 /** Finishes an `adoptReplacement` that was killed on any node after its copy was complete. @throws Failure `storage-*`. */
@@ -98,8 +98,9 @@ export async function finishReplacements(
   deadline: Deadline,
 ): Promise<void> {
   const paths = attachments.map(({ source }) => successorPath(source));
-  const { kinds } = await onStorage(directory, { op: 'kinds', paths }, deadline, copyMs);
+  const kinds = await sharedStorage(directory, deadline, copyMs).kinds(paths);
   for (const [index, { source }] of attachments.entries()) {
-    if (kinds[index] !== 'absent') await onStorage(directory, { op: 'replace', path: source }, deadline, copyMs);
+    if (kinds[index] !== 'absent')
+      await sharedStorage(directory, deadline, copyMs).perform({ op: 'replace', path: source });
   }
 }

@@ -15,13 +15,9 @@ import type { ChildRequest } from './storage-child';
 
 /** What is asked of shared storage. */
 type StorageRequest =
-  /** The text of a file, null when there is none. */
   | { readonly op: 'read'; readonly path: string }
-  /** What each path is; links are followed. */
   | { readonly op: 'kinds'; readonly paths: readonly string[] }
-  /** Overwrites the beginning of an existing file, for frequent writes. It is not atomic, and durable only with `sync`. */
   | { readonly op: 'overwrite'; readonly path: string; readonly text: string; readonly sync?: boolean }
-  /** Removes a file, if it exists. */
   | { readonly op: 'remove'; readonly path: string }
   | ChildRequest;
 
@@ -36,42 +32,74 @@ interface Answers {
 
 type StorageAnswer<Op extends string> = Op extends keyof Answers ? Answers[Op] : object;
 
+/** The time limit for one small read or write on the shared directory, in ms. */
+export const storageLimitMs = 5000;
+
 /**
- * Performs a request on a shared directory; all access goes through here. Dead storage blocks a process for ever, even against SIGKILL, so
- * a child process does the work and is abandoned after a timeout. While that child hangs, the storage counts as hung and no second child is
- * started.
+ * A shared directory; all access goes through here. Dead storage blocks a process for ever, even against SIGKILL, so a child process does
+ * the work and is abandoned after a timeout. While that child hangs, the storage counts as hung and no second child is started.
  *
- * @throws Failure `storage-hung` on a timeout, `storage-delayed` if a responsive NFSv4 server delays this request, `storage-full` if there
- * is no space, `storage-error` for any other system error.
+ * Each operation throws Failure `storage-hung` on a timeout, and `storage-delayed` if a responsive NFSv4 server delays it. All but `run`
+ * throw `storage-full` if there is no space, and `storage-error` for any other system error.
  */
-export async function onStorage<R extends StorageRequest>(
-  directory: string,
-  request: R,
-  deadline: Deadline,
-  limitMs: number,
-): Promise<StorageAnswer<R['op']>> {
-  const limit = waitsForLeasesOn(directory) ? deadline.remaining() : deadline.limit(limitMs);
-  const tool = toolFor(request, limit);
-  const subject = 'path' in request ? request.path : 'paths' in request ? request.paths.join(', ') : directory;
-  const answer = tool.read(await boundedChild(directory, { ...tool, subject }, deadline, limitMs));
-  if ('error' in answer) throw failureOf(directory, answer.error);
-  return answer as StorageAnswer<R['op']>;
+export class SharedStorage {
+  constructor(
+    readonly directory: string,
+    readonly deadline: Deadline,
+    /** For each operation. */
+    private readonly limitMs: number,
+  ) {}
+
+  /** The text of a file; null when there is none. */
+  async read(path: string): Promise<string | null> {
+    return (await this.perform({ op: 'read', path })).text;
+  }
+
+  /** What each path is; links are followed. */
+  async kinds(paths: readonly string[]): Promise<readonly PathKind[]> {
+    return (await this.perform({ op: 'kinds', paths })).kinds;
+  }
+
+  /** Replaces a file atomically and durably. It keeps its owner and mode, and a missing directory is made. */
+  async write(path: string, text: string): Promise<void> {
+    await this.perform({ op: 'write', path, text });
+  }
+
+  /** Overwrites the beginning of a file, and returns whether it exists. For frequent writes: not atomic, and durable only with `sync`. */
+  async overwrite(path: string, text: string, { sync = false } = {}): Promise<boolean> {
+    return (await this.perform({ op: 'overwrite', path, text, sync })).found;
+  }
+
+  /** Removes a file, if it exists. */
+  async remove(path: string): Promise<void> {
+    await this.perform({ op: 'remove', path });
+  }
+
+  /** Runs a program that uses the directory. */
+  run(words: readonly string[]): Promise<ChildResult> {
+    return boundedChild(this.directory, { command: words, subject: this.directory }, this.deadline, this.limitMs);
+  }
+
+  /** Performs any request, including the rarer ones of storage-child.ts. */
+  async perform<R extends StorageRequest>(request: R): Promise<StorageAnswer<R['op']>> {
+    const { directory, deadline, limitMs } = this;
+    const limit = waitsForLeasesOn(directory) ? deadline.remaining() : deadline.limit(limitMs);
+    const tool = toolFor(request, limit);
+    const subject = 'path' in request ? request.path : 'paths' in request ? request.paths.join(', ') : directory;
+    const answer = tool.read(await boundedChild(directory, { ...tool, subject }, deadline, limitMs));
+    if ('error' in answer) throw failureOf(directory, answer.error);
+    return answer as StorageAnswer<R['op']>;
+  }
+}
+
+export function sharedStorage(directory: string, deadline: Deadline, limitMs = storageLimitMs): SharedStorage {
+  return new SharedStorage(directory, deadline, limitMs);
 }
 
 function failureOf(directory: string, error: string): Failure {
   const full = /no space left on device|quota exceeded/i.test(error);
   if (!full) return new Failure('storage-error', `${directory}: ${error}`);
   return new Failure('storage-full', `no space is left in ${directory} (${error}); free some there`);
-}
-
-/** Runs a program on the shared directory, with the same protection as onStorage. @throws Failure `storage-hung`, `storage-delayed`. */
-export function programOnStorage(
-  directory: string,
-  words: readonly string[],
-  deadline: Deadline,
-  limitMs: number,
-): Promise<ChildResult> {
-  return boundedChild(directory, { command: words, subject: directory }, deadline, limitMs);
 }
 
 let starter: StartAction | undefined;

@@ -13,7 +13,7 @@ import { running } from '../../services/running';
 import { attachedSet } from '../../xcat/attached';
 import { readTable } from '../../xcat/client';
 import { xcatdUnit } from '../../xcat/layout';
-import { isSetUp } from '../../xcat/manifest';
+import { isSetUp } from '../../xcat/records/local-set';
 import { withdrawReadiness } from '../messages';
 import { forwarding, measure } from './measure';
 import {

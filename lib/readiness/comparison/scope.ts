@@ -1,11 +1,10 @@
 import { join } from 'node:path';
 import { isBelow } from '../../host/files/paths';
-import { programOnStorage } from '../../host/storage/storage';
+import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { followingPaths } from '../../site/facts/unshared-paths';
 import { synclistSources } from '../../xcat/files/synclist';
 import { policyUsers } from '../../xcat/files/users';
-import { storageLimitMs } from '../../xcat/manifest';
 import { enabledRows, type TableRows } from '../../xcat/references/rows';
 
 /** What xCAT's tables add to the comparison. Only the active node can find that out; it tells the others in its report. */
@@ -49,12 +48,12 @@ export function imageSynclists(tables: TableRows): { readonly path: string; read
 async function defaultSynclists(installdir: string, directory: string, deadline: Deadline): Promise<string[]> {
   const places = ['install', 'netboot'].map((method) => join('/', installdir, 'custom', method));
   const words = ['/usr/bin/find', '-L', ...places, '-maxdepth', '2', '-name', '*.synclist', '-type', 'f'];
-  return (await programOnStorage(directory, words, deadline, storageLimitMs)).stdout.split('\n').filter(Boolean);
+  return (await sharedStorage(directory, deadline).run(words)).stdout.split('\n').filter(Boolean);
 }
 
 /** Returns an empty text if the synclist is missing or not a file, although xCAT would fail on it. */
 async function readSynclist(path: string, directory: string, deadline: Deadline): Promise<string> {
-  return (await programOnStorage(directory, ['/bin/cat', '--', path], deadline, storageLimitMs)).stdout;
+  return (await sharedStorage(directory, deadline).run(['/bin/cat', '--', path])).stdout;
 }
 
 function sorted(words: readonly string[]): string[] {

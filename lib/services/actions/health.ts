@@ -6,7 +6,7 @@ import { run } from '../../host/programs/run';
 import { unitError } from '../../host/programs/unit-log';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { changingUnits } from '../../host/programs/units';
-import { programOnStorage } from '../../host/storage/storage';
+import { sharedStorage } from '../../host/storage/storage';
 import type { ActionContext, Outcome } from '../../ocf/agent';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure, messageOf } from '../../ocf/failure';
@@ -17,7 +17,6 @@ import { predatesSharedData } from '../../xcat/attached';
 import { engineOf } from '../../xcat/cfgloc';
 import { type DatabaseInUse, databaseInUse, readSite, type SiteTable } from '../../xcat/client';
 import { configurationDirectory, xcatdUnit } from '../../xcat/layout';
-import { storageLimitMs } from '../../xcat/manifest';
 import { catalogue, type ServiceName } from '../catalogue';
 import { isStarting, type Running } from '../running';
 import type { RequestedServices, ServiceInstance } from '../selection';
@@ -135,7 +134,7 @@ export async function wrongDataProblem(deadline: Deadline): Promise<Failure | un
   // Stat the directory too: if xcatd has no table open, hung storage would otherwise look like an unresponsive xcatd.
   const asked = [configurationDirectory, ...names, ...new Set(open.values())];
   const words = ['/usr/bin/stat', '-L', '--format=%d:%i %n', '--', ...asked];
-  const { stdout } = await programOnStorage(configurationDirectory, words, deadline, storageLimitMs);
+  const { stdout } = await sharedStorage(configurationDirectory, deadline).run(words);
   const files = new Map(stdout.split('\n').map((line) => line.split(' ').reverse() as [string, string]));
   // A file that was closed meanwhile has no line; a missing table shows in xcatd's own answer.
   const isReplaced = (name: string) => {
@@ -252,7 +251,7 @@ async function problemsNow(
 async function hungStorage(deadline: Deadline): Promise<Failure | undefined> {
   const words = ['/usr/bin/stat', '-L', '--', `${configurationDirectory}/.`];
   try {
-    await programOnStorage(configurationDirectory, words, deadline, storageLimitMs);
+    await sharedStorage(configurationDirectory, deadline).run(words);
     return undefined;
   } catch (error) {
     return error instanceof Failure ? error : undefined;

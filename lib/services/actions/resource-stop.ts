@@ -10,7 +10,7 @@ import { saveHostsEntries } from '../../role-state/saved-hosts';
 import { holdClients } from '../../vip/drop-refusals';
 import { vipState } from '../../vip/state';
 import { attachedSet, sharedStorageAnswers } from '../../xcat/attached';
-import { isSetUp } from '../../xcat/manifest';
+import { isSetUp } from '../../xcat/records/local-set';
 import { stopClientTracking } from '../clients/client-tracker-unit';
 import { detachServiceData, saveServiceDirectories } from '../data/directories';
 import { saveServiceFiles } from '../data/record';

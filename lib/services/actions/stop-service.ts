@@ -7,7 +7,7 @@ import { attempt, Failure, messageOf } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import { attachedSet } from '../../xcat/attached';
 import { xcatdUnit } from '../../xcat/layout';
-import { localSet } from '../../xcat/manifest';
+import { localSet } from '../../xcat/records/local-set';
 import { catalogue } from '../catalogue';
 import type { ServiceInstance } from '../selection';
 import { xcatdConsoleRequests, xcatdProcesses, xcatdWaitingToEnd } from '../xcatd/service';

@@ -7,13 +7,12 @@ import {
   type TcpConnection,
   tickle,
 } from '../../host/network/connections';
-import { onStorage } from '../../host/storage/storage';
+import { sharedStorage, storageLimitMs } from '../../host/storage/storage';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { pacemakerRuns } from '../../pacemaker/installation';
 import { roleStateDirectory } from '../../role-state/role-state';
 import { attachedSet } from '../../xcat/attached';
-import { readShared, storageLimitMs } from '../../xcat/manifest';
 import { nfsChangeSaver } from '../nfs/saved-clients';
 import { noRequests, publishRequests, runningRequests } from '../xcatd/requests';
 
@@ -127,9 +126,11 @@ class ConnectionList {
   }
 
   async read(): Promise<TcpConnection[]> {
-    const text = await readShared(this.directory, this.path, Deadline.in(storageLimitMs)).catch((error: unknown) =>
-      this.say(`the connections of the previous active node are unknown: ${messageOf(error)}`),
-    );
+    const text = await sharedStorage(this.directory, Deadline.in(storageLimitMs))
+      .read(this.path)
+      .catch((error: unknown) =>
+        this.say(`the connections of the previous active node are unknown: ${messageOf(error)}`),
+      );
     const lines = `${text ?? ''}\n`.split('\n');
     return lines.slice(0, lines.indexOf(''));
   }
@@ -141,13 +142,8 @@ class ConnectionList {
     if (text === this.saved) return true;
     const deadline = Deadline.in(storageLimitMs);
     try {
-      const { found } = await onStorage(
-        directory,
-        { op: 'overwrite', path, text, sync: true },
-        deadline,
-        storageLimitMs,
-      );
-      if (!found) await onStorage(directory, { op: 'write', path, text }, deadline, storageLimitMs);
+      const found = await sharedStorage(directory, deadline).overwrite(path, text, { sync: true });
+      if (!found) await sharedStorage(directory, deadline).write(path, text);
       this.saved = text;
       this.isFailing = false;
     } catch (error) {

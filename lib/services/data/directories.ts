@@ -5,13 +5,12 @@ import { isBelow } from '../../host/files/paths';
 import { errorLine } from '../../host/programs/error-line';
 import { type Attachment, attachmentState, detach, withMountDetails } from '../../host/storage/attachment';
 import { copyIn } from '../../host/storage/replacement';
-import { onStorage, programOnStorage } from '../../host/storage/storage';
+import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import type { RoleState } from '../../role-state/role-state';
 import { attachmentsOf, recordsDirectory } from '../../xcat/layout';
-import { storageLimitMs } from '../../xcat/manifest';
 import { catalogue } from '../catalogue';
 import type { ServiceInstance } from '../selection';
 import { dataOf, existingPaths, recordGenerated } from './record';
@@ -74,8 +73,7 @@ export async function filterBySharedKind(
   deadline: Deadline,
 ): Promise<Attachment[]> {
   if (places.length === 0) return [];
-  const request = { op: 'kinds', paths: places.map(({ source }) => source) } as const;
-  const { kinds } = await onStorage(directory, request, deadline, storageLimitMs);
+  const kinds = await sharedStorage(directory, deadline).kinds(places.map(({ source }) => source));
   return places.filter((_place, index) => kinds[index] === kind);
 }
 
@@ -143,6 +141,6 @@ export async function runOnStorage(
   deadline: Deadline,
   place = directory,
 ): Promise<void> {
-  const { code, stderr } = await programOnStorage(directory, words, deadline, storageLimitMs);
+  const { code, stderr } = await sharedStorage(directory, deadline).run(words);
   if (code !== 0) throw new Failure('storage-error', `${place}: ${errorLine(stderr)}`);
 }

@@ -1,12 +1,12 @@
 import { editStatements } from '../../host/files/config-files';
 import { heldAddresses } from '../../host/network/addresses';
 import { sameNetwork } from '../../host/network/ip-address';
-import { onStorage, programOnStorage } from '../../host/storage/storage';
+import { sharedStorage } from '../../host/storage/storage';
 import { corosyncNodes } from '../../pacemaker/corosync';
 import type { RoleState } from '../../role-state/role-state';
 import { readSavedSite } from '../../role-state/saved-site';
 import { virtualAddressesHere } from '../../vip/state';
-import { readNodeRecord, readShared, storageLimitMs } from '../../xcat/manifest';
+import { nodeRecordFile } from '../../xcat/records/node-record';
 import { replaceServersInText, type ServerReplacements } from '../../xcat/references/replace-servers';
 import type { ServiceData } from '../service';
 
@@ -26,7 +26,7 @@ export const noFormerHosts: FormerHosts = { servers: new Map(), listeners: new M
 export async function formerHostsFor(master: string, { directory, deadline }: RoleState): Promise<FormerHosts> {
   if (master === '') return noFormerHosts;
   const nodes = corosyncNodes().flatMap(({ name }) => name ?? []);
-  const records = await Promise.all(nodes.map((node) => readNodeRecord(directory, node, deadline)));
+  const records = await Promise.all(nodes.map((node) => nodeRecordFile(directory, node).read(deadline)));
   const all = (await heldAddresses(deadline)).map(({ ip }) => ip);
   const others = records.flatMap((record) => record?.addresses ?? []).filter(({ ip }) => !all.includes(ip));
   const replacedBy = (candidates: readonly string[]): ServerReplacements =>
@@ -59,7 +59,7 @@ export async function discoveryFiles(
   const ofNetworks = ['-regextype', 'posix-extended', '-regex', '.*/([0-9.]+_[0-9]+(\\.\\w+)?|[0-9A-Fa-f]{1,7})'];
   const search = ['-exec', '/bin/grep', '--files-with-matches', '--fixed-strings', ...elsewhere, '{}', '+'];
   const words = ['/usr/bin/find', ...places, '-maxdepth', '1', '-type', 'f', ...ofNetworks, ...search];
-  const { stdout } = await programOnStorage(directory, words, deadline, storageLimitMs);
+  const { stdout } = await sharedStorage(directory, deadline).run(words);
   return stdout.split('\n').filter(Boolean);
 }
 
@@ -69,9 +69,9 @@ export async function editShared(
   edit: (text: string) => string,
   { directory, deadline }: RoleState,
 ): Promise<void> {
-  const text = (await readShared(directory, path, deadline)) ?? '';
+  const text = (await sharedStorage(directory, deadline).read(path)) ?? '';
   const changed = edit(text);
-  if (changed !== text) await onStorage(directory, { op: 'write', path, text: changed }, deadline, storageLimitMs);
+  if (changed !== text) await sharedStorage(directory, deadline).write(path, changed);
 }
 
 /** The configuration of a service after a move to this host. */

@@ -2,9 +2,9 @@ import { existsSync } from 'node:fs';
 import { type Accounts, localAccounts } from '../../host/accounts';
 import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
+import { sharedStorage } from '../../host/storage/storage';
 import type { RoleState } from '../../role-state/role-state';
 import { readSavedSite } from '../../role-state/saved-site';
-import { readShared } from '../../xcat/manifest';
 import { catalogue, type ServiceName, serviceNames } from '../catalogue';
 import { type ConfiguredInterfaces, configuredInterfaces, interfacesHere } from '../dhcp/interface-names';
 import type { ServiceInstance } from '../selection';
@@ -100,7 +100,7 @@ async function interfacesIn(
   { directory, deadline }: RoleState,
 ): Promise<ConfiguredInterfaces> {
   const shared = await Promise.all(
-    existingPaths(sharedFiles(data)).map((path) => readShared(directory, path, deadline)),
+    existingPaths(sharedFiles(data)).map((path) => sharedStorage(directory, deadline).read(path)),
   );
   return configuredInterfaces([...Object.values(files), ...shared.map((text) => text ?? '')], interfacesHere());
 }

@@ -6,12 +6,11 @@ import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
 import { type Attachment, attach, attachmentState } from '../../host/storage/attachment';
 import { copyIn } from '../../host/storage/replacement';
-import { onStorage, programOnStorage } from '../../host/storage/storage';
+import { sharedStorage } from '../../host/storage/storage';
 import { Failure } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import type { RoleState } from '../../role-state/role-state';
 import { attachmentsOf } from '../../xcat/layout';
-import { readShared, storageLimitMs } from '../../xcat/manifest';
 import { replaceServersInText } from '../../xcat/references/replace-servers';
 import { catalogue, type ServiceName } from '../catalogue';
 import { interfacesHere, renamingFor, withRenamedInterfaces } from '../dhcp/interface-names';
@@ -94,9 +93,11 @@ async function restoreOne(
   if (unflushed.length > 0) {
     // If the file system or this node does not support chattr, a power cut may lose the last seconds of writes.
     const words = ['/usr/bin/chattr', '-R', '+S', ...unflushed.map(({ source }) => source)];
-    await programOnStorage(directory, words, deadline, storageLimitMs).catch((error: unknown) => {
-      if (error instanceof Failure) throw error;
-    });
+    await sharedStorage(directory, deadline)
+      .run(words)
+      .catch((error: unknown) => {
+        if (error instanceof Failure) throw error;
+      });
   }
   await Promise.all(places.map((place) => attach(place, 'bind', deadline)));
   await createSiteDirectories(data, absent, accounts, roleState);
@@ -110,8 +111,7 @@ async function restoreOne(
   const texts = Object.entries(fitting?.files ?? {});
   for (const [path, former] of texts) {
     const text = afterMove(former, hosts, data);
-    if (shared.includes(path))
-      await onStorage(directory, { op: 'write', path: directory + path, text }, deadline, storageLimitMs);
+    if (shared.includes(path)) await sharedStorage(directory, deadline).write(directory + path, text);
     else if (readLocalFile(path) !== text) await restoreFile(path, text, accounts);
   }
   for (const path of fits && servers.size > 0 ? shared : []) {
@@ -145,7 +145,7 @@ async function withOwnInterfaces(
   const { directory, deadline } = roleState;
   const files: Record<string, string> = {};
   for (const path of new Set([...Object.keys(saved.files ?? {}), ...sharedFiles(data)])) {
-    const text = saved.files?.[path] ?? (await readShared(directory, directory + path, deadline));
+    const text = saved.files?.[path] ?? (await sharedStorage(directory, deadline).read(directory + path));
     if (text !== null) files[path] = withRenamedInterfaces(text, renaming);
   }
   const renamed = { ...saved, ...renaming.result, files };

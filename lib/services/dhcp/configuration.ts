@@ -3,9 +3,9 @@ import { type HeldAddress, heldAddresses } from '../../host/network/addresses';
 import { isIPv4, prefixLength, sameNetwork } from '../../host/network/ip-address';
 import { virtualAddressIn } from '../../host/network/virtual-address';
 import { unitProcesses } from '../../host/programs/unit-processes';
+import { sharedStorage } from '../../host/storage/storage';
 import { Deadline } from '../../ocf/deadline';
 import { virtualAddressesHere } from '../../vip/state';
-import { readShared } from '../../xcat/manifest';
 import { withServers } from '../data/peer-addresses';
 import { dhcpUnits } from './dhcpd';
 
@@ -139,7 +139,7 @@ export async function runningDhcp(directory: string, deadline: Deadline): Promis
     const held = await heldAddresses(deadline);
     const faults: string[] = [];
     for (const file of files[backend]) {
-      const text = (await readShared(directory, file, deadline)) ?? '';
+      const text = (await sharedStorage(directory, deadline).read(file)) ?? '';
       faults.push(...withVirtualAddresses(text, virtualAddressesHere(), held).faults.map((one) => `${file} ${one}`));
     }
     return { unit, faults };

@@ -1,7 +1,7 @@
 import { networkInterfaces } from 'node:os';
 import { interfaceNames, splitAlias } from '../../host/network/interfaces';
 import { sameNetwork } from '../../host/network/ip-address';
-import type { OwnAddress } from '../../xcat/manifest';
+import type { OwnAddress } from '../../xcat/records/node-record';
 
 // A DHCP configuration names the interfaces of the node that it was made on. The next node may call them differently, or lack one.
 

@@ -1,7 +1,7 @@
 import { splitAlias } from '../../host/network/interfaces';
 import { sameNetwork } from '../../host/network/ip-address';
 import { wordsOf } from '../../ocf/parameters';
-import type { OwnAddress } from '../../xcat/manifest';
+import type { OwnAddress } from '../../xcat/records/node-record';
 import type { Host, HostNaming } from '../../xcat/references/host-naming';
 
 // The values of site.dhcpinterfaces and site.dnsinterfaces with which xCAT serves the same networks on every node of the cluster.

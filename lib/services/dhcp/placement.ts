@@ -9,7 +9,7 @@ import { corosyncNodes } from '../../pacemaker/corosync';
 import { claimantFor } from '../../shared-data/owner';
 import { hostnamesOf, vipState, virtualAddressesHere } from '../../vip/state';
 import type { DhcpBackend } from '../../xcat/distribution';
-import { readNodeRecord } from '../../xcat/manifest';
+import { nodeRecordFile } from '../../xcat/records/node-record';
 import type { PairAddresses } from '../../xcat/references/host-naming';
 import { chooseDhcp } from './dhcpd';
 
@@ -38,7 +38,7 @@ export async function readPlacement(
   const peers = corosyncNodes().flatMap(({ name }) => (name === undefined || name === node ? [] : [name]));
   const hostOf = async (peer: string) => ({
     node: peer,
-    addresses: (await readNodeRecord(directory, peer, deadline))?.addresses ?? [],
+    addresses: (await nodeRecordFile(directory, peer).read(deadline))?.addresses ?? [],
   });
   const [held, listing, others] = await Promise.all([
     heldAddresses(deadline),

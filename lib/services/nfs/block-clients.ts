@@ -4,7 +4,7 @@ import { forget, recall, remember } from '../../host/run-state';
 import type { ActionContext } from '../../ocf/agent';
 import { messageOf } from '../../ocf/failure';
 import { virtualAddressesHere } from '../../vip/state';
-import { isSetUp } from '../../xcat/manifest';
+import { isSetUp } from '../../xcat/records/local-set';
 import { running, updateState } from '../running';
 import { needsNoXcatd } from '../selection';
 import { roleUsesNfs } from './service';

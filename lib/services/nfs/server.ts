@@ -5,7 +5,7 @@ import { cancelNotifications, endLockdGracePeriod, lockHolders, notifyLockHolder
 import { lockdRuns, nfsPort } from '../../host/nfs/ports';
 import { run } from '../../host/programs/run';
 import { stopUnit } from '../../host/programs/units';
-import { onStorage } from '../../host/storage/storage';
+import { sharedStorage } from '../../host/storage/storage';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { attachedSets } from '../../xcat/attached';
@@ -33,7 +33,7 @@ export async function stopServer(units: readonly string[], deadline: Deadline): 
 export async function dropLocks(deadline: Deadline): Promise<void> {
   for (const { directory, attachments } of attachedSets()) {
     for (const path of [directory, ...attachments.flatMap(({ siteMounts = [] }) => siteMounts)]) {
-      await onStorage(directory, { op: 'overwrite', path: unlockFile, text: `${path}\n` }, deadline, limitMs);
+      await sharedStorage(directory, deadline, limitMs).overwrite(unlockFile, `${path}\n`);
     }
   }
 }

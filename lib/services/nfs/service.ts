@@ -3,7 +3,7 @@ import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
 import { isActive, startCommands } from '../../host/programs/units';
 import { isSingleNodeFileSystem, mountOf, ownFileSystem, readMounts } from '../../host/storage/mounts';
-import { programOnStorage } from '../../host/storage/storage';
+import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { attachedPlaces, attachedSet, attachedSets, namesOfPath } from '../../xcat/attached';
@@ -65,7 +65,7 @@ export async function nfsRuns(deadline: Deadline): Promise<boolean> {
  * judges the result. @throws Failure `storage-hung`.
  */
 export async function reexport(deadline: Deadline): Promise<void> {
-  await programOnStorage(attachedSet()?.directory ?? '/install', ['exportfs', '-ra'], deadline, limitMs);
+  await sharedStorage(attachedSet()?.directory ?? '/install', deadline, limitMs).run(['exportfs', '-ra']);
 }
 
 /** Whether /etc/exports names a path of the management node's data. Reads local files only. */

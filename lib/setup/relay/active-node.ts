@@ -7,7 +7,7 @@ import { answersTo, valueIfKnown } from '../../site/fact';
 import { Refusal } from '../../site/refusal';
 import type { Request } from '../../site/request';
 import { isMountedElsewhere, siteQuestions } from '../../site/site';
-import { isSetUp } from '../../xcat/manifest';
+import { isSetUp } from '../../xcat/records/local-set';
 import { NoAnswer, sendRequest } from './channel';
 import { type RelayedView, type RelayRequests, viewShape } from './protocol';
 

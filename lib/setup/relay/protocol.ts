@@ -17,17 +17,13 @@ import {
 } from '../../host/files/shape';
 import type { HostKeys } from '../../services/ssh';
 import type { OwnerRecord } from '../../shared-data/owner-record';
-import {
-  accountsShape,
-  addressShape,
-  interfacesShape,
-  ownersFields,
-  versionsFields,
-} from '../../shared-data/record-shapes';
 import type { StorageFacts } from '../../site/facts/shared-directory';
 import type { SiteTable } from '../../xcat/client';
 import { type DatabaseEngine, databaseEngines } from '../../xcat/layout';
-import type { Manifest, NodeRecord, Origin } from '../../xcat/manifest';
+import type { Manifest } from '../../xcat/records/manifest';
+import type { NodeRecord } from '../../xcat/records/node-record';
+import type { Origin } from '../../xcat/records/origin';
+import { accountsShape, addressShape, interfacesShape, ownersFields, versionsFields } from '../../xcat/records/shapes';
 
 // The two nodes may run different releases: add requests and fields, but change none.
 

@@ -3,7 +3,7 @@ import { resourceFile, withPeer } from '../../host/drbd/resource-file';
 import { replaceFile } from '../../host/files/atomic-file';
 import { readLocalFile } from '../../host/files/local-file';
 import { anything, fields, matching, requireShape } from '../../host/files/shape';
-import { onStorage } from '../../host/storage/storage';
+import { sharedStorage } from '../../host/storage/storage';
 import { openSyslog } from '../../host/syslog';
 import { Deadline } from '../../ocf/deadline';
 import { queryCib, thisNode } from '../../pacemaker/access';
@@ -14,7 +14,7 @@ import { readSavedSite } from '../../role-state/saved-site';
 import { savedHostKeys } from '../../services/ssh';
 import { storageFacts } from '../../site/facts/shared-directory';
 import { attachedSet } from '../../xcat/attached';
-import { type Manifest, readManifest, storageLimitMs } from '../../xcat/manifest';
+import { type Manifest, readManifest } from '../../xcat/records/manifest';
 import { forgetNodes, putNodeRecord } from '../node-records';
 import { admitClients } from '../steps/database';
 import { trustNames } from '../steps/policy';
@@ -87,7 +87,7 @@ async function viewOf(directory: string): Promise<RelayedView> {
   const storage = await storageFacts(directory, deadline);
   const roleState = roleStateIn(directory, deadline);
   const paths = (storage.manifest?.paths ?? []).map((path) => `${directory}${path}`);
-  const { kinds } = await onStorage(directory, { op: 'kinds', paths }, deadline, storageLimitMs);
+  const kinds = await sharedStorage(directory, deadline).kinds(paths);
   return {
     storage,
     kinds: Object.fromEntries(paths.map((path, at) => [path, kinds[at]])),

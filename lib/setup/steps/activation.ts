@@ -23,7 +23,7 @@ import {
   StepPlan,
 } from '../../steps/step';
 import type { DatabaseEngine } from '../../xcat/layout';
-import { writeManifest } from '../../xcat/manifest';
+import { manifestFile } from '../../xcat/records/manifest';
 import { startedExtraVips, stopExtraVips } from '../extra-vips';
 import { manifestOf } from './data';
 
@@ -184,7 +184,7 @@ export const deactivate: Step = {
     const { database, manifest, directory, hold } = context;
     const setting = trialSetting(context);
     await stopServices(database, progress);
-    if (!manifest) await writeManifest(directory, manifestOf(context), Deadline.in(limitMs));
+    if (!manifest) await manifestFile(directory).write(manifestOf(context), Deadline.in(limitMs));
     // The agent releases the directory.
     await hold.pause();
     await runAgent(shareddata, 'stop', setting);

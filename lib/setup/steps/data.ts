@@ -57,15 +57,8 @@ import {
   type StepRun,
 } from '../../steps/step';
 import { attachmentsOf, standardPaths, xcatdUnit } from '../../xcat/layout';
-import {
-  type Manifest,
-  manifestPath,
-  type Origin,
-  originPath,
-  readCopiedBack,
-  writeManifest,
-  writeOrigin,
-} from '../../xcat/manifest';
+import { copiedBackFile, type Manifest, manifestFile } from '../../xcat/records/manifest';
+import { type Origin, originFile } from '../../xcat/records/origin';
 import { stopTestedServer, testStoppedServer } from '../database-preflight';
 import { spaceAfterFormat } from '../drbd';
 import { runningSiteUnits, stopUnits } from './units';
@@ -177,12 +170,12 @@ export const data: Step<DataMemo> = {
     const paths = attachments.map((attachment) => attachment.path);
     await removeIncoming(paths, incoming);
     progress('recording file owners');
-    await writeOrigin(directory, await originOf(work), Deadline.in(smallMs));
+    await originFile(directory).write(await originOf(work), Deadline.in(smallMs));
     await flushStorage(directory);
     hold.require();
     // Remove the role state of a former data set that was copied back from this directory.
     await removeRecord(roleStateDirectory(directory));
-    await writeManifest(directory, { ...manifestOf(context), unfinishedOn: node }, Deadline.in(smallMs));
+    await manifestFile(directory).write({ ...manifestOf(context), unfinishedOn: node }, Deadline.in(smallMs));
   },
 
   /**
@@ -202,8 +195,8 @@ export const data: Step<DataMemo> = {
       await startUnit(unit, Deadline.in(120_000)).catch((error: unknown) => warn(messageOf(error)));
     }
     if (!(await isOwnData(memo))) return;
-    await removeRecord(manifestPath(directory));
-    await removeRecord(originPath(directory));
+    await removeRecord(manifestFile(directory).path);
+    await removeRecord(originFile(directory).path);
     await removeRecord(reserveDirectory(directory));
     for (const path of [...moved].reverse()) {
       const source = `${directory}${path}`;
@@ -314,7 +307,10 @@ async function foreignDataProblem({ directory, attachments, journal }: SetupCont
     taken.push(source);
     if (attachmentState(attachment) === 'attached') live.push(attachment);
   }
-  const isFormer = (await readCopiedBack(directory, Deadline.in(smallMs)).catch(() => undefined)) !== undefined;
+  const isFormer =
+    (await copiedBackFile(directory)
+      .read(Deadline.in(smallMs))
+      .catch(() => undefined)) !== undefined;
   // The former set's DNS and DHCP directories would hide this node's current ones.
   if (isFormer)
     taken.push(

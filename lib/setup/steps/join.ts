@@ -9,15 +9,9 @@ import { compareTimer, stopComparing } from '../../readiness/comparison/refresh'
 import { forgetSet } from '../../site/removal-progress';
 import { existsOnStorage, moveTree, removeRecord } from '../../steps/copy';
 import { type RemovalContext, type RemovalStep, type SetupContext, type Step, StepPlan } from '../../steps/step';
-import {
-  copiedBackPath,
-  localSet,
-  manifestPath,
-  type NodeRecord,
-  nodeRecordPath,
-  writeLocalSet,
-  writeNodeRecord,
-} from '../../xcat/manifest';
+import { localSet, writeLocalSet } from '../../xcat/records/local-set';
+import { copiedBackFile, manifestFile } from '../../xcat/records/manifest';
+import { type NodeRecord, nodeRecordFile } from '../../xcat/records/node-record';
 import { putNodeRecord } from '../node-records';
 import { askActiveNode } from '../relay/active-node';
 
@@ -59,9 +53,9 @@ export const join: Step<JoinMemo> = {
     const areActive = await Promise.all(timers.map((timer) => isTriggerActive(timer, Deadline.in(limitMs))));
     const stopped = timers.filter((_timer, index) => !areActive[index]);
     if (isEntered && stopped.length === 0)
-      return StepPlan.done(`${nodeRecordPath(context.directory, node)} is up to date`);
+      return StepPlan.done(`${nodeRecordFile(context.directory, node).path} is up to date`);
     return StepPlan.todo(
-      ...(isEntered ? [] : [`write ${nodeRecordPath(context.directory, node)} and /var/lib/xcatha/set.json`]),
+      ...(isEntered ? [] : [`write ${nodeRecordFile(context.directory, node).path} and /var/lib/xcatha/set.json`]),
       ...stopped.map((timer) => `systemctl start ${timer}`),
     );
   },
@@ -70,7 +64,7 @@ export const join: Step<JoinMemo> = {
     const { directory, node, relayed } = context;
     const before = context.records.find((record) => record.node === node);
     await note(
-      memo ?? { record: nodeRecordPath(directory, node), before, set: localSet(), relayedFor: relayed && node },
+      memo ?? { record: nodeRecordFile(directory, node).path, before, set: localSet(), relayedFor: relayed && node },
     );
     await writeLocalSet(context.set);
     const record = { ...recordOf(context), joined: Math.floor(Date.now() / 1000) };
@@ -82,7 +76,7 @@ export const join: Step<JoinMemo> = {
   async undo({ memo: { record, before, set, relayedFor }, warn }) {
     const keep = (error: unknown) => warn(`${record} may stay as this run wrote it: ${messageOf(error)}`);
     if (relayedFor !== undefined) await askActiveNode(relayedFor, 'record', { record: before }).catch(keep);
-    else if (before) await writeNodeRecord(before.directory, before, Deadline.in(limitMs));
+    else if (before) await nodeRecordFile(before.directory, before.node).write(before, Deadline.in(limitMs));
     else await removeRecord(record);
     await writeLocalSet(set);
     if (set === undefined) await stopTimers();
@@ -119,9 +113,9 @@ function recordOf(context: SetupContext): NodeRecord {
 export async function leaveSharedDirectory(context: RemovalContext): Promise<boolean> {
   const { directory, node, manifest, takesData, hold } = context;
   if (context.withoutStorage) return false;
-  await removeRecord(nodeRecordPath(directory, node));
-  const ends = takesData && manifest !== undefined && (await existsOnStorage(directory, manifestPath(directory)));
-  if (ends) await moveTree(manifestPath(directory), copiedBackPath(directory));
+  await removeRecord(nodeRecordFile(directory, node).path);
+  const ends = takesData && manifest !== undefined && (await existsOnStorage(directory, manifestFile(directory).path));
+  if (ends) await moveTree(manifestFile(directory).path, copiedBackFile(directory).path);
   if (takesData) await hold.release();
   return ends;
 }
@@ -134,7 +128,7 @@ export const leave: RemovalStep = {
   async check({ directory, node, withoutStorage }) {
     if (localSet() === undefined) return StepPlan.done('this node belongs to no data set');
     return StepPlan.todo(
-      `remove ${withoutStorage ? '' : `${nodeRecordPath(directory, node)} and `}/var/lib/xcatha/set.json`,
+      `remove ${withoutStorage ? '' : `${nodeRecordFile(directory, node).path} and `}/var/lib/xcatha/set.json`,
     );
   },
 

@@ -8,7 +8,7 @@ import { recordInitialOwners } from '../../services/data/record';
 import { namedInterfaces } from '../../site/facts/node-differences';
 import { isActiveHere, type SetupContext, type Step, StepPlan } from '../../steps/step';
 import { readSite, readTable } from '../../xcat/client';
-import { readOrigin, writeOrigin } from '../../xcat/manifest';
+import { originFile } from '../../xcat/records/origin';
 import { addTrust, missingTrust, untrustedNames } from '../../xcat/tables';
 
 const limitMs = 120_000;
@@ -39,10 +39,10 @@ export const policy: Step<{ readonly directory: string }> = {
     await note({ directory });
     await trustNames(namesOf(context), progress);
     const deadline = Deadline.in(limitMs);
-    const origin = await readOrigin(directory, deadline);
+    const origin = await originFile(directory).read(deadline);
     // Only earlier releases read the interfaces, when a node joins.
     const interfaces = namedInterfaces(await readTable('site', deadline), await readTable('networks', deadline));
-    if (origin) await writeOrigin(directory, { ...origin, interfaces }, deadline);
+    if (origin) await originFile(directory).write({ ...origin, interfaces }, deadline);
     // Save the role state for the first start of the management node, which may be on another node.
     const roleState = roleStateIn(directory, deadline);
     const site = await readSite(deadline);

@@ -14,7 +14,7 @@ import { requestedServices } from '../../services/selection';
 import { listOf } from '../../site/options';
 import { savedProgress, writeCopyProgress } from '../../site/removal-progress';
 import { type RemovalStep, type SetupContext, type Step, StepPlan } from '../../steps/step';
-import { addToManifest } from '../../xcat/manifest';
+import { addToManifest } from '../../xcat/records/manifest';
 import { addressesToRegister } from '../extra-vips';
 
 const limitMs = 180_000;

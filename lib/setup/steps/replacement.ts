@@ -3,7 +3,7 @@ import { deleteObjectsOfFormerNodes, objectsOfFormerNodes } from '../../cluster/
 import { messageOf } from '../../ocf/failure';
 import { queryCib, runToolOk } from '../../pacemaker/access';
 import { isActiveHere, isNewHost, type Step, StepPlan } from '../../steps/step';
-import { nodeRecordPath } from '../../xcat/manifest';
+import { nodeRecordFile } from '../../xcat/records/node-record';
 import { forgetNodes } from '../node-records';
 import { askActiveNode } from '../relay/active-node';
 import { updateRegistration } from './register';
@@ -49,7 +49,7 @@ export const formerNodes: Step = {
     return StepPlan.todo(
       ...unlisted.map((node) => `crm_node --force --remove ${node}`),
       ...(ids.length > 0 ? [`delete from the cluster: ${ids.join(', ')}`] : []),
-      ...departed.map((node) => `remove ${nodeRecordPath(directory, node)}`),
+      ...departed.map((node) => `remove ${nodeRecordFile(directory, node).path}`),
     );
   },
 

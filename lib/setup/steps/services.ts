@@ -64,7 +64,7 @@ import {
 } from '../../steps/step';
 import { readSite, type SiteTable } from '../../xcat/client';
 import { attachmentsOf, xcatdUnit } from '../../xcat/layout';
-import { localSet } from '../../xcat/manifest';
+import { localSet } from '../../xcat/records/local-set';
 import { startedForOldSetup } from '../compat/old-tables';
 import { ownAddressing } from './attributes';
 import type { DataMemo } from './data';

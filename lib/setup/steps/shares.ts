@@ -26,7 +26,7 @@ import {
 import { type SetupContext, type Step, StepPlan, type StepRun } from '../../steps/step';
 import { attachedBy } from '../../xcat/attached';
 import { recordsDirectory, shareAttachments } from '../../xcat/layout';
-import { addToManifest, readManifest } from '../../xcat/manifest';
+import { addToManifest, readManifest } from '../../xcat/records/manifest';
 import { attachWithLateChanges } from '../late-changes';
 import { shareProblems } from '../share-preflight';
 import { largePaths, localSize, spaceProblem } from './data';

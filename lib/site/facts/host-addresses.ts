@@ -4,7 +4,7 @@ import { heldAddresses } from '../../host/network/addresses';
 import type { Deadline } from '../../ocf/deadline';
 import { type Cib, primitives, valuesOf } from '../../pacemaker/cib';
 import { corosyncNodes } from '../../pacemaker/corosync';
-import type { NodeRecord } from '../../xcat/manifest';
+import type { NodeRecord } from '../../xcat/records/node-record';
 import { type Addressing, type PairNetwork, pairAddressing } from '../../xcat/references/addressing';
 import { enabledRows, type TableRows } from '../../xcat/references/rows';
 

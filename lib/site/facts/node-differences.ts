@@ -2,7 +2,8 @@ import { sameNetwork } from '../../host/network/ip-address';
 import { literalPattern, pseudoPathsIn } from '../../host/storage/submounts';
 import { type InterfaceEntry, nicOf, parseInterfaceEntries } from '../../services/dhcp/interfaces';
 import type { Row } from '../../xcat/client';
-import type { FileOwners, NamedInterfaces, NodeRecord, OwnAddress } from '../../xcat/manifest';
+import type { NodeRecord, OwnAddress } from '../../xcat/records/node-record';
+import type { FileOwners, NamedInterfaces } from '../../xcat/records/origin';
 import { hostNaming } from '../../xcat/references/host-naming';
 
 type AccountsOfNode = Required<Pick<NodeRecord, 'node' | 'accounts'>>;

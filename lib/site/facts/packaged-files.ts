@@ -1,6 +1,6 @@
 import { isBelow } from '../../host/files/paths';
 import { debFiles, type PackagedFile, rpmFiles } from '../../host/packages';
-import { programOnStorage } from '../../host/storage/storage';
+import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { type Distribution, thisDistribution } from '../../xcat/distribution';
 import { NotApplicable } from '../fact';
@@ -35,7 +35,7 @@ export async function packagedFileFacts(
   const ask = async (command: readonly string[], about: readonly PackagedFile[]): Promise<[string, string][]> => {
     if (about.length === 0) return [];
     const words = [...command, '--', ...about.map(({ path }) => path)];
-    const { stdout } = await programOnStorage(directory, words, deadline, limitMs);
+    const { stdout } = await sharedStorage(directory, deadline, limitMs).run(words);
     return [...stdout.matchAll(/^(\w+) +(\/.*)$/gm)].map(([, word = '', path = '']) => [path, word]);
   };
   const modified = new Map(await ask(['/usr/bin/stat', '--dereference', '--format=%Y %n'], files));

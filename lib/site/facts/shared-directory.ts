@@ -1,22 +1,14 @@
 import { join } from 'node:path';
 import { directoryFacts, freeSpace } from '../../host/storage/directory';
 import { leaseSeconds, nfsVersion, returnedDelegations } from '../../host/storage/nfs-statistics';
-import { nfs4MountOf, onStorage, programOnStorage } from '../../host/storage/storage';
+import { nfs4MountOf, sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { readOwner } from '../../shared-data/owner';
 import { recordsDirectory, standardPaths } from '../../xcat/layout';
-import {
-  type FileOwners,
-  type Manifest,
-  manifestPath,
-  type NodeRecord,
-  type Origin,
-  readAnyManifest,
-  readNodeRecord,
-  readOrigin,
-  storageLimitMs,
-} from '../../xcat/manifest';
+import { type Manifest, manifestFile } from '../../xcat/records/manifest';
+import { type NodeRecord, nodeRecordFile } from '../../xcat/records/node-record';
+import { type FileOwners, type Origin, originFile } from '../../xcat/records/origin';
 import { NotApplicable } from '../fact';
 import { ownersCommand, parseOwners } from './node-differences';
 
@@ -29,11 +21,11 @@ export type StorageFacts = Awaited<ReturnType<typeof storageFacts>>;
  */
 export async function storageFacts(directory: string, deadline: Deadline) {
   // Send one request first, so that only one child blocks if the storage hangs.
-  await onStorage(directory, { op: 'kinds', paths: [directory] }, deadline, storageLimitMs);
+  await sharedStorage(directory, deadline).kinds([directory]);
   const facts = await directoryFacts(directory, deadline);
   const isThere = facts.kind === 'directory';
   const free = isThere ? await freeSpace(directory, deadline) : { bytes: 0, inodes: undefined };
-  const found = isThere ? await readAnyManifest(directory, deadline) : undefined;
+  const found = isThere ? await manifestFile(directory).read(deadline) : undefined;
   const { unfinishedOn } = found ?? {};
   const manifest = unfinishedOn === undefined ? found : undefined;
   return {
@@ -42,7 +34,7 @@ export async function storageFacts(directory: string, deadline: Deadline) {
     freeInodes: free.inodes,
     manifest,
     ...(unfinishedOn !== undefined && { unfinishedOn }),
-    origin: manifest && (await readOrigin(directory, deadline)),
+    origin: manifest && (await originFile(directory).read(deadline)),
     owner: isThere ? await readOwner(directory, deadline) : undefined,
     records: manifest ? await nodeRecords(directory, deadline) : [],
   };
@@ -51,11 +43,11 @@ export async function storageFacts(directory: string, deadline: Deadline) {
 /** The records of all nodes that have ever joined, including those since removed from the cluster. @throws Failure `storage-*`. */
 async function nodeRecords(directory: string, deadline: Deadline): Promise<NodeRecord[]> {
   const place = join(recordsDirectory(directory), 'nodes');
-  const listing = await programOnStorage(directory, ['/bin/ls', '-1', '--', place], deadline, storageLimitMs);
+  const listing = await sharedStorage(directory, deadline).run(['/bin/ls', '-1', '--', place]);
   const names = listing.stdout.split('\n').flatMap((file) => /^([^.].*)\.json$/.exec(file)?.[1] ?? []);
   const records: NodeRecord[] = [];
   for (const name of names) {
-    const record = await readNodeRecord(directory, name, deadline);
+    const record = await nodeRecordFile(directory, name).read(deadline);
     if (record) records.push(record);
   }
   return records;
@@ -79,7 +71,7 @@ export async function fileOwners(
   const paths = [...shares, ...standardPaths('sqlite')].map((path) => join(directory, path));
   // Limit the scan's own run time: a child that overruns would be taken for hung storage.
   const words = ['/usr/bin/timeout', scanSeconds, ...ownersCommand(paths, depth)];
-  const seen = parseOwners((await programOnStorage(directory, words, deadline, storageLimitMs)).stdout);
+  const seen = parseOwners((await sharedStorage(directory, deadline).run(words)).stdout);
   const both = (kind: keyof FileOwners) => [...new Set([...(origin?.owners[kind] ?? []), ...seen[kind]])];
   return { from: origin?.node, users: both('users'), groups: both('groups') };
 }
@@ -98,8 +90,8 @@ export interface DelegationFacts {
 export async function delegationFacts(directory: string, deadline: Deadline): Promise<DelegationFacts> {
   const mount = nfs4MountOf(directory);
   if (!mount) throw new NotApplicable('the shared directory is not on NFSv4');
-  const ask = (...words: string[]) => programOnStorage(directory, words, deadline, storageLimitMs);
-  const path = manifestPath(directory);
+  const ask = (...words: string[]) => sharedStorage(directory, deadline).run(words);
+  const path = manifestFile(directory).path;
   const getsOne = async () => {
     await ask('/bin/cat', '--', path);
     const before = returnedDelegations(mount);

@@ -4,7 +4,7 @@ import { filesystemsOf } from '../../cluster/state/storage';
 import { realPath } from '../../host/files/path-lookup';
 import { isBelow } from '../../host/files/paths';
 import { isNetworkMount, type Mount, mountOf, ownFileSystem, readMounts } from '../../host/storage/mounts';
-import { pathBehindLinks, programOnStorage } from '../../host/storage/storage';
+import { pathBehindLinks, sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { attempt } from '../../ocf/failure';
 import type { Cib } from '../../pacemaker/cib';
@@ -18,7 +18,6 @@ import { namedFiles } from '../../xcat/files/includes';
 import { foreignMounts } from '../../xcat/files/table-files';
 import { credentialHomes } from '../../xcat/files/users';
 import { configurationDirectory } from '../../xcat/layout';
-import { storageLimitMs } from '../../xcat/manifest';
 import { enabledRows, type TableRows } from '../../xcat/references/rows';
 import { localPath } from './local-path';
 
@@ -166,12 +165,7 @@ async function linksIn(
   const links = ['-H', ...trees, '-maxdepth', '2', '-type', 'l', '-printf', '%p\\0%l\\0'];
   // Limit find's own run time: a child that overruns would be taken for hung storage.
   const find = ['/usr/bin/timeout', '3', 'find', ...links];
-  const { stdout } = await programOnStorage(
-    isAttached ? directory : configurationDirectory,
-    find,
-    deadline,
-    storageLimitMs,
-  );
+  const { stdout } = await sharedStorage(isAttached ? directory : configurationDirectory, deadline).run(find);
   return [...stdout.matchAll(/([^\0]+)\0([^\0]+)\0/g)]
     .map(
       ([, link = '', target = '']): NamedPlace => ({

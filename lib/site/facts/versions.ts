@@ -3,7 +3,7 @@ import { osRelease } from '../../host/os-release';
 import type { Deadline } from '../../ocf/deadline';
 import { xcatVersion } from '../../xcat/installation';
 import type { DatabaseEngine } from '../../xcat/layout';
-import type { NodeRecord } from '../../xcat/manifest';
+import type { NodeRecord } from '../../xcat/records/node-record';
 import { databaseContext } from '../local-services';
 
 /** The versions that must match on all nodes. */

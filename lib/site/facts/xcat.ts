@@ -1,11 +1,10 @@
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import { unitProcesses } from '../../host/programs/unit-processes';
-import { onStorage } from '../../host/storage/storage';
+import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { cfglocFile } from '../../xcat/cfgloc';
 import { configurationDirectory, xcatdUnit } from '../../xcat/layout';
-import { storageLimitMs } from '../../xcat/manifest';
 import { readServerTables } from '../../xcat/references/corrections';
 
 /**
@@ -14,8 +13,8 @@ import { readServerTables } from '../../xcat/references/corrections';
  * @throws Failure `storage-*`.
  */
 async function readXcatFile(directory: string | undefined, path: string, deadline: Deadline): Promise<string | null> {
-  const request = { op: 'read', path: directory === undefined ? path : join(directory, path) } as const;
-  return (await onStorage(directory ?? configurationDirectory, request, deadline, storageLimitMs)).text;
+  const file = directory === undefined ? path : join(directory, path);
+  return sharedStorage(directory ?? configurationDirectory, deadline).read(file);
 }
 
 /** The text of cfgloc. It contains the password, so never store it in a fact. @throws Failure `storage-*`. */

@@ -5,7 +5,7 @@ import type { HeldAddress } from '../../host/network/addresses';
 import { splitAlias } from '../../host/network/interfaces';
 import { hostPartProblem, prefixLength, sameNetwork } from '../../host/network/ip-address';
 import { everyNode } from '../../pacemaker/fencing/devices';
-import type { Manifest } from '../../xcat/manifest';
+import type { Manifest } from '../../xcat/records/manifest';
 import type { Cluster } from '../facts/cluster';
 import { type Finding, problem, warning } from '../finding';
 import type { Request } from '../request';

@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import { isBelow } from '../../host/files/paths';
 import { missingAdvice, missingLines } from '../../xcat/files/missing';
-import type { Manifest } from '../../xcat/manifest';
+import type { Manifest } from '../../xcat/records/manifest';
 import { groupedBy } from '../../xcat/references/change';
 import { type Fact, NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import { type HostFiles, type OutsidePlace, withFiles } from '../facts/unshared-paths';

@@ -5,7 +5,7 @@ import { namesOfAddress, strayAddress } from '../../host/names/name-service';
 import { type HeldAddress, placesText } from '../../host/network/addresses';
 import { familyOf, hostPartProblem, sameNetwork } from '../../host/network/ip-address';
 import type { VirtualAddress } from '../../host/network/virtual-address';
-import type { NodeRecord } from '../../xcat/manifest';
+import type { NodeRecord } from '../../xcat/records/node-record';
 import { valueIfKnown, valueOrSkip } from '../fact';
 import { type Finding, mergeFindings, ok, problem } from '../finding';
 import { type Check, check, type Facts, isActive, settingsOrSkip } from '../site';

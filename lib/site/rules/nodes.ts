@@ -2,7 +2,7 @@ import { remedy } from '../../cluster/remedy';
 import { addressesOfName } from '../../host/names/name-service';
 import { sameNetwork } from '../../host/network/ip-address';
 import { corosyncNodes } from '../../pacemaker/corosync';
-import type { NodeRecord } from '../../xcat/manifest';
+import type { NodeRecord } from '../../xcat/records/node-record';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import { accountDifferences, type Difference, interfaceDifferences, namedInterfaces } from '../facts/node-differences';
 import type { Versions } from '../facts/versions';

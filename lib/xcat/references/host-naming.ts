@@ -1,6 +1,6 @@
 import type { HeldAddress } from '../../host/network/addresses';
 import type { VirtualAddress } from '../../host/network/virtual-address';
-import type { OwnAddress } from '../manifest';
+import type { OwnAddress } from '../records/node-record';
 import { enabledRows, type TableRows } from './rows';
 
 // xCAT treats a name as its own if it resolves to an address of the host. The host name does not matter (docs/xcat.md, section 5).

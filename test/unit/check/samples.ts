@@ -7,7 +7,7 @@ import { render } from '../../../lib/cluster/configuration/render';
 import { clusterNodes, parseCib } from '../../../lib/pacemaker/cib';
 import { configuredSettings } from '../../../lib/site/facts/settings';
 import { toolFacts } from '../../../lib/site/facts/tools';
-import type { NodeRecord } from '../../../lib/xcat/manifest';
+import type { NodeRecord } from '../../../lib/xcat/records/node-record';
 import { pairAddressing } from '../../../lib/xcat/references/addressing';
 import { sectionOf, templates, usual } from '../cluster/sources';
 import { parseSituation } from '../crm-mon';

@@ -8,7 +8,7 @@ import type { PreparedSetup } from '../../../lib/setup/setup';
 import { valueOrSkip } from '../../../lib/site/fact';
 import { type Severity as State, severities as states } from '../../../lib/site/finding';
 import { StepPlan } from '../../../lib/steps/step';
-import type { NodeRecord } from '../../../lib/xcat/manifest';
+import type { NodeRecord } from '../../../lib/xcat/records/node-record';
 import {
   constraint,
   type Defect,

@@ -16,7 +16,7 @@ import { Interrupted } from '../../../lib/site/refusal';
 import { performPlan } from '../../../lib/steps/runner';
 import type { SetupContext } from '../../../lib/steps/step';
 import { attachmentsOf, standardPaths } from '../../../lib/xcat/layout';
-import { writeManifest } from '../../../lib/xcat/manifest';
+import { manifestFile } from '../../../lib/xcat/records/manifest';
 import { machine } from '../agents/machine';
 import { cibText, sectionOf, templates } from '../cluster/sources';
 import { recordingReporter, sampleContext } from '../setup/samples';
@@ -72,7 +72,7 @@ test('the files of a node that was set up, and is the management node', async (t
   const node = machine(t, { files: before, ...software });
 
   const context = firstNode();
-  await writeManifest('/shared', manifestOf(context), Deadline.in(60_000));
+  await manifestFile('/shared').write(manifestOf(context), Deadline.in(60_000));
   const checked = plan.filter(({ id }) => steps.includes(id)).map((step) => ({ step, finding }));
   await performPlan(checked, context, recordingReporter(), new AbortController().signal);
 

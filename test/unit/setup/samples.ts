@@ -4,7 +4,7 @@ import type { SetupOptions } from '../../../lib/site/options';
 import type { Reporter } from '../../../lib/site/reporter';
 import { OwnerLease } from '../../../lib/steps/owner-lease';
 import type { SetupContext } from '../../../lib/steps/step';
-import type { NodeRecord } from '../../../lib/xcat/manifest';
+import type { NodeRecord } from '../../../lib/xcat/records/node-record';
 
 /** What an administrator asked for. */
 export const options: SetupOptions = {

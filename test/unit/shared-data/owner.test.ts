@@ -14,7 +14,7 @@ import {
   requireOwnership,
   takeOwnership,
 } from '../../../lib/shared-data/owner';
-import { readAnyManifest, readManifest, writeManifest } from '../../../lib/xcat/manifest';
+import { manifestFile, readManifest } from '../../../lib/xcat/records/manifest';
 import { fakeClock } from '../fake-clock';
 import { compiledProgram, failureFrom, recordingLog } from '../support';
 
@@ -204,11 +204,11 @@ test('the manifest is read as it was written; none, and one of another version, 
     xcatVersion: '2.17',
     paths: ['/install'],
   } as const;
-  await writeManifest(shared, manifest, deadline());
+  await manifestFile(shared).write(manifest, deadline());
   t.strictSame(await readManifest(shared, deadline()), manifest);
-  await writeManifest(shared, { ...manifest, unfinishedOn: 'mn1' }, deadline());
+  await manifestFile(shared).write({ ...manifest, unfinishedOn: 'mn1' }, deadline());
   t.equal(await readManifest(shared, deadline()), undefined, 'a set-up is still at work on it');
-  t.match(await readAnyManifest(shared, deadline()), manifest, 'where its agents try it');
+  t.match(await manifestFile(shared).read(deadline()), manifest, 'where its agents try it');
   const file = join(shared, '.xcatha', 'manifest.json');
   for (const text of ['{"layout":2,"set":"a-set"}', 'no JSON', '{"layout":1}']) {
     writeFileSync(file, text);

@@ -4,9 +4,9 @@ import { test } from 'tap';
 import { replaceFile } from '../../../../lib/host/files/atomic-file';
 import { readLocalFile } from '../../../../lib/host/files/local-file';
 import { decodeLossless, encodeLossless } from '../../../../lib/host/files/lossless-text';
+import { sharedStorage } from '../../../../lib/host/storage/storage';
 import { serveStorageRequest } from '../../../../lib/host/storage/storage-child';
 import { Deadline } from '../../../../lib/ocf/deadline';
-import { readShared } from '../../../../lib/xcat/manifest';
 
 // Latin-1, UTF-8 of two and four bytes, an encoded surrogate, an overlong form, and a sequence that is cut short.
 const mixed = Buffer.concat([
@@ -33,7 +33,7 @@ test('so does a file on the shared directory', async (t) => {
   const directory = t.testdir({});
   const path = join(directory, 'named.conf');
   writeFileSync(path, mixed);
-  const text = await readShared(directory, path, Deadline.in(20_000));
+  const text = await sharedStorage(directory, Deadline.in(20_000)).read(path);
   t.equal(serveStorageRequest(JSON.stringify({ op: 'write', path, text, expires: Number.MAX_VALUE })), '{}');
   t.same(readFileSync(path), mixed);
 });

@@ -8,13 +8,7 @@ import { leaseWaits } from '../../../../lib/host/storage/delays';
 import { awaitDatabaseFiles, recallDelegations } from '../../../../lib/host/storage/delegations';
 import { readMounts } from '../../../../lib/host/storage/mounts';
 import { leaseSeconds, nfsVersion, returnedDelegations } from '../../../../lib/host/storage/nfs-statistics';
-import {
-  onStorage,
-  programOnStorage,
-  stuckChild,
-  toolFor,
-  waitingForLeases,
-} from '../../../../lib/host/storage/storage';
+import { sharedStorage, stuckChild, toolFor, waitingForLeases } from '../../../../lib/host/storage/storage';
 import { Deadline, waitUntil } from '../../../../lib/ocf/deadline';
 import { Failure } from '../../../../lib/ocf/failure';
 import { noLog } from '../../../../lib/ocf/log';
@@ -53,7 +47,7 @@ function scene(t: Test, type = 'nfs4') {
     shared,
     lines,
     /** A request that never ends. */
-    blocked: (deadline = long()) => programOnStorage(shared, ['/bin/cat', fifo], deadline, limitMs),
+    blocked: (deadline = long()) => sharedStorage(shared, deadline, limitMs).run(['/bin/cat', fifo]),
     /** From now on the write that tests the server fails. */
     breakServer: () => mounts.splice(1, 0, `2 1 0:9 / ${escaped}/file/below rw - nfs4 nas:/ rw`),
     inStart: (work: () => Promise<unknown>) =>
@@ -94,7 +88,7 @@ test('outside a start, a delayed write is given up: it degrades a monitor, and b
   const { shared } = scene(t);
   const path = join(shared, 'file');
   await hold(t, path, 'lease');
-  const failure = await failureFrom(() => onStorage(shared, { op: 'write', path, text: 'new' }, long(), limitMs));
+  const failure = await failureFrom(() => sharedStorage(shared, long(), limitMs).write(path, 'new'));
   t.match(failure, { id: 'storage-delayed', code: 1, monitorCode: 190, message: path });
   t.equal(stuckChild(shared), undefined);
   t.equal(fs.readFileSync(path, 'utf8'), 'old');
@@ -104,7 +98,7 @@ test('a start waits for a delayed write beyond its limit, and says why', async (
   const { shared, lines, inStart } = scene(t);
   const path = join(shared, 'file');
   const release = await hold(t, path, 'lease');
-  const start = inStart(() => onStorage(shared, { op: 'write', path, text: 'new' }, long(), limitMs));
+  const start = inStart(() => sharedStorage(shared, long(), limitMs).write(path, 'new'));
   await untilWaiting();
   t.match(leaseWaits(), [/^xcat-db is waiting for the NFS server to release .*file: .* lease of 60 s/]);
   release();

@@ -6,7 +6,7 @@ import { uptimeSeconds } from '../../../../lib/host/clock';
 import { identify } from '../../../../lib/host/programs/processes';
 import { setSelfCommand } from '../../../../lib/host/programs/self';
 import { recall, remember } from '../../../../lib/host/run-state';
-import { mountBehindLinks, onStorage, stuckRecord, toolFor } from '../../../../lib/host/storage/storage';
+import { mountBehindLinks, sharedStorage, stuckRecord, toolFor } from '../../../../lib/host/storage/storage';
 import { serveStorageRequest } from '../../../../lib/host/storage/storage-child';
 import { Deadline, waitUntil } from '../../../../lib/ocf/deadline';
 import { fakeClock } from '../../fake-clock';
@@ -27,22 +27,21 @@ function serve(request: object, expires = uptimeSeconds() + 60): Record<string, 
   return JSON.parse(serveStorageRequest(JSON.stringify({ ...request, expires })));
 }
 
+const storageOf = (directory: string) => sharedStorage(directory, Deadline.in(limitMs), limitMs);
+
 test('a child reads and writes, and its answer comes back', async (t) => {
   const shared = scene(t);
-  const read = (name: string) =>
-    onStorage(shared, { op: 'read', path: join(shared, name) }, Deadline.in(limitMs), limitMs);
-  t.strictSame(await read('file'), { text: 'text' });
-  t.strictSame(await read('absent'), { text: null });
+  const read = (name: string) => storageOf(shared).read(join(shared, name));
+  t.strictSame(await read('file'), 'text');
+  t.strictSame(await read('absent'), null);
   const path = join(shared, 'new', 'file');
-  await onStorage(shared, { op: 'write', path, text: 'written' }, Deadline.in(limitMs), limitMs);
+  await storageOf(shared).write(path, 'written');
   t.equal(readFileSync(path, 'utf8'), 'written');
 });
 
 test('a system error is a Failure that names the directory', async (t) => {
   const shared = scene(t);
-  const failure = await failureFrom(() =>
-    onStorage(shared, { op: 'read', path: shared }, Deadline.in(limitMs), limitMs),
-  );
+  const failure = await failureFrom(() => storageOf(shared).read(shared));
   t.equal(failure.id, 'storage-error');
   t.match(failure.message, new RegExp(`^${shared}: .*cat: .*Is a directory`));
 });
@@ -51,22 +50,21 @@ test('storage that hangs is a Failure within the limit, and its child is told to
   const shared = scene(t);
   const fifo = join(shared, 'fifo');
   execFileSync('mkfifo', [fifo]); // a read of it waits for a writer that never comes
-  const failure = await failureFrom(() => onStorage(shared, { op: 'read', path: fifo }, Deadline.in(limitMs), 600));
+  const failure = await failureFrom(() => sharedStorage(shared, Deadline.in(limitMs), 600).read(fifo));
   t.equal(failure.id, 'storage-hung');
   t.match(failure.message, /no answer within 600 ms/);
   const child = recall(stuckRecord(shared)) as { pid: number } | undefined;
   t.ok(child, 'it is remembered, in case SIGKILL does not reach it');
   t.ok(await waitUntil(() => identify(child?.pid ?? 0) === undefined, Deadline.in(limitMs)), 'it has ended');
-  const read = onStorage(shared, { op: 'read', path: join(shared, 'file') }, Deadline.in(limitMs), limitMs);
+  const read = storageOf(shared).read(join(shared, 'file'));
   t.strictSame(await read, { text: 'text' }, 'storage that answers again is used again');
 });
 
 test('the deadline shortens the limit', async (t) => {
   const shared = scene(t);
   execFileSync('mkfifo', [join(shared, 'fifo')]);
-  const request = { op: 'read', path: join(shared, 'fifo') } as const;
   fakeClock(t);
-  const failure = await failureFrom(() => onStorage(shared, request, Deadline.in(300), limitMs));
+  const failure = await failureFrom(() => sharedStorage(shared, Deadline.in(300), limitMs).read(join(shared, 'fifo')));
   t.match(failure, { id: 'storage-hung', message: /within 300 ms/ });
 });
 
@@ -75,17 +73,15 @@ test('while a child hangs no second one is started', async (t) => {
   // This process stands for the child that SIGKILL could not end.
   remember(stuckRecord(shared), identify(process.pid));
   setSelfCommand(['/nonexistent/program']);
-  const request = { op: 'read', path: join(shared, 'file') } as const;
-  const failure = await failureFrom(() => onStorage(shared, request, Deadline.in(limitMs), limitMs));
+  const failure = await failureFrom(() => storageOf(shared).read(join(shared, 'file')));
   t.equal(failure.id, 'storage-hung');
   t.match(failure.message, `process ${process.pid} still waits for it`);
 });
 
 test('a child that is gone, or whose number another process has now, is no child that hangs', async (t) => {
   const shared = scene(t);
-  const request = { op: 'read', path: join(shared, 'file') } as const;
   remember(stuckRecord(shared), { pid: process.pid, startTime: '1' });
-  t.strictSame(await onStorage(shared, request, Deadline.in(limitMs), limitMs), { text: 'text' });
+  t.strictSame(await storageOf(shared).read(join(shared, 'file')), 'text');
 });
 
 test('a write whose asker has given up is not carried out, and leaves nothing behind', async (t) => {
@@ -110,16 +106,15 @@ test('a write replaces the file whole, for root alone to read', async (t) => {
 
 test('a sign of life is written over the one before', async (t) => {
   const shared = scene(t);
-  const overwrite = (path: string, text: string) =>
-    onStorage(shared, { op: 'overwrite', path, text }, Deadline.in(limitMs), limitMs);
+  const overwrite = (path: string, text: string) => storageOf(shared).overwrite(path, text);
   const path = join(shared, 'sequence');
   writeFileSync(path, '0001\n');
   const { ino } = statSync(path);
-  t.same(await overwrite(path, '0002\n'), { found: true });
+  t.same(await overwrite(path, '0002\n'), true);
   t.equal(readFileSync(path, 'utf8'), '0002\n');
   t.equal(statSync(path).ino, ino);
   for (const absent of [['sequence.other'], ['absent', 'sequence']]) {
-    t.same(await overwrite(join(shared, ...absent), '0003\n'), { found: false });
+    t.same(await overwrite(join(shared, ...absent), '0003\n'), false);
     t.notOk(existsSync(join(shared, ...absent)), 'and it does not come to be by that');
   }
   const failure = await failureFrom(() => overwrite(shared, '0003\n'));
@@ -127,8 +122,7 @@ test('a sign of life is written over the one before', async (t) => {
 });
 
 test('no room left has a name of its own', async (t) => {
-  const request = { op: 'overwrite', path: '/dev/full', text: '0001\n' } as const;
-  const failure = await failureFrom(() => onStorage(scene(t), request, Deadline.in(limitMs), limitMs));
+  const failure = await failureFrom(() => storageOf(scene(t)).overwrite('/dev/full', '0001\n'));
   t.equal(failure.id, 'storage-full');
   t.match(failure.message, /^no space is left in .*No space left on device/);
 });
@@ -151,8 +145,8 @@ test('what paths are', async (t) => {
     'file/below': 'absent',
   };
   const paths = Object.keys(expected).map((name) => join(shared, name));
-  const answer = await onStorage(shared, { op: 'kinds', paths }, Deadline.in(limitMs), limitMs);
-  t.strictSame(answer.kinds, Object.values(expected));
+  const answer = await storageOf(shared).kinds(paths);
+  t.strictSame(answer, Object.values(expected));
 });
 
 test('the probe leaves nothing behind, and says why when it cannot write', async (t) => {

@@ -10,7 +10,7 @@ import {
   versionProblems,
   withoutRemovedNodes,
 } from '../../../../lib/site/rules/agreement';
-import type { Manifest } from '../../../../lib/xcat/manifest';
+import type { Manifest } from '../../../../lib/xcat/records/manifest';
 import { options, record } from '../../setup/samples';
 import { printed } from '../../support';
 

@@ -1,8 +1,9 @@
-import type { Accounts } from '../host/accounts';
-import { address, fields, line, listOf, mapOf, number, optional } from '../host/files/shape';
-import type { NamedInterfaces, OwnAddress } from '../xcat/manifest';
+import type { Accounts } from '../../host/accounts';
+import { address, fields, line, listOf, mapOf, number, optional } from '../../host/files/shape';
+import type { OwnAddress } from './node-record';
+import type { NamedInterfaces } from './origin';
 
-// The parts of manifest.ts's records that the nodes also send each other.
+// The parts of these records that the nodes also send each other.
 
 export const versionsFields = { xcatVersion: line, distribution: optional(line), databaseVersion: optional(line) };
 export const ownersFields = { users: listOf(number), groups: listOf(number) };

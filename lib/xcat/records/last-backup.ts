@@ -1,0 +1,16 @@
+import { withFields } from '../../host/files/json';
+import { type JsonRecord, jsonRecord } from './json-record';
+
+/** The last backup that `xcatha-setup backup` has completed, on either node. */
+export interface LastBackup {
+  /** When it began, in ISO 8601. */
+  readonly created: string;
+  readonly node: string;
+  readonly path: string;
+}
+
+export function lastBackupFile(directory: string): JsonRecord<LastBackup> {
+  return jsonRecord(directory, 'last-backup.json', (value) =>
+    withFields<LastBackup>(value, { created: 'string', node: 'string', path: 'string' }),
+  );
+}

@@ -1,0 +1,31 @@
+import { existsSync, mkdirSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { removeFile, replaceFile } from '../../host/files/atomic-file';
+import { jsonValue, withFields } from '../../host/files/json';
+import { readLocalFile } from '../../host/files/local-file';
+import { Failure } from '../../ocf/failure';
+
+/** The local record of which set this node belongs to. */
+const localSetFile = '/var/lib/xcatha/set.json';
+
+/** The set that this node was set up for, or undefined when xcatha-setup has not run here. @throws Failure `bad-set-record`. */
+export function localSet(): string | undefined {
+  const text = readLocalFile(localSetFile);
+  if (text === undefined) return undefined;
+  const record = withFields<{ readonly set: string }>(jsonValue(text), { set: 'string' });
+  if (record) return record.set;
+  const advice = `write {"set":"ID"} there, with the ID that .xcatha/manifest.json on the shared directory has`;
+  throw new Failure('bad-set-record', `${localSetFile} is damaged; it says which data set this node is for: ${advice}`);
+}
+
+/** Whether xcatha-setup has run here. Never throws. */
+export function isSetUp(): boolean {
+  return existsSync(localSetFile);
+}
+
+/** Records which data set this node belongs to; undefined removes the record. Throws system errors. */
+export async function writeLocalSet(set: string | undefined): Promise<void> {
+  if (set === undefined) return removeFile(localSetFile);
+  mkdirSync(dirname(localSetFile), { recursive: true, mode: 0o755 });
+  await replaceFile(localSetFile, `${JSON.stringify({ set })}\n`);
+}
