@@ -90,13 +90,28 @@ export function lastMove(
   const here = latest(failures.filter((one) => one.node === active && one.task !== 'start' && mayCount(one)));
   // A stop or a failure after a fencing shows that the group has run again since, so that fencing is not the cause.
   const since = Math.max(at - fencingSeconds, previous?.since ?? 0, stop?.since ?? 0, here?.since ?? 0);
+  const hasJoinedAfter = (time: number) => notices.some((one) => one.what === 'began' && one.at > time);
+  // The fencing of a passive node explains nothing.
+  const mayHaveBeenActive = (target: string, fencedAt: number): boolean => {
+    // The log of a node that has joined since does not cover this start.
+    if (hasJoinedAfter(at)) return previous?.node === target && fencedAt >= at - pauseSeconds;
+    if (!previous || previous.node === target || hasJoinedAfter(previous.since)) return true;
+    return own.some((one) => is(one, 'stop', first) && one.since > previous.since && one.since <= at);
+  };
   const fenced = [...fencing, ...loggedFencing(notices)].find(({ target, status, at: text }) => {
     const ended = epochSecondsOf(text);
     // If the target has run an operation since it was fenced, it had rejoined, and this start was not a takeover from it.
     const isBack = history.some((one) => one.node === target && one.since > ended && one.since <= at);
-    return target !== active && status === 'success' && ended <= at && ended >= since && !isBack;
+    return (
+      target !== active &&
+      status === 'success' &&
+      ended <= at &&
+      ended >= since &&
+      !isBack &&
+      mayHaveBeenActive(target, ended)
+    );
   });
-  if (fenced) return move(fenced.target, ...explainFencing(fenced, own.filter(hasFailed), notices));
+  if (fenced) return move(...explainFencing(fenced, history, notices));
   // A failure here after the last stop means that the group had already arrived, and was then restarted in place.
   const restarted = here !== undefined && here.since > (stop?.since ?? 0);
   const elsewhere = latest(failures.filter(({ node }) => node !== active));
@@ -139,29 +154,50 @@ function hasFailed({ code, interval }: OperationRecord): boolean {
 
 const failed = (failure: OperationRecord) => moveEventOf('failed', failure);
 
-/** Returns why a node was fenced, and the events before the takeover. The cluster's log distinguishes a lost node from a failed stop. */
+/** Pacemaker's own daemons. The fencer appears as the client of a request that it relays for the target, whoever made it. */
+const controller = /^(pacemaker-controld|crmd)$/;
+const relay = /^(pacemaker-fenced|stonith-ng|)$/;
+/** The scheduler's reasons for fencing a node that has left, and one that has not appeared since the cluster started. */
+const lostReason = /^peer is no longer part of the cluster/;
+const unseenReason = /^peer has not been seen/;
+
+/** Returns the previous active node, why it was fenced, and the events before the takeover. */
 function explainFencing(
   event: FencingEvent,
-  failures: readonly OperationRecord[],
+  history: readonly OperationRecord[],
   notices: readonly Notice[],
-): [why: string, beginning: readonly MoveEvent[]] {
+): [from: string | undefined, why: string, beginning: readonly MoveEvent[]] {
   const { target, action, by, client } = event;
   const whole = epochSecondsOf(event.at);
   const logged = notices.find((one) => one.what === 'fenced' && one.subject === target && Math.abs(one.at - whole) < 2);
   const at = logged?.at ?? whole;
-  const isShortlyBefore = (time: number) => time <= at && time >= at - fencingSeconds;
-  const lost = notices.findLast((one) => one.what === 'lost' && one.subject === target && isShortlyBefore(one.at));
-  const isCause = ({ node, task, reason }: OperationRecord) =>
-    (node === target && task === 'stop') || reason.startsWith(`[owned] ${target} may still write`);
-  const failure = latest(failures.filter((one) => isCause(one) && isShortlyBefore(one.ended)));
-  // A node that is fenced for a failure is also logged as lost, so the failure takes precedence.
-  const ownReason = failure ? failureText(failure) : lost ? 'the cluster had lost it' : 'cause unknown';
-  const why = client === 'pacemaker-controld' ? ownReason : `${client} asked for it`;
+  const noticeOf = (what: Notice['what']) =>
+    notices.findLast((one) => one.what === what && one.subject === target && isShortlyBefore(one.at, at));
+  const failure = failureBehind(target, at, history);
+  const reason = noticeOf('unclean')?.details?.[0];
+  // Every fenced node is logged as lost, so that is the cause only if nothing else is on record, and the node did not ask itself.
+  const hasLeft = reason === undefined ? !relay.test(client) : lostReason.test(reason);
+  const lost = hasLeft ? noticeOf('lost') : undefined;
+  const ownReason = failure ? failureText(failure) : lost ? 'the cluster had lost it' : (reason ?? 'cause unknown');
+  const why = controller.test(client) || relay.test(client) ? ownReason : `${client} asked for it`;
   const beginning = failure ? [failed(failure)] : lost ? [{ event: 'lost', at: lost.at, exact: lost.exact }] : [];
   return [
+    unseenReason.test(reason ?? '') ? undefined : target,
     `${target} was fenced (${action}${by === '' ? '' : ` by ${by}`}, ${localTimeOf(event.at)}): ${why}`,
     [...beginning, { event: 'fenced', at, exact: logged?.exact ?? false }],
   ];
+}
+
+/** The failure for which a node was fenced at time `at`: a stop of any resource there, or a start that asked for the fencing. */
+function failureBehind(target: string, at: number, history: readonly OperationRecord[]): OperationRecord | undefined {
+  const isCause = ({ node, task, reason }: OperationRecord) =>
+    (node === target && task === 'stop') || reason.startsWith(`[owned] ${target} may still write`);
+  // The fencing history has whole seconds.
+  return latest(history.filter((one) => hasFailed(one) && isCause(one) && isShortlyBefore(one.ended, at + 1)));
+}
+
+function isShortlyBefore(time: number, fencedAt: number): boolean {
+  return time <= fencedAt && time >= fencedAt - fencingSeconds;
 }
 
 /** Returns why the group left a node that was not fenced, and the events before the next start. */

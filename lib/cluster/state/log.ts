@@ -11,14 +11,16 @@ export interface Notice {
   /** Whether `at` has sub-second precision, which libqb before 2.0 does not log. */
   readonly exact: boolean;
   /**
-   * `joined`, `lost`: the node joined the cluster, or was lost. `fenced`: it was fenced. `leaving`: Pacemaker is shutting down cleanly
-   * there. `standby`: it was put in standby. `unreachable`: it cannot reach the network. `constraint`: a move set a constraint. `began`:
-   * Pacemaker started on the node that writes the log. `registered`: the group was added to the configuration.
+   * `joined`, `lost`: the node joined the cluster, or was lost. `unclean`: the scheduler decided to fence it. `fenced`: it was fenced.
+   * `leaving`: Pacemaker is shutting down cleanly there. `standby`: it was put in standby. `unreachable`: it cannot reach the network.
+   * `constraint`: a move set a constraint. `began`: Pacemaker started on the node that writes the log.
+   * `registered`: the group was added to the configuration.
    */
   readonly what:
     | 'began'
     | 'joined'
     | 'lost'
+    | 'unclean'
     | 'fenced'
     | 'leaving'
     | 'standby'
@@ -27,7 +29,7 @@ export interface Notice {
     | 'registered';
   /** The node; for a constraint, its id; empty for `began` and `registered`. */
   readonly subject: string;
-  /** For `fenced`: the action, the node that did it, and who asked for it. */
+  /** For `unclean`: the reason. For `fenced`: the action, the node that did it, and who asked for it. */
   readonly details?: readonly string[];
 }
 
@@ -67,6 +69,7 @@ const relevantLines = [
   'state is now (member|lost)',
   'controller successfully started',
   'was terminated',
+  'will be fenced: ',
   'Setting (shutdown|standby|pingd|xcat-ping)',
   '"standby"|-standby',
   'cli-(ban|prefer)-(g-)?xcat',
@@ -106,6 +109,7 @@ const notices: readonly (readonly [Notice['what'], RegExp])[] = [
   ['began', /^Pacemaker controller successfully started()/],
   ['joined', /^Node (\S+) state is now member/],
   ['lost', /^Node (\S+) state is now lost/],
+  ['unclean', /^Cluster node (\S+) will be fenced: (.*)/],
   ['fenced', /^Peer (\S+) was terminated \((\w+)\) by (.+?) on behalf of ([^.@: ]+)/],
   ['leaving', /^Setting shutdown\[(\S+)\].*: .* -> [1-9]/],
   ['standby', /^Setting standby\[(\S+)\].*: .* -> (?:on|true)\b/],

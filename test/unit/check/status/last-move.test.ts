@@ -331,3 +331,39 @@ test('during a takeover, the starts from an earlier time on that node do not cou
   t.equal(lastMove([...earlier, ...between], [], 'mn1'), undefined);
   t.match(lastMove([...earlier, ...between, operated('mn1', 'start', at)], [], 'mn1'), { at, from: 'mn2' });
 });
+
+test('a request that the fencer has relayed names the failed stop, or no cause', async (t) => {
+  const relayed = { ...fenced, client: 'pacemaker-fenced' };
+  const lost = { what: 'lost', subject: 'mn2', at: at - 3, exact: true } as const;
+  const why = (...history: OperationRecord[]) =>
+    lastMove([...history, operated('mn1', 'start', at)], [relayed], 'mn1', [lost])?.why;
+  for (const resource of ['xcat-services', 'xcat-unit-web']) {
+    const stop = operated('mn2', 'stop', at - 10, { resource, code: 1, reason: 'it timed out' });
+    t.match(why(stop), new RegExp(`: stop of ${resource} failed on mn2: it timed out$`));
+  }
+  t.match(why(), /\): cause unknown$/);
+});
+
+test("the scheduler's reason for a fencing goes before the loss of the node", async (t) => {
+  const told = (reason: string) => {
+    const log = [
+      `Nov 25 04:06:20.108 mn1 pacemaker-schedulerd[80] (pe_fence_node) \twarning: Cluster node mn2 will be fenced: ${reason}`,
+      'Nov 25 04:06:24.108 mn1 pacemaker-controld  [81] (update_peer_state_iter) \tnotice: Node mn2 state is now lost',
+    ];
+    const { notices } = parseLog(log.join('\n'), new Map(), new Date('2026-11-26'));
+    return lastMove([operated('mn1', 'start', at)], [{ ...fenced, client: 'pacemaker-controld' }], 'mn1', notices);
+  };
+  t.match(told('fs-xcat failed there'), { from: 'mn2', why: /: fs-xcat failed there$/ });
+  t.match(told('peer is no longer part of the cluster'), { from: 'mn2', why: /: the cluster had lost it$/ });
+  t.equal(told('peer has not been seen by the cluster')?.from, undefined, 'it may not have been the active node');
+});
+
+test('the fencing of a passive node is not the cause of a start', async (t) => {
+  const start = operated('mn1', 'start', at);
+  const joined = { what: 'began', subject: '', at: at + 100, exact: true } as const;
+  const unknown = /^cause unknown/;
+  t.match(lastMove([operated('mn1', 'start', at - 5000), start], [fenced], 'mn1')?.why, unknown);
+  t.match(lastMove([start], [fenced], 'mn1', [joined])?.why, unknown, 'told by the node that has joined since');
+  const wasActive = [operated('mn2', 'start', at - 5000), start];
+  t.equal(lastMove(wasActive, [fenced], 'mn1', [joined])?.from, 'mn2', 'its own log shows that it had the group');
+});
