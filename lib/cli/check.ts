@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { type CheckFacts, type CheckResult, checkGroups, exitCodeOf, gatherSiteFacts, inspect } from '../check/inspect';
-import { localClusterShell, remedyText } from '../cluster/remedy';
+import { localClusterShell, remedyLines, remedyText } from '../cluster/remedy';
 import { awaitJoin } from '../cluster/state/joining';
 import { valueIfKnown } from '../site/fact';
 import { type Finding, type Severity, severities } from '../site/finding';
@@ -29,7 +29,12 @@ export function addCheckCommand(program: Command): void {
 /** Prepares findings for output, with each remedy written for this node's cluster shell. */
 export function withAdvice<T extends Finding>(findings: readonly T[], { tools }: CheckFacts) {
   const shell = localClusterShell((name) => valueIfKnown(tools)?.[name]);
-  return findings.map((one) => ({ ...one, state: one.severity, advice: remedyText(one.remedy ?? '', shell) }));
+  return findings.map((one) => ({
+    ...one,
+    state: one.severity,
+    advice: remedyText(one.remedy ?? '', shell),
+    adviceLines: remedyLines(one.remedy ?? '', shell),
+  }));
 }
 
 type Row = ReturnType<typeof withAdvice<CheckResult>>[number];
@@ -63,14 +68,14 @@ function hasFound({ state, advice }: Row): boolean {
 }
 
 function resultLines(result: Row, terminal: Terminal, shown: Verbosity): string[] {
-  const { id, title, state, evidence, advice } = result;
+  const { id, title, state, evidence, adviceLines } = result;
   const [word, colour] = marks[state];
   const line = `  ${coloured(terminal, colour, word.padEnd(8))} ${id.padEnd(idWidth)} ${title}`;
   if (!hasFound(result) && shown !== 'evidence') return [line];
   return [
     line,
     ...(evidence ? [`           found: ${evidence}`] : []),
-    ...(advice ? [`           to do: ${advice}`] : []),
+    ...adviceLines.map((text, at) => `           ${at === 0 ? 'to do:' : '      '} ${text}`),
   ];
 }
 

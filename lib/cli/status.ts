@@ -5,7 +5,7 @@ import { remedyText } from '../cluster/remedy';
 import { isInTransition } from '../cluster/state/situation';
 import { localTime, localTimeOf } from '../pacemaker/time';
 import { readinessText } from '../readiness/verdict';
-import { type Finding, findingText } from '../site/finding';
+import { type Finding, findingLines, findingText } from '../site/finding';
 import { replicationText } from '../site/rules/replication';
 import { addReadOnlyCommand } from './command';
 import { publishFile, statusAsMetrics } from './metrics';
@@ -71,7 +71,7 @@ export function describeStatus(report: StatusReport, terminal: Terminal, now: Da
     ['fenced', fencing.slice(0, shownEvents).map(fencingLine)],
     ['degraded', yellow(degraded)],
     ['failed', red(failures)],
-    ['note', yellow(notes.map((note) => findingText(note)))],
+    ['note', yellow(notes.flatMap(findingLines))],
   ];
   return rows
     .flatMap(([label, lines]) => lines.map((line, at) => `${(at === 0 ? label : '').padEnd(labelWidth)}${line}\n`))
@@ -109,13 +109,13 @@ export function moveLines({ at, from, to, why, course }: LastMove): string[] {
 
 /** A reason that is among the notes is not repeated in full. */
 function readinessLines({ readiness, notes }: StatusReport, terminal: Terminal): string[] {
-  const reasonText = (reason: Finding) =>
+  const reasonLines = (reason: Finding) =>
     notes.some(({ evidence }) => evidence.includes(reason.evidence))
-      ? `${reason.evidence} (see the note)`
-      : findingText(reason);
+      ? [`${reason.evidence} (see the note)`]
+      : findingLines(reason);
   return readiness.flatMap((one) => [
     coloured(terminal, one.reasons.length > 0 ? 'red' : one.state === 'ready' ? 'green' : 'yellow', readinessText(one)),
-    ...[...one.reasons.map(reasonText), ...one.remarks].map((line) => `  ${line}`),
+    ...[...one.reasons.flatMap(reasonLines), ...one.remarks].map((line) => `  ${line}`),
   ]);
 }
 

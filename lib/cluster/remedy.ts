@@ -37,9 +37,16 @@ export type Action = { [Name in keyof Arguments]: Pick<Arguments, Name> }[keyof 
 /** What to do about a finding: an action, a manual step or explanation, or a sequence of these. */
 export type Remedy = Part | readonly Part[];
 
-type Part = Action | string;
+/** A command line that is the same with either shell. Earlier releases cannot read it in a readiness verdict. */
+interface Command {
+  readonly command: string;
+}
 
-const commands: { [Name in keyof Arguments]: (given: Arguments[Name]) => [crm: string, pcs: string] } = {
+type Part = Action | Command | string;
+
+const commands: {
+  [Name in keyof Arguments]: (given: Arguments[Name]) => [crm: string, pcs: string | readonly string[]];
+} = {
   status: () => ['status', 'status'],
   cleanup: (id) => [`resource cleanup ${id}`, `resource cleanup ${id}`],
   clear: (id) => [`resource clear ${id}`, `resource clear ${id}`],
@@ -76,9 +83,9 @@ const commands: { [Name in keyof Arguments]: (given: Arguments[Name]) => [crm: s
   enableDevice: (id) => [`resource start ${id}`, `stonith enable ${id}`],
   setLevels: (topology) => [
     `configure fencing_topology ${topology.map(({ node, levels }) => `${node}: ${levels.join(' ')}`).join(' ')}`,
-    topology
-      .flatMap(({ node, levels }) => levels.map((ids, at) => `stonith level add ${at + 1} ${node} ${ids.join(' ')}`))
-      .join(' and pcs '),
+    topology.flatMap(({ node, levels }) =>
+      levels.map((ids, at) => `stonith level add ${at + 1} ${node} ${ids.join(' ')}`),
+    ),
   ],
   enableSbd: () => ['cluster init sbd', 'stonith sbd enable'],
 };
@@ -92,13 +99,49 @@ export function joinRemedies(remedies: readonly Remedy[], separator: string): Re
   return remedies.flatMap((one, at) => (at === 0 ? [one] : [separator, one]).flat());
 }
 
-/** A remedy as text, with its actions as commands of one shell. */
+/** A remedy as one line, with its actions as commands of one shell. */
 export function remedyText(given: Remedy, shell: ClusterShell = localClusterShell()): string {
-  if (typeof given === 'string') return given;
-  if (Array.isArray(given)) return given.map((part) => remedyText(part, shell)).join('');
-  const [[name, argument]] = Object.entries(given) as [[keyof Arguments, never]];
+  return partsOf(given)
+    .map((part) => (typeof part === 'string' ? part : commandsOf(part, shell).join(' and ')))
+    .join('');
+}
+
+/** Like remedyText, but if there are several commands, each is on an indented line of its own, ready to paste. */
+export function remedyLines(given: Remedy, shell: ClusterShell = localClusterShell()): string[] {
+  const lines: string[] = [];
+  let text = '';
+  let count = 0;
+  for (const part of partsOf(given)) {
+    if (typeof part === 'string') {
+      text += part;
+      continue;
+    }
+    const own = commandsOf(part, shell);
+    lines.push(...proseLine(text).map((line) => `${line}:`), ...own.map((command) => `  ${command}`));
+    count += own.length;
+    text = '';
+  }
+  return count > 1 ? [...lines, ...proseLine(text)] : [remedyText(given, shell)].filter(Boolean);
+}
+
+/** The text between two commands, without the punctuation that joined it to them. None if it only says that one follows the other. */
+function proseLine(text: string): string[] {
+  const line = text
+    .replace(/^([^(]*?)\)/, '$1')
+    .replace(/\(([^)]*)$/, '$1')
+    .replace(/^[\s,;:]+|[\s,;:]+$/g, '');
+  return /^(and|then|)$/.test(line) ? [] : [line];
+}
+
+function partsOf(given: Remedy): Part[] {
+  return [given].flat();
+}
+
+function commandsOf(part: Action | Command, shell: ClusterShell): string[] {
+  if ('command' in part) return [part.command];
+  const [[name, argument]] = Object.entries(part) as [[keyof Arguments, never]];
   const [crm, pcs] = commands[name](argument);
-  return shell === 'crm' ? `crm ${crm}` : `pcs ${pcs}`;
+  return [shell === 'crm' ? crm : pcs].flat().map((words) => `${shell} ${words}`);
 }
 
 /** The shell of this node: crm, unless only pcs is installed. */

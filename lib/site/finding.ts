@@ -1,4 +1,4 @@
-import { type ClusterShell, joinRemedies, type Remedy, remedyText } from '../cluster/remedy';
+import { type ClusterShell, joinRemedies, type Remedy, remedyLines, remedyText } from '../cluster/remedy';
 
 /**
  * From best to worst. `skipped`: the rule does not apply to this node now. `unknown`: its facts are not available. `warning`: the
@@ -53,6 +53,13 @@ export function mergeFindings(...findings: readonly (Finding | undefined)[]): Fi
 /** A finding in one line: what was seen, then what to do. */
 export function findingText({ evidence, remedy }: Pick<Finding, 'evidence' | 'remedy'>, shell?: ClusterShell): string {
   return remedy ? `${evidence}: ${remedyText(remedy, shell)}` : evidence;
+}
+
+/** Like findingText, but several commands are each on a line of their own. */
+export function findingLines({ evidence, remedy = '' }: Pick<Finding, 'evidence' | 'remedy'>): string[] {
+  const lines = remedyLines(remedy);
+  if (lines.length <= 1) return [findingText({ evidence, remedy })];
+  return [`${evidence}:`, ...lines.map((line) => `  ${line}`)];
 }
 
 /** Formats a list as "a, b and c". */
