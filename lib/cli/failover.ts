@@ -16,7 +16,7 @@ import { flagsOf, type Options, type OptionTexts, optionTable, optionValues } fr
 import { warn } from './arguments';
 import { addOptions, exit, newProgram, runProgram } from './command';
 import { performDrill } from './drill';
-import { abortOnSignals, newReporter } from './interaction';
+import { abortOnSignals, newReporter, whilePlanning } from './interaction';
 import { moveLines } from './status';
 import { print } from './terminal';
 
@@ -66,7 +66,10 @@ async function failOver(texts: OptionTexts): Promise<number> {
     requireValid(texts, options);
     return await withFailoverLock(async () => {
       if (options.drill) {
-        const drill = await preparePlan((isRepeated) => planDrill(options, isRepeated), options);
+        const drill = await preparePlan(
+          (isRepeated) => whilePlanning((waiting) => planDrill(options, isRepeated, waiting)),
+          options,
+        );
         begun = !options.dryRun;
         return performDrill(drill, options);
       }

@@ -3,11 +3,12 @@ import { messageOf } from '../ocf/failure';
 import { type Log, noLog } from '../ocf/log';
 import { withExclusiveLock } from '../setup/setup';
 import { Interrupted, Refusal, SetupFailure } from '../site/refusal';
+import type { Waiting } from '../site/reporter';
 import type { CheckedStep } from '../steps/runner';
 import type { StepPlan } from '../steps/step';
 import { exit } from './command';
-import { ProgressReporter } from './progress';
-import { standardTerminal } from './terminal';
+import { ProgressReporter, withWaitingLine } from './progress';
+import { eraseLine, standardTerminal } from './terminal';
 
 /** Runs a command. If it throws, prints the error and sets the exit code. */
 export async function reportingErrors(work: () => Promise<void>): Promise<void> {
@@ -45,6 +46,11 @@ export function changeNode(work: (stop: AbortSignal) => Promise<void>): Promise<
 /** Shows a run on the terminal, and keeps its lines in the system log. */
 export function newReporter(program = 'xcatha-setup', stream: NodeJS.WriteStream = process.stdout): ProgressReporter {
   return new ProgressReporter(standardTerminal(stream, process.env), openSyslog(program));
+}
+
+/** Runs the checks that precede a command's first step. On a terminal, shows what they are waiting for. */
+export function whilePlanning<T>(work: (waiting: Waiting) => Promise<T>): Promise<T> {
+  return withWaitingLine(standardTerminal(process.stderr, process.env), work);
 }
 
 /**
@@ -124,6 +130,12 @@ export async function confirmPlan(plan: string, question: string, stop: AbortSig
 /** Prints only warnings and errors, such as the rare but important ones about the owner record. */
 export const warningLog: Log = {
   ...noLog,
-  warning: (text) => process.stderr.write(`xcatha-setup: warning: ${text}\n`),
-  error: (text) => process.stderr.write(`xcatha-setup: ${text}\n`),
+  warning: (text) => printLogLine(`warning: ${text}`),
+  error: printLogLine,
 };
+
+/** Replaces the line of whilePlanning, which then reappears below. */
+function printLogLine(text: string): void {
+  const { interactive, write } = standardTerminal(process.stderr, process.env);
+  write(`${interactive ? eraseLine : ''}xcatha-setup: ${text}\n`);
+}

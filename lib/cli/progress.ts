@@ -1,5 +1,5 @@
-import type { Reporter, StepResult } from '../site/reporter';
-import { coloured, type Terminal } from './terminal';
+import type { Reporter, StepResult, Waiting } from '../site/reporter';
+import { coloured, eraseLine, type Terminal } from './terminal';
 
 /** The interval between progress lines when the output is not a terminal. */
 const plainEveryMs = 10_000;
@@ -75,7 +75,7 @@ export class ProgressReporter implements Reporter {
 
   /** Writes a permanent line. */
   line(text: string): void {
-    if (this.terminal.interactive) this.terminal.write('\r\x1b[K');
+    if (this.terminal.interactive) this.terminal.write(eraseLine);
     this.terminal.write(`${this.clock()} ${text}\n`);
     this.log(text.replace(/\x1b\[\d+m/g, ''));
     if (this.timer) this.redraw();
@@ -92,10 +92,37 @@ export class ProgressReporter implements Reporter {
     const width = this.terminal.columns - 1;
     const whole = `${this.clock()} ${this.title}${this.text ? `: ${this.text}` : ''} ...`;
     const short = `${this.clock()} ${String(this.number).padStart(2)}: ${this.text} ...`;
-    this.terminal.write(`\r\x1b[K${(whole.length <= width || this.text === '' ? whole : short).slice(0, width)}`);
+    this.terminal.write(`${eraseLine}${(whole.length <= width || this.text === '' ? whole : short).slice(0, width)}`);
   }
 
   private clock(): string {
-    return `${((performance.now() - this.started) / 1000).toFixed(1).padStart(6)} s`;
+    return clockSince(this.started);
   }
+}
+
+/**
+ * Runs `work`, which has no steps to show yet. On a terminal, a line with a running clock says what it is waiting for, and is erased at the
+ * end. Elsewhere nothing is printed.
+ */
+export async function withWaitingLine<T>(terminal: Terminal, work: (waiting: Waiting) => Promise<T>): Promise<T> {
+  if (!terminal.interactive) return work(() => {});
+  const started = performance.now();
+  let text = '';
+  const redraw = () => {
+    if (text) terminal.write(`${eraseLine}${`${clockSince(started)} ${text} ...`.slice(0, terminal.columns - 1)}`);
+  };
+  const timer = setInterval(redraw, tickMs);
+  try {
+    return await work((next) => {
+      text = next;
+      redraw();
+    });
+  } finally {
+    clearInterval(timer);
+    terminal.write(eraseLine);
+  }
+}
+
+function clockSince(started: number): string {
+  return `${((performance.now() - started) / 1000).toFixed(1).padStart(6)} s`;
 }

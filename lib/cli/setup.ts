@@ -33,6 +33,7 @@ import {
   planLines,
   reportingErrors,
   warningLog,
+  whilePlanning,
 } from './interaction';
 import { firstStepAsJson, outcomeAsJson, planAsJson, runAsJson, runWithJsonReport } from './json';
 import { addRemoveCommands } from './remove';
@@ -125,12 +126,14 @@ async function setUp(given: OptionTexts): Promise<void> {
 }
 
 async function perform(options: SetupOptions, stop: AbortSignal): Promise<void> {
-  // Reading xCAT's tables takes many seconds on a busy host.
-  if (process.stderr.isTTY) process.stderr.write('checking this node, xCAT and the cluster ...\n');
   const found = await prepareOrInstall(options, stop);
   if (!found) return;
   if ('perform' in found) await runPreliminaryStep(found, options, stop);
   else await carryOut(found, options, stop);
+}
+
+function prepareWithProgress(options: SetupOptions): Promise<PreparedSetup | Preliminary> {
+  return whilePlanning((waiting) => prepare(options, warningLog, waiting));
 }
 
 async function carryOut(prepared: PreparedSetup, options: SetupOptions, stop: AbortSignal): Promise<void> {
@@ -170,7 +173,7 @@ async function runPreliminaryStep(first: Preliminary, options: SetupOptions, sto
   await first.perform(reporter, stop);
   if (conclusion !== undefined) return print(`${conclusion}\n`);
   try {
-    const prepared = await prepare(options, warningLog);
+    const prepared = await prepareWithProgress(options);
     if ('perform' in prepared) throw new Refusal([`${options.directory} is still not mounted: see findmnt`]);
     await carryOut(prepared, options, stop);
   } catch (error) {
@@ -194,7 +197,7 @@ async function prepareOrInstall(
 ): Promise<PreparedSetup | Preliminary | undefined> {
   const { dryRun, yes, json } = options;
   try {
-    return await prepare(options, warningLog);
+    return await prepareWithProgress(options);
   } catch (error) {
     if (!(error instanceof XcatMissing) || options.xcatInstall === undefined) throw error;
   }
@@ -208,7 +211,7 @@ async function prepareOrInstall(
   }
   if (!yes && !json) await confirmPlan(`${plan}${rest}\n`, 'Install it?', stop);
   await installMissingXcat(words, newReporter('xcatha-setup', json ? process.stderr : process.stdout), stop);
-  return prepare(options, warningLog);
+  return prepareWithProgress(options);
 }
 
 async function performWithProgress(prepared: PreparedSetup, stop: AbortSignal): Promise<void> {

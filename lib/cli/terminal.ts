@@ -23,6 +23,9 @@ export function standardTerminal(stream: NodeJS.WriteStream, env: NodeJS.Process
   };
 }
 
+/** Erases the current line of an interactive terminal. */
+export const eraseLine = '\r\x1b[K';
+
 const codes = { red: 31, green: 32, yellow: 33, dim: 2, bold: 1 } as const;
 
 /** Colours a text, if the terminal uses colours. */

@@ -148,7 +148,7 @@ export async function waitUntilSettled(stop: AbortSignal): Promise<Situation> {
 }
 
 /** Like waitUntilSettled, but reports progress while it waits. */
-async function waitWithProgress({ show, stop }: FailoverIo): Promise<Situation> {
+export async function waitWithProgress({ show, stop }: FailoverIo): Promise<Situation> {
   let isOver = false;
   const look = async (): Promise<void> => {
     const now = await clusterSituation().catch(() => undefined);

@@ -26,6 +26,7 @@ import { Journal } from '../site/journal';
 import type { SetupOptions } from '../site/options';
 import { directoryLocationProblem } from '../site/options';
 import { Refusal, XcatMissing } from '../site/refusal';
+import type { Waiting } from '../site/reporter';
 import {
   crashProblem,
   dataSetProblem,
@@ -134,12 +135,16 @@ export async function preflight(
   options: SetupOptions,
   earlier: Journal | undefined,
   log: Log,
+  waiting: Waiting,
 ): Promise<SetupContext | Preliminary> {
+  waiting('asking the active node, if there is one, which answers within 30 s');
   const relayed = await relayedView(options);
+  waiting('checking this node, the cluster and the shared directory');
   const deadline = Deadline.in(lookMs);
   const survey = { options, site: setupQuestions(deadline, options), deadline, problems: new Problems() };
   const host = await examineHost(survey, earlier, relayed);
   const { cluster, drbd, storage } = host;
+  waiting("checking xCAT's tables, its database and its files");
   if (storage) return admit(survey, { ...host, storage }, earlier, log);
   return drbd ? drbdFirst(options, cluster, drbd, earlier, log) : fencingFirst(options, cluster);
 }

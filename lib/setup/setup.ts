@@ -12,7 +12,7 @@ import { assumptions } from '../services/assumptions';
 import { Journal, lockFile } from '../site/journal';
 import { optionsKey, type SetupOptions } from '../site/options';
 import { Interrupted, Refusal, SetupFailure } from '../site/refusal';
-import type { Reporter } from '../site/reporter';
+import type { Reporter, Waiting } from '../site/reporter';
 import type { Request } from '../site/request';
 import { type CheckedStep, checkPlan, performUnjournaled, undoSteps } from '../steps/runner';
 import type { SetupContext, Step } from '../steps/step';
@@ -83,7 +83,7 @@ export async function installMissingXcat(
  * Checks everything and returns the plan, without changing anything. Returns a preliminary step instead if one must first make the shared
  * directory available. @throws Refusal with all problems.
  */
-export async function prepare(options: SetupOptions, log: Log): Promise<PreparedSetup | Preliminary> {
+export async function prepare(options: SetupOptions, log: Log, waiting: Waiting): Promise<PreparedSetup | Preliminary> {
   const earlier = journalHere();
   if (earlier?.unfinished && optionsKey(earlier.options) !== optionsKey(options)) {
     const { restore } = earlier.options;
@@ -93,7 +93,7 @@ export async function prepare(options: SetupOptions, log: Log): Promise<Prepared
       `an earlier run with other options (${optionsKey(earlier.options)}) was interrupted: ${advice}`,
     ]);
   }
-  const context = await preflight(options, earlier, log);
+  const context = await preflight(options, earlier, log, waiting);
   if ('perform' in context) return context;
   if (context.mode === 'create' && !context.manifest && !isInstalled('rsync')) {
     throw new Refusal(["rsync is not installed, but is needed to copy xCAT's data: install the package rsync"]);
@@ -101,6 +101,7 @@ export async function prepare(options: SetupOptions, log: Log): Promise<Prepared
   const checked = await checkPlan(
     planOf(options).filter((step) => step.applies?.(context) ?? true),
     context,
+    (step) => waiting(`planning the step: ${step.name}`),
   );
   const ofSteps = await Promise.all(checked.map(({ step }) => step.warnings?.(context) ?? []));
   return { context, checked, warnings: [...warningsOf(context), ...ofSteps.flat()] };

@@ -49,10 +49,14 @@ export async function runStage<T>(reporter: Reporter, stage: Stage, work: () => 
 export async function checkPlan<Context, AStep extends { check(context: Context): Promise<StepPlan> }>(
   steps: readonly AStep[],
   context: Context,
+  onCheck?: (step: AStep) => void,
 ): Promise<CheckedStep<AStep>[]> {
   const checked: CheckedStep<AStep>[] = [];
   try {
-    for (const step of steps) checked.push({ step, finding: await step.check(context) });
+    for (const step of steps) {
+      onCheck?.(step);
+      checked.push({ step, finding: await step.check(context) });
+    }
   } catch (error) {
     throw new Refusal([messageOf(error)]);
   }

@@ -14,7 +14,7 @@ import { clearConstraint, clearMove, type OwnConstraint, requestMove, requireOnl
 import { requireCleanMove } from '../incidents';
 import type { FailoverIo } from '../plan';
 import { waitForRequests } from '../requests';
-import { moveFailure, waitUntilSettled } from '../with-pacemaker';
+import { moveFailure, waitUntilSettled, waitWithProgress } from '../with-pacemaker';
 import { startGuard } from './guard';
 import type { DrillPlan } from './plan';
 import { type Proof, prove } from './proofs';
@@ -113,7 +113,7 @@ export class Drill {
 
   private async arrive(own: OwnConstraint, before: Situation): Promise<void> {
     await requireOnlyMove(own);
-    const now = await waitUntilSettled(this.work.stop);
+    const now = await waitWithProgress(this.work);
     if (now.activeNode !== own.node) throw await moveFailure(this.plan.found, now, own, [own.node]);
     requireCleanMove(before, now);
   }
@@ -128,6 +128,7 @@ export class Drill {
     let obstacle: Finding | undefined;
     const isFit = async (): Promise<boolean> => {
       obstacle = takeoverObstacle(await queryCluster({ deadline: Deadline.in(lookMs) }), home);
+      if (obstacle) show.progress(`waiting, because ${obstacle.evidence}`);
       return obstacle === undefined || stop.aborted;
     };
     await waitUntil(isFit, Deadline.in(recoveryMs), 2000);

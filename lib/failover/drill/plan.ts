@@ -10,7 +10,8 @@ import { readinessText } from '../../readiness/verdict';
 import { type ServiceName, serviceNames } from '../../services/catalogue';
 import { roleServices } from '../../services/required/role-services';
 import { configuredSettings, type Settings } from '../../site/facts/settings';
-import { findingText, mergeFindings } from '../../site/finding';
+import { findingText, listText, mergeFindings } from '../../site/finding';
+import type { Waiting } from '../../site/reporter';
 import { destinations, type FailoverState, readFailoverState } from '../failover-state';
 import { requireRoomForTakeover } from '../free-space';
 import type { FailoverOptions, FailoverPlan } from '../plan';
@@ -38,13 +39,20 @@ const lookMs = 300_000;
  * Runs the standby's readiness test and finds the services in use. With `dryRun`, `force` or `isTested`, the last test result is used.
  * @throws Failure `cluster-down`, `not-running`, `standby-not-ready`; as readFailoverState, destinations and requireRoomForTakeover.
  */
-export async function planDrill({ force, dryRun }: FailoverOptions, isTested: boolean): Promise<DrillPlan> {
+export async function planDrill(
+  { force, dryRun }: FailoverOptions,
+  isTested: boolean,
+  waiting: Waiting,
+): Promise<DrillPlan> {
   if (!pacemakerRuns()) throw new Failure('cluster-down', 'a drill needs Pacemaker, which does not run on this node');
   const deadline = Deadline.in(lookMs);
+  waiting('reading the state of the cluster');
   const before = await readFailoverState(deadline);
   // Fail at once if no move is possible, without waiting for the readiness test.
-  nodesOf(before);
+  const tested = listText(nodesOf(before).candidates);
+  waiting(`waiting for the readiness test of ${tested}, which takes about a minute`);
   const verdicts = await (dryRun || force || isTested ? readReadiness : freshReadiness)(before, deadline);
+  waiting('checking the free space and the services in use');
   const found = await readFailoverState(deadline);
   const { home, candidates } = nodesOf(found);
   const ofCandidates = verdicts.filter(({ node }) => candidates.includes(node));

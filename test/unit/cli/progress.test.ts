@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { ProgressReporter } from '../../../lib/cli/progress';
+import { ProgressReporter, withWaitingLine } from '../../../lib/cli/progress';
 import type { Terminal } from '../../../lib/cli/terminal';
 
 function fakeTerminal(changes: Partial<Terminal> = {}): Terminal & { text(): string } {
@@ -55,4 +55,17 @@ test('a step that runs alone has no number, so that the count does not restart a
   reporter.begin(1, 1, 'DRBD replicates /dev/sdb');
   reporter.end('already', '');
   t.same(log, ['DRBD replicates /dev/sdb [Passed]']);
+});
+
+test('what is being waited for shows on a terminal only, and is erased also after an error', async (t) => {
+  const shown = async (terminal: ReturnType<typeof fakeTerminal>) => {
+    const work = withWaitingLine(terminal, async (waiting) => {
+      waiting('waiting for mn2');
+      throw new Error('refused');
+    });
+    await t.rejects(work, /refused/);
+    return terminal.text();
+  };
+  t.match(await shown(fakeTerminal({ interactive: true })), / s waiting for mn2 \.\.\.\r\x1b\[K$/);
+  t.equal(await shown(fakeTerminal()), '');
 });
