@@ -76,7 +76,8 @@ async function trackConnections(
   }
 }
 
-async function trackRequests(stop: AbortSignal): Promise<void> {
+/** Publishes each change of the running requests until `stop`. A publication that fails is repeated in the next round. */
+export async function trackRequests(stop: AbortSignal): Promise<void> {
   let published: string | undefined;
   let requests = noRequests;
   let seen: number[] = [];
@@ -85,12 +86,9 @@ async function trackRequests(stop: AbortSignal): Promise<void> {
     seen = [...seen.slice(-10), acceptedCount()];
     if (published === undefined || requests.count > 0 || seen[0] !== seen.at(-1)) requests = runningRequests();
     const key = [requests.count, ...requests.oldest.map(({ pid }) => pid)].join();
-    if (key !== published && pacemakerRuns()) {
-      await publishRequests(requests);
-      published = key;
-    }
+    if (key !== published && pacemakerRuns()) published = (await publishRequests(requests)) ? key : undefined;
   } while (await pause(requestsEveryMs, stop));
-  if (requests.count > 0) await publishRequests(noRequests);
+  if (published !== '0' && pacemakerRuns()) await publishRequests(noRequests);
 }
 
 async function trackNfs(stop: AbortSignal, say: LogLine): Promise<void> {

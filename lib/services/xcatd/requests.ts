@@ -38,10 +38,10 @@ export function runningRequests(): XcatdRequests {
   return { count: requests.length, oldest: requests.slice(0, namedAtMost) };
 }
 
-/** Publishes the requests in a private node attribute for the other node. Never throws. */
-export async function publishRequests(requests: XcatdRequests): Promise<void> {
+/** Publishes the requests in a private node attribute for the other node. Returns whether that succeeded. */
+export function publishRequests(requests: XcatdRequests): Promise<boolean> {
   const value = Buffer.from(JSON.stringify(requests)).toString('base64url');
-  await succeeds(setAttribute(nodeAttributes.xcatdRequests, value));
+  return succeeds(setAttribute(nodeAttributes.xcatdRequests, value));
 }
 
 /** The requests that `node` has published; undefined where it does not report them. */

@@ -1,0 +1,21 @@
+import { test } from 'tap';
+
+const lib = '../../../../lib';
+
+test('a publication of the running requests that has failed is repeated', async (t) => {
+  const stop = new AbortController();
+  let attempts = 0;
+  let rounds = 0;
+  const { trackRequests } = t.mockRequire(`${lib}/services/clients/client-tracker`, {
+    'node:timers/promises': { setTimeout: async () => ++rounds < 5 },
+    [`${lib}/pacemaker/installation`]: { pacemakerRuns: () => true },
+    [`${lib}/pacemaker/node-attributes`]: {
+      nodeAttributes: {},
+      setAttribute: async () => {
+        if (++attempts < 3) throw new Error('attrd does not answer');
+      },
+    },
+  });
+  await trackRequests(stop.signal);
+  t.equal(attempts, 3, 'until it has succeeded, and no further');
+});
