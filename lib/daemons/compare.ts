@@ -14,6 +14,8 @@ import { isSetUp } from '../xcat/records/local-set';
 const periodSeconds = { ready: 220, notReady: 100 };
 /** Must be less than the unit's TimeoutStartSec. */
 const limitMs = 170_000;
+/** The part of that time which the test must leave to the comparison. */
+const comparisonMs = 30_000;
 
 /** One run of xcatha-compare.timer. Usually nothing is due, and the test's code is not loaded. `say` logs a line. */
 export async function runCompareTimer(say: (line: string) => void): Promise<void> {
@@ -32,12 +34,13 @@ async function compareAndTest(say: (line: string) => void): Promise<void> {
   if (!isSetUp()) return;
   attempt(() => mkdirSync(stateDirectory, { recursive: true, mode: 0o700 }));
   const deadline = Deadline.in(limitMs);
+  const forTest = deadline.reserving(comparisonMs);
   const attached = attachedSet();
   try {
-    if (attached) await answerIfAsked(attached.since ?? 0, deadline);
-    else await testIfDue(say, deadline);
+    if (attached) await answerIfAsked(attached.since ?? 0, forTest);
+    else await testIfDue(say, forTest);
   } finally {
-    await refreshReport();
+    await refreshReport(undefined, deadline);
   }
 }
 

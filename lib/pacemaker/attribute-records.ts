@@ -12,7 +12,11 @@ const maxOutputLength = 16 * 1024 * 1024;
 
 /** @throws Failure as runOk. */
 export function publishRecord(attribute: Attribute, record: object, deadline: Deadline): Promise<void> {
-  return setAttribute(attribute, deflateSync(JSON.stringify(record)).toString('base64url'), { deadline });
+  return setAttribute(attribute, encodedRecord(record), { deadline });
+}
+
+export function encodedRecord(record: object): string {
+  return deflateSync(JSON.stringify(record)).toString('base64url');
 }
 
 /** The records of all nodes. One that has another shape, as another release's may, is left out. */

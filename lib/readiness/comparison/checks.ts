@@ -13,8 +13,14 @@ const namedLimit = 8;
 export const localStateChecks: readonly Check<ComparisonFacts>[] = [
   check('nodes-reporting', 'this node reports its local files to the other nodes', (look) => {
     requireFinished(look);
-    if (valueOrSkip(look.comparison).timerRuns) return ok(`${compareTimer} runs`);
-    return warning(`${compareTimer} does not run`, 'run xcatha-setup again on this node');
+    const { timerRuns, own } = valueOrSkip(look.comparison);
+    if (!timerRuns) return warning(`${compareTimer} does not run`, 'run xcatha-setup again on this node');
+    const { sources, omitted } = own.scope;
+    if (!omitted) return ok(`${compareTimer} runs`);
+    return warning(
+      `${omitted} sources of the synclists, those after ${sources.at(-1)}, are not compared: Pacemaker limits the size of a report`,
+      'name them with wildcards in the synclists, or keep them in /install',
+    );
   }),
   check('nodes-synclists', 'the sources of the synclists are the same on all nodes', (look) =>
     compareFiles(

@@ -62,7 +62,7 @@ async function freshComparison(
 
 /** Like freshComparison, for the timer: measures only what is due, and does not wait for other nodes. */
 export async function publishedComparison(cluster: Cluster, deadline: Deadline): Promise<Comparison> {
-  const own = await refreshReport();
+  const own = await refreshReport(undefined, deadline);
   if (!own) throw new NotApplicable('this node is not set up');
   return { own, others: await otherReports(cluster, deadline), timerRuns: true };
 }

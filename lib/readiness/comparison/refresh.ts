@@ -18,6 +18,7 @@ import { withdrawReadiness } from '../messages';
 import { forwarding, measure } from './measure';
 import {
   confirmReport,
+  fittedScope,
   type KeyPair,
   keyedDigests,
   newKeyPair,
@@ -56,10 +57,10 @@ export interface Demand {
  * Publishes this node's report if it has changed, and returns it; undefined on a node that is not set up. It blocks where a source is on
  * dead storage. @throws Failure as runOk; system errors.
  */
-export async function refreshReport(demand?: Demand): Promise<Report | undefined> {
+export async function refreshReport(demand?: Demand, latest = Deadline.in(limitMs)): Promise<Report | undefined> {
   if (!isSetUp()) return undefined;
   mkdirSync(stateDirectory, { recursive: true, mode: 0o700 });
-  const deadline = Deadline.in(limitMs);
+  const deadline = latest.within(limitMs);
   return withLockOrTimeout(join(stateDirectory, 'lock'), deadline.within(limitMs / 3), () => refresh(demand, deadline));
 }
 
@@ -70,7 +71,8 @@ async function refresh(demand: Demand | undefined, deadline: Deadline): Promise<
   const peerKeys = reports.filter((report) => report !== published).map(({ key }) => key);
   const [newest = { scope: emptyScope, version: 0 }] = reports.toSorted((one, other) => other.version - one.version);
   const isScopeDue = !demand && (newest.version === 0 || uptimeSeconds() >= state.scopeDue);
-  const scope = (isScopeDue ? await currentScope(deadline) : demand?.scope) ?? newest.scope;
+  const read = isScopeDue ? await currentScope(deadline) : demand?.scope;
+  const scope = read ? fittedScope(read) : newest.scope;
   const version = newest.version + (isDeepStrictEqual(scope, newest.scope) ? 0 : 1);
   const isAnswered = published?.version === version && peerKeys.every((key) => key in published.digests);
   if (isAnswered && !demand && !isScopeDue && uptimeSeconds() < state.measurementDue) return published;

@@ -1,8 +1,8 @@
-import { createECDH, createHmac } from 'node:crypto';
-import { anyText, fields, line, listOf, mapOf, number, word } from '../../host/files/shape';
+import { createECDH, createHash, createHmac } from 'node:crypto';
+import { anyText, fields, line, listOf, mapOf, number, optional, word } from '../../host/files/shape';
 import type { Deadline } from '../../ocf/deadline';
 import { succeeds } from '../../ocf/failure';
-import { publishRecord, readRecords } from '../../pacemaker/attribute-records';
+import { encodedRecord, publishRecord, readRecords } from '../../pacemaker/attribute-records';
 import { nodeAttributes, noValue, readAttribute, setAttribute } from '../../pacemaker/node-attributes';
 import { type Digests, type Values, valuesOf } from './measure';
 import type { Scope } from './scope';
@@ -11,6 +11,12 @@ import type { Scope } from './scope';
 // from each other's public keys.
 
 const curve = 'prime256v1';
+const digestLength = 8;
+/**
+ * The room for the scope and its digests in an encoded report. Pacemaker answers a query with the reports of both nodes in one message of at
+ * most 128 KiB, which it compresses to three quarters.
+ */
+const scopeLength = 68_000;
 
 /** What a node tells the others about its local files and settings. */
 export interface Report {
@@ -32,7 +38,12 @@ const values = mapOf(line);
 const reportShape = fields<Report>({
   at: number,
   key: line,
-  scope: fields({ sources: listOf(anyText), users: listOf(word), following: listOf(anyText) }),
+  scope: fields<Scope>({
+    sources: listOf(anyText),
+    omitted: optional(number),
+    users: listOf(word),
+    following: listOf(anyText),
+  }),
   version: number,
   forwarding: values,
   digests: mapOf(fields({ synclists: values, plugins: values, credentials: values })),
@@ -63,13 +74,25 @@ export function keyedDigests(digests: Digests, own: KeyPair, peerKey: string): D
   const secret = ecdh.computeSecret(peerKey, 'base64');
   const keyed = (values: Values) =>
     valuesOf(Object.keys(values), (name) =>
-      createHmac('sha256', secret).update(`${name}\0${values[name]}`).digest('base64url').slice(0, 8),
+      createHmac('sha256', secret).update(`${name}\0${values[name]}`).digest('base64url').slice(0, digestLength),
     );
   return {
     synclists: keyed(digests.synclists),
     plugins: keyed(digests.plugins),
     credentials: keyed(digests.credentials),
   };
+}
+
+/** Returns the scope with as many of its sources as fit into a report. */
+export function fittedScope(scope: Scope): Scope {
+  const sample = (source: string) => createHash('sha256').update(source).digest('base64url').slice(0, digestLength);
+  let { sources } = scope;
+  for (;;) {
+    const { length } = encodedRecord({ ...scope, sources, digests: valuesOf(sources, sample) });
+    if (length <= scopeLength || sources.length === 0) break;
+    sources = sources.slice(0, Math.floor((sources.length * scopeLength) / length));
+  }
+  return sources === scope.sources ? scope : { ...scope, sources, omitted: scope.sources.length - sources.length };
 }
 
 /** Whether two reports can be compared. */

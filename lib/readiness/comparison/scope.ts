@@ -11,6 +11,8 @@ import { enabledRows, type TableRows } from '../../xcat/references/rows';
 export interface Scope {
   /** Synclists and their sources, with wildcards. */
   readonly sources: readonly string[];
+  /** How many more sources there are, which do not fit into a report. */
+  readonly omitted?: number | undefined;
   /** The names in the policy table that may be users other than root. */
   readonly users: readonly string[];
   /** Paths that follow the management node, and so differ on a passive node. */

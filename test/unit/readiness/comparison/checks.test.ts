@@ -20,3 +20,13 @@ test('a report for other synclists or an earlier boot gives no verdict', async (
   t.match(await synclists(comparison({ digests: {} })), /^skipped: mn1 has not compared them yet/);
   t.match(await synclists({ known: { ...comparison().known, others: [] } }), /^skipped: no other node has reported/);
 });
+
+test('sources that do not fit into a report are a warning', async (t) => {
+  const { known } = comparison();
+  const own = { ...known.own, scope: { ...known.own.scope, omitted: 7 } };
+  const results = checked(await goodLook({ comparison: { known: { ...known, own } } }));
+  t.match(
+    results.find(({ id }) => id === 'nodes-reporting'),
+    { state: 'warning', evidence: /^7 sources of the synclists, those after \/etc\/passwd, are not compared/ },
+  );
+});

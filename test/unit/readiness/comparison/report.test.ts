@@ -1,5 +1,7 @@
+import { createHash } from 'node:crypto';
 import { test } from 'tap';
-import { keyedDigests, newKeyPair } from '../../../../lib/readiness/comparison/report';
+import { encodedRecord } from '../../../../lib/pacemaker/attribute-records';
+import { fittedScope, keyedDigests, newKeyPair } from '../../../../lib/readiness/comparison/report';
 
 const digests = (shadow: string) => ({
   synclists: { '/etc/shadow': shadow, '/tmp/guess': shadow },
@@ -14,4 +16,19 @@ test('two nodes get the same keyed digests for the same files, and nobody else d
   t.notSame(keyedDigests(digests('two'), mn2, mn1.public), published);
   for (const { public: key } of [mn1, mn2]) t.notSame(keyedDigests(digests('one'), reader, key), published);
   t.not(published.synclists['/tmp/guess'], published.synclists['/etc/shadow'], 'a file with a guess shows nothing');
+});
+
+test("a report stays below Pacemaker's limit, and counts the sources that it leaves out", async (t) => {
+  const nameOf = (at: number) => `/srv/keys/${createHash('sha1').update(String(at)).digest('hex')}`;
+  const scopeOf = (length: number) => ({
+    sources: Array.from({ length }, (_, at) => nameOf(at)).sort(),
+    users: [],
+    following: [],
+  });
+  t.strictSame(fittedScope(scopeOf(500)), scopeOf(500));
+  const scope = fittedScope(scopeOf(4000));
+  t.equal(scope.sources.length + (scope.omitted ?? 0), 4000);
+  const synclists = Object.fromEntries(scope.sources.map((source) => [source, 'digest']));
+  const digests = keyedDigests({ synclists, plugins: {}, credentials: {} }, newKeyPair(), newKeyPair().public);
+  t.ok(encodedRecord({ scope, digests }).length < 80_000, 'two reports fit into one compressed reply');
 });

@@ -1,0 +1,32 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'tap';
+import { Deadline } from '../../../lib/ocf/deadline';
+import { fakeClock } from '../fake-clock';
+import { sourceTree } from '../support';
+
+const lib = '../../../lib';
+
+test("a run whose parts use all their time ends before its unit's timeout", async (t) => {
+  const clock = fakeClock(t);
+  const exhaust = (deadline: Deadline) => deadline.sleep(Number.POSITIVE_INFINITY);
+  let forComparison = 0;
+  const { runCompareTimer } = t.mockRequire(`${lib}/daemons/compare`, {
+    'node:fs': { ...require('node:fs'), mkdirSync: () => {} },
+    [`${lib}/xcat/records/local-set`]: { isSetUp: () => true },
+    [`${lib}/xcat/attached`]: { attachedSet: () => undefined },
+    [`${lib}/readiness/messages`]: {
+      readVerdicts: (deadline: Deadline) => exhaust(deadline).then(() => Promise.reject(new Error('too late'))),
+    },
+    [`${lib}/readiness/comparison/refresh`]: {
+      refreshReport: (_demand: unknown, deadline = Deadline.in(50_000)) => {
+        forComparison = deadline.remaining();
+        return exhaust(deadline);
+      },
+    },
+  });
+  await t.rejects(runCompareTimer(t.comment), /too late/);
+  const unit = readFileSync(join(sourceTree, 'packaging/units/xcatha-compare.service'), 'utf8');
+  t.ok(clock.now() < 1000 * Number(/^TimeoutStartSec=(\d+)$/m.exec(unit)?.[1]));
+  t.ok(forComparison > 0, 'the comparison still has time');
+});
