@@ -1,11 +1,11 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { shareddata } from '../cluster/configuration/resources';
-import { readDrbdRecord } from '../cluster/state/drbd-record';
-import { registeredUnits } from '../cluster/state/site-units';
+import { registeredUnits } from '../cluster/state/followers';
 import { isStarted } from '../cluster/state/situation';
 import { provisionFor } from '../database/provisions';
 import { sqliteReaderProblem } from '../database/sqlite-migration';
+import { readDrbdRecord } from '../features/drbd/record';
 import { takeLock } from '../host/lock';
 import { useSeparateProcessGroups } from '../host/programs/run';
 import { Deadline } from '../ocf/deadline';

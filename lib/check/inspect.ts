@@ -1,3 +1,6 @@
+import { drbdChecks, drbdQuestions } from '../features/drbd/checks';
+import { extraVipChecks, extraVipQuestions } from '../features/extra-vips/checks';
+import { unitChecks, unitQuestions } from '../features/units/checks';
 import { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
 import { readinessCheck, verdictQuestions } from '../readiness/check';
@@ -9,8 +12,6 @@ import { certificateChecks } from '../site/rules/certificates';
 import { clusterChecks } from '../site/rules/cluster';
 import { dataChecks } from '../site/rules/data';
 import { databaseChecks } from '../site/rules/database';
-import { drbdChecks } from '../site/rules/drbd';
-import { extraVipsCheck } from '../site/rules/extra-vips';
 import { fencingChecks } from '../site/rules/fencing';
 import { groupChecks } from '../site/rules/group';
 import { hostChecks, selinuxCheck } from '../site/rules/host';
@@ -18,7 +19,7 @@ import { nameChecks } from '../site/rules/names';
 import { networkdCheck, resolverCheck } from '../site/rules/network-managers';
 import { nodeChecks } from '../site/rules/nodes';
 import { runningChecks } from '../site/rules/running';
-import { serviceChecks } from '../site/rules/services';
+import { serviceChecks, serviceSettingChecks } from '../site/rules/services';
 import { storageChecks } from '../site/rules/storage';
 import { upgradeChecks } from '../site/rules/upgrades';
 import { networkChecks, sshCheck } from '../site/rules/vip';
@@ -28,7 +29,14 @@ import { type Check, siteQuestions } from '../site/site';
 /** The questions behind all checks: the site's, and those that the higher layers bring. */
 export function checkQuestions(deadline: Deadline) {
   const site = siteQuestions(deadline);
-  return { ...site, ...comparisonQuestions(site, deadline), ...verdictQuestions(site, deadline) };
+  return {
+    ...site,
+    ...comparisonQuestions(site, deadline),
+    ...verdictQuestions(site, deadline),
+    ...extraVipQuestions(site, deadline),
+    ...unitQuestions(site, deadline),
+    ...drbdQuestions(site, deadline),
+  };
 }
 
 export type CheckFacts = Answers<ReturnType<typeof checkQuestions>>;
@@ -42,11 +50,11 @@ export const checkGroups: Readonly<Record<string, readonly [about: string, check
   storage: ['the shared directory', [...storageChecks, ...drbdChecks]],
   data: ["xCAT's data", dataChecks],
   nodes: ['differences between the nodes', [...nodeChecks, ...localStateChecks, readinessCheck]],
-  network: ['the virtual IP address', [...networkChecks, networkdCheck, sshCheck, extraVipsCheck]],
+  network: ['the virtual IP address', [...networkChecks, networkdCheck, sshCheck, ...extraVipChecks]],
   names: ['names', [...nameChecks, resolverCheck]],
   database: ['the database', databaseChecks],
   xcat: ['xCAT', xcatChecks],
-  services: ['services', serviceChecks],
+  services: ['services', [...serviceChecks, ...unitChecks, ...serviceSettingChecks]],
   certificates: ['certificates', certificateChecks],
   upgrades: ['upgrades', upgradeChecks],
 };

@@ -6,8 +6,11 @@ import { type Format, render } from '../cluster/configuration/render';
 import { type GroupOptions, optionProblems } from '../cluster/configuration/resources';
 import { mergeUnits, readUnit } from '../cluster/configuration/site-units';
 import { fileSystemOf, fileSystemProblems, readStorage, type Storage } from '../cluster/configuration/storage';
-import { readDrbdRecord } from '../cluster/state/drbd-record';
 import { hasOldRoles, resolveStorage } from '../cluster/state/storage';
+import { readDrbdRecord } from '../features/drbd/record';
+import { drbdClone } from '../features/drbd/resources';
+import { extraVipResources } from '../features/extra-vips/resources';
+import { unitResources } from '../features/units/resources';
 import { trimSlash } from '../host/files/paths';
 import { Failure, messageOf } from '../ocf/failure';
 import { printable } from '../ocf/parameters';
@@ -81,15 +84,16 @@ export async function generate(texts: OptionTexts): Promise<string> {
   const siteUnits = mergeUnits((options.units ?? []).map(readUnit));
   const group: GroupOptions = { ...options, shareList, ip, directory, attach };
   const filesystem = fileSystemOf(options);
-  const addresses = options.extraVips?.map(readExtraVip);
+  const drbd = options.drbd === undefined ? undefined : await onDrbd(options);
   const surroundings = {
     ...options,
-    addresses,
-    siteUnits,
+    further: [
+      ...extraVipResources((options.extraVips ?? []).map(readExtraVip)),
+      ...unitResources(siteUnits),
+      ...(drbd?.further ?? []),
+    ],
     storage,
-    filesystem,
-    drbd: undefined,
-    ...(options.drbd !== undefined && (await onDrbd(options))),
+    filesystem: drbd?.filesystem ?? filesystem,
     noFencing: options.fencing === false,
     fences,
     existing,
@@ -105,12 +109,12 @@ async function storageOf(text: string): Promise<Storage> {
 }
 
 /** Returns the DRBD settings. A running cluster supplies the role names, and the values that a set-up with --drbd recorded. */
-async function onDrbd(options: Options): Promise<Pick<ClusterOptions, 'filesystem' | 'drbd'>> {
+async function onDrbd(options: Options): Promise<Pick<ClusterOptions, 'filesystem' | 'further'>> {
   const cib = await queryCib().catch(() => undefined);
   const record = cib && readDrbdRecord(cib);
   return {
     filesystem: drbdFileSystem(record?.minor ?? 0, { ...record, ...options }),
-    drbd: { oldRoles: cib !== undefined && hasOldRoles(cib) },
+    further: [drbdClone(cib !== undefined && hasOldRoles(cib))],
   };
 }
 

@@ -26,7 +26,7 @@ export async function runCompareTimer(say: (line: string) => void): Promise<void
 /** On the active node, does what the set-up of another node asks for. */
 async function answerRelayRequests(): Promise<void> {
   if (attachedSet() === undefined) return;
-  const { serveRequests: serve } = await import('../setup/relay/channel.js');
+  const { serveRequests: serve } = await import('../steps/relay/channel.js');
   await serve(async (node, request) => (await import('../setup/relay/requests.js')).handleRequest(node, request));
 }
 

@@ -1,8 +1,9 @@
-import { type SiteUnit, unitTimeouts } from '../cluster/configuration/site-units';
+import type { SiteUnit } from '../cluster/configuration/followers';
+import { unitTimeouts } from '../features/units/resources';
+import { localUnits } from '../host/programs/local-units';
 import { startUnit, stopUnit } from '../host/programs/units';
 import { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
-import { localUnits } from '../site/facts/site-units';
 import type { FailoverIo } from './plan';
 
 // The site's own units in a failover without Pacemaker: they start after the management node, and stop before it.

@@ -1,16 +1,15 @@
 import { groupId } from '../cluster/configuration/model';
 import { resourceDefinitions } from '../cluster/configuration/resources';
-import { unitTimeouts } from '../cluster/configuration/site-units';
 import { isSameMove, moveConstraints } from '../cluster/state/group';
-import { unitStates } from '../cluster/state/site-units';
 import { clusterSituation, failedText, isInTransition, type Situation } from '../cluster/state/situation';
+import { unitFindings } from '../features/units/checks';
+import { unitStates, unitTimeouts } from '../features/units/resources';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { clusterAtRest, queryCib } from '../pacemaker/access';
 import { readReadiness } from '../readiness/exchange';
 import { readinessText } from '../readiness/verdict';
 import { findingText } from '../site/finding';
-import { unitFindings } from '../site/rules/site-units';
 import { runStage } from '../steps/runner';
 import {
   clearCommand,

@@ -1,10 +1,9 @@
 import { type AgentEnvironment, agentCommand, runAgent } from '../cluster/change/agent-run';
-import { extraVipDefinition, extraVipParameters } from '../cluster/configuration/extra-vips';
+import type { SiteUnit } from '../cluster/configuration/followers';
 import { parametersFor, type ResourceDefinition, resourceDefinitions } from '../cluster/configuration/resources';
-import type { SiteUnit } from '../cluster/configuration/site-units';
-import { registeredExtraVipParameters } from '../cluster/state/extra-vips';
+import { registeredUnits } from '../cluster/state/followers';
 import { registeredParameters } from '../cluster/state/group';
-import { registeredUnits } from '../cluster/state/site-units';
+import { extraVipDefinition, extraVipParameters, registeredExtraVipParameters } from '../features/extra-vips/resources';
 import type { Deadline } from '../ocf/deadline';
 import { Failure, messageOf } from '../ocf/failure';
 import { ReturnCode } from '../ocf/return-codes';

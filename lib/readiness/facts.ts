@@ -1,10 +1,12 @@
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { neededPrimitives } from '../cluster/state/dependencies';
+import { registeredUnits } from '../cluster/state/followers';
 import { filesystemResources } from '../cluster/state/storage';
 import { readLocalFile } from '../host/files/local-file';
 import { interfaceNames, kernelNic, linkState } from '../host/network/interfaces';
 import { isSamePort, listeningSockets } from '../host/network/sockets';
+import { localUnits } from '../host/programs/local-units';
 import type { LoadedModules } from '../host/programs/perl';
 import { programName } from '../host/programs/processes';
 import { failureCause, isInstalled, run } from '../host/programs/run';
@@ -18,7 +20,6 @@ import { installedServices } from '../services/required/required-services';
 import { type Answers, fact, NotApplicable, once } from '../site/fact';
 import type { Cluster } from '../site/facts/cluster';
 import type { Settings } from '../site/facts/settings';
-import { localUnits } from '../site/facts/site-units';
 import type { Facts } from '../site/site';
 import { loadForXcatd } from '../xcat/perl-modules';
 import { cached } from './cache';
@@ -57,6 +58,12 @@ export function readinessQuestions(
     neededUnits: ofNeeds(({ services }) =>
       localUnits(
         services.flatMap(({ units }) => units),
+        deadline,
+      ),
+    ),
+    followingUnits: fact(() =>
+      localUnits(
+        registeredUnits(cluster.cib).map(({ name }) => name),
         deadline,
       ),
     ),

@@ -4,7 +4,7 @@ import { valueIfKnown, valueOrSkip } from '../site/fact';
 import { accountDifferences, interfaceDifferences } from '../site/facts/node-differences';
 import { ageText, type Finding, listText, problem, warning } from '../site/finding';
 import { clockToleranceSeconds, versionProblems } from '../site/rules/agreement';
-import { interfaceFinding } from '../site/rules/extra-vips';
+import { interfaceFinding } from '../site/rules/vip';
 import { clusterOrSkip, settingsOrSkip } from '../site/site';
 import type { ReadinessFacts } from './facts';
 import { staleSeconds } from './messages';
@@ -99,7 +99,7 @@ function unitFindings(look: ReadinessFacts): Finding[] {
   const needed = servicesHere(look).flatMap(({ units }) => units);
   const units = [
     ...valueOrSkip(look.neededUnits).filter(({ name }) => needed.includes(name)),
-    ...valueOrSkip(look.siteUnits),
+    ...valueOrSkip(look.followingUnits),
   ];
   return units
     .filter(({ installed }) => !installed)

@@ -3,20 +3,26 @@ import { lookup } from 'node:dns/promises';
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { drbdCloneId, drbdFileSystem, readDrbdAddress } from '../cluster/configuration/drbd';
+import { drbdFileSystem, readDrbdAddress } from '../cluster/configuration/drbd';
 import { filesystemId } from '../cluster/configuration/model';
 import type { FileSystemRequest } from '../cluster/configuration/storage';
-import { type DrbdRecord, readDrbdRecord } from '../cluster/state/drbd-record';
 import { registeredParameters } from '../cluster/state/group';
 import {
   type ConfiguredResource,
   configuredResources,
   missingPrograms,
   moduleVersion,
-} from '../host/drbd/installation';
-import { deviceUuidOf, readDeviceUuid } from '../host/drbd/metadata';
-import { type DrbdHost, type DrbdLayout, drbdResource, isFileOfSet, resourceFile } from '../host/drbd/resource-file';
-import { drbdState } from '../host/drbd/state';
+} from '../features/drbd/installation';
+import { deviceUuidOf, readDeviceUuid } from '../features/drbd/metadata';
+import { type DrbdRecord, readDrbdRecord } from '../features/drbd/record';
+import {
+  type DrbdHost,
+  type DrbdLayout,
+  drbdResource,
+  isFileOfSet,
+  resourceFile,
+} from '../features/drbd/resource-file';
+import { drbdCloneId } from '../features/drbd/resources';
 import { namesIn, readLocalFile } from '../host/files/local-file';
 import { currentHostname } from '../host/names/hostname';
 import { heldAddresses } from '../host/network/addresses';
@@ -24,6 +30,7 @@ import { listeningPorts } from '../host/network/ports';
 import { isEnabledAtBoot } from '../host/programs/units';
 import { type BlockDevice, blockDevice, deviceUse, leadsTo, signaturesOn } from '../host/storage/block-device';
 import type { FreeSpace } from '../host/storage/directory';
+import { drbdState } from '../host/storage/drbd';
 import { mountAt, readMounts } from '../host/storage/mounts';
 import type { Deadline } from '../ocf/deadline';
 import { findResource, valuesOf } from '../pacemaker/cib';

@@ -1,18 +1,20 @@
 import { runAgent } from '../cluster/change/agent-run';
-import { extraVipDefinition, extraVipId, readExtraVip } from '../cluster/configuration/extra-vips';
+import { readExtraVip } from '../cluster/configuration/extra-vips';
+import { addressResourceId } from '../cluster/configuration/followers';
 import { vip } from '../cluster/configuration/resources';
-import { registeredExtraVips } from '../cluster/state/extra-vips';
+import { registeredExtraVips } from '../cluster/state/followers';
 import { registeredParameters } from '../cluster/state/group';
+import { extraVipDefinition } from '../features/extra-vips/resources';
+import { namesOfAddress, strayAddress } from '../host/names/name-service';
 import type { HeldAddress } from '../host/network/addresses';
-import { isIPv4 } from '../host/network/ip-address';
-import { type VirtualAddress, virtualAddressIn } from '../host/network/virtual-address';
+import { familyOf, hostPartProblem, isIPv4 } from '../host/network/ip-address';
+import { ownAddressBeside, type VirtualAddress, virtualAddressIn } from '../host/network/virtual-address';
 import type { Cib } from '../pacemaker/cib';
 import { filesWithAddress } from '../site/facts/host';
-import { type Finding, isProblem } from '../site/finding';
+import { type Finding, isProblem, problem } from '../site/finding';
 import type { SetupOptions } from '../site/options';
 import { maskWarning } from '../site/rules/admission';
-import { identityFinding, interfaceFinding, networkFinding, ownAddressBeside } from '../site/rules/extra-vips';
-import { bootAddressFinding } from '../site/rules/vip';
+import { bootAddressFinding, interfaceFinding } from '../site/rules/vip';
 import type { ExtraVip, SetupContext } from '../steps/step';
 import { vipState, virtualAddressesHere } from '../vip/state';
 import type { NodeRecord } from '../xcat/records/node-record';
@@ -99,7 +101,7 @@ export function addressesToRegister({ extraVips, options, records, node }: Setup
   const given = (options.extraVips ?? []).map((text) => readExtraVip(text).ip);
   return extraVips.flatMap((address) => {
     const { ip, registeredAs } = address;
-    if (registeredAs !== undefined && registeredAs !== extraVipId(ip)) return [];
+    if (registeredAs !== undefined && registeredAs !== addressResourceId(ip)) return [];
     return registeredAs === undefined || given.includes(ip) ? { ...address, nic: commonNic(address, others) } : { ip };
   });
 }
@@ -120,4 +122,51 @@ export function startedExtraVips(): string[] {
 export async function stopExtraVips(node: string, ids: readonly string[] = startedExtraVips()): Promise<void> {
   for (const id of ids.filter((one) => vipState.recall(one) !== undefined))
     await runAgent(extraVipDefinition(id), 'stop', { node, parameters: {} });
+}
+
+/**
+ * Why an address does not fit the networks of its interface. `own`: this node's addresses, without those that xcatha has started. An
+ * interface needs no address of its own, as is common with IPv6; then the prefix length must be given.
+ */
+export function networkFinding(address: VirtualAddress, own: readonly HeldAddress[]): Finding | undefined {
+  const { ip, nic, prefix } = address;
+  const network = ownAddressBeside(address, own);
+  const there = own.find((other) => other.ip === ip);
+  // A secondary address is taken over, as with --vip.
+  if (there && !(there.secondary && there.nic === nic && there.prefix === (prefix ?? network?.prefix)))
+    return problem(`${ip} is this node's own address, on ${there.nic}`, 'give --extra-vip an unused address');
+  const others = own.filter((other) => other.nic === nic && familyOf(other.ip) === familyOf(ip));
+  if (!network && others.length > 0) {
+    const has = others.map((other) => `${other.ip}/${other.prefix}`).join(', ');
+    return problem(`${ip} is outside every network of ${nic} (it has ${has})`, 'correct --extra-vip');
+  }
+  const length = prefix ?? network?.prefix;
+  if (length === undefined) {
+    const evidence = `${nic} has no IPv${familyOf(ip)} address from which to take the prefix length of ${ip}`;
+    return problem(evidence, `give it: --extra-vip ${ip}/PREFIX,${nic}`);
+  }
+  const unusable = hostPartProblem(ip, length) ?? (network && hostPartProblem(ip, network.prefix));
+  return unusable ? problem(unusable, 'give --extra-vip another address') : undefined;
+}
+
+/** Why an address or its name belongs to a cluster node or to one of the `others`, the remaining virtual addresses. */
+export function identityFinding(
+  { ip, hostname }: VirtualAddress,
+  others: readonly VirtualAddress[],
+  site: { readonly clusterNodes: readonly string[]; readonly records: readonly NodeRecord[]; readonly hosts: string },
+): Finding | undefined {
+  const { clusterNodes, records, hosts } = site;
+  const isSame = (one: string, other = '') => one.toLowerCase().split('.')[0] === other.toLowerCase().split('.')[0];
+  const node =
+    records.find(({ addresses }) => addresses?.some((own) => own.ip === ip))?.node ??
+    clusterNodes.find((name) => namesOfAddress(hosts, ip).some((alias) => isSame(alias, name)));
+  if (node)
+    return problem(`${ip} is the own address of the cluster node ${node}`, 'give --extra-vip an unused address');
+  if (hostname === undefined) return undefined;
+  const owner =
+    ['localhost', ...clusterNodes].find((name) => isSame(name, hostname)) ??
+    others.find((other) => familyOf(other.ip) === familyOf(ip) && isSame(hostname, other.hostname))?.ip ??
+    strayAddress(hosts, hostname, ip);
+  if (owner === undefined) return undefined;
+  return problem(`the name ${hostname} of ${ip} already belongs to ${owner}`, 'give --extra-vip another name, or none');
 }

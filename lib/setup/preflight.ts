@@ -7,6 +7,7 @@ import { registeredParameters } from '../cluster/state/group';
 import { resolveStorage } from '../cluster/state/storage';
 import { provisionFor } from '../database/provisions';
 import { sqliteReaderProblem } from '../database/sqlite-migration';
+import { drbdClone } from '../features/drbd/resources';
 import type { HeldAddress } from '../host/network/addresses';
 import { addressPlacement } from '../host/network/claim';
 import { isIPv4, sameNetwork } from '../host/network/ip-address';
@@ -23,8 +24,7 @@ import type { StorageFacts } from '../site/facts/shared-directory';
 import { versionsHere } from '../site/facts/versions';
 import { type Finding, findingText, isProblem } from '../site/finding';
 import { Journal } from '../site/journal';
-import type { SetupOptions } from '../site/options';
-import { directoryLocationProblem } from '../site/options';
+import { directoryLocationProblem, type SetupOptions } from '../site/options';
 import { Refusal, XcatMissing } from '../site/refusal';
 import type { Waiting } from '../site/reporter';
 import {
@@ -63,6 +63,8 @@ import { quorumFinding, startupFinding } from '../site/rules/takeover-obstacles'
 import { bootAddressFinding } from '../site/rules/vip';
 import { setupQuestions } from '../site/site';
 import { OwnerLease } from '../steps/owner-lease';
+import { relayedView } from '../steps/relay/active-node';
+import type { RelayedView } from '../steps/relay/protocol';
 import { isNewHost, type SetupContext } from '../steps/step';
 import { notInstalledReason } from '../xcat/installation';
 import { configuredAttachments, standardPaths } from '../xcat/layout';
@@ -72,8 +74,6 @@ import { type DrbdSetup, emptyReplicaProblem, resolveDrbd, storageAfterFormat, w
 import { examineExtraVips } from './extra-vips';
 import { reviewFencing } from './fencing';
 import { drbdFirst, fencingFirst, type Preliminary } from './preliminary';
-import { relayedView } from './relay/active-node';
-import type { RelayedView } from './relay/protocol';
 import { resolveExtras } from './shares-and-units';
 
 const lookMs = 60_000;
@@ -154,7 +154,7 @@ async function examineHost(survey: Survey, earlier: Journal | undefined, relayed
   const { options, site, deadline, problems } = survey;
   const examined = await problems.attempt(() => examineCluster(survey));
   const placed = await problems.attempt(() => placeVip(site, options));
-  await problems.attempt(() => checkTemplates(options.templates, options.drbd !== undefined));
+  await problems.attempt(() => checkTemplates(options.templates, options.drbd === undefined ? [] : [drbdClone(false)]));
   const unfinished = earlier?.unfinished ? earlier : undefined;
   const drbd =
     examined &&

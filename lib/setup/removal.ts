@@ -1,5 +1,5 @@
 import { shareddata } from '../cluster/configuration/resources';
-import { registeredExtraVips } from '../cluster/state/extra-vips';
+import { registeredExtraVips } from '../cluster/state/followers';
 import { registeredParameters } from '../cluster/state/group';
 import { isBelow, trimSlash } from '../host/files/paths';
 import { Deadline } from '../ocf/deadline';

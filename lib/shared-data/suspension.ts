@@ -1,4 +1,4 @@
-import { drbdStates } from '../host/drbd/state';
+import { drbdStates } from '../host/storage/drbd';
 import type { ActionContext, Outcome } from '../ocf/agent';
 import { type Deadline, raceTimeout } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';

@@ -1,9 +1,9 @@
 import { readUnit, unitTextProblem } from '../cluster/configuration/site-units';
+import { unitRefusal } from '../features/units/options';
 import { trimSlash } from '../host/files/paths';
 import { printable } from '../ocf/parameters';
 import { databaseEngines } from '../xcat/layout';
 import { sharePathProblem } from './rules/shares';
-import { unitRefusal } from './rules/site-units';
 
 /** The options that `extrasProblems` checks, not yet validated. */
 interface Given {

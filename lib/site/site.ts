@@ -37,18 +37,15 @@ import { bootFilePaths, findBootFiles } from '../xcat/references/boot-files';
 import { type Answers, type Fact, fact, NotApplicable, once, requiredValue, valueIfKnown, valueOrSkip } from './fact';
 import { type Cluster, installedRelease, queryCluster } from './facts/cluster';
 import { clientsWithoutAccess, databaseAnswer, databaseFilesOutside, databaseMisfit } from './facts/database';
-import { extraVipFacts } from './facts/extra-vips';
 import * as host from './facts/host';
 import { addressingHere, clusterAddresses } from './facts/host-addresses';
 import { networkdLinks, resolverObstacle } from './facts/network-managers';
 import { engineHere, inventoryHere } from './facts/own-xcat';
 import { packagedFileFacts } from './facts/packaged-files';
-import { drbdSettings } from './facts/replication';
 import { flushingFacts, missingKeaDdns, namedVariantsInUse, nfsFacts, roleServiceFacts } from './facts/services';
 import { configuredSettings, requestedSettings, type Settings } from './facts/settings';
 import { delegationFacts, fileOwners, type StorageFacts, storageFacts } from './facts/shared-directory';
 import { readOwnTable, siteSettings } from './facts/site-table';
-import { siteUnitFacts } from './facts/site-units';
 import { toolFacts } from './facts/tools';
 import { registeredStarterFacts } from './facts/unit-starters';
 import { hostCredentials, hostFiles, outsidePlaces, usedPlaces, withFiles } from './facts/unshared-paths';
@@ -145,9 +142,6 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
       const cib = valueIfKnown(await cluster())?.cib;
       return cib ? inspectDevices(cib) : {};
     }),
-    drbdSettings: fact(async () =>
-      Promise.all((valueIfKnown(await cluster())?.replications ?? []).map((one) => drbdSettings(one, deadline))),
-    ),
     /** corosync.conf; undefined where there is none. */
     corosync: once(() => readLocalFile(corosyncConf)),
     /** The PID of the xcatha-setup that is changing this node now. */
@@ -174,7 +168,6 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
     }),
     /** Files of this node that would bring the virtual address up at boot. */
     persistent: ofSetup(({ ip }) => host.filesWithAddress(ip)),
-    extraVips: ofSetup(({ extraVips }) => extraVipFacts(extraVips, deadline)),
     names: fact(async () =>
       host.nameFacts((await role()) === 'active' ? await settings() : undefined, valueIfKnown(await addresses())),
     ),
@@ -182,7 +175,6 @@ export function siteQuestions(deadline: Deadline, request?: Request) {
     externalDns: ofData(
       async (_, directory) => directory !== undefined && valueOrSkip(await siteTable()).externalDns === true,
     ),
-    siteUnits: fact(async () => siteUnitFacts(valueIfKnown(await cluster())?.cib, deadline)),
     starters: fact(async () =>
       registeredStarterFacts((await settings())?.database ?? 'sqlite', valueIfKnown(await cluster())?.cib, deadline),
     ),

@@ -1,10 +1,9 @@
-import type { SiteUnit } from '../cluster/configuration/site-units';
+import type { SiteUnit } from '../cluster/configuration/followers';
 import type { Accounts } from '../host/accounts';
 import type { HeldAddress } from '../host/network/addresses';
 import type { VirtualAddress } from '../host/network/virtual-address';
 import type { AttachMode, Attachment } from '../host/storage/attachment';
 import type { DrbdSetup } from '../setup/drbd';
-import type { RelayedView } from '../setup/relay/protocol';
 import type { OwnerRecord } from '../shared-data/owner';
 import type { Inventory } from '../site/facts/own-xcat';
 import type { Versions } from '../site/facts/versions';
@@ -17,6 +16,7 @@ import type { Manifest } from '../xcat/records/manifest';
 import type { NodeRecord, OwnAddress } from '../xcat/records/node-record';
 import type { Origin } from '../xcat/records/origin';
 import type { OwnerLease } from './owner-lease';
+import type { RelayedView } from './relay/protocol';
 
 /** The result of a step's check. */
 export type StepPlan =

@@ -1,6 +1,7 @@
 import type { Test } from 'tap';
 import { buildModel, type ClusterModel } from '../../lib/cluster/configuration/model';
 import { formats, render } from '../../lib/cluster/configuration/render';
+import { drbdClone } from '../../lib/features/drbd/resources';
 import type { Lab, LabNode } from '../lab';
 import { fullModel, templates, usual } from '../unit/cluster/sources';
 import { difference, freshCib, load, newDrbd, oldDrbd, onFile, registrar, type Shells, verify } from './clusternode';
@@ -22,7 +23,7 @@ export async function testFormats(t: Test, lab: Lab, { crmTakesOldRoles }: Shell
   const onDrbd = (oldRoles: boolean) =>
     buildModel(usual, {
       filesystem: { device: '/dev/drbd0', type: 'ext4', options: 'noatime,nodev' },
-      drbd: { oldRoles },
+      further: [drbdClone(oldRoles)],
     });
 
   // pcs takes a second for each of its twenty commands: what newer shells have to show again is chosen.

@@ -10,6 +10,7 @@ const layers: readonly (readonly string[])[] = [
   ['lib/cli', 'lib/daemons'],
   ['lib/backup'],
   ['lib/setup', 'lib/check', 'lib/failover'],
+  ['lib/features/extra-vips', 'lib/features/units', 'lib/features/shares', 'lib/features/drbd'],
   ['lib/readiness'],
   ['lib/steps'],
   ['lib/site'],

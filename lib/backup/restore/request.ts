@@ -5,6 +5,7 @@ import { remedyText } from '../../cluster/remedy';
 import { registeredParameters } from '../../cluster/state/group';
 import { serverDumps } from '../../database/server-dumps';
 import { isBelow, trimSlash } from '../../host/files/paths';
+import { localUnits } from '../../host/programs/local-units';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { wordsOf } from '../../ocf/parameters';
@@ -13,7 +14,6 @@ import { type CompletedOptions, completeOptions, type KnownOptions } from '../..
 import { closeFinishedRun } from '../../setup/setup';
 import { type Fact, requiredValue } from '../../site/fact';
 import { type Cluster, requiredCluster } from '../../site/facts/cluster';
-import { localUnits } from '../../site/facts/site-units';
 import type { Versions } from '../../site/facts/versions';
 import { Journal } from '../../site/journal';
 import { type OptionTexts, optionKey, readOptions, type SetupOptions } from '../../site/options';

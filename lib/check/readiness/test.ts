@@ -3,6 +3,7 @@ import { clusterSituation } from '../../cluster/state/situation';
 import { uptimeSeconds } from '../../host/clock';
 import { blockedPorts, expectProbes, stopExpectingProbes } from '../../host/network/firewall-probe';
 import { isIPv4 } from '../../host/network/ip-address';
+import { ownAddressBeside } from '../../host/network/virtual-address';
 import { isInstalled } from '../../host/programs/run';
 import { bootId } from '../../host/run-state';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
@@ -14,7 +15,6 @@ import { publishRequest, publishVerdict, readAnswer, type Verdict } from '../../
 import { publicPorts, readNeeds, unknownNeeds } from '../../readiness/needs';
 import { fact, valueIfKnown } from '../../site/fact';
 import { type Finding, findingText, listText } from '../../site/finding';
-import { ownAddressBeside } from '../../site/rules/extra-vips';
 import { attachedSet } from '../../xcat/attached';
 import { checkQuestions } from '../inspect';
 import { reasonsNotReady } from './judge';

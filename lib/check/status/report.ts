@@ -1,13 +1,13 @@
-import { isExtraVipId } from '../../cluster/configuration/extra-vips';
-import { network } from '../../cluster/configuration/resources';
+import { isBesideGroup } from '../../cluster/configuration/followers';
 import { type FencingGap, fencingGap } from '../../cluster/fencing/gaps';
 import { remedy } from '../../cluster/remedy';
 import { storageIds } from '../../cluster/state/dependencies';
 import { type MoveConstraint, moveConstraints, retriedResources } from '../../cluster/state/group';
 import { failCounts, groupStarts, latest, type OperationRecord, operations } from '../../cluster/state/history';
 import { clusterLog, emptyLog, mergeHistory } from '../../cluster/state/log';
-import { unitStates } from '../../cluster/state/site-units';
 import { failedText, isInTransition, type NodeStatus } from '../../cluster/state/situation';
+import { unitFindings } from '../../features/units/checks';
+import { unitStates } from '../../features/units/resources';
 import { isTriggerActive } from '../../host/programs/units';
 import { leaseWaits } from '../../host/storage/delays';
 import { Deadline } from '../../ocf/deadline';
@@ -31,7 +31,6 @@ import {
   replicationReport,
 } from '../../site/rules/replication';
 import { groupFailures } from '../../site/rules/running';
-import { unitFindings } from '../../site/rules/site-units';
 import {
   cleanupWithStorage,
   groupObstacles,
@@ -259,7 +258,7 @@ function interruptedRun(runs: OwnRuns): Note[] {
 
 function startOf(history: readonly OperationRecord[], resource: string, node: string): number | undefined {
   const isOwnStart = (one: OperationRecord) => one.resource === resource && one.node === node && one.task === 'start';
-  const start = resource === network.name || isExtraVipId(resource) ? latest(history.filter(isOwnStart)) : undefined;
+  const start = isBesideGroup(resource) ? latest(history.filter(isOwnStart)) : undefined;
   return (start ?? groupStarts(history, node).find((one) => one.resource === resource))?.ended;
 }
 

@@ -4,10 +4,21 @@ import { type Connectivity, pingId } from '../configuration/model';
 /** The ping agent's default, which release 3e3a6b7 used. */
 const formerName = 'pingd';
 
-/**
- * Adapts the ping resource to this cluster. If the site's own rules read its former attribute, that attribute and its multiplier are kept.
- */
-export function withSiteAttribute(wanted: Connectivity, cib: Cib): Connectivity {
+/** Adapts the ping resource to this cluster, in which an administrator may have renamed its clone. */
+export function adaptPing(wanted: Connectivity, cib: Cib): Connectivity {
+  const around = findResource(cib, pingId)?.parent;
+  return {
+    ...withSiteAttribute(wanted, cib),
+    clone: (around?.name === 'clone' && around.attributes.id) || wanted.clone,
+  };
+}
+
+/** If the site's own rules read the resource's former attribute, that attribute and its multiplier are kept. */
+function withSiteAttribute(wanted: Connectivity, cib: Cib): Connectivity {
+  const {
+    resource: ping,
+    constraints: [ownRule],
+  } = wanted;
   const writers = primitives(cib).filter(
     (resource) =>
       /^pingd?$/.test(resource.attributes.type ?? '') &&
@@ -15,15 +26,14 @@ export function withSiteAttribute(wanted: Connectivity, cib: Cib): Connectivity 
   );
   const isOthers = writers.length > 0 && writers.every(({ attributes }) => attributes.id !== pingId);
   const hasRules = descendants(cib.configuration, 'rule').some(
-    (rule) => rule.parent?.attributes.id !== wanted.rule.id && readsFormer(rule),
+    (rule) => rule.parent?.attributes.id !== ownRule.id && readsFormer(rule),
   );
   if (!findResource(cib, pingId) || isOthers || !hasRules) return wanted;
-  const { ping, rule } = wanted;
   const settings = ping.params.settings.map((one) => (one.name === 'name' ? { ...one, value: formerName } : one));
   return {
     ...wanted,
-    ping: { ...ping, params: { ...ping.params, settings }, initial: [...ping.initial, 'multiplier'] },
-    rule: { ...rule, 'score-attribute': formerName },
+    resource: { ...ping, params: { ...ping.params, settings }, initial: [...ping.initial, 'multiplier'] },
+    constraints: [{ ...ownRule, 'score-attribute': formerName }],
   };
 }
 

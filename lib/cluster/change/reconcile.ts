@@ -15,34 +15,28 @@ import {
   type XmlElement,
 } from '../../pacemaker/cib';
 import { arbiterId, everyNode } from '../../pacemaker/fencing/devices';
-import { isExtraVipId } from '../configuration/extra-vips';
+import { isFollowerId } from '../configuration/followers';
 import {
-  type AddressResource,
   type Arbiter,
+  banInfix,
   type ClusterModel,
-  type Connectivity,
+  type Companion,
   type Constraint,
-  type Drbd,
   type FenceDevice,
   failureMeta,
-  filesystemId,
   groupId,
-  locationPrefix,
-  type NetworkResource,
-  networkLocationPrefix,
   type Operation,
   provider,
+  type Registration,
   type Resource,
   type Setting,
   type SettingSet,
   settingSet,
   sortedByName,
-  type UnitResource,
 } from '../configuration/model';
 import { services } from '../configuration/resources';
-import { unitPrefix } from '../configuration/site-units';
 import { arbiterResources, type Edits, editDevices, editLevels } from './fencing-changes';
-import { withSiteAttribute } from './ping-attribute';
+import { adaptPing } from './ping-attribute';
 
 /** The differences collected while the model is compared with the CIB. */
 interface Notes extends Edits {
@@ -71,15 +65,10 @@ export function reconcile(model: ClusterModel, cib: Cib): Reconciled {
   const resources = model.resources.map((resource) =>
     reconcileResource(resource, findResource(cib, resource.id), notes),
   );
-  const network = mergeNetwork(model.network, meta, cib, notes);
-  const addresses = model.addresses.map((address) => mergeAddress(address, cib, notes));
-  const units = model.units.map((unit) => mergeUnit(unit, cib, notes));
-  const drbd = model.drbd && mergeDrbd(model.drbd, cib, notes);
-  const filesystem = model.filesystem && mergeFilesystem(model.filesystem, cib, notes);
-  // Once registered, its meta attributes belong to the administrator.
-  const filesystemMeta = findResource(cib, filesystemId)
-    ? { ...model.filesystemMeta, settings: [] }
-    : model.filesystemMeta;
+  const merge = (wanted: Companion): Companion => mergeRegistration(wanted, cib, notes);
+  const network = merge(withInheritedSettings(model.network, meta, cib));
+  const further = model.further.map(merge);
+  const filesystem = model.filesystem && merge(withInitialMeta(model.filesystem, cib));
   mergeConstraint(model.order, orderText, cib, notes);
   mergeConstraint(model.colocation, colocationText, cib, notes);
   mergeLocations(model.locations, cib, notes);
@@ -91,18 +80,15 @@ export function reconcile(model: ClusterModel, cib: Cib): Reconciled {
       `the fencing topology, without ${arbiterId}: nothing keeps a node that is cut off from fencing the other one`,
     );
   }
-  const connectivity = model.connectivity && mergeConnectivity(withSiteAttribute(model.connectivity, cib), cib, notes);
+  const connectivity = model.connectivity && mergeRegistration(adaptPing(model.connectivity, cib), cib, notes);
   const properties = mergeProperties(model.properties, cib, notes);
   const merged = {
     ...model,
     meta,
     resources,
     network,
-    addresses,
-    units,
+    further,
     filesystem,
-    filesystemMeta,
-    drbd,
     fences,
     arbiter,
     connectivity,
@@ -167,69 +153,45 @@ function mergeResource(resource: Resource, live: XmlElement, notes: Notes): Reso
   };
 }
 
+/** Merges a resource outside the group, with its constraints and meta attributes. */
+function mergeRegistration<Wanted extends Registration>(wanted: Wanted, cib: Cib, notes: Notes): Wanted {
+  const { resource, promotable, turnsOn } = wanted;
+  const live = wanted.hasOwnAgent ? ownResource(resource, cib) : stockResource(resource, cib);
+  const outer = promotable ? findResource(cib, promotable) : live;
+  if (promotable && live?.parent !== outer) throw idTaken(live ? resource.id : promotable, 'another resource');
+  if (!live) notes.changes.push(wanted.addition);
+  const ofConstraints = live || wanted.listsConstraints ? notes : { ...notes, changes: [] };
+  for (const constraint of wanted.constraints) mergeConstraint(constraint, describerOf(constraint), cib, ofConstraints);
+  if (!live || !outer) return wanted;
+  const id = promotable ?? resource.id;
+  const isRaised = turnsOn !== undefined && isFalse(valuesOf(outer, 'meta_attributes')[turnsOn]);
+  if (isRaised) notes.changes.push(`set ${id} ${turnsOn}=true`);
+  const meta = mergeSettings(wanted.meta, outer, 'meta_attributes', id, isRaised ? { ...notes, kept: [] } : notes);
+  const settings = meta.settings.map((one) => (isRaised && one.name === turnsOn ? { ...one, value: 'true' } : one));
+  const merged = promotable ? reconcileResource(resource, live, notes) : mergeResource(resource, live, notes);
+  return { ...wanted, resource: merged, meta: { ...meta, settings } };
+}
+
+/** Once the resource is registered, its meta attributes belong to the administrator, and not even missing ones are added. */
+function withInitialMeta(wanted: Companion, cib: Cib): Companion {
+  return findResource(cib, wanted.resource.id) ? { ...wanted, meta: { ...wanted.meta, settings: [] } } : wanted;
+}
+
 /**
- * If the group was registered without xcat-network, xcat-services has been running those services, so the new resource inherits its
- * parameters.
+ * If the group was registered without xcat-network, xcat-services has been running those services. The new resource inherits its
+ * parameters, and the administrator's failure settings on the group.
  */
-function mergeNetwork(wanted: NetworkResource, groupMeta: SettingSet, cib: Cib, notes: Notes): NetworkResource {
-  const { resource, meta, afterData, withData, stopsLast } = wanted;
-  const live = findResource(cib, resource.id);
-  if (!live) notes.changes.push(`add resource ${resource.id} beside the group, where ${withData['with-rsc']} is`);
-  // The constraints of a new resource are not listed as separate changes.
-  const about = live ? notes : { ...notes, changes: [] };
-  mergeConstraint(afterData, orderText, cib, about);
-  mergeConstraint(withData, colocationText, cib, about);
-  mergeConstraint(stopsLast, orderText, cib, about);
-  if (live) {
-    const kept = mergeSettings(meta, live, 'meta_attributes', resource.id, notes);
-    return { ...wanted, resource: mergeResource(resource, live, notes), meta: kept };
-  }
+function withInheritedSettings(network: Companion, groupMeta: SettingSet, cib: Cib): Companion {
+  const { resource, meta } = network;
+  if (findResource(cib, resource.id)) return network;
   const former = findResource(cib, services.name);
-  // The administrator's failure settings on the group apply to this resource too.
-  const told = groupMeta.settings.filter(({ name }) => name in failureMeta);
-  const settings = [...meta.settings, ...told].map(({ name, value }) => [name, value]);
+  const inherited = groupMeta.settings.filter(({ name }) => name in failureMeta);
+  const settings = [...meta.settings, ...inherited].map(({ name, value }) => [name, value]);
   return {
-    ...wanted,
+    ...network,
     resource: former ? withParametersOf(resource, former) : resource,
     meta: settingSet(meta.id, Object.fromEntries(settings)),
   };
-}
-
-function mergeAddress(wanted: AddressResource, cib: Cib, notes: Notes): AddressResource {
-  const { resource, meta, withVip, beforeNetwork } = wanted;
-  const live = ownResource(resource, cib);
-  if (!live) {
-    notes.changes.push(`add resource ${resource.id} beside the group, where ${withVip['with-rsc']} is`);
-    return wanted;
-  }
-  mergeConstraint(withVip, colocationText, cib, notes);
-  mergeConstraint(beforeNetwork, orderText, cib, notes);
-  const kept = mergeSettings(meta, live, 'meta_attributes', resource.id, notes);
-  return { ...wanted, resource: mergeResource(resource, live, notes), meta: kept };
-}
-
-/** A registered unit can be made critical later. Only the administrator can make it non-critical again. */
-function mergeUnit(wanted: UnitResource, cib: Cib, notes: Notes): UnitResource {
-  const { resource, critical, orders, colocation } = wanted;
-  const live = stockResource(resource, cib);
-  const effect = critical ? 'moves' : 'does not move';
-  if (!live)
-    notes.changes.push(`add resource ${resource.id} (systemd:${resource.type}), whose failure ${effect} ${groupId}`);
-  const about = live ? notes : { ...notes, changes: [] };
-  for (const order of orders) mergeConstraint(order, orderText, cib, about);
-  mergeConstraint(colocation, colocationText, cib, about);
-  if (!live) return wanted;
-  const isRaised = critical && isFalse(valuesOf(live, 'meta_attributes').critical);
-  if (isRaised) notes.changes.push(`set ${resource.id} critical=true`);
-  const meta = mergeSettings(
-    wanted.meta,
-    live,
-    'meta_attributes',
-    resource.id,
-    isRaised ? { ...notes, kept: [] } : notes,
-  );
-  const settings = meta.settings.map((one) => (isRaised && one.name === 'critical' ? { ...one, value: 'true' } : one));
-  return { ...wanted, resource: mergeResource(resource, live, notes), meta: { ...meta, settings } };
 }
 
 /** Parameters that an administrator has set on the former resource, such as a list of services, apply to this one too. */
@@ -360,37 +322,8 @@ function mergeArbiter({ devices, levels, guarded }: Arbiter, cib: Cib, notes: No
 
 const hostList = 'pcmk_host_list';
 
-function mergeFilesystem(wanted: Resource, cib: Cib, notes: Notes): Resource {
-  const live = stockResource(wanted, cib);
-  if (!live) {
-    const { device, directory } = Object.fromEntries(wanted.params.settings.map(({ name, value }) => [name, value]));
-    notes.changes.push(`add resource ${wanted.id} (${wanted.type}), which mounts ${device} at ${directory}`);
-  }
-  return reconcileResource(wanted, live, notes);
-}
-
-function mergeDrbd(wanted: Drbd, cib: Cib, notes: Notes): Drbd {
-  const { resource, clone, meta, order, colocation } = wanted;
-  const live = stockResource(resource, cib);
-  const liveClone = findResource(cib, clone);
-  if (live?.parent !== liveClone) throw idTaken(live ? resource.id : clone, 'another resource');
-  if (!live) notes.changes.push(`add promotable clone ${clone} of ${resource.id} (ocf:linbit:drbd)`);
-  mergeConstraint(order, orderText, cib, notes);
-  mergeConstraint(colocation, colocationText, cib, notes);
-  const kept = liveClone ? mergeSettings(meta, liveClone, 'meta_attributes', clone, notes) : meta;
-  return { ...wanted, resource: reconcileResource(resource, live, notes), meta: kept };
-}
-
 function isPromotedRole(role: string | undefined): boolean {
   return role === 'Promoted' || role === 'Master';
-}
-
-function mergeConnectivity(wanted: Connectivity, cib: Cib, notes: Notes): Connectivity {
-  const live = stockResource(wanted.ping, cib);
-  if (!live) notes.changes.push(`add clone ${wanted.clone} of ${wanted.ping.id}`);
-  mergeConstraint(wanted.rule, connectivityText, cib, notes);
-  const clone = live?.parent?.name === 'clone' ? (live.parent.attributes.id ?? wanted.clone) : wanted.clone;
-  return { ...wanted, clone, ping: reconcileResource(wanted.ping, live, notes) };
 }
 
 /** As ownResource, for a resource whose agent is not of the provider "xcat". @throws Failure `id-taken`. */
@@ -461,11 +394,8 @@ function mergeLocations(wanted: readonly Constraint[] | undefined, cib: Cib, not
   if (!wanted) return;
   for (const live of constraints(cib)) {
     const { id = '' } = live.attributes;
-    const isOurs =
-      id.startsWith(locationPrefix) ||
-      id.startsWith(networkLocationPrefix) ||
-      isExtraVipId(/^(.*?)-not-on-/.exec(id)?.[1] ?? '') ||
-      (id.startsWith(unitPrefix) && id.includes('-not-on-'));
+    const [banned = '', node] = id.split(banInfix);
+    const isOurs = node !== undefined && (banned === groupId || isFollowerId(banned));
     if (!isOurs || wanted.some((location) => location.id === id)) continue;
     notes.changes.push(`remove ${locationText(live.attributes)}`);
     notes.outdated.push(live);
@@ -474,6 +404,11 @@ function mergeLocations(wanted: readonly Constraint[] | undefined, cib: Cib, not
 }
 
 // Descriptions of constraints, for both the model's and the CIB's.
+
+function describerOf(constraint: Constraint): typeof connectivityText {
+  if ('first' in constraint) return orderText;
+  return 'with-rsc' in constraint ? colocationText : connectivityText;
+}
 
 function orderText(attributes: Attributes): string {
   const { first, then, next = then, 'first-action': action = 'start', kind = 'Mandatory' } = attributes;

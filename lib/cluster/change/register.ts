@@ -5,8 +5,7 @@ import { type ClusterAccess, queryCib, runTool, runToolOk } from '../../pacemake
 import { allNodes, type Cib, findResource, parseCib } from '../../pacemaker/cib';
 import { corosyncConf, requireNodeNames } from '../../pacemaker/corosync';
 import { arbiterId, fenceId } from '../../pacemaker/fencing/devices';
-import { drbdId } from '../configuration/drbd';
-import { buildModel, type ClusterOptions, filesystemId, pingId } from '../configuration/model';
+import { buildModel, type ClusterOptions, type Companion, filesystemId, pingId } from '../configuration/model';
 import { render, valueProblem } from '../configuration/render';
 import { type GroupOptions, optionProblems } from '../configuration/resources';
 import { remedyText } from '../remedy';
@@ -18,10 +17,10 @@ import { requireValues } from './read-back';
 import { type Reconciled, reconcile } from './reconcile';
 
 /** What is to be registered. */
-export interface RegistrationRequest extends Omit<ClusterOptions, 'storage' | 'drbd' | 'notOn' | 'existing'> {
+export interface RegistrationRequest extends Omit<ClusterOptions, 'storage' | 'further' | 'notOn' | 'existing'> {
   readonly options: GroupOptions;
-  /** `filesystem` is on DRBD, which is registered too. */
-  readonly withDrbd?: boolean | undefined;
+  /** Builds the resources that the features add to this cluster. */
+  readonly further?: ((cib: Cib) => readonly Companion[]) | undefined;
   /** The resource that provides the shared directory: RESOURCE or RESOURCE:promoted. */
   readonly after?: string | undefined;
   /**
@@ -81,17 +80,22 @@ export async function planRegistration(
   const notOn =
     request.nodes &&
     allNodes(cib).filter((node) => !request.nodes?.includes(node) && !request.unlisted?.includes(node));
-  const drbd = request.withDrbd ? { oldRoles: hasOldRoles(cib) } : undefined;
-  const carried = reconcile(buildModel(request.options, { ...request, storage, drbd, notOn, existing, fences }), cib);
+  const further = request.further?.(cib) ?? [];
+  const carried = reconcile(
+    buildModel(request.options, { ...request, storage, further, notOn, existing, fences }),
+    cib,
+  );
   const { changes, kept } = carried;
   if (changes.length === 0) return { changes, kept, shell: undefined, before: cib.text, patch: '' };
   let shell: Shell = 'cibadmin';
   const patch = await draftPatch(cib.text, access, async (draft) => {
     // An old schema requires the old role names. Pacemaker 3 warns about them, and crmsh 5 refuses a configuration with such warnings.
-    const trouble = (storage?.promoted && storage.oldRoles) || drbd?.oldRoles;
+    const trouble =
+      (storage?.promoted && storage.oldRoles) || (further.some(({ promotable }) => promotable) && hasOldRoles(cib));
     const added = fences.filter(({ node }) => !findResource(cib, fenceId(node)));
     // Existing resources outside the group may have an administrator's settings, and pcs refuses to create them again.
-    const isAllNew = carried.isNew && ![arbiterId, drbdId, filesystemId, pingId].some((id) => findResource(cib, id));
+    const outside = [arbiterId, filesystemId, pingId, ...further.map(({ resource }) => resource.id)];
+    const isAllNew = carried.isNew && !outside.some((id) => findResource(cib, id));
     if (isAllNew) shell = request.shell ?? (trouble ? 'cibadmin' : await installedShell(draft.access));
     // pcs takes everything as arguments, which every user can see.
     if (shell === 'pcs' && added.length > 0) shell = 'cibadmin';

@@ -8,8 +8,8 @@ import { colocationId, groupId, locationPrefix, orderId, pingId, tuningPropertie
 import { groupResources, network, resourceDefinitions } from '../configuration/resources';
 import { isArbitrated, isGenerated } from '../fencing/plan';
 import { remedyText } from '../remedy';
-import { extraVipResources } from '../state/extra-vips';
-import { registeredUnits } from '../state/site-units';
+import { followers } from '../state/followers';
+import { furtherPartIds } from '../state/group';
 import { clusterSituation } from '../state/situation';
 import { applyPatch, backUpCib, backupDirectory, draftPatch, merge } from './draft';
 import { addedParameters, arbiterResources, levelXml } from './fencing-changes';
@@ -58,14 +58,12 @@ export async function unregister(
 export function ownedObjects(cib: Cib): XmlElement[] {
   const group = findGroup(cib);
   const beside = findResource(cib, network.name);
-  const addresses = extraVipResources(cib);
   const ping = pingResource(cib);
   const inside = ping ? [ping, ...descendants(ping, 'primitive')].flatMap(({ attributes }) => attributes.id ?? []) : [];
-  const units = registeredUnits(cib).map(({ id }) => id);
-  const ids = new Set([groupId, ...units, ...resourceDefinitions.map((definition) => definition.name), ...inside]);
-  for (const { attributes } of addresses) ids.add(attributes.id ?? '');
+  const following = followers(cib).map(({ id }) => id);
+  const ids = new Set([groupId, ...following, ...resourceDefinitions.map((definition) => definition.name), ...inside]);
   const about = constraints(cib).filter(
-    (constraint) => isOurs(constraint.attributes.id ?? '') || namesAny(constraint, group ? ids : new Set(units)),
+    (constraint) => isOurs(constraint.attributes.id ?? '') || namesAny(constraint, group ? ids : new Set(following)),
   );
   const staying = remainingLevels(cib).map(({ id }) => id);
   const levels = levelElements(cib).filter(({ attributes: { id = '' } }) => !staying.includes(id));
@@ -73,8 +71,7 @@ export function ownedObjects(cib: Cib): XmlElement[] {
     ...levels,
     ...addedParameters(cib),
     ...arbiterResources(cib),
-    ...addresses,
-    ...units.map((id) => findResource(cib, id)),
+    ...following.map((id) => findResource(cib, id)),
     ping,
     beside,
     group,
@@ -92,9 +89,8 @@ export function ownedObjects(cib: Cib): XmlElement[] {
 export function foreignResourcesProblem(cib: Cib): string | undefined {
   const group = findGroup(cib);
   const foreign = (group ? descendants(group, 'primitive') : [])
-    .filter((member) => !extraVipResources(cib).includes(member))
     .map(({ attributes: { id = '' } }) => id)
-    .filter((id) => !groupResources.some(({ name }) => name === id));
+    .filter((id) => !groupResources.some(({ name }) => name === id) && !furtherPartIds(cib).includes(id));
   if (foreign.length === 0) return undefined;
   const [be, them] = foreign.length === 1 ? ['is', 'it'] : ['are', 'them'];
   const commands = foreign.map((id) => remedyText({ removeFromGroup: { group: groupId, resource: id } })).join(', ');

@@ -4,10 +4,6 @@ import type { FileSystemRequest } from './storage';
 
 // What --drbd registers below the Filesystem resource, and its options.
 
-/** The resource of LINBIT's agent, and the promotable clone around it. */
-export const drbdId = 'drbd-xcat';
-export const drbdCloneId = `${drbdId}-clone`;
-
 /** The file systems that the set-up can make. The first is the default. */
 export const drbdFileSystems = ['ext4', 'xfs'] as const;
 

@@ -3,7 +3,6 @@ import { interfaceProblem } from '../../host/network/interfaces';
 import { canonicalIp, familyOf, ipProblem, netmaskProblem, prefixLength } from '../../host/network/ip-address';
 import type { VirtualAddress } from '../../host/network/virtual-address';
 import { printable } from '../../ocf/parameters';
-import { type ResourceDefinition, vip } from './resources';
 
 // Further virtual addresses: the option --extra-vip, and the resource that each one becomes.
 
@@ -51,33 +50,4 @@ function syntaxProblem(text: string): string | undefined {
       name: hostname === undefined ? undefined : hostNameProblem(hostname),
     }).find(([, found]) => found !== undefined) ?? [];
   return problem && `is invalid: the ${field} ${problem}`;
-}
-
-/** The id of an address's resource. An id cannot contain the colons of IPv6. */
-export function extraVipId(ip: string): string {
-  return `${vip.name}-${ip.replaceAll(':', '-')}`;
-}
-
-export function isExtraVipId(id: string): boolean {
-  return id.startsWith(`${vip.name}-`) && familyOf(id.slice(vip.name.length + 1).replaceAll('-', ':')) !== undefined;
-}
-
-/** Returns the definition of the resource with this id. It leaves the host name and the name server to the main address. */
-export function extraVipDefinition(id: string): ResourceDefinition {
-  return { ...vip, name: id, preset: { set_hostname: 'false', set_nameserver: 'false' } };
-}
-
-/** The parameters of the resources of these addresses, by resource and name. */
-export function extraVipParameters(addresses: readonly VirtualAddress[]): Record<string, Record<string, string>> {
-  return Object.fromEntries(
-    addresses.map(({ ip, prefix, nic, hostname }) => {
-      const { name, preset } = extraVipDefinition(extraVipId(ip));
-      const given = {
-        ...(prefix && { cidr_netmask: String(prefix) }),
-        ...(nic && { nic }),
-        ...(hostname && { hosts_entry: hostname }),
-      };
-      return [name, { ip, ...given, ...preset }];
-    }),
-  );
 }

@@ -1,13 +1,10 @@
-import { drbdResource } from '../../host/drbd/resource-file';
-import type { VirtualAddress } from '../../host/network/virtual-address';
 import { arbiterId, type Device, everyNode, fenceId, isArbiterId } from '../../pacemaker/fencing/devices';
 import { defaultFencing, deviceOf, type Fencing, type Level } from '../../pacemaker/fencing/topology';
 import { arbitratedDevices } from '../fencing/plan';
 import { type Action, joinRemedies, type Remedy } from '../remedy';
 import { plannedFencing } from './arbiter';
-import { drbdCloneId, drbdId } from './drbd';
-import { extraVipDefinition, extraVipParameters, isExtraVipId } from './extra-vips';
 import type { FenceRequest } from './fencing';
+import { isBesideGroup } from './followers';
 import {
   db,
   type GroupOptions,
@@ -16,21 +13,17 @@ import {
   network,
   type ResourceDefinition,
   shareddata,
-  vip,
 } from './resources';
-import { type SiteUnit, unitResourceId, unitTimeouts } from './site-units';
 import type { FileSystemRequest, Storage } from './storage';
 
 /** The site's options for the cluster, other than the parameters of the group's resources. */
 export interface ClusterOptions {
-  /** The further virtual addresses. */
-  readonly addresses?: readonly VirtualAddress[] | undefined;
+  /** The resources that the features add. */
+  readonly further?: readonly Companion[] | undefined;
   /** The resource that provides the shared directory. */
   readonly storage?: Storage | undefined;
   /** A file system to register with the group for the shared directory, instead of `storage`. */
   readonly filesystem?: FileSystemRequest | undefined;
-  /** That file system is on DRBD, which is registered too. `oldRoles`: as in Storage. */
-  readonly drbd?: { readonly oldRoles: boolean } | undefined;
   /** Turns fencing off, on explicit request. */
   readonly noFencing?: boolean | undefined;
   /** Sets `tuningProperties`. */
@@ -44,8 +37,6 @@ export interface ClusterOptions {
   readonly existing?: Fencing | undefined;
   /** Addresses that a node with a working network reaches. */
   readonly ping?: readonly string[] | undefined;
-  /** The site's own services, in start order. */
-  readonly siteUnits?: readonly SiteUnit[] | undefined;
 }
 
 /** A name and its value, an nvpair of the CIB. */
@@ -91,18 +82,42 @@ export interface Constraint {
   readonly [attribute: string]: string;
 }
 
+/** A resource outside the group, with its meta attributes and constraints. */
+export interface Registration {
+  readonly resource: Resource;
+  /** Whether its agent is of the provider "xcat". */
+  readonly hasOwnAgent?: boolean;
+  /** The id of a promotable clone around it, to which `meta` then belongs. */
+  readonly promotable?: string;
+  readonly meta: SettingSet;
+  /** A meta attribute that is set to true even if it is registered as false. */
+  readonly turnsOn?: string | undefined;
+  readonly constraints: readonly Constraint[];
+  /** The line of a plan that adds the resource. */
+  readonly addition: string;
+  /** Whether that plan also lists the constraints, because they place other resources. */
+  readonly listsConstraints?: boolean;
+}
+
+/** A registration, and how the templates write it. */
+export interface Companion extends Registration {
+  /** The list of the templates that it appears in. */
+  readonly list: 'network' | 'addresses' | 'units' | 'drbds' | 'filesystems';
+  /** Its template variables, beyond those of every resource. */
+  readonly variables?: Readonly<Record<string, unknown>>;
+  /** It provides the device of the model's file system. */
+  readonly providesDevice?: boolean;
+}
+
 /** Everything that is registered in the cluster; the renderers write it in three formats. */
 export interface ClusterModel {
   readonly id: string;
   readonly resources: readonly Resource[];
   readonly meta: SettingSet;
-  readonly network: NetworkResource;
-  readonly addresses: readonly AddressResource[];
-  readonly units: readonly UnitResource[];
+  readonly network: Companion;
+  readonly further: readonly Companion[];
   /** The resource that mounts the shared directory, if it is registered with the group. */
-  readonly filesystem: Resource | undefined;
-  readonly filesystemMeta: SettingSet;
-  readonly drbd: Drbd | undefined;
+  readonly filesystem: Companion | undefined;
   /** Starts the group after the storage. */
   readonly order: Constraint | undefined;
   /** Keeps the group on the node that has the storage. */
@@ -124,10 +139,10 @@ export interface ClusterModel {
 export const groupId = 'g-xcat';
 export const orderId = 'g-xcat-after-storage';
 export const colocationId = 'g-xcat-with-storage';
+/** The id of a ban is the resource's id, this, and the node's name. */
+export const banInfix = '-not-on-';
 /** The id prefix of the group's bans. The node's name follows. */
-export const locationPrefix = 'g-xcat-not-on-';
-/** The id prefix of the network resource's bans. Without them it would not run on such a node either, but would be probed there. */
-export const networkLocationPrefix = `${network.name}-not-on-`;
+export const locationPrefix = `${groupId}${banInfix}`;
 /** The primitive inside the ping clone. */
 export const pingId = 'xcat-ping';
 /** The resource that mounts the shared directory, where xcatha-setup registers that too. */
@@ -139,7 +154,7 @@ export const provider = 'xcat';
  * to the group.
  */
 export function forResources(action: (id: string) => Action, resources: readonly string[]): Remedy {
-  const named = new Set(resources.map((id) => (id === network.name || isExtraVipId(id) ? id : groupId)));
+  const named = new Set(resources.map((id) => (isBesideGroup(id) ? id : groupId)));
   return joinRemedies([...(named.size > 0 ? named : [groupId])].map(action), ' and ');
 }
 
@@ -171,11 +186,19 @@ export function buildModel(options: GroupOptions, surroundings: ClusterOptions =
   const { filesystem, noFencing, notOn, prefer, fences = [], existing = defaultFencing, ping } = surroundings;
   const fencing = plannedFencing(existing, fences);
   const storage = filesystem ? { id: filesystemId, promoted: false } : surroundings.storage;
-  const keptOff = (prefix: string, rsc: string) =>
-    notOn?.map((node) => ({ id: `${prefix}${node}`, rsc, node, score: '-INFINITY', 'resource-discovery': 'never' }));
-  const addresses = Object.entries(extraVipParameters(surroundings.addresses ?? [])).map(buildAddress);
-  const units = (surroundings.siteUnits ?? []).map(buildUnit);
-  const drbd = surroundings.drbd && buildDrbd(surroundings.drbd.oldRoles);
+  const { further = [] } = surroundings;
+  const device = further.find(({ providesDevice }) => providesDevice);
+  // The other resources would not run on such a node anyway, but would be probed there.
+  const banned = [groupId, network.name, ...further.map(({ promotable, resource }) => promotable ?? resource.id)];
+  if (device) banned.push(filesystemId);
+  const bansOf = (rsc: string, nodes: readonly string[]) =>
+    nodes.map((node) => ({
+      id: `${rsc}${banInfix}${node}`,
+      rsc,
+      node,
+      score: '-INFINITY',
+      'resource-discovery': 'never',
+    }));
   // crm and pcs translate the role's name by themselves, cibadmin does not.
   const promoted = surroundings.storage?.oldRoles ? 'Master' : 'Promoted';
   return {
@@ -183,16 +206,8 @@ export function buildModel(options: GroupOptions, surroundings: ClusterOptions =
     resources: groupResources.map((definition) => buildOwn(definition, options)),
     meta: settingSet(`${groupId}-meta_attributes`, groupMeta),
     network: buildNetwork(options),
-    addresses,
-    units,
-    filesystem: filesystem && buildFilesystem(filesystem, options.directory),
-    filesystemMeta: settingSet(`${filesystemId}-meta_attributes`, {
-      'failure-timeout': failureMeta['failure-timeout'],
-      // Without stickiness, a node preference would move the disk away once the group has stopped, while a removal is still reading it.
-      ...(drbd && { 'resource-stickiness': groupMeta['resource-stickiness'] }),
-      [retryAttribute]: 'true',
-    }),
-    drbd,
+    further,
+    filesystem: filesystem && buildFilesystem(filesystem, options.directory, device !== undefined),
     order: storage && {
       id: orderId,
       first: storage.id,
@@ -205,12 +220,7 @@ export function buildModel(options: GroupOptions, surroundings: ClusterOptions =
       'with-rsc': storage.id,
       'with-rsc-role': storage.promoted ? promoted : 'Started',
     },
-    locations: keptOff(locationPrefix, groupId)?.concat(
-      keptOff(networkLocationPrefix, network.name) ?? [],
-      ...addresses.map(({ resource: { id } }) => keptOff(`${id}-not-on-`, id) ?? []),
-      units.flatMap(({ resource: { id } }) => keptOff(`${id}-not-on-`, id) ?? []),
-      (drbd ? [drbd.clone, filesystemId] : []).flatMap((id) => keptOff(`${id}-not-on-`, id) ?? []),
-    ),
+    locations: notOn && banned.flatMap((rsc) => bansOf(rsc, notOn)),
     preference: prefer === undefined ? undefined : { id: 'g-xcat-prefers', rsc: groupId, node: prefer, score: '50' },
     fences: fences.map((request) => buildFence(request, fencing)),
     arbiter: buildArbiter(options, ping, existing, fencing),
@@ -223,78 +233,37 @@ export function buildModel(options: GroupOptions, surroundings: ClusterOptions =
   };
 }
 
-export type NetworkResource = ReturnType<typeof buildNetwork>;
-
 /**
  * Builds the resource for DNS, DHCP and similar services, with its constraints on the shared data. It follows the data, not the reverse.
  * Everything still moves if it fails permanently on a node, because Pacemaker counts the failures of colocated resources when it places the
  * data. If it can run on no node, the others keep running without it.
  */
-function buildNetwork(options: GroupOptions) {
+function buildNetwork(options: GroupOptions): Companion {
   const { name: id } = network;
   const data = shareddata.name;
+  const [afterData, withData, stopsLast] = [`${id}-after-data`, `${id}-with-data`, `${id}-stops-last`];
   return {
     resource: buildOwn(network, options),
-    // Overrides a site's default stickiness, which would add to that of the group.
-    meta: settingSet(`${id}-meta_attributes`, { ...failureMeta, 'resource-stickiness': '0' }),
-    afterData: { id: `${id}-after-data`, first: data, next: id },
-    withData: { id: `${id}-with-data`, rsc: id, 'with-rsc': data },
-    stopsLast: { id: `${id}-stops-last`, first: db.name, 'first-action': 'stop', next: id, kind: 'Optional' },
-  };
-}
-
-export type UnitResource = ReturnType<typeof buildUnit>;
-
-/**
- * A unit of the site starts after the group, and after the unit before it where both start. With critical=false Pacemaker ignores its
- * failures in placing the resource that it is colocated with, but only while that resource is active. So it is colocated with the
- * address, which stays active when other members restart.
- */
-function buildUnit({ name, critical }: SiteUnit, index: number, all: readonly SiteUnit[]) {
-  const id = unitResourceId(name);
-  const previous = all[index - 1];
-  const operations = Object.entries(unitTimeouts).map(
-    ([action, timeout]) => [action, action === 'monitor' ? '30s' : '0s', `${timeout}s`] as const,
-  );
-  return {
-    resource: buildResource(id, name, {}, operations),
-    critical,
-    meta: settingSet(`${id}-meta_attributes`, {
-      critical: String(critical),
-      ...failureMeta,
-      'resource-stickiness': '0',
-    }),
-    orders: [
-      { id: `${id}-after-xcat`, first: groupId, next: id, kind: 'Mandatory' },
-      ...(previous
-        ? [{ id: `${id}-after-unit`, first: unitResourceId(previous.name), next: id, kind: 'Optional' }]
-        : []),
+    hasOwnAgent: true,
+    meta: followerMeta(id),
+    constraints: [
+      { id: afterData, first: data, next: id },
+      { id: withData, rsc: id, 'with-rsc': data },
+      { id: stopsLast, first: db.name, 'first-action': 'stop', next: id, kind: 'Optional' },
     ],
-    colocation: { id: `${id}-with-xcat`, rsc: id, 'with-rsc': vip.name },
+    addition: `add resource ${id} beside the group, where ${data} is`,
+    list: 'network',
+    variables: { data, database: db.name, afterData, withData, stopsLast },
   };
 }
 
-export type AddressResource = ReturnType<typeof buildAddress>;
-
-/**
- * A further virtual address follows the main one as xcat-network follows the data. Outside the group it starts in parallel, and can be added,
- * restarted or deleted without restarting anything else. It starts before DNS and DHCP, which bind the addresses that they find.
- */
-function buildAddress([id, params]: readonly [string, Record<string, string>]) {
-  const { type, actions, preset } = extraVipDefinition(id);
-  return {
-    resource: {
-      ...buildResource(id, type, params, advertisedOperations(actions)),
-      initial: Object.keys(preset) as readonly string[],
-    },
-    meta: settingSet(`${id}-meta_attributes`, { ...failureMeta, 'resource-stickiness': '0' }),
-    withVip: { id: `${id}-with-vip`, rsc: id, 'with-rsc': vip.name },
-    beforeNetwork: { id: `${id}-before-network`, first: id, next: network.name, kind: 'Optional' },
-  };
+/** The meta attributes of a resource that follows the group. They override a site's default stickiness, which would add to the group's. */
+export function followerMeta(id: string, own: Readonly<Record<string, string>> = {}): SettingSet {
+  return settingSet(`${id}-meta_attributes`, { ...own, ...failureMeta, 'resource-stickiness': '0' });
 }
 
 /** Lists the monitors first, as pcs does, so that all formats give the same CIB. */
-function advertisedOperations(actions: ResourceDefinition['actions']) {
+export function advertisedOperations(actions: ResourceDefinition['actions']) {
   const advertised = ['monitor', 'start', 'stop'].flatMap((name) => actions.filter((action) => action.name === name));
   return advertised.map(
     ({ name, interval = 0, timeout, depth }) => [name, `${interval}s`, `${timeout}s`, depth] as const,
@@ -316,7 +285,7 @@ function buildOwn(definition: ResourceDefinition, options: GroupOptions): Resour
 }
 
 /** Builds a resource. Its parameters are sorted by name, as pcs sorts them. */
-function buildResource(
+export function buildResource(
   id: string,
   type: string,
   params: Readonly<Record<string, string>>,
@@ -396,10 +365,13 @@ function buildArbiter(
   };
 }
 
-export type Connectivity = ReturnType<typeof buildConnectivity>;
+export interface Connectivity extends Registration {
+  readonly clone: string;
+  readonly constraints: readonly [rule: Constraint];
+}
 
 /** Builds a ping clone that counts how many of these addresses each node reaches, and the rule that prefers the node with the most. */
-function buildConnectivity(addresses: readonly string[]) {
+function buildConnectivity(addresses: readonly string[]): Connectivity {
   // name: a site's own ping resource would use the default, pingd.
   // multiplier: exceeds any preference and default stickiness, so that reaching one more address decides the placement.
   // dampen: exceeds the monitor's interval plus one run, so that nothing moves when all nodes lose or regain an address.
@@ -407,65 +379,45 @@ function buildConnectivity(addresses: readonly string[]) {
   const params = { dampen: '20s', host_list, multiplier: '10000', name: pingId, timeout: '2' };
   return {
     // The administrator may change how long a gateway has to answer.
-    ping: {
+    resource: {
       ...buildResource(pingId, 'ping', params, [['monitor', '10s', '60s']]),
-      initial: ['timeout'] as readonly string[],
+      initial: ['timeout'],
     },
     clone: `${pingId}-clone`,
+    meta: settingSet(`${pingId}-meta_attributes`, {}),
     // The group stays where it is when no node reaches anything.
-    rule: { id: 'g-xcat-with-network', rsc: groupId, 'score-attribute': pingId },
+    constraints: [{ id: 'g-xcat-with-network', rsc: groupId, 'score-attribute': pingId }],
+    addition: `add clone ${pingId}-clone of ${pingId}`,
+    listsConstraints: true,
   };
 }
 
 /** Builds the resource that mounts the shared directory, with the timeouts that the Filesystem agent advertises. */
-function buildFilesystem({ device, type, options }: FileSystemRequest, directory: string): Resource {
+function buildFilesystem(
+  { device, type, options }: FileSystemRequest,
+  directory: string,
+  isSticky: boolean,
+): Companion {
   const params = { device, directory, fstype: type, ...(options === undefined ? {} : { options }) };
-  return buildResource(filesystemId, 'Filesystem', params, [
-    ['monitor', '20s', '40s'],
-    ['start', '0s', '60s'],
-    ['stop', '0s', '60s'],
-  ]);
+  return {
+    resource: buildResource(filesystemId, 'Filesystem', params, [
+      ['monitor', '20s', '40s'],
+      ['start', '0s', '60s'],
+      ['stop', '0s', '60s'],
+    ]),
+    meta: settingSet(`${filesystemId}-meta_attributes`, {
+      'failure-timeout': failureMeta['failure-timeout'],
+      // Without stickiness, a node preference would move a replicated disk away once the group has stopped, while a removal reads it.
+      ...(isSticky && { 'resource-stickiness': groupMeta['resource-stickiness'] }),
+      [retryAttribute]: 'true',
+    }),
+    constraints: [],
+    addition: `add resource ${filesystemId} (Filesystem), which mounts ${device} at ${directory}`,
+    list: 'filesystems',
+  };
 }
 
-export type Drbd = ReturnType<typeof buildDrbd>;
-
-/**
- * Builds a promotable clone of LINBIT's agent, and the constraints that tie the file system to the promoted instance. Each monitor renews
- * the node's promotion score. Once both disks are up to date, the promoted instance's monitor also lifts a ban left by DRBD's fence
- * handler.
- */
-function buildDrbd(oldRoles: boolean) {
-  const [promoted, unpromoted] = oldRoles ? ['Master', 'Slave'] : ['Promoted', 'Unpromoted'];
-  const resource = buildResource(drbdId, 'drbd', { drbd_resource: drbdResource, unfence_if_all_uptodate: 'true' }, [
-    ['demote', '0s', '90s'],
-    ['monitor', '30s', '60s'],
-    ['monitor', '15s', '60s'],
-    ['notify', '0s', '90s'],
-    // The fence handler may wait 90 s for Pacemaker.
-    ['promote', '0s', '180s'],
-    ['start', '0s', '240s'],
-    ['stop', '0s', '100s'],
-  ]);
-  const roles: Readonly<Record<string, string | undefined>> = { '30s': promoted, '15s': unpromoted };
-  const operations = resource.operations.map((one): Operation => ({ ...one, role: roles[one.interval] }));
-  return {
-    resource: { ...resource, operations, initial: ['unfence_if_all_uptodate'] } as Resource,
-    clone: drbdCloneId,
-    meta: settingSet(`${drbdCloneId}-meta_attributes`, {
-      promotable: 'true',
-      'clone-max': '2',
-      'clone-node-max': '1',
-      'failure-timeout': failureMeta['failure-timeout'],
-      notify: 'true',
-      'promoted-max': '1',
-      'promoted-node-max': '1',
-    }),
-    order: { id: `${filesystemId}-after-drbd`, first: drbdCloneId, 'first-action': 'promote', next: filesystemId },
-    colocation: {
-      id: `${filesystemId}-with-drbd`,
-      rsc: filesystemId,
-      'with-rsc': drbdCloneId,
-      'with-rsc-role': promoted,
-    },
-  };
+/** The resources outside the group, other than those for fencing and connectivity. */
+export function companionsOf({ network: beside, further, filesystem }: ClusterModel): Companion[] {
+  return [beside, ...further, ...(filesystem ? [filesystem] : [])];
 }

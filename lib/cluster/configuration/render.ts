@@ -5,13 +5,24 @@ import { programFile } from '../../host/programs/self';
 import { Failure, messageOf } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/return-codes';
 import { upgradeTemplate } from './compat';
-import { buildModel, type ClusterModel, type Constraint, provider, type Resource } from './model';
+import {
+  buildModel,
+  type ClusterModel,
+  type Companion,
+  type Constraint,
+  companionsOf,
+  provider,
+  type Resource,
+} from './model';
 import { quoting, whyCrmAlters, whyUnstorable, xmlText } from './quoting';
 
 /** The template file of each format. */
 const templateFiles = { crm: 'group.crm', pcs: 'group.pcs', cib: 'group.xml' } as const;
 
 export type Format = keyof typeof templateFiles;
+
+/** The lists of the templates that only some sites need. */
+const furtherLists = ['addresses', 'units', 'drbds'] as const;
 
 /** The formats, in the order in which messages list them. */
 export const formats = Object.keys(templateFiles) as readonly Format[];
@@ -29,8 +40,7 @@ export function render(model: ClusterModel, format: Format, templates?: string):
   const template = readTemplate(file);
   // Fill the template before upgrading it, so that an error reports the file's real line number.
   fill(template);
-  const lists = { addresses: model.addresses, units: model.units, drbds: model.drbd ? [model.drbd] : [] };
-  const unneeded = Object.entries(lists).flatMap(([name, list]) => (list.length === 0 ? [name] : []));
+  const unneeded = furtherLists.filter((name) => !model.further.some(({ list }) => list === name));
   const filled = fill(upgradeTemplate(template, current, format, file, unneeded));
   // pcs adds provides=unfencing itself.
   if (format !== 'pcs' && model.fences.some(({ meta }) => meta.settings.length > 0) && !filled.includes('provides')) {
@@ -46,14 +56,12 @@ export function render(model: ClusterModel, format: Format, templates?: string):
 
 /** The first parameter that would not arrive in the CIB unchanged by way of a format, and why. */
 export function valueProblem(model: ClusterModel, format: Format): string | undefined {
-  const { resources, network, filesystem, fences, arbiter, connectivity } = model;
+  const { resources, fences, arbiter, connectivity } = model;
   const all = [
     ...resources,
-    network.resource,
-    ...model.addresses.map(({ resource }) => resource),
-    filesystem,
+    ...companionsOf(model).map(({ resource }) => resource),
     ...(arbiter?.devices ?? []),
-    connectivity?.ping,
+    connectivity?.resource,
     ...fences.map(({ device }) => device),
   ];
   for (const { id, params } of all.filter((resource) => resource !== undefined)) {
@@ -71,7 +79,7 @@ export function valueProblem(model: ClusterModel, format: Format): string | unde
  * Checks all templates in advance by filling each one. Which is needed later depends on the cluster shell, and on whether the group exists.
  * @throws Failure `bad-template`, `no-templates`.
  */
-export function checkTemplates(templates?: string, withDrbd = false): void {
+export function checkTemplates(templates?: string, further: readonly Companion[] = []): void {
   const everything = {
     storage: { id: 'storage', promoted: true },
     noFencing: true,
@@ -81,7 +89,7 @@ export function checkTemplates(templates?: string, withDrbd = false): void {
     ping: ['10.0.0.1'],
   };
   const mounting = { ...everything, filesystem: { device: '/dev/device', type: 'type', options: 'options' } };
-  for (const surroundings of [everything, { ...mounting, drbd: withDrbd ? { oldRoles: false } : undefined }]) {
+  for (const surroundings of [everything, { ...mounting, further }]) {
     const model = buildModel({ ip: '10.0.0.100', directory: '/directory' }, surroundings);
     for (const format of formats) render(model, format, templates);
   }
@@ -123,7 +131,18 @@ type Scope = Readonly<Record<string, unknown>>;
 
 /** Returns the template variables. Sites' own templates depend on these names. */
 export function scopeOf(model: ClusterModel, format: Format): Scope {
-  const { drbd, preference, arbiter, connectivity, network } = model;
+  const { preference, arbiter, connectivity } = model;
+  const listed = (name: Companion['list']): Scope[] =>
+    companionsOf(model)
+      .filter(({ list }) => list === name)
+      .map(({ resource, meta, variables }) => ({
+        ...resourceScope(resource, format),
+        metaSet: meta.id,
+        meta: meta.settings,
+        ...variables,
+      }));
+  const ofDevice = model.further.flatMap(({ providesDevice, constraints }) => (providesDevice ? constraints : []));
+  const ofStorage = [...ofDevice, model.order, model.colocation].filter((one) => one !== undefined);
   return {
     group: model.id,
     members: model.resources.map((resource, index) => ({ ...resourceScope(resource), first: index === 0 })),
@@ -131,52 +150,13 @@ export function scopeOf(model: ClusterModel, format: Format): Scope {
     secondMember: model.resources[1]?.id,
     metaSet: model.meta.id,
     meta: model.meta.settings,
-    network: [
-      {
-        ...resourceScope(network.resource),
-        metaSet: network.meta.id,
-        meta: network.meta.settings,
-        data: network.afterData.first,
-        database: network.stopsLast.first,
-        afterData: network.afterData.id,
-        withData: network.withData.id,
-        stopsLast: network.stopsLast.id,
-      },
-    ],
-    addresses: model.addresses.map(({ resource, meta, withVip, beforeNetwork }) => ({
-      ...resourceScope(resource),
-      metaSet: meta.id,
-      meta: meta.settings,
-      vip: withVip['with-rsc'],
-      services: beforeNetwork.next,
-      withVip: withVip.id,
-      beforeNetwork: beforeNetwork.id,
-    })),
-    units: model.units.map(({ resource, meta, orders, colocation: { id, 'with-rsc': other } }) => ({
-      ...resourceScope(resource),
-      metaSet: meta.id,
-      meta: meta.settings,
-      unitOrders: orders,
-      withXcat: id,
-      with: other,
-    })),
-    filesystems: model.filesystem
-      ? [{ ...resourceScope(model.filesystem), metaSet: model.filesystemMeta.id, meta: model.filesystemMeta.settings }]
-      : [],
-    drbds: drbd
-      ? [
-          {
-            ...resourceScope(drbd.resource, format),
-            clone: drbd.clone,
-            metaSet: drbd.meta.id,
-            meta: drbd.meta.settings,
-          },
-        ]
-      : [],
-    orders: [drbd?.order, model.order].flatMap((order) =>
-      order ? [{ id: order.id, first: order.first, firstAction: order['first-action'], next: order.next }] : [],
+    network: listed('network'),
+    ...Object.fromEntries(furtherLists.map((name) => [name, listed(name)])),
+    filesystems: listed('filesystems'),
+    orders: ofStorage.flatMap(({ id, first, 'first-action': firstAction, next }) =>
+      first ? [{ id, first, firstAction, next }] : [],
     ),
-    colocations: [drbd?.colocation, model.colocation].flatMap((one) => (one ? [colocationScope(one)] : [])),
+    colocations: ofStorage.filter((one) => 'with-rsc' in one).map(colocationScope),
     locations: (model.locations ?? []).map(({ id, rsc, node }) => ({ id, resource: rsc, node })),
     preferences: preference ? [{ ...preference, resource: preference.rsc }] : [],
     fences: [
@@ -201,10 +181,12 @@ export function scopeOf(model: ClusterModel, format: Format): Scope {
       index: String(level.index),
       devices: level.devices.join(','),
     })),
-    pings: connectivity ? [{ ...resourceScope(connectivity.ping), clone: connectivity.clone }] : [],
-    connectivities: connectivity
-      ? [{ id: connectivity.rule.id, resource: connectivity.rule.rsc, attribute: connectivity.rule['score-attribute'] }]
-      : [],
+    pings: connectivity ? [{ ...resourceScope(connectivity.resource), clone: connectivity.clone }] : [],
+    connectivities: (connectivity?.constraints ?? []).map(({ id, rsc, 'score-attribute': attribute }) => ({
+      id,
+      resource: rsc,
+      attribute,
+    })),
     // Always true, because xcat-network always has constraints.
     constraints: true,
     propertySet: model.properties.id,

@@ -1,20 +1,4 @@
-/** A systemd service of the site that runs with the management node (--unit). */
-export interface SiteUnit {
-  /** Without `.service`. */
-  readonly name: string;
-  /** Whether the management node moves if this unit cannot run on the active node. */
-  readonly critical: boolean;
-}
-
-/** The prefix of the units' resource ids. */
-export const unitPrefix = 'xcat-unit-';
-
-/** Operation timeouts in seconds. By default systemd waits 90 s for a start, and for a stop 90 s after each of two signals. */
-export const unitTimeouts = { monitor: 100, start: 100, stop: 200 } as const;
-
-export function unitResourceId(name: string): string {
-  return `${unitPrefix}${name.replaceAll('@', '_')}`;
-}
+import type { SiteUnit } from './followers';
 
 /** Reads NAME[.service][:critical]. */
 export function readUnit(text: string): SiteUnit {

@@ -11,11 +11,11 @@ import {
   type XmlElement,
 } from '../../pacemaker/cib';
 import { epochSecondsOf } from '../../pacemaker/time';
-import { isExtraVipId } from '../configuration/extra-vips';
+import { isBesideGroup } from '../configuration/followers';
 import { filesystemId, groupId, retryAttribute } from '../configuration/model';
 import { resourceDefinitions } from '../configuration/resources';
 import { type Remedy, remedy, remedyText } from '../remedy';
-import { registeredExtraVips } from './extra-vips';
+import { followers } from './followers';
 
 /** The parameters of the registered resources, by resource and name; undefined when the group is not registered. */
 export function registeredParameters(cib: Cib): Record<string, Record<string, string>> | undefined {
@@ -31,13 +31,14 @@ export function registeredParameters(cib: Cib): Record<string, Record<string, st
 /** The ids of the group and its resources. */
 const ownIds: readonly string[] = [groupId, ...resourceDefinitions.map(({ name }) => name)];
 
-function extraVipIds(cib: Cib): string[] {
-  return registeredExtraVips(cib).map(({ id }) => id);
+/** The ids of the management node's further parts. */
+export function furtherPartIds(cib: Cib): string[] {
+  return followers(cib).flatMap(({ id, isPart }) => (isPart ? [id] : []));
 }
 
 /** The group and those of its resources that are stopped by target-role. */
 export function stoppedOnPurpose(cib: Cib): string[] {
-  return [...ownIds, ...extraVipIds(cib)].filter((id) => {
+  return [...ownIds, ...furtherPartIds(cib)].filter((id) => {
     const element = findResource(cib, id);
     return element && isStoppedByRole(element);
   });
@@ -53,7 +54,7 @@ export function retriedResources(cib: Cib): string[] {
   return [
     ...(isTrue(setting(filesystemId)) ? [filesystemId] : []),
     ...resourceDefinitions.map(({ name }) => name),
-    ...extraVipIds(cib),
+    ...furtherPartIds(cib),
   ];
 }
 
@@ -71,7 +72,7 @@ export interface MoveConstraint {
 function moveElements(cib: Cib): XmlElement[] {
   return constraints(cib).filter(
     ({ attributes: { id = '', rsc = '' } }) =>
-      /^cli-(ban|prefer)-/.test(id) && (ownIds.includes(rsc) || isExtraVipId(rsc)),
+      /^cli-(ban|prefer)-/.test(id) && (ownIds.includes(rsc) || isBesideGroup(rsc)),
   );
 }
 

@@ -3,9 +3,8 @@ import { type Cib, findResource, primitives } from '../../pacemaker/cib';
 import { pingId } from '../configuration/model';
 import { resourceDefinitions } from '../configuration/resources';
 import { storageIds } from './dependencies';
-import { registeredExtraVips } from './extra-vips';
+import { followers } from './followers';
 import { operations } from './history';
-import { registeredUnits } from './site-units';
 
 // Pacemaker probes each resource once when a node joins. "Not installed" then bans the resource from that node until it is probed again.
 // It is no failure: crm_mon shows it only once the resource can run nowhere, and neither a cleanup nor failure-timeout clears it.
@@ -14,7 +13,7 @@ import { registeredUnits } from './site-units';
 export function essentialIds(cib: Cib): string[] {
   return [
     ...resourceDefinitions.map(({ name }) => name),
-    ...[...registeredExtraVips(cib), ...registeredUnits(cib).filter(({ critical }) => critical)].map(({ id }) => id),
+    ...followers(cib).flatMap(({ id, critical }) => (critical ? [id] : [])),
     ...storageIds(cib),
   ].filter((id) => findResource(cib, id));
 }
@@ -24,8 +23,8 @@ export function relatedIds(cib: Cib): string[] {
   const helpers = primitives(cib).filter(
     ({ attributes }) => attributes.class === 'stonith' || attributes.id === pingId,
   );
-  const units = registeredUnits(cib).map(({ id }) => id);
-  return [...new Set([...essentialIds(cib), ...units, ...helpers.map(({ attributes: { id = '' } }) => id)])];
+  const following = followers(cib).map(({ id }) => id);
+  return [...new Set([...essentialIds(cib), ...following, ...helpers.map(({ attributes: { id = '' } }) => id)])];
 }
 
 /** Those of `ids` that their last probe has banned from a node. An invalid parameter has the same effect. */

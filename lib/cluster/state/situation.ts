@@ -1,9 +1,8 @@
 import { type ClusterAccess, queryCib } from '../../pacemaker/access';
 import { type ClusterState, clusterState, type FailedAction, type ResourceStatus } from '../../pacemaker/crm-mon';
-import { isExtraVipId } from '../configuration/extra-vips';
+import { isAddressId, unitPrefix } from '../configuration/followers';
 import { groupId } from '../configuration/model';
 import { network, shareddata } from '../configuration/resources';
-import { unitPrefix } from '../configuration/site-units';
 import { startsUnderWay } from './history';
 
 export type { FailedAction, FencingEvent, NodeStatus, ResourceStatus } from '../../pacemaker/crm-mon';
@@ -44,7 +43,7 @@ export async function clusterSituation(access: ClusterAccess = {}): Promise<Situ
 
 export function situationOf(state: ClusterState): Situation {
   const resources = state.resources.filter(({ group }) => group === groupId);
-  const addresses = state.resources.filter(({ id, group }) => isExtraVipId(id) && group !== groupId);
+  const addresses = state.resources.filter(({ id, group }) => isAddressId(id) && group !== groupId);
   if (resources.length > 0) resources.splice(1, 0, ...addresses);
   const beside = state.resources.find(({ id, group }) => id === network.name && group !== groupId);
   // List xcat-network after the data, in start order.

@@ -1,5 +1,5 @@
+import { unitPrefix } from '../../cluster/configuration/followers';
 import { groupId } from '../../cluster/configuration/model';
-import { unitPrefix } from '../../cluster/configuration/site-units';
 import { clusterSituation, isStarted, type Situation } from '../../cluster/state/situation';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure, messageOf } from '../../ocf/failure';

@@ -1,3 +1,4 @@
+import type { HeldAddress } from './addresses';
 import { sameNetwork } from './ip-address';
 
 /** An address that moves with the management node. Without `prefix` and `nic`, each node takes those of its own address in that network. */
@@ -15,4 +16,11 @@ export function virtualAddressIn<Address extends VirtualAddress>(
   addresses: readonly Address[],
 ): Address | undefined {
   return addresses.find(({ ip }) => sameNetwork(ip, network.ip, network.prefix));
+}
+
+/** This node's own address in the network of a virtual address, on its interface if it has one. */
+export function ownAddressBeside({ ip, nic }: VirtualAddress, own: readonly HeldAddress[]): HeldAddress | undefined {
+  return own.find(
+    (other) => other.ip !== ip && other.nic === (nic ?? other.nic) && sameNetwork(other.ip, ip, other.prefix),
+  );
 }

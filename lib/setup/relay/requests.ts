@@ -1,5 +1,5 @@
-import { drbdadm } from '../../host/drbd/control';
-import { resourceFile, withPeer } from '../../host/drbd/resource-file';
+import { drbdadm } from '../../features/drbd/control';
+import { resourceFile, withPeer } from '../../features/drbd/resource-file';
 import { replaceFile } from '../../host/files/atomic-file';
 import { readLocalFile } from '../../host/files/local-file';
 import { anything, fields, matching, requireShape } from '../../host/files/shape';
@@ -13,12 +13,12 @@ import { roleStateIn } from '../../role-state/role-state';
 import { readSavedSite } from '../../role-state/saved-site';
 import { savedHostKeys } from '../../services/ssh';
 import { storageFacts } from '../../site/facts/shared-directory';
+import { type RelayedView, type RelayRequests, requestShapes } from '../../steps/relay/protocol';
 import { attachedSet } from '../../xcat/attached';
 import { type Manifest, readManifest } from '../../xcat/records/manifest';
 import { forgetNodes, putNodeRecord } from '../node-records';
 import { admitClients } from '../steps/database';
 import { trustNames } from '../steps/policy';
-import { type RelayedView, type RelayRequests, requestShapes } from './protocol';
 
 // What the active node does for the set-up of another node.
 

@@ -1,11 +1,9 @@
 import { mkdirSync } from 'node:fs';
-import { claimDrbd, drbdObjects, dropDrbdRecord, unregisterDrbd, updateDrbdRecord } from '../../cluster/change/drbd';
-import { drbdCloneId, drbdId } from '../../cluster/configuration/drbd';
 import { filesystemId } from '../../cluster/configuration/model';
 import { type FileSystemRequest, mountArguments, mountCommand } from '../../cluster/configuration/storage';
-import { readDrbdRecord } from '../../cluster/state/drbd-record';
-import { attachDisconnected, demote, drbdadm, localDrbdState, takeDown } from '../../host/drbd/control';
-import { createMetadata, deviceUuidOf, eraseMetadata, readDeviceUuid } from '../../host/drbd/metadata';
+import { attachDisconnected, demote, drbdadm, localDrbdState, takeDown } from '../../features/drbd/control';
+import { createMetadata, deviceUuidOf, eraseMetadata, readDeviceUuid } from '../../features/drbd/metadata';
+import { claimDrbd, dropDrbdRecord, readDrbdRecord, updateDrbdRecord } from '../../features/drbd/record';
 import {
   type DrbdHost,
   drbdResource,
@@ -15,13 +13,14 @@ import {
   resourceText,
   withDisk,
   withPeer,
-} from '../../host/drbd/resource-file';
-import { type DrbdState, drbdVersion } from '../../host/drbd/state';
+} from '../../features/drbd/resource-file';
+import { drbdCloneId, drbdId, drbdObjects, unregisterDrbd } from '../../features/drbd/resources';
 import { removeFile, replaceFile } from '../../host/files/atomic-file';
 import { readLocalFile } from '../../host/files/local-file';
 import { runOk } from '../../host/programs/run';
 import { blockDevice, signaturesOn } from '../../host/storage/block-device';
 import { bytesText } from '../../host/storage/directory';
+import { type DrbdState, drbdVersion } from '../../host/storage/drbd';
 import { mountAt, readMounts } from '../../host/storage/mounts';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { attempt, messageOf } from '../../ocf/failure';
@@ -29,9 +28,9 @@ import { queryCib, runToolOk } from '../../pacemaker/access';
 import { findResource } from '../../pacemaker/cib';
 import { findingText } from '../../site/finding';
 import { Journal } from '../../site/journal';
+import { askActiveNode } from '../../steps/relay/active-node';
 import { type DiskContext, type RemovalStep, type Step, StepPlan, type StepRun } from '../../steps/step';
 import { type DrbdMemo, type DrbdSetup, examineDisk, isMounted } from '../drbd';
-import { askActiveNode } from '../relay/active-node';
 import { leaveSharedDirectory } from './join';
 
 /*

@@ -1,5 +1,6 @@
 import { agentCommand, runAgent } from '../../cluster/change/agent-run';
-import { extraVipDefinition, extraVipId, extraVipParameters } from '../../cluster/configuration/extra-vips';
+import { addressResourceId } from '../../cluster/configuration/followers';
+import { extraVipDefinition, extraVipParameters } from '../../features/extra-vips/resources';
 import { addAddress, type HeldAddress, heldAddresses } from '../../host/network/addresses';
 import { sameNetwork } from '../../host/network/ip-address';
 import { otherHostAnswering } from '../../host/network/neighbours';
@@ -52,7 +53,7 @@ export const extraVips: Step<Memo> = {
     // If this node's local xCAT does not answer, the one on the copy is asked when the step runs.
     const networks = await networksToAdd(context, Deadline.in(lookMs)).catch(() => []);
     const plan = [
-      ...added.map(({ ip }) => agentCommand(extraVipDefinition(extraVipId(ip)), 'start')),
+      ...added.map(({ ip }) => agentCommand(extraVipDefinition(addressResourceId(ip)), 'start')),
       ...networks.map(definitionCommand).map((words) => words.join(' ')),
     ];
     return plan.length > 0 ? StepPlan.todo(...plan) : StepPlan.done('they are managed by the cluster');

@@ -8,12 +8,12 @@ import { clusterGuarantees } from '../../pacemaker/fencing/node-state';
 import { compareTimer, stopComparing } from '../../readiness/comparison/refresh';
 import { forgetSet } from '../../site/removal-progress';
 import { existsOnStorage, moveTree, removeRecord } from '../../steps/copy';
+import { askActiveNode } from '../../steps/relay/active-node';
 import { type RemovalContext, type RemovalStep, type SetupContext, type Step, StepPlan } from '../../steps/step';
 import { localSet, writeLocalSet } from '../../xcat/records/local-set';
 import { copiedBackFile, manifestFile } from '../../xcat/records/manifest';
 import { type NodeRecord, nodeRecordFile } from '../../xcat/records/node-record';
 import { putNodeRecord } from '../node-records';
-import { askActiveNode } from '../relay/active-node';
 
 const limitMs = 30_000;
 

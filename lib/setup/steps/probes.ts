@@ -1,11 +1,11 @@
+import { registeredUnits } from '../../cluster/state/followers';
 import { failCounts } from '../../cluster/state/history';
 import { bannedByProbe, relatedIds } from '../../cluster/state/probes';
-import { registeredUnits } from '../../cluster/state/site-units';
+import { siteUnitFacts } from '../../features/units/checks';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { clusterAtRest, queryCib, runToolOk } from '../../pacemaker/access';
 import type { Cib } from '../../pacemaker/cib';
-import { siteUnitFacts } from '../../site/facts/site-units';
 import { isNewHost, type SetupContext, type Step, StepPlan, type StepRun } from '../../steps/step';
 
 const lookMs = 60_000;

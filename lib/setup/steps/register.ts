@@ -1,11 +1,14 @@
-import { unregisterDrbd } from '../../cluster/change/drbd';
 import { planRegistration, type RegistrationRequest, register as registerGroup } from '../../cluster/change/register';
 import { foreignResourcesProblem, ownedObjects, unregister } from '../../cluster/change/unregister';
 import { fencesOf } from '../../cluster/configuration/fencing';
 import { network, services as xcatServices } from '../../cluster/configuration/resources';
 import { deletePropertySet, pendingSetupId, readPropertySet } from '../../cluster/property-set';
+import { registeredUnits } from '../../cluster/state/followers';
 import { registeredParameters } from '../../cluster/state/group';
-import { registeredUnits } from '../../cluster/state/site-units';
+import { hasOldRoles } from '../../cluster/state/storage';
+import { drbdClone, unregisterDrbd } from '../../features/drbd/resources';
+import { extraVipResources } from '../../features/extra-vips/resources';
+import { unitResources } from '../../features/units/resources';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { queryCib } from '../../pacemaker/access';
@@ -121,11 +124,13 @@ function requestOf(context: SetupContext): RegistrationRequest {
     tuneCluster: options.tuneCluster ?? (!registered && records.some((record) => record.tuneCluster)),
     // For a registered group, the step "shares" sets the parameter together with attaching the paths.
     options: { ...group, shareList: (!registered && context.shares.join(',')) || undefined },
-    siteUnits: context.units,
-    addresses: addressesToRegister(context),
+    further: (cib) => [
+      ...extraVipResources(addressesToRegister(context)),
+      ...unitResources(context.units),
+      ...(context.drbd ? [drbdClone(hasOldRoles(cib))] : []),
+    ],
     after,
     filesystem,
-    withDrbd: context.drbd !== undefined,
     nodes,
     unlisted: context.unlisted,
     fences: fencesOf(options, context.hasWatchdog),

@@ -2,10 +2,10 @@ import { isDeepStrictEqual } from 'node:util';
 import { deleteObjectsOfFormerNodes, objectsOfFormerNodes } from '../../cluster/change/former-nodes';
 import { messageOf } from '../../ocf/failure';
 import { queryCib, runToolOk } from '../../pacemaker/access';
+import { askActiveNode } from '../../steps/relay/active-node';
 import { isActiveHere, isNewHost, type Step, StepPlan } from '../../steps/step';
 import { nodeRecordFile } from '../../xcat/records/node-record';
 import { forgetNodes } from '../node-records';
-import { askActiveNode } from '../relay/active-node';
 import { updateRegistration } from './register';
 
 // The steps for a host that joins a running pair under a new name or address. None is rolled back, and none fails the run.

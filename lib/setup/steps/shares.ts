@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { setParameter, setStopped } from '../../cluster/change/resource-settings';
 import { db, shareddata } from '../../cluster/configuration/resources';
+import { registeredUnits } from '../../cluster/state/followers';
 import { registeredParameters } from '../../cluster/state/group';
-import { registeredUnits } from '../../cluster/state/site-units';
 import { databaseFor } from '../../database/engines';
 import { pauseLoggers, resumeLoggers } from '../../host/programs/loggers';
 import { writersOf } from '../../host/programs/writers';

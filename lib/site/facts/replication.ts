@@ -1,10 +1,6 @@
-import { hostname } from 'node:os';
 import { storagePrimitives } from '../../cluster/state/dependencies';
 import { type DrbdClone, drbdClones } from '../../cluster/state/drbd';
-import { drbdOptions } from '../../host/drbd/settings';
-import { type DrbdState, drbdStates, drbdVersion } from '../../host/drbd/state';
-import { isInstalled } from '../../host/programs/run';
-import { isEnabledAtBoot } from '../../host/programs/units';
+import { type DrbdState, drbdStates } from '../../host/storage/drbd';
 import type { Deadline } from '../../ocf/deadline';
 import { type Cib, valuesOf } from '../../pacemaker/cib';
 import { type Fact, fact, valueIfKnown } from '../fact';
@@ -47,22 +43,4 @@ function drbdDevices(cib: Cib): string[] {
   return storagePrimitives(cib)
     .map((primitive) => valuesOf(primitive, 'instance_attributes').device ?? '')
     .filter((device) => /^\/dev\/drbd(\d+$|\/by-res\/)/.test(device));
-}
-
-export type DrbdSettings = Awaited<ReturnType<typeof drbdSettings>>;
-
-/** How a resource is configured on this node. @throws Failure as drbdOptions. */
-export async function drbdSettings({ resource, clone }: Replication, deadline: Deadline) {
-  const options = await drbdOptions(resource, clone?.configFile, deadline);
-  const programs = ['fence-peer', 'unfence-peer', 'after-resync-target']
-    .flatMap((handler) => options[handler] ?? [])
-    .flatMap((command) => /^\/[^\s;]+/.exec(command) ?? []);
-  return {
-    resource,
-    options,
-    missingHandlers: programs.filter((program) => !isInstalled(program)),
-    version: drbdVersion(),
-    hostname: hostname(),
-    startsAtBoot: await isEnabledAtBoot('drbd', deadline),
-  };
 }

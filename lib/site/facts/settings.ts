@@ -1,6 +1,6 @@
 import { readExtraVip } from '../../cluster/configuration/extra-vips';
 import { parametersFor, type ResourceDefinition, shareddata, vip } from '../../cluster/configuration/resources';
-import { registeredExtraVips } from '../../cluster/state/extra-vips';
+import { registeredExtraVips } from '../../cluster/state/followers';
 import { registeredParameters } from '../../cluster/state/group';
 import { trimSlash } from '../../host/files/paths';
 import { splitAlias } from '../../host/network/interfaces';

@@ -1,4 +1,4 @@
-import { registeredUnits } from '../../cluster/state/site-units';
+import { registeredUnits } from '../../cluster/state/followers';
 import { databaseFor } from '../../database/engines';
 import { readLocalUnits, type Starters, startersOf } from '../../host/programs/unit-starters';
 import type { Deadline } from '../../ocf/deadline';

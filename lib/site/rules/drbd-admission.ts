@@ -1,7 +1,7 @@
-import { type DrbdRecord, drbdRecordId } from '../../cluster/state/drbd-record';
-import type { ConfiguredResource } from '../../host/drbd/installation';
-import { superblockOffset } from '../../host/drbd/metadata';
-import type { DrbdLayout } from '../../host/drbd/resource-file';
+import type { ConfiguredResource } from '../../features/drbd/installation';
+import { superblockOffset } from '../../features/drbd/metadata';
+import { type DrbdRecord, drbdRecordId } from '../../features/drbd/record';
+import type { DrbdLayout } from '../../features/drbd/resource-file';
 import { sameIp, sameNetwork } from '../../host/network/ip-address';
 import { type BlockDevice, leadsTo } from '../../host/storage/block-device';
 import { bytesText } from '../../host/storage/directory';

@@ -2,7 +2,7 @@ import { remedy } from '../../cluster/remedy';
 import { type DrbdClone, fenceConstraint, hasPromotionScore, isPromoted } from '../../cluster/state/drbd';
 import { bans } from '../../cluster/state/group';
 import type { ResourceStatus } from '../../cluster/state/situation';
-import { type DrbdPeer, isInSync } from '../../host/drbd/state';
+import { type DrbdPeer, isInSync } from '../../host/storage/drbd';
 import { isDisabled } from '../../pacemaker/cib';
 import { valueIfKnown } from '../fact';
 import type { Cluster } from '../facts/cluster';

@@ -1,10 +1,10 @@
 import { groupId } from '../../cluster/configuration/model';
 import { shareddata } from '../../cluster/configuration/resources';
 import { remedy } from '../../cluster/remedy';
-import { readDrbdRecord } from '../../cluster/state/drbd-record';
 import { registeredParameters, stoppedOnPurpose } from '../../cluster/state/group';
 import { isStarted } from '../../cluster/state/situation';
 import { filesystemsOf } from '../../cluster/state/storage';
+import { readDrbdRecord } from '../../features/drbd/record';
 import type { Cluster } from '../facts/cluster';
 import type { StorageFacts } from '../facts/shared-directory';
 import { type Finding, problem } from '../finding';

@@ -6,7 +6,6 @@ import { type Finding, listText, mergeFindings, ok, problem, warning } from '../
 import { type Check, check, isActive, settingsOrSkip, storageOrSkip } from '../site';
 import { dhcpFinding, keaDdnsFinding } from './dhcp';
 import { nfsCheck } from './nfs';
-import { siteUnitsCheck } from './site-units';
 import { managedUnitStarters } from './unit-starters';
 
 /** Checks of the management node's services, which only the cluster may start and stop. */
@@ -69,7 +68,10 @@ export const serviceChecks: readonly Check[] = [
           ),
     );
   }),
-  siteUnitsCheck,
+];
+
+/** Checks of the configuration of single services. */
+export const serviceSettingChecks: readonly Check[] = [
   check('dhcp-addresses', 'DHCP hands out virtual addresses only', dhcpFinding),
   check(
     'dhcp-ddns',

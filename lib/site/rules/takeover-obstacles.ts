@@ -1,4 +1,4 @@
-import { isExtraVipId } from '../../cluster/configuration/extra-vips';
+import { isAddressId } from '../../cluster/configuration/followers';
 import { cleanupOf, forResources, groupId } from '../../cluster/configuration/model';
 import { groupResources } from '../../cluster/configuration/resources';
 import { joinRemedies, type Remedy, remedy } from '../../cluster/remedy';
@@ -125,7 +125,7 @@ export function probeFinding(cib: Cib, name: string): Finding | undefined {
 
 /** Whether a fail count has reached migration-threshold on a node. */
 export function failCountFinding(cib: Cib, name: string): Finding | undefined {
-  const isNeeded = (id: string): boolean => isInGroup(id) || isExtraVipId(id) || storageIds(cib).includes(id);
+  const isNeeded = (id: string): boolean => isInGroup(id) || isAddressId(id) || storageIds(cib).includes(id);
   const reached = failCounts(cib).find(
     ({ node, resource, count }) => node === name && isNeeded(resource) && hasFailedTooOften(cib, resource, count),
   );

@@ -1,5 +1,6 @@
 import { placesText } from '../../host/network/addresses';
 import { sameIp } from '../../host/network/ip-address';
+import type { VirtualAddress } from '../../host/network/virtual-address';
 import { sshSocket } from '../../services/ssh';
 import { NotApplicable, valueOrSkip } from '../fact';
 import { type Finding, listText, ok, problem, warning } from '../finding';
@@ -70,3 +71,11 @@ export const sshCheck: Check = check(
     return missing.length > 0 ? warning(ownKeyAt(missing), setUp) : ok(`${sshSocket} serves ${listText(served)}`);
   },
 );
+
+/** Why the interface of an address cannot carry it. `link`: the state of that interface. */
+export function interfaceFinding({ ip, nic }: VirtualAddress, link: string | undefined): Finding | undefined {
+  if (link === 'absent')
+    return problem(`this node has no interface ${nic} for ${ip}`, 'correct the name, or add the interface');
+  if (link !== 'down') return undefined;
+  return problem(`interface ${nic} for ${ip} has no link`, 'bring it up, and check its cable and switch');
+}

@@ -1,6 +1,6 @@
 import type { CheckFacts } from '../../../lib/check/inspect';
-import { parseDrbdOptions } from '../../../lib/host/drbd/settings';
-import { parseDrbdStates } from '../../../lib/host/drbd/state';
+import { parseDrbdOptions } from '../../../lib/features/drbd/settings';
+import { parseDrbdStates } from '../../../lib/host/storage/drbd';
 import { replicationsOf } from '../../../lib/site/facts/replication';
 import { goodLook, passiveLook } from './samples';
 

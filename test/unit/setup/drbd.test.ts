@@ -1,13 +1,13 @@
 import { test } from 'tap';
 import { generate } from '../../../lib/cli/generate';
-import { drbdObjects } from '../../../lib/cluster/change/drbd';
 import { waitsForFencing } from '../../../lib/cluster/change/early-fencing';
 import { reconcile } from '../../../lib/cluster/change/reconcile';
 import { drbdFileSystem } from '../../../lib/cluster/configuration/drbd';
 import { buildModel } from '../../../lib/cluster/configuration/model';
 import { render } from '../../../lib/cluster/configuration/render';
-import { drbdRecordValues, readDrbdRecord } from '../../../lib/cluster/state/drbd-record';
-import { isFileOfSet, resourceText, withDisk } from '../../../lib/host/drbd/resource-file';
+import { drbdRecordValues, readDrbdRecord } from '../../../lib/features/drbd/record';
+import { isFileOfSet, resourceText, withDisk } from '../../../lib/features/drbd/resource-file';
+import { drbdClone, drbdObjects } from '../../../lib/features/drbd/resources';
 import { parseCib } from '../../../lib/pacemaker/cib';
 import { readOptions } from '../../../lib/site/options';
 import { drbdPart, hostsProblem, partProblem, sizeProblem } from '../../../lib/site/rules/drbd-admission';
@@ -29,7 +29,8 @@ const record = {
   isReady: true,
 };
 const site = { directory: '/shared', nic: 'eth0', ip: '10.0.0.100' };
-const model = (oldRoles = false) => buildModel(usual, { filesystem: drbdFileSystem(0, {}), drbd: { oldRoles } });
+const model = (oldRoles = false) =>
+  buildModel(usual, { filesystem: drbdFileSystem(0, {}), further: [drbdClone(oldRoles)] });
 
 /** A cluster without the samples' resources. */
 function cluster(resources = '', constraints = '', config = '') {
@@ -142,7 +143,7 @@ test('registering again changes nothing, and keeps the monitors of both roles ap
   );
   const { changes, model: merged } = reconcile(model(), renamed);
   t.same(changes, []);
-  t.match(merged.drbd?.resource.operations[2], { id: 'mine', interval: '7s', role: 'Unpromoted' });
+  t.match(merged.further[0]?.resource.operations[2], { id: 'mine', interval: '7s', role: 'Unpromoted' });
   const foreign = await cluster('<primitive id="drbd-xcat" class="ocf" provider="linbit" type="drbd"/>');
   t.equal(await failureOf(() => reconcile(model(), foreign)), 'id-taken');
 });

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { test } from 'tap';
 import { buildModel } from '../../../lib/cluster/configuration/model';
 import { render } from '../../../lib/cluster/configuration/render';
+import { extraVipResources } from '../../../lib/features/extra-vips/resources';
 import { addressesToRegister, type ExtraVipFacts, placeExtraVips } from '../../../lib/setup/extra-vips';
 import { missingNetworks } from '../../../lib/xcat/references/extra-networks';
 import { record } from '../check/samples';
@@ -68,7 +69,11 @@ test('a node that joins takes the addresses of the first one, on its own interfa
 test('registered addresses stay as they are, never stop the set-up, and are not registered twice', async (t) => {
   const pair = '<nvpair id="vip2-ip" name="ip" value="10.89.0.101"/>';
   const member = `<primitive id="vip2" class="ocf" provider="xcat" type="xcat-vip"><instance_attributes id="a">${pair}</instance_attributes></primitive>`;
-  const xml = render(buildModel(usual, { addresses: [{ ip: '10.90.0.100', nic: 'eth7' }] }), 'cib', templates);
+  const xml = render(
+    buildModel(usual, { further: extraVipResources([{ ip: '10.90.0.100', nic: 'eth7' }]) }),
+    'cib',
+    templates,
+  );
   const live = await cib(sectionOf(xml, 'resources').replace('</group>', `${member}</group>`));
   const deleted = { ...peer, extraVips: [{ ip: '10.89.0.77' }] };
   const { extraVips, findings } = await place(['10.89.0.101,eth1'], { cib: live, records: [deleted] });

@@ -1,11 +1,11 @@
 import { resolve } from 'node:path';
 import { test } from 'tap';
 import { generate } from '../../../lib/cli/generate';
+import { unitRefusal } from '../../../lib/features/units/options';
 import { setSelfCommand } from '../../../lib/host/programs/self';
 import { parseCib } from '../../../lib/pacemaker/cib';
 import { optionsKey, readOptions } from '../../../lib/site/options';
 import { localPathProblem, mountPointProblem } from '../../../lib/site/rules/shares';
-import { unitRefusal } from '../../../lib/site/rules/site-units';
 import { extrasProblems } from '../../../lib/site/share-and-unit-options';
 import { sourceTree, templates } from '../cluster/sources';
 

@@ -1,6 +1,6 @@
 import { test } from 'tap';
 import { objectsOfFormerNodes } from '../../../lib/cluster/change/former-nodes';
-import { diskIn, resourceText, withPeer } from '../../../lib/host/drbd/resource-file';
+import { diskIn, resourceText, withPeer } from '../../../lib/features/drbd/resource-file';
 import { parseCib } from '../../../lib/pacemaker/cib';
 import { withoutRemovedNodes } from '../../../lib/site/rules/agreement';
 import { unlistedNodes } from '../../../lib/site/rules/cluster';

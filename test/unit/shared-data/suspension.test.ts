@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { parseDrbdStates } from '../../../lib/host/drbd/state';
+import { parseDrbdStates } from '../../../lib/host/storage/drbd';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { Failure } from '../../../lib/ocf/failure';
 import { unlessSuspended } from '../../../lib/shared-data/suspension';

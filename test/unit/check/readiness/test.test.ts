@@ -51,6 +51,7 @@ async function tested(changes: Partial<TestFacts> = {}) {
     exchanged,
     needs: { known: needs },
     consoleServers: ['conserver'],
+    followingUnits: { known: [] },
     neededUnits: { known: [unit('named', true), unit('xcatd', true), unit('goconserver', false)] },
     programFaults: { known: [] },
     webServerError: { known: undefined },
@@ -81,7 +82,7 @@ test('a healthy node is ready, and neither the database nor the virtual address 
 test('each fault gives one reason', async (t) => {
   const cases: [Partial<TestFacts>, RegExp][] = [
     [{ neededUnits: { known: [unit('named', false)] } }, /^standby-units: the unit named is masked/],
-    [{ siteUnits: { known: [unit('slurmctld', false)] } }, /^standby-units: the unit slurmctld/],
+    [{ followingUnits: { known: [unit('slurmctld', false)] } }, /^standby-units: the unit slurmctld/],
     [
       {
         neededUnits: { known: [unit('named', false)] },

@@ -19,8 +19,8 @@ async function written(resources: string, constraints: string) {
     buildModel(usual, { ping: ['10.0.0.1'] }),
     await cib(resources, constraints),
   ).model;
-  const value = (wanted: string) => connectivity?.ping.params.settings.find(({ name }) => name === wanted)?.value;
-  return [value('name') ?? 'pingd', connectivity?.rule['score-attribute'], value('multiplier')];
+  const value = (wanted: string) => connectivity?.resource.params.settings.find(({ name }) => name === wanted)?.value;
+  return [value('name') ?? 'pingd', connectivity?.constraints[0]['score-attribute'], value('multiplier')];
 }
 
 test('a cluster that has rules on pingd keeps that attribute, and its scale', async (t) => {

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { test } from 'tap';
 import { buildModel } from '../../../../lib/cluster/configuration/model';
 import { checkTemplates, formats, render } from '../../../../lib/cluster/configuration/render';
+import { drbdClone } from '../../../../lib/features/drbd/resources';
 import { setSelfCommand } from '../../../../lib/host/programs/self';
 import { sourceTree, templates, usual } from '../sources';
 
@@ -33,7 +34,7 @@ test("a site's copy of the templates of release 3e3a6b7 gives the same configura
 });
 
 test('it gets the DRBD resources too, if they are needed', async (t) => {
-  const model = buildModel(usual, { filesystem: { device: '/dev/drbd0', type: 'ext4' }, drbd: { oldRoles: false } });
+  const model = buildModel(usual, { filesystem: { device: '/dev/drbd0', type: 'ext4' }, further: [drbdClone(false)] });
   const ofDrbd = (text: string) => statements(text).filter((line) => line.includes('drbd'));
   for (const format of formats)
     t.same(ofDrbd(render(model, format, old)), ofDrbd(render(model, format, templates)), format);

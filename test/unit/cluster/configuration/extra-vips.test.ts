@@ -3,11 +3,13 @@ import { join } from 'node:path';
 import { test } from 'tap';
 import { reconcile } from '../../../../lib/cluster/change/reconcile';
 import { foreignResourcesProblem, ownedObjects } from '../../../../lib/cluster/change/unregister';
-import { extraVipProblems, isExtraVipId, readExtraVip } from '../../../../lib/cluster/configuration/extra-vips';
+import { extraVipProblems, readExtraVip } from '../../../../lib/cluster/configuration/extra-vips';
+import { isAddressId } from '../../../../lib/cluster/configuration/followers';
 import { buildModel, type ClusterModel } from '../../../../lib/cluster/configuration/model';
 import { formats, render } from '../../../../lib/cluster/configuration/render';
-import { registeredExtraVips } from '../../../../lib/cluster/state/extra-vips';
+import { registeredExtraVips } from '../../../../lib/cluster/state/followers';
 import { retriedResources } from '../../../../lib/cluster/state/group';
+import { extraVipResources } from '../../../../lib/features/extra-vips/resources';
 import { setSelfCommand } from '../../../../lib/host/programs/self';
 import { cib, sectionOf, sourceTree, templates, usual } from '../sources';
 
@@ -26,7 +28,7 @@ test('the values of --extra-vip are read in canonical form', async (t) => {
     { ip: '10.1.0.100', prefix: 16, nic: 'eth1', hostname: 'mn-bmc' },
     { ip: 'fd00::100', prefix: undefined, nic: 'eth0', hostname: undefined },
   ]);
-  t.same([...ids, 'xcat-vip', 'xcat-vip6', 'xcat-vip-beef'].filter(isExtraVipId), ids);
+  t.same([...ids, 'xcat-vip', 'xcat-vip6', 'xcat-vip-beef'].filter(isAddressId), ids);
 });
 
 test('each bad value is named, with what is wrong', async (t) => {
@@ -56,7 +58,11 @@ test("all formats have the addresses, also by a site's copy of older templates",
   const old = join(sourceTree, 'test/unit/cluster/templates-3e3a6b7');
   for (const directory of [templates, old]) {
     for (const format of formats) {
-      const text = render(buildModel(usual, { addresses, notOn: ['mn3'] }), format, directory);
+      const text = render(
+        buildModel(usual, { further: extraVipResources(addresses), notOn: ['mn3'] }),
+        format,
+        directory,
+      );
       for (const id of ids)
         for (const part of ['-with-vip', '-before-network', '-not-on-mn3']) t.match(text, `${id}${part}`, format);
       t.match(text, /hosts_entry.*mn-bmc/, format);
@@ -72,18 +78,21 @@ test('a template without a place for them is refused only if there are any', asy
     .replace('{{#each pings}}', '# ours {{#each pings}}');
   const directory = t.testdir({ 'group.pcs': text });
   t.match(render(buildModel(usual), 'pcs', directory), 'xcat-network');
-  t.throws(() => render(buildModel(usual, { addresses }), 'pcs', directory), /lacks \{\{#each addresses\}\}/);
+  t.throws(
+    () => render(buildModel(usual, { further: extraVipResources(addresses) }), 'pcs', directory),
+    /lacks \{\{#each addresses\}\}/,
+  );
 });
 
 test('adding an address to a registered group changes nothing else, and a second time nothing', async (t) => {
-  const model = buildModel(usual, { addresses });
+  const model = buildModel(usual, { further: extraVipResources(addresses) });
   t.same(
     reconcile(model, await registered(buildModel(usual))).changes,
     ids.map((id) => `add resource ${id} beside the group, where xcat-vip is`),
   );
   const live = await registered(model);
   t.same(reconcile(model, live).changes, []);
-  t.same(reconcile(buildModel(usual, { addresses: [{ ip: '10.1.0.100' }] }), live).changes, []);
+  t.same(reconcile(buildModel(usual, { further: extraVipResources([{ ip: '10.1.0.100' }]) }), live).changes, []);
   t.match(registeredExtraVips(live), addresses);
   t.same(retriedResources(live).slice(-2), ids);
   const loose = await registered(model, (xml) => xml.replace(/<rsc_colocation id="xcat-vip-10[^>]*>/, ''));
@@ -92,7 +101,7 @@ test('adding an address to a registered group changes nothing else, and a second
 
 test('a removal takes them out of the cluster, also one that was added to the group by hand', async (t) => {
   const member = '<primitive id="vip2" class="ocf" provider="xcat" type="xcat-vip"/>';
-  const live = await registered(buildModel(usual, { addresses, notOn: ['mn3'] }), (xml) =>
+  const live = await registered(buildModel(usual, { further: extraVipResources(addresses), notOn: ['mn3'] }), (xml) =>
     xml.replace('</group>', `${member}</group>`),
   );
   t.equal(foreignResourcesProblem(live), undefined);

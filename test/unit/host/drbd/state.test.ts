@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
-import { parseDrbdOptions } from '../../../../lib/host/drbd/settings';
-import { isInSync, parseDrbdStates } from '../../../../lib/host/drbd/state';
+import { parseDrbdOptions } from '../../../../lib/features/drbd/settings';
+import { isInSync, parseDrbdStates } from '../../../../lib/host/storage/drbd';
 import { sourceTree } from '../../support';
 
 const recorded = (name: string) => readFileSync(join(sourceTree, 'test/unit/host/recorded', `${name}.output`), 'utf8');

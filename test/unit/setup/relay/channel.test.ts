@@ -1,6 +1,6 @@
 import { inflateSync } from 'node:zlib';
 import { type Test, test } from 'tap';
-import { decrypt, encrypterFor, messageText, newKeys, pack, partsOf } from '../../../../lib/setup/relay/encryption';
+import { decrypt, encrypterFor, messageText, newKeys, pack, partsOf } from '../../../../lib/steps/relay/encryption';
 
 const own = 'xcatha-relay-mn2-message';
 
@@ -36,7 +36,7 @@ function cluster(t: Test) {
     const stdout = answer(program, words, options?.input);
     return { code: stdout === undefined ? 105 : 0, stdout: stdout ?? '' };
   };
-  const channel = t.mockRequire('../../../../lib/setup/relay/channel', {
+  const channel = t.mockRequire('../../../../lib/steps/relay/channel', {
     '../../../../lib/ocf/deadline': { Deadline: { in: (ms: number) => until(now + ms) } },
     '../../../../lib/pacemaker/corosync': { corosyncNodes: () => [{ name: 'mn1' }, { name: 'mn2' }] },
     '../../../../lib/host/programs/run': { run, runOk: run },

@@ -1,7 +1,7 @@
+import { run, runOk } from '../../host/programs/run';
+import { type DrbdState, drbdState } from '../../host/storage/drbd';
 import { Deadline, waitUntil } from '../../ocf/deadline';
-import { run, runOk } from '../programs/run';
 import { drbdResource } from './resource-file';
-import { type DrbdState, drbdState } from './state';
 
 // Controls the resource directly, before Pacemaker manages it. All functions are idempotent, and throw Failure as runOk.
 

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
-import { failureText, isInstalled, run, runOk } from '../programs/run';
+import { failureText, isInstalled, run, runOk } from '../../host/programs/run';
+import { drbdVersion } from '../../host/storage/drbd';
 import { fenceHandlers } from './resource-file';
-import { drbdVersion } from './state';
 
 // Inspects this node's DRBD software and existing resources before the set-up.
 

@@ -1,4 +1,4 @@
-import type { DrbdHost } from '../../host/drbd/resource-file';
+import type { DrbdHost } from '../../features/drbd/resource-file';
 import {
   address,
   anyText,

@@ -1,7 +1,5 @@
-import { registeredUnits } from '../../cluster/state/site-units';
-import { run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
-import type { Cib } from '../../pacemaker/cib';
+import { run } from './run';
 
 /** A service unit on this node. */
 export interface LocalUnit {
@@ -29,10 +27,4 @@ export function localUnits(names: readonly string[], deadline: Deadline): Promis
       };
     }),
   );
-}
-
-/** The units that were registered with --unit, as they are on this node. */
-export function siteUnitFacts(cib: Cib | undefined, deadline: Deadline): Promise<LocalUnit[]> {
-  const names = (cib ? registeredUnits(cib) : []).map(({ name }) => name);
-  return localUnits(names, deadline);
 }

@@ -1,5 +1,5 @@
+import { runOk } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
-import { runOk } from '../programs/run';
 
 /** The values of each option of a resource, from whichever section. DRBD 9 may have one for each connection. */
 export type DrbdOptions = Readonly<Record<string, readonly string[] | undefined>>;

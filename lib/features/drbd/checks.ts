@@ -1,17 +1,34 @@
+import { hostname } from 'node:os';
 import { remedy } from '../../cluster/remedy';
 import { storagePrimitives } from '../../cluster/state/dependencies';
 import { type DrbdClone, missingPromotionConstraints, unmonitoredRoles } from '../../cluster/state/drbd';
+import { isInstalled } from '../../host/programs/run';
+import { isEnabledAtBoot } from '../../host/programs/units';
+import { drbdVersion } from '../../host/storage/drbd';
 import { isClusterFileSystem } from '../../host/storage/mounts';
+import type { Deadline } from '../../ocf/deadline';
 import { valuesOf } from '../../pacemaker/cib';
-import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
-import type { Cluster } from '../facts/cluster';
-import type { DrbdSettings, Replication } from '../facts/replication';
-import { type Finding, listText, mergeFindings, ok, problem, warning } from '../finding';
-import { type Check, check, type Facts, registeredCluster } from '../site';
-import { copyFinding, replicaNodes, replicationReport, replicationText } from './replication';
+import { type Answers, fact, NotApplicable, valueIfKnown, valueOrSkip } from '../../site/fact';
+import type { Cluster } from '../../site/facts/cluster';
+import type { Replication } from '../../site/facts/replication';
+import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../site/finding';
+import { copyFinding, replicaNodes, replicationReport, replicationText } from '../../site/rules/replication';
+import { type Check, check, type Facts, registeredCluster, type SiteQuestions } from '../../site/site';
+import { drbdOptions } from './settings';
+
+/** The facts that these checks need beyond the site's. */
+export function drbdQuestions(site: SiteQuestions, deadline: Deadline) {
+  return {
+    drbdSettings: fact(async () =>
+      Promise.all((valueIfKnown(await site.cluster())?.replications ?? []).map((one) => drbdSettings(one, deadline))),
+    ),
+  };
+}
+
+type Known = Facts & Answers<ReturnType<typeof drbdQuestions>>;
 
 /** Checks of the DRBD resources under the shared directory, whether xcatha or the site configured them. */
-export const drbdChecks: readonly Check[] = [
+export const drbdChecks: readonly Check<Known>[] = [
   check('drbd-replication', 'both DRBD copies are connected and up to date', (look) => {
     const cluster = replicatedCluster(look);
     const { activeNode } = cluster.situation;
@@ -35,7 +52,7 @@ export const drbdChecks: readonly Check[] = [
   }),
 ];
 
-function replicatedCluster(look: Facts): Cluster {
+function replicatedCluster(look: Known): Cluster {
   const cluster = registeredCluster(look);
   if (cluster.replications.length > 0) return cluster;
   throw new NotApplicable('the group does not depend on DRBD');
@@ -147,4 +164,22 @@ function cloneFindings({ startsAtBoot }: DrbdSettings, { cib }: Cluster, clone: 
     );
   }
   return findings;
+}
+
+type DrbdSettings = Awaited<ReturnType<typeof drbdSettings>>;
+
+/** How a resource is configured on this node. @throws Failure as drbdOptions. */
+async function drbdSettings({ resource, clone }: Replication, deadline: Deadline) {
+  const options = await drbdOptions(resource, clone?.configFile, deadline);
+  const programs = ['fence-peer', 'unfence-peer', 'after-resync-target']
+    .flatMap((handler) => options[handler] ?? [])
+    .flatMap((command) => /^\/[^\s;]+/.exec(command) ?? []);
+  return {
+    resource,
+    options,
+    missingHandlers: programs.filter((program) => !isInstalled(program)),
+    version: drbdVersion(),
+    hostname: hostname(),
+    startsAtBoot: await isEnabledAtBoot('drbd', deadline),
+  };
 }

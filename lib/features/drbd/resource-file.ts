@@ -1,4 +1,4 @@
-import { isIPv4 } from '../network/ip-address';
+import { isIPv4 } from '../../host/network/ip-address';
 
 // The configuration of the DRBD resource that the set-up makes, for DRBD 8.4 and 9.
 

@@ -1,7 +1,8 @@
-import type { DrbdLayout } from '../../host/drbd/resource-file';
+import { readDrbdAddress } from '../../cluster/configuration/drbd';
+import { createPropertySet, dropPropertySet, propertySetXml, readPropertySet } from '../../cluster/property-set';
+import { type ClusterAccess, queryCib, runToolOk } from '../../pacemaker/access';
 import type { Cib } from '../../pacemaker/cib';
-import { readDrbdAddress } from '../configuration/drbd';
-import { readPropertySet } from '../property-set';
+import type { DrbdLayout } from './resource-file';
 
 /**
  * The DRBD settings that the first node has chosen. The second node needs them before it can read the shared directory, so they are stored
@@ -48,4 +49,30 @@ export function readDrbdRecord(cib: Cib): DrbdRecord | undefined {
     mountOptions: values.options,
     isReady: values.ready === 'true',
   };
+}
+
+/**
+ * Stores the record unless the cluster already has one. Returns the stored record, which may be another node's. @throws Failure
+ * `cluster-refused`.
+ */
+export async function claimDrbd(record: DrbdRecord, access: ClusterAccess = {}): Promise<DrbdRecord> {
+  // This is race-free: all nodes apply CIB changes in the same order, and --create fails if the id exists.
+  const refusal = await createPropertySet(drbdRecordId, drbdRecordValues(record), access).catch(
+    (error: unknown) => error,
+  );
+  const stored = readDrbdRecord(await queryCib(access));
+  if (!stored) throw refusal instanceof Error ? refusal : new Error(`the cluster does not show ${drbdRecordId}`);
+  return stored;
+}
+
+/** @throws Failure `cluster-refused`. */
+export async function updateDrbdRecord(record: DrbdRecord, access: ClusterAccess = {}): Promise<void> {
+  await runToolOk('cibadmin', ['--modify', '--xml-pipe'], access, {
+    input: propertySetXml(drbdRecordId, drbdRecordValues(record)),
+  });
+}
+
+/** Deletes the record if it belongs to this data set. @throws Failure `cluster-down`, `cluster-refused`. */
+export async function dropDrbdRecord(set: string, access: ClusterAccess = {}): Promise<void> {
+  await dropPropertySet(drbdRecordId, set, access);
 }

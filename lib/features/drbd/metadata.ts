@@ -1,5 +1,5 @@
 import { closeSync, openSync, readSync } from 'node:fs';
-import { runOk } from '../programs/run';
+import { runOk } from '../../host/programs/run';
 import { drbdResource } from './resource-file';
 
 // DRBD's internal meta-data. Its device UUID is free for applications, and the set-up marks the disks of a data set with it.

@@ -1,0 +1,57 @@
+import { splitAlias } from '../../host/network/interfaces';
+import { canonicalIp, prefixLength } from '../../host/network/ip-address';
+import type { VirtualAddress } from '../../host/network/virtual-address';
+import { type Cib, isFalse, primitives, valuesOf, type XmlElement } from '../../pacemaker/cib';
+import { isAddressId, type SiteUnit, unitPrefix } from '../configuration/followers';
+import { groupId, provider } from '../configuration/model';
+import { vip } from '../configuration/resources';
+
+/** A registered resource that follows the management node, other than those that every pair has. */
+export interface Follower {
+  readonly id: string;
+  /** The management node is not active without it. */
+  readonly isPart: boolean;
+  /** A node on which it cannot run cannot take over. */
+  readonly critical: boolean;
+}
+
+/** In start order. */
+export function followers(cib: Cib): Follower[] {
+  return [
+    ...addressResources(cib).map(({ attributes: { id = '' } }) => ({ id, isPart: true, critical: true })),
+    ...registeredUnits(cib).map(({ id, critical }) => ({ id, isPart: false, critical })),
+  ];
+}
+
+/** The resources of further virtual addresses: those of the set-up, and those that an administrator has added to the group. */
+export function addressResources(cib: Cib): XmlElement[] {
+  return primitives(cib).filter(({ attributes: { id = '', provider: from, type }, parent }) => {
+    const follows = isAddressId(id) || parent?.attributes.id === groupId;
+    return from === provider && type === vip.type && id !== vip.name && follows;
+  });
+}
+
+/** The further virtual addresses, each with the id of its resource. */
+export function registeredExtraVips(cib: Cib): (VirtualAddress & { readonly id: string })[] {
+  return addressResources(cib).flatMap((resource) => {
+    const { ip, cidr_netmask: netmask, nic, hosts_entry: hostname } = valuesOf(resource, 'instance_attributes');
+    if (ip === undefined) return [];
+    const prefix = netmask === undefined ? undefined : prefixLength(netmask);
+    const id = resource.attributes.id ?? '';
+    return [{ id, ip: canonicalIp(ip), prefix, nic: nic && splitAlias(nic).nic, hostname }];
+  });
+}
+
+/** A unit of the site with the id of its resource. */
+export interface RegisteredUnit extends SiteUnit {
+  readonly id: string;
+}
+
+/** The site's units that are registered, in start order. */
+export function registeredUnits(cib: Cib): RegisteredUnit[] {
+  return primitives(cib).flatMap((resource) => {
+    const { id = '', class: standard, type = '' } = resource.attributes;
+    if (!id.startsWith(unitPrefix) || standard !== 'systemd') return [];
+    return [{ id, name: type, critical: !isFalse(valuesOf(resource, 'meta_attributes').critical) }];
+  });
+}

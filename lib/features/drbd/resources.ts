@@ -1,0 +1,96 @@
+import { applyPatch, backUpCib, backupDirectory, draftPatch } from '../../cluster/change/draft';
+import { namesAny } from '../../cluster/change/unregister';
+import {
+  buildResource,
+  type Companion,
+  failureMeta,
+  filesystemId,
+  settingSet,
+} from '../../cluster/configuration/model';
+import { type Deadline, waitUntil } from '../../ocf/deadline';
+import { Failure } from '../../ocf/failure';
+import { type ClusterAccess, queryCib, runToolOk } from '../../pacemaker/access';
+import { type Cib, constraints, findResource, type XmlElement } from '../../pacemaker/cib';
+import { clusterState } from '../../pacemaker/crm-mon';
+import { drbdResource } from './resource-file';
+
+/** The resource of LINBIT's agent, and the promotable clone around it. */
+export const drbdId = 'drbd-xcat';
+
+export const drbdCloneId = `${drbdId}-clone`;
+
+/**
+ * Builds a promotable clone of LINBIT's agent, and the constraints that tie the file system to the promoted instance. Each monitor renews
+ * the node's promotion score. Once both disks are up to date, the promoted instance's monitor also lifts a ban left by DRBD's fence
+ * handler. `oldRoles`: as in Storage.
+ */
+export function drbdClone(oldRoles: boolean): Companion {
+  const [promoted, unpromoted] = oldRoles ? ['Master', 'Slave'] : ['Promoted', 'Unpromoted'];
+  const resource = buildResource(drbdId, 'drbd', { drbd_resource: drbdResource, unfence_if_all_uptodate: 'true' }, [
+    ['demote', '0s', '90s'],
+    ['monitor', '30s', '60s'],
+    ['monitor', '15s', '60s'],
+    ['notify', '0s', '90s'],
+    // The fence handler may wait 90 s for Pacemaker.
+    ['promote', '0s', '180s'],
+    ['start', '0s', '240s'],
+    ['stop', '0s', '100s'],
+  ]);
+  const roles: Readonly<Record<string, string | undefined>> = { '30s': promoted, '15s': unpromoted };
+  const operations = resource.operations.map((one) => ({ ...one, role: roles[one.interval] }));
+  return {
+    resource: { ...resource, operations, initial: ['unfence_if_all_uptodate'] },
+    promotable: drbdCloneId,
+    meta: settingSet(`${drbdCloneId}-meta_attributes`, {
+      promotable: 'true',
+      'clone-max': '2',
+      'clone-node-max': '1',
+      'failure-timeout': failureMeta['failure-timeout'],
+      notify: 'true',
+      'promoted-max': '1',
+      'promoted-node-max': '1',
+    }),
+    constraints: [
+      { id: `${filesystemId}-after-drbd`, first: drbdCloneId, 'first-action': 'promote', next: filesystemId },
+      { id: `${filesystemId}-with-drbd`, rsc: filesystemId, 'with-rsc': drbdCloneId, 'with-rsc-role': promoted },
+    ],
+    addition: `add promotable clone ${drbdCloneId} of ${drbdId} (ocf:linbit:drbd)`,
+    listsConstraints: true,
+    list: 'drbds',
+    variables: { clone: drbdCloneId },
+    providesDevice: true,
+  };
+}
+
+/**
+ * Returns, in deletion order, all constraints on the DRBD clone and its file system (including those of DRBD's fence handler), then the two
+ * resources.
+ */
+export function drbdObjects(cib: Cib): XmlElement[] {
+  const clone = findResource(cib, drbdCloneId);
+  if (!clone) return [];
+  const ids = new Set([drbdId, drbdCloneId, filesystemId]);
+  const filesystem = findResource(cib, filesystemId);
+  return [...constraints(cib).filter((one) => namesAny(one, ids)), ...(filesystem ? [filesystem] : []), clone];
+}
+
+/** Stops DRBD and its file system on all nodes, then deletes them in one atomic step. @throws Failure `cluster-wait`, `cluster-refused`. */
+export async function unregisterDrbd(stopBy: Deadline, access: ClusterAccess = {}): Promise<void> {
+  if (drbdObjects(await queryCib(access)).length === 0) return;
+  const stop = ['--resource', drbdCloneId, '--meta', '--set-parameter', 'target-role', '--parameter-value', 'Stopped'];
+  await runToolOk('crm_resource', stop, access);
+  const isStopped = async (): Promise<boolean> =>
+    (await clusterState([], access)).resources.every(
+      ({ id, nodes }) => nodes.length === 0 || ![drbdId, filesystemId].includes(id.replace(/:\d+$/, '')),
+    );
+  if (!(await waitUntil(isStopped, stopBy, 1000)))
+    throw new Failure('cluster-wait', `stopping ${drbdCloneId}: not in time`);
+  const cib = await queryCib(access);
+  const patch = await draftPatch(cib.text, access, async (draft) => {
+    for (const { name, attributes } of drbdObjects(cib)) {
+      await runToolOk('cibadmin', ['--delete', '--xml-text', `<${name} id="${attributes.id}"/>`], draft.access);
+    }
+  });
+  backUpCib(cib.text, backupDirectory);
+  await applyPatch(patch, access);
+}

@@ -1,0 +1,74 @@
+import { isAddressId } from '../../cluster/configuration/followers';
+import { vip } from '../../cluster/configuration/resources';
+import { registeredExtraVips } from '../../cluster/state/followers';
+import { placesText } from '../../host/network/addresses';
+import { kernelNic, linkState, splitAlias } from '../../host/network/interfaces';
+import { ownAddressBeside, type VirtualAddress } from '../../host/network/virtual-address';
+import type { Deadline } from '../../ocf/deadline';
+import { type Answers, valueIfKnown, valueOrSkip } from '../../site/fact';
+import { filesWithAddress } from '../../site/facts/host';
+import { type Finding, mergeFindings, ok, problem } from '../../site/finding';
+import { isColocated } from '../../site/rules/registration';
+import { bootAddressFinding, interfaceFinding } from '../../site/rules/vip';
+import {
+  type Check,
+  check,
+  type Facts,
+  factWrappers,
+  isActive,
+  type SiteQuestions,
+  settingsOrSkip,
+} from '../../site/site';
+
+/** The facts that these checks need beyond the site's. */
+export function extraVipQuestions(site: SiteQuestions, deadline: Deadline) {
+  return {
+    extraVips: factWrappers(site).ofSetup(({ extraVips }) => extraVipFacts(extraVips, deadline)),
+  };
+}
+
+type Known = Facts & Answers<ReturnType<typeof extraVipQuestions>>;
+
+export const extraVipChecks: readonly Check<Known>[] = [
+  check('extra-vips', 'further virtual addresses follow the management node, and this node can carry them', (look) => {
+    const { extraVips } = settingsOrSkip(look);
+    if (extraVips.length === 0) return ok('none is configured');
+    return mergeFindings(...extraVips.map((address) => addressFinding(address, look)), ...colocationFindings(look));
+  }),
+];
+
+function addressFinding(address: VirtualAddress, look: Known): Finding {
+  const { ip, nic, prefix } = address;
+  const held = valueOrSkip(look.addresses);
+  const places = held.filter((other) => other.ip === ip);
+  const { link, bootFiles = [] } = valueOrSkip(look.extraVips).find((one) => one.ip === ip) ?? {};
+  const obstacle = interfaceFinding(address, link) ?? bootAddressFinding(ip, bootFiles);
+  if (obstacle) return obstacle;
+  if ((nic === undefined || prefix === undefined) && !ownAddressBeside(address, held))
+    return problem(`this node has no address in the network of ${ip}`, 'add one, or the address cannot start here');
+  if (isActive(look)) {
+    if (places.length > 0) return ok(placesText(places));
+    return problem(`${ip} is on no interface of this node`, 'crm_mon -1rf shows why its resource is stopped');
+  }
+  if (places.length === 0) return ok(`${ip} is on no interface`);
+  return problem(placesText(places), 'only the active node may have it: remove it here with ip address delete');
+}
+
+function colocationFindings(look: Known): Finding[] {
+  const cib = valueIfKnown(look.cluster)?.cib;
+  const loose = cib ? registeredExtraVips(cib).filter(({ id }) => isAddressId(id) && !isColocated(cib, id)) : [];
+  return loose.map(({ id }) =>
+    problem(`${id} is not colocated with ${vip.name}, so it may run on the passive node`, 'run xcatha-setup again'),
+  );
+}
+
+/** For each extra virtual address: the state of its interface, if it names one, and the files that would add it at boot. */
+function extraVipFacts(addresses: readonly VirtualAddress[], deadline: Deadline) {
+  return Promise.all(
+    addresses.map(async ({ ip, nic }) => ({
+      ip,
+      link: nic === undefined ? undefined : linkState(splitAlias(await kernelNic(nic, deadline)).nic),
+      bootFiles: filesWithAddress(ip),
+    })),
+  );
+}

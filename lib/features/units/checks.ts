@@ -1,0 +1,106 @@
+import { groupId } from '../../cluster/configuration/model';
+import { vip } from '../../cluster/configuration/resources';
+import { remedy } from '../../cluster/remedy';
+import { registeredUnits } from '../../cluster/state/followers';
+import { failedText, isInTransition } from '../../cluster/state/situation';
+import { type LocalUnit, localUnits } from '../../host/programs/local-units';
+import type { Starters } from '../../host/programs/unit-starters';
+import type { Deadline } from '../../ocf/deadline';
+import type { Cib } from '../../pacemaker/cib';
+import { type Answers, fact, NotApplicable, valueIfKnown, valueOrSkip } from '../../site/fact';
+import type { Cluster } from '../../site/facts/cluster';
+import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../site/finding';
+import { missingConstraints } from '../../site/rules/registration';
+import { foreignStarters } from '../../site/rules/unit-starters';
+import {
+  type Check,
+  check,
+  type Facts,
+  isActive,
+  registeredCluster,
+  type SiteQuestions,
+  settingsOrSkip,
+} from '../../site/site';
+import { type UnitState, unitStates } from './resources';
+
+/** The facts that these checks need beyond the site's. */
+export function unitQuestions(site: SiteQuestions, deadline: Deadline) {
+  return {
+    siteUnits: fact(async () => siteUnitFacts(valueIfKnown(await site.cluster())?.cib, deadline)),
+  };
+}
+
+type Known = Facts & Answers<ReturnType<typeof unitQuestions>>;
+
+export const unitChecks: readonly Check<Known>[] = [
+  check('site-units', "the site's own units run with the management node only", (look) => {
+    settingsOrSkip(look);
+    const cluster = registeredCluster(look);
+    const states = unitStates(cluster.cib, cluster.situation);
+    if (states.length === 0) throw new NotApplicable('none was given with --unit');
+    const isActiveNode = isActive(look);
+    return mergeFindings(
+      ...valueOrSkip(look.siteUnits).map((unit) => localFinding(unit, isActiveNode)),
+      ...valueOrSkip(look.starters).site.flatMap((starters) => starterFindings(starters, isActiveNode)),
+      ...states.map((state) => constraintFinding(cluster.cib, state)),
+      ...unitFindings(cluster),
+    );
+  }),
+];
+
+/** Reports site units that have failed or do not run. A unit that an administrator has stopped is not reported as down. */
+export function unitFindings({ cib, situation }: Pick<Cluster, 'cib' | 'situation'>): Finding[] {
+  const findingOf = ({ id, name, role, disabled, failures }: UnitState): Finding[] => {
+    const advice = remedy`journalctl -u ${name} on that node says why; after the repair: ${{ cleanup: id }}`;
+    const failed = failures.map(failedText).join('; ');
+    const { activeNode } = situation;
+    const isDown = activeNode !== undefined && role !== 'Started' && !disabled && !isInTransition({ role });
+    if (isDown && failed) return [problem(`${name} does not run on ${activeNode}: ${failed}`, advice)];
+    if (isDown)
+      return [warning(`${name} does not run on ${activeNode}`, 'unless it is about to start, see crm_mon -1rf')];
+    return failed ? [warning(failed, advice)] : [];
+  };
+  return unitStates(cib, situation).flatMap(findingOf);
+}
+
+function localFinding({ name, installed, enabled, running }: LocalUnit, isActiveNode: boolean): Finding {
+  if (!installed)
+    return problem(
+      `${name} is not installed on this node, or is masked`,
+      'install it, then run xcatha-setup here again',
+    );
+  if (enabled || (running && !isActiveNode)) {
+    const how = enabled ? 'is enabled at boot' : 'runs outside of the cluster';
+    return problem(`${name} ${how}`, "it would work on this node's local data: run xcatha-setup here again");
+  }
+  return ok(name);
+}
+
+function starterFindings(starters: Starters, isActiveNode: boolean): Finding[] {
+  const { name, links, isEnabledScript, sockets, activeTriggers } = starters;
+  const triggers = [...new Set([...sockets, ...(isActiveNode ? [] : activeTriggers)])];
+  const causes = [...triggers, ...links.map(({ path }) => path), ...(isEnabledScript ? ['its runlevel links'] : [])];
+  const repairable = problem(
+    `${name} can be started outside the cluster by ${listText(causes)}`,
+    'it could run on the passive node, or fail to stop and get a node fenced: run xcatha-setup here again',
+  );
+  return [...(causes.length > 0 ? [repairable] : []), ...foreignStarters(starters)];
+}
+
+function constraintFinding(cib: Cib, { id }: UnitState): Finding | undefined {
+  const missing = [
+    ...missingConstraints(cib, id, groupId).filter((bond) => bond === 'no order'),
+    ...missingConstraints(cib, id, vip.name).filter((bond) => bond === 'no colocation'),
+  ];
+  if (missing.length === 0) return undefined;
+  return problem(
+    `${missing.join(' and ')} of ${id} and ${groupId}`,
+    'it may run without its data: run xcatha-setup again',
+  );
+}
+
+/** The units that were registered with --unit, as they are on this node. */
+export function siteUnitFacts(cib: Cib | undefined, deadline: Deadline): Promise<LocalUnit[]> {
+  const names = (cib ? registeredUnits(cib) : []).map(({ name }) => name);
+  return localUnits(names, deadline);
+}

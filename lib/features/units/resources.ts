@@ -1,0 +1,63 @@
+import { type SiteUnit, unitResourceId } from '../../cluster/configuration/followers';
+import { buildResource, type Companion, followerMeta, groupId } from '../../cluster/configuration/model';
+import { vip } from '../../cluster/configuration/resources';
+import { type RegisteredUnit, registeredUnits } from '../../cluster/state/followers';
+import type { FailedAction, Situation } from '../../cluster/state/situation';
+import type { Cib } from '../../pacemaker/cib';
+
+/** The current state of a site's unit. */
+export interface UnitState extends RegisteredUnit {
+  readonly role: string;
+  readonly node: string | undefined;
+  /** Stopped by its target-role. */
+  readonly disabled: boolean;
+  readonly failures: readonly FailedAction[];
+}
+
+export function unitStates(cib: Cib, { units, failures }: Situation): UnitState[] {
+  return registeredUnits(cib).map((unit) => {
+    const { role = 'Stopped', nodes = [], disabled = false } = units.find(({ id }) => id === unit.id) ?? {};
+    return {
+      ...unit,
+      role,
+      node: nodes[0],
+      disabled,
+      failures: failures.filter(({ resource }) => resource === unit.id),
+    };
+  });
+}
+
+/** Operation timeouts in seconds. By default systemd waits 90 s for a start, and for a stop 90 s after each of two signals. */
+export const unitTimeouts = { monitor: 100, start: 100, stop: 200 } as const;
+
+/**
+ * A unit of the site starts after the group, and after the unit before it where both start. With critical=false Pacemaker ignores its
+ * failures in placing the resource that it is colocated with, but only while that resource is active. So it is colocated with the
+ * address, which stays active when other members restart.
+ */
+export function unitResources(units: readonly SiteUnit[]): Companion[] {
+  const operations = Object.entries(unitTimeouts).map(
+    ([action, timeout]) => [action, action === 'monitor' ? '30s' : '0s', `${timeout}s`] as const,
+  );
+  return units.map(({ name, critical }, index) => {
+    const id = unitResourceId(name);
+    const previous = units[index - 1];
+    const unitOrders = [
+      { id: `${id}-after-xcat`, first: groupId, next: id, kind: 'Mandatory' },
+      ...(previous
+        ? [{ id: `${id}-after-unit`, first: unitResourceId(previous.name), next: id, kind: 'Optional' }]
+        : []),
+    ];
+    const withXcat = `${id}-with-xcat`;
+    return {
+      resource: buildResource(id, name, {}, operations),
+      meta: followerMeta(id, { critical: String(critical) }),
+      // A registered unit can be made critical later. Only the administrator can make it non-critical again.
+      turnsOn: critical ? 'critical' : undefined,
+      constraints: [...unitOrders, { id: withXcat, rsc: id, 'with-rsc': vip.name }],
+      addition: `add resource ${id} (systemd:${name}), whose failure ${critical ? 'moves' : 'does not move'} ${groupId}`,
+      list: 'units',
+      variables: { unitOrders, withXcat, with: vip.name },
+    };
+  });
+}
