@@ -110,7 +110,11 @@ export function upgradeFrom(release: Release, choices: SiteChoices): void {
     await site.lab.cluster.waitActive('xcat-services', { node: node.name, timeoutMs: limitMs });
     await idle(node);
     if ((await site.lab.cluster.activeNode('xcat-network')) === node.name)
-      t.equal(await site.client.resolve(site.fullName), site.lab.vip, 'DNS answers once xcat-network has started');
+      t.equal(
+        await site.client.resolve(site.fullName, 10_000),
+        site.lab.vip,
+        'DNS answers once xcat-network has started',
+      );
     await site.waitServed(limitMs);
     t.strictSame(site.holders(), [node.name]);
     t.notMatch(await node.run(['crm_mon', '--one-shot', '--output-as=xml']), /<failure /, 'no action has failed');
