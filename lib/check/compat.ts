@@ -46,7 +46,13 @@ export const maintenance: FormerCheck = (look) => {
 
 function nodesIn(mode: 'standby' | 'maintenance', look: CheckFacts): Finding[] {
   return clusterOrSkip(look).situation.nodes.flatMap((node) => {
-    const inModeOnly: NodeStatus = { ...node, online: true, unclean: false, standby: mode === 'standby' };
+    const inModeOnly: NodeStatus = {
+      ...node,
+      online: true,
+      unclean: false,
+      isUnseen: false,
+      standby: mode === 'standby',
+    };
     const obstacle = node[mode] && nodeFinding(node.name, inModeOnly);
     return obstacle ? [obstacle] : [];
   });

@@ -17,6 +17,8 @@ export interface NodeStatus {
   readonly maintenance: boolean;
   /** Failed, and not yet known to be off. */
   readonly unclean: boolean;
+  /** Unclean only because it has not joined since the cluster started. It may have been shut down cleanly. */
+  readonly isUnseen?: boolean;
 }
 
 /** A primitive, or one instance of it, as the cluster sees it now. */
@@ -135,6 +137,8 @@ export async function parseClusterState(text: string): Promise<ClusterState> {
 function nodeStatus({ attributes }: XmlElement): NodeStatus {
   // A node that joins or leaves is "pending": Pacemaker reports it as online and in standby, whether it is or not.
   const pending = attributes.pending === 'true';
+  const { unclean, online, expected_up: isExpected, resources_running: running } = attributes;
+  const isUnseen = unclean === 'true' && online === 'false' && isExpected === 'false' && running === '0';
   return {
     name: attributes.name ?? '',
     id: attributes.id ?? '',
@@ -143,6 +147,7 @@ function nodeStatus({ attributes }: XmlElement): NodeStatus {
     standby: attributes.standby === 'true' && !pending,
     maintenance: attributes.maintenance === 'true',
     unclean: attributes.unclean === 'true',
+    ...(isUnseen && { isUnseen }),
   };
 }
 

@@ -270,8 +270,10 @@ function groupStateOf(cluster: Cluster | undefined): GroupState {
   return resources.some(({ nodes }) => nodes.length > 0) ? 'partly' : 'stopped';
 }
 
-function nodeState({ online, standby, maintenance, unclean }: NodeStatus): string {
-  const words = [unclean ? 'failed, not yet known to be off' : online ? 'online' : 'offline'];
+function nodeState({ online, standby, maintenance, unclean, isUnseen }: NodeStatus): string {
+  const words = [
+    unclean ? `${isUnseen ? 'offline' : 'failed'}, not yet known to be off` : online ? 'online' : 'offline',
+  ];
   return [...words, ...(standby ? ['in standby'] : []), ...(maintenance ? ['in maintenance'] : [])].join(', ');
 }
 

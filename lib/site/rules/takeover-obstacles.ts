@@ -7,8 +7,16 @@ import { bans, stoppedOnPurpose } from '../../cluster/state/group';
 import { failCounts } from '../../cluster/state/history';
 import { bannedByProbe, essentialIds } from '../../cluster/state/probes';
 import type { NodeStatus, ResourceStatus, Situation } from '../../cluster/state/situation';
-import { type Cib, clusterProperty, findResource, isFalse, valuesOf } from '../../pacemaker/cib';
-import { corosyncConf, keepsQuorumAlone } from '../../pacemaker/corosync';
+import {
+  type Cib,
+  clusterNodes,
+  clusterProperty,
+  fencingState,
+  findResource,
+  isFalse,
+  valuesOf,
+} from '../../pacemaker/cib';
+import { corosyncConf, corosyncValues, keepsQuorumAlone } from '../../pacemaker/corosync';
 import type { Cluster } from '../facts/cluster';
 import { type Finding, listText, mergeFindings, problem, warning } from '../finding';
 import { copyFinding } from './replication';
@@ -39,20 +47,35 @@ function ignoresQuorum(cib: Cib): boolean {
 type GroupState = Pick<Cluster, 'cib' | 'situation'>;
 
 /** What keeps the cluster from starting or moving the group, on any node. `id` is that of the failover's refusal. */
-export function groupObstacles({ cib, situation }: GroupState) {
+export function groupObstacles({ cib, situation }: GroupState, corosync?: string) {
   const found: (Finding & { readonly id: 'no-quorum' | 'group-unmanaged' | 'group-stopped' })[] = [];
   // From the CIB: crm_mon does not report quorum during a DC election.
-  if (cib.configuration.parent?.attributes['have-quorum'] === '0' && !ignoresQuorum(cib)) {
-    const advice =
-      'bring the other nodes back (corosync-quorumtool and corosync-cfgtool -s show them), or go on without them: see docs/guide/troubleshooting.md';
-    found.push({ ...problem('this part of the cluster has no quorum, so it starts nothing', advice), id: 'no-quorum' });
-  }
+  if (cib.configuration.parent?.attributes['have-quorum'] === '0' && !ignoresQuorum(cib))
+    found.push({ ...noQuorumFinding({ cib, situation }, corosync), id: 'no-quorum' });
   const unmanaged = unmanagedFinding(situation);
   if (unmanaged) found.push({ ...unmanaged, id: 'group-unmanaged' });
   for (const id of stoppedOnPurpose(cib)) {
     found.push({ ...problem(`${id} has been stopped by an administrator`, { start: id }), id: 'group-stopped' });
   }
   return found;
+}
+
+/** The usual case is a host that boots alone: with two_node, corosync waits until it has seen both. `corosync`: the text of corosync.conf. */
+function noQuorumFinding({ cib, situation }: GroupState, corosync: string | undefined): Finding {
+  const members = clusterNodes(cib);
+  const absent = members.filter((name) => !situation.nodes.some((node) => node.name === name && node.isMember));
+  const names = absent.length > 0 ? listText(absent) : 'the other nodes';
+  const isTwoNode = corosync ? corosyncValues(corosync, 'quorum.two_node').at(-1) === '1' : members.length === 2;
+  const command = isTwoNode
+    ? 'corosync-cmapctl -s quorum.cancel_wait_for_all u8 1'
+    : `corosync-quorumtool -e ${members.length - absent.length}`;
+  const effect = fencingState(cib).enabled
+    ? `this fences ${names}, even if it is running`
+    : `fencing is off, so first make sure that ${names} is switched off`;
+  return problem(
+    'this part of the cluster has no quorum, so it starts nothing',
+    remedy`start ${names}, or repair the network, whose links this shows: ${{ command: 'corosync-cfgtool -s' }}; or go on without ${names} (${effect}): ${{ command }}`,
+  );
 }
 
 function unmanagedFinding({ resources, nodes, maintenanceMode }: Situation): Finding | undefined {
@@ -86,6 +109,12 @@ function unmanagedFinding({ resources, nodes, maintenanceMode }: Situation): Fin
 
 /** Whether the state of a node keeps it from running resources. */
 export function nodeFinding(name: string, node: NodeStatus | undefined): Finding | undefined {
+  if (node?.isUnseen) {
+    return problem(
+      `${name} has not joined the cluster, and is not known to be off`,
+      `start it, or the cluster fences it as soon as it has quorum; only if that fails, and ${name} is certainly switched off, stonith_admin --confirm ${name}`,
+    );
+  }
   if (node?.unclean) {
     const confirm = node.online ? '' : `, or, if ${name} is certainly switched off, stonith_admin --confirm ${name}`;
     const advice = `no takeover before fencing succeeds: check the fencing devices (stonith_admin --history '*')${confirm}`;

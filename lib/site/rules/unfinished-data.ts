@@ -8,7 +8,8 @@ import { groupObstacles } from './takeover-obstacles';
 
 // A restore stops the group, and only the restore may start it again.
 
-export type DataFacts = Pick<Facts, 'cluster' | 'role' | 'settings' | 'storage' | 'unfinished'>;
+export type DataFacts = Pick<Facts, 'cluster' | 'role' | 'settings' | 'storage' | 'unfinished'> &
+  Partial<Pick<Facts, 'corosync'>>;
 
 /** A data set that cannot start, because its set-up or restore has not finished. */
 export function unfinishedData(cluster: Cluster, look: DataFacts): Finding | undefined {
@@ -26,7 +27,7 @@ export function unfinishedData(cluster: Cluster, look: DataFacts): Finding | und
 /** The same as groupObstacles, without the advice to start a group that has no complete data. */
 export function startObstacles(cluster: Cluster, look: DataFacts): Finding[] {
   const unfinished = unfinishedData(cluster, look);
-  const obstacles = groupObstacles(cluster);
+  const obstacles = groupObstacles(cluster, look.corosync);
   if (unfinished) return [...obstacles.filter(({ id }) => id !== 'group-stopped'), unfinished];
   if (valueIfKnown(look.storage)?.manifest) return obstacles;
   // A restore on another node has no manifest at first, and this node may not see the storage at all.

@@ -316,3 +316,20 @@ test('while a restore is unfinished, no node advises starting the group', async 
   }
   t.match(notesOf(await report({}, edits)).join('\n'), start, 'with complete data it does');
 });
+
+test('a host that boots alone is told how to go on, and that this fences the other', async (t) => {
+  const alone = {
+    cib: (text: string) => text.replace('have-quorum="1"', 'have-quorum="0"'),
+    mon: (text: string) =>
+      text.replace(
+        /<node name="mn1" id="1" online=[^>]*>/,
+        '<node name="mn1" id="1" online="false" unclean="true" expected_up="false" resources_running="0" type="member"/>',
+      ),
+  };
+  const text = describeStatus(await report({}, alone), plain, now);
+  t.match(text, /\(this fences mn1, even if it is running\):\n +corosync-cmapctl -s quorum.cancel_wait_for_all u8 1\n/);
+  t.match(text, /mn1 offline, not yet known to be off\n/);
+  t.notMatch(text, /failed/);
+  const corosync = 'quorum {\n  device {\n    model: net\n  }\n}\n';
+  t.match(describeStatus(await report({ corosync }, alone), plain, now), /\n +corosync-quorumtool -e 1\n/);
+});
