@@ -11,10 +11,13 @@ import { useSeparateProcessGroups } from '../host/programs/run';
 import { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
 import type { Cib } from '../pacemaker/cib';
+import { optionTextsOf } from '../setup/read-options';
+import { recordedOptions } from '../setup/resolve-options';
 import { readOwner } from '../shared-data/owner';
 import { type Fact, requiredValue, valueIfKnown } from '../site/fact';
 import type { Cluster } from '../site/facts/cluster';
 import type { Settings } from '../site/facts/settings';
+import type { OptionTexts } from '../site/options';
 import { Refusal } from '../site/refusal';
 import { siteQuestions } from '../site/site';
 import type { StepIo } from '../steps/step';
@@ -25,7 +28,7 @@ import { isSetUp } from '../xcat/records/local-set';
 import type { NodeRecord } from '../xcat/records/node-record';
 import { type BackupJob, saveContents } from './contents';
 import { beginBackup, deleteOldBackups, discardPartial, examineDestination, finishBackup } from './destination';
-import { type BackupIndex, backupName, type LeftOut, type SavedOptions, sealBackup } from './format';
+import { type BackupIndex, backupName, type LeftOut, sealBackup } from './format';
 
 const lookMs = 60_000;
 const watchMs = 500;
@@ -163,14 +166,16 @@ async function whileActive<T>(saving: BackupJob, work: (saving: BackupJob) => Pr
  * Returns the options that would set the pair up on new hosts. Fencing is omitted, because the old devices may control other machines by
  * then.
  */
-export function optionsOfPair(settings: Settings, record: NodeRecord, cib: Cib | undefined): SavedOptions {
+export function optionsOfPair(settings: Settings, record: NodeRecord, cib: Cib | undefined): OptionTexts {
   const { directory, ip, database, attach, extraVips } = settings;
-  const { nic, after, filesystem, nodes, prefer, ping, tuneCluster } = record;
+  const { nic, filesystem, tuneCluster } = record;
   const units = cib ? registeredUnits(cib) : (record.units ?? []);
   const replication = cib && readDrbdRecord(cib);
   const drbd = replication && (replication.device ?? filesystem?.device);
   const texts = {
-    ...{ directory, nic, ip, database, attach, after, drbd, prefer, tuneCluster },
+    ...optionTextsOf(recordedOptions(record)),
+    // An administrator may have changed the settings in the cluster since the record was written.
+    ...{ directory, nic, ip, database, attach, drbd, tuneCluster },
     hostname: settings.hostname ?? record.hostname,
     netmask: String(settings.prefix ?? record.prefix),
     extraVips: extraVips.map((one) =>
@@ -181,8 +186,6 @@ export function optionsOfPair(settings: Settings, record: NodeRecord, cib: Cib |
     device: drbd === undefined ? filesystem?.device : undefined,
     fstype: filesystem?.type,
     mountOptions: filesystem?.options,
-    nodes: nodes?.join(),
-    ping: ping?.join(),
   };
   return Object.fromEntries(Object.entries(texts).filter(([, text]) => text !== undefined && String(text) !== ''));
 }

@@ -4,6 +4,7 @@ import { sha256 } from '../host/files/archive';
 import { jsonValue, withFields } from '../host/files/json';
 import { textLines } from '../host/files/text-file';
 import type { Versions } from '../site/facts/versions';
+import type { OptionTexts } from '../site/options';
 import type { DatabaseEngine } from '../xcat/layout';
 import type { NodeRecord } from '../xcat/records/node-record';
 
@@ -40,16 +41,6 @@ export interface SiteFiles {
   readonly leftOut: readonly LeftOut[];
 }
 
-/** Set-up options in command-line form, keyed by their names in `optionTable`. */
-export type SavedOptions = Readonly<
-  Partial<
-    Record<'directory' | 'nic' | 'ip' | 'hostname' | 'netmask' | 'database' | 'attach', string> &
-      Record<'after' | 'drbd' | 'device' | 'fstype' | 'mountOptions' | 'nodes' | 'prefer' | 'ping', string> &
-      Record<'extraVips' | 'units' | 'drbdAddresses', readonly string[]> &
-      Record<'tuneCluster', boolean>
-  >
->;
-
 /** The content of backup.json. */
 export interface BackupIndex {
   readonly format: number;
@@ -62,7 +53,7 @@ export interface BackupIndex {
   /** The unit of the database server. */
   readonly serverUnit?: string | undefined;
   /** The options that would set this pair up again, except for fencing. */
-  readonly options: SavedOptions;
+  readonly options: OptionTexts;
   readonly records: readonly NodeRecord[];
   /** The data set's paths other than xCAT's standard ones, whether or not they are in the backup. */
   readonly shares: readonly string[];

@@ -5,6 +5,7 @@ import { awaitJoin } from '../cluster/state/joining';
 import { completeOptions, takenText } from '../setup/known-options';
 import { hasExposedSecret } from '../setup/pending-options';
 import type { Preliminary } from '../setup/preliminary';
+import { lacksRequired, readOptions } from '../setup/read-options';
 import {
   installMissingXcat,
   installTitle,
@@ -14,7 +15,7 @@ import {
   takesEmptyXcat,
 } from '../setup/setup';
 import { notJoined, outdatedText } from '../setup/steps/register';
-import { lacksRequired, type OptionTexts, readOptions, type SetupOptions } from '../site/options';
+import type { OptionTexts, SetupOptions } from '../site/options';
 import { Refusal, XcatMissing } from '../site/refusal';
 import type { Reporter } from '../site/reporter';
 import { remountAdvice } from '../site/rules/mounts';

@@ -18,14 +18,13 @@ import { type Cib, clusterNodes, fencingState, findResource, valuesOf } from '..
 import { arbiterId, everyNode, fenceId } from '../pacemaker/fencing/devices';
 import { storageFacts } from '../site/facts/shared-directory';
 import { Journal } from '../site/journal';
-import { type Options, type OptionTexts, optionKey, optionTextsOf } from '../site/options';
+import type { OptionName, Options, OptionTexts } from '../site/options';
 import { isSetUp } from '../xcat/records/local-set';
 import type { NodeRecord } from '../xcat/records/node-record';
-import { pairOptions, pendingTexts } from './pending-options';
+import { pendingTexts } from './pending-options';
+import { defaults, optionKey, optionTextsOf, rowsWith } from './read-options';
 
-// Fills in the options that were not given from what the pair already has.
-
-type Name = keyof OptionTexts;
+// Fills in the options that the set-up needs before it can read the shared directory. The others are inherited by resolveOptions.
 
 export interface KnownOptions {
   /** Where the options come from, worded to follow "taken from". */
@@ -53,6 +52,7 @@ export interface OptionSources {
 }
 
 const lookMs = 30_000;
+const passedOn = rowsWith('passedOn').map(([name]) => name);
 
 /** Adds the known options to the given ones. `fallback` has the lowest priority. Never throws: the set-up reports what cannot be read. */
 export async function completeOptions(given: OptionTexts, fallback?: KnownOptions): Promise<CompletedOptions> {
@@ -115,7 +115,7 @@ function sourcesOf({ directory }: OptionTexts, { last, cib, drbdDisk, records = 
   }
   const pending = cib && readPropertySet(cib, pendingSetupId);
   const sources = [
-    ...(last ? [{ source: lastRun, texts: only(optionTextsOf(last), ...pairOptions) }] : []),
+    ...(last ? [{ source: lastRun, texts: only(optionTextsOf(last), ...passedOn) }] : []),
     ...(pending ? [{ source: "the first node's set-up", texts: pendingTexts(pending) }] : []),
     ...records.slice(0, 1).map(ofRecord),
   ];
@@ -132,7 +132,7 @@ function registeredTexts(cib: Cib): OptionTexts | undefined {
   const drbd = readDrbdRecord(cib)?.device;
   // Passing on --no-fencing changes nothing in the cluster here, and the set-up warns about it.
   const fencing = fencingState(cib).enabled;
-  return only({ directory, nic, ip, hostname, netmask, database, drbd, fencing }, ...pairOptions);
+  return only({ directory, nic, ip, hostname, netmask, database, drbd, fencing }, ...passedOn);
 }
 
 /**
@@ -148,31 +148,29 @@ function stillNeeded({ nic, templates, fences = [], sbd }: Options, cib: Cib): O
   const pinging = Object.keys(fencing).length > 0 ? findResource(cib, pingId) : undefined;
   const ping = pinging && valuesOf(pinging, 'instance_attributes').host_list;
   const kept = templates !== undefined && existsSync(templates) ? templates : undefined;
-  return only({ nic, templates: kept, ping, ...fencing }, 'ping', ...pairOptions);
+  return only({ nic, templates: kept, ping, ...fencing }, 'ping', ...passedOn);
 }
 
 function ofRecord({ node, directory, nic, ip, hostname, prefix, database, nodes }: NodeRecord): KnownOptions {
   const texts = { directory, nic, ip, hostname, netmask: String(prefix), database, nodes: nodes?.join(',') };
-  return { source: `the record of ${node} in ${directory}`, texts: only(texts, ...pairOptions) };
+  return { source: `the record of ${node} in ${directory}`, texts: only(texts, ...passedOn) };
 }
 
 /** Mutually exclusive groups of options. Once an option of one group is set, none of the other is filled in. */
-const exclusiveOptions: readonly (readonly [readonly Name[], readonly Name[]])[] = [
+const exclusiveOptions: readonly (readonly [readonly OptionName[], readonly OptionName[]])[] = [
   [['fences', 'sbd'], ['fencing']],
   [['after'], ['device', 'drbd', 'drbdAddresses', 'fstype', 'mountOptions']],
   [['device'], ['drbd', 'drbdAddresses']],
 ];
 
-const defaults: OptionTexts = { database: 'sqlite', fencing: true };
-
 function fillIn(given: OptionTexts, sources: readonly KnownOptions[]): CompletedOptions {
   let texts = given;
   const taken: KnownOptions[] = [];
-  const has = (names: readonly Name[]): boolean => names.some((name) => texts[name] !== undefined);
-  const hasRival = (name: Name): boolean =>
+  const has = (names: readonly OptionName[]): boolean => names.some((name) => texts[name] !== undefined);
+  const hasRival = (name: OptionName): boolean =>
     exclusiveOptions.some(([one, other]) => (one.includes(name) && has(other)) || (other.includes(name) && has(one)));
   for (const { source, texts: known } of sources) {
-    const names = (Object.keys(known) as Name[]).filter(
+    const names = (Object.keys(known) as OptionName[]).filter(
       (name) => known[name] !== undefined && known[name] !== defaults[name] && !has([name]) && !hasRival(name),
     );
     if (names.length > 0) taken.push({ source, texts: only(known, ...names) });
@@ -197,7 +195,7 @@ function deviceName(text: string): string {
 }
 
 function only(
-  texts: { readonly [Key in Name]?: OptionTexts[Key] | undefined },
+  texts: { readonly [Key in OptionName]?: OptionTexts[Key] | undefined },
   ...names: readonly string[]
 ): OptionTexts {
   return Object.fromEntries(Object.entries(texts).filter(([name, text]) => names.includes(name) && text !== undefined));

@@ -24,7 +24,7 @@ import type { StorageFacts } from '../site/facts/shared-directory';
 import { versionsHere } from '../site/facts/versions';
 import { type Finding, findingText, isProblem } from '../site/finding';
 import { Journal } from '../site/journal';
-import { directoryLocationProblem, type SetupOptions } from '../site/options';
+import { directoryLocationProblem, type ResolvedOptions, type SetupOptions } from '../site/options';
 import { Refusal, XcatMissing } from '../site/refusal';
 import type { Waiting } from '../site/reporter';
 import {
@@ -41,10 +41,7 @@ import {
 import {
   accountWarnings,
   databaseProblem,
-  disagreements,
   hostnameProblem,
-  type InheritedOptions,
-  inheritOptions,
   joinProblems,
   nodesProblem,
   withoutRemovedNodes,
@@ -74,6 +71,7 @@ import { type DrbdSetup, emptyReplicaProblem, resolveDrbd, storageAfterFormat, w
 import { examineExtraVips } from './extra-vips';
 import { reviewFencing } from './fencing';
 import { drbdFirst, fencingFirst, type Preliminary } from './preliminary';
+import { disagreements, resolveOptions } from './resolve-options';
 import { resolveExtras } from './shares-and-units';
 
 const lookMs = 60_000;
@@ -185,14 +183,14 @@ async function admit(survey: Survey, host: Host, earlier: Journal | undefined, l
   const { records, interrupted } = member;
 
   const engines = await examineDatabase(survey, host, hosts);
-  const inherited = await problems.attempt(() =>
-    inheritOptions(withDrbd(options, drbd, clusterNodes), member.living, hosts),
+  const resolved = await problems.attempt(() =>
+    resolveOptions(withDrbd(options, drbd, clusterNodes), member.living, hosts),
   );
   // An xcatd that is still starting does not answer; the versions then come from the node's record.
   const versions = problems.any
     ? undefined
     : await problems.attempt(() => versionsHere(database, deadline, member.ownRecord, records));
-  if (!inherited || !versions) throw problems.refusal();
+  if (!resolved || !versions) throw problems.refusal();
 
   const outside = member.takesData ? await site.outside() : { known: [] };
   const needed = (valueIfKnown(outside) ?? []).flatMap(({ path, found }) => (found === 'data' ? [path] : []));
@@ -200,11 +198,11 @@ async function admit(survey: Survey, host: Host, earlier: Journal | undefined, l
     { options, cluster, manifest, realDirectory: storage.real, records, interrupted, needed },
     deadline,
   );
-  await checkAgreement(survey, host, member, inherited, hosts);
-  await checkStorage(survey, host, member, inherited);
+  await checkAgreement(survey, host, member, resolved, hosts);
+  await checkStorage(survey, host, member, resolved);
   const further = await examineExtraVips(options, {
     ...cluster,
-    main: { ip: options.ip, hostname: inherited.hostname },
+    main: { ip: options.ip, hostname: resolved.hostname },
     records: member.others,
     held: host.held,
     hosts,
@@ -232,12 +230,10 @@ async function admit(survey: Survey, host: Host, earlier: Journal | undefined, l
     findings.push(...unsharedFindings(unshared, { directory, database, shares: extras.shares }));
   }
   return {
-    ...inherited,
+    ...resolved,
     ...extras,
     ...engines,
     options,
-    directory,
-    database,
     drbd,
     address,
     extraVips,
@@ -341,16 +337,16 @@ async function checkAgreement(
   { options, site, problems }: Survey,
   { cluster, storage, address, registeredNic }: Host,
   { localSet, records, living }: Membership,
-  inherited: InheritedOptions,
+  resolved: ResolvedOptions,
   hosts: string,
 ): Promise<void> {
   const { directory, ip, restore } = options;
   if (!restore)
     problems.add(dataSetProblem(directory, storage.manifest, cluster, localSet, valueOrSkip(await site.removing())));
   problems.add(
-    hostnameProblem(inherited.hostname, ip, cluster.clusterNodes, hosts),
-    ...disagreements(options, inherited, address.prefix, records),
-    nodesProblem(cluster.node, inherited.nodes, living),
+    hostnameProblem(resolved.hostname, ip, cluster.clusterNodes, hosts),
+    ...disagreements(resolved, address.prefix, records),
+    nodesProblem(cluster.node, resolved.nodes, living),
   );
   if (registeredNic && (await site.link(registeredNic)).state === 'absent')
     problems.add(nicProblem(registeredNic, address.nic));
@@ -361,7 +357,7 @@ async function checkStorage(
   { options, site, problems }: Survey,
   { cluster, parameters, storage, drbd, relayed, registeredAttach }: Host,
   { activeOn, isUnattached }: Membership,
-  { after, attach, filesystem }: InheritedOptions,
+  { after, attach, filesystem }: ResolvedOptions,
 ): Promise<void> {
   const { directory } = options;
   const { manifest } = storage;

@@ -10,10 +10,9 @@ import type { Log } from '../ocf/log';
 import { savedCib } from '../pacemaker/access';
 import { assumptions } from '../services/assumptions';
 import { Journal, lockFile } from '../site/journal';
-import { optionsKey, type SetupOptions } from '../site/options';
+import type { SetupOptions } from '../site/options';
 import { Interrupted, Refusal, SetupFailure } from '../site/refusal';
 import type { Reporter, Waiting } from '../site/reporter';
-import type { Request } from '../site/request';
 import { type CheckedStep, checkPlan, performUnjournaled, undoSteps } from '../steps/runner';
 import type { SetupContext, Step } from '../steps/step';
 import { rollbackProblem } from '../steps/used-data';
@@ -21,6 +20,7 @@ import { installXcat, notInstalledReason } from '../xcat/installation';
 import { plan } from './plan';
 import { preflight } from './preflight';
 import type { Preliminary } from './preliminary';
+import { optionsKey } from './read-options';
 import { notInTablesWarning } from './steps/extra-vips';
 
 export { installCommand as installWords } from '../xcat/installation';
@@ -107,7 +107,7 @@ export async function prepare(options: SetupOptions, log: Log, waiting: Waiting)
   return { context, checked, warnings: [...warningsOf(context), ...ofSteps.flat()] };
 }
 
-function planOf({ restore }: Request): readonly Step[] {
+function planOf({ restore }: SetupOptions): readonly Step[] {
   return restore ? restorePlan : plan;
 }
 

@@ -2,7 +2,7 @@ import { mkdirSync, rmdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { removeFile, replaceFile } from '../host/files/atomic-file';
 import { readLocalFile } from '../host/files/local-file';
-import type { Request } from './request';
+import type { SetupOptions } from './options';
 
 const journalFile = '/var/lib/xcatha/journal.json';
 
@@ -50,7 +50,7 @@ interface JournalEntry {
 
 interface JournalData {
   readonly layout: 1;
-  readonly options: Request;
+  readonly options: SetupOptions;
   readonly mode: Mode;
   readonly node: string;
   /** The id of the data set that this run makes or joins. */
@@ -96,7 +96,7 @@ export class Journal {
     return new Journal(path, { layout: 1, ...run, state: 'running', entries: [], past: earlier?.text.past ?? [] });
   }
 
-  get options(): Request {
+  get options(): SetupOptions {
     return this.text.options;
   }
 

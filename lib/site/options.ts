@@ -1,21 +1,18 @@
-import type { Restore } from '../backup/restore/source';
-import { drbdFileSystems, drbdProblems } from '../cluster/configuration/drbd';
-import { extraVipForm, extraVipProblems } from '../cluster/configuration/extra-vips';
-import { fenceForm, fenceProblem, secondDeviceProblem } from '../cluster/configuration/fencing';
+import { drbdFileSystems } from '../cluster/configuration/drbd';
+import { extraVipForm } from '../cluster/configuration/extra-vips';
+import { fenceForm } from '../cluster/configuration/fencing';
 import { formats } from '../cluster/configuration/render';
-import { fileSystemProblems } from '../cluster/configuration/storage';
+import type { FileSystemRequest } from '../cluster/configuration/storage';
 import { absolutePathProblem, trimSlash } from '../host/files/paths';
 import { hostNameProblem } from '../host/names/hostname';
 import { interfaceProblem } from '../host/network/interfaces';
 import { familyOf, ipProblem, netmaskProblem } from '../host/network/ip-address';
 import type { AttachMode } from '../host/storage/attachment';
-import { parseDuration, printable, wordsOf } from '../ocf/parameters';
+import { parseDuration, wordsOf } from '../ocf/parameters';
 import { engineOf } from '../xcat/cfgloc';
 import { installProblem } from '../xcat/installation';
 import { type DatabaseEngine, databaseEngines, standardPaths } from '../xcat/layout';
-import { Refusal } from './refusal';
-import type { Request } from './request';
-import { extrasProblems } from './share-and-unit-options';
+import type { NodeRecord } from '../xcat/records/node-record';
 
 /** A command, as the option table names it. `setup` and `failover` are the programs without a subcommand. */
 export type CommandName =
@@ -40,7 +37,7 @@ export interface OptionRow extends Partial<Record<CommandName, string>> {
   readonly repeats?: true;
   /** The allowed values; the first is the default. */
   readonly choices?: readonly string[];
-  /** The value that the set-up uses if the option is not given. */
+  /** The value that the set-up uses if the option is neither given nor inherited. */
   readonly default?: string | boolean;
   /** Marks the option as required by the set-up. The text is the advice shown if it is missing. */
   readonly required?: string;
@@ -48,6 +45,16 @@ export interface OptionRow extends Partial<Record<CommandName, string>> {
   readonly problem?: (text: string) => string | undefined;
   /** Parses the value. Without this, the text is used as it is. */
   readonly read?: (text: string) => unknown;
+  /** The next node needs it before it can read the shared directory, so the first node leaves it in the CIB. Never for a secret. */
+  readonly passedOn?: true;
+  /** Each node's record stores it under the name of this row, and later nodes inherit it. Steps find the value in their context. */
+  readonly recorded?: true;
+  /** A node is refused if its value differs from that in another node's record. */
+  readonly mustAgree?: true;
+  /** It is stored in xCAT's tables and certificates, or on the compute nodes, so a restore cannot change it. */
+  readonly inData?: true;
+  /** An interrupted run can only be resumed with the same value. */
+  readonly resumesWith?: 'same' | 'same in any order';
 }
 
 const tuningHelp =
@@ -79,6 +86,10 @@ export const optionTable = {
     required: "give the directory on shared storage for xCAT's data, for example -p /shared",
     problem: (text) => absolutePathProblem(text) ?? directoryLocationProblem(text),
     read: trimSlash,
+    passedOn: true,
+    recorded: true,
+    mustAgree: true,
+    resumesWith: 'same',
   },
   nic: {
     flags: '-i, --nic <interface>',
@@ -87,6 +98,8 @@ export const optionTable = {
     failover: `the interface of the virtual address, ${asInSetup}`,
     required: 'give the interface of the virtual address, for example -i eth0',
     problem: interfaceProblem,
+    passedOn: true,
+    resumesWith: 'same',
   },
   ip: {
     flags: '-v, --vip <address>',
@@ -95,6 +108,11 @@ export const optionTable = {
     failover: `the virtual address, ${asInSetup}`,
     required: 'give the virtual address of the management node, for example -v 10.0.0.100',
     problem: vipProblem,
+    passedOn: true,
+    recorded: true,
+    mustAgree: true,
+    inData: true,
+    resumesWith: 'same',
   },
   hostname: {
     flags: '-n, --hostname <name>',
@@ -102,6 +120,11 @@ export const optionTable = {
     generate: 'the host name of the virtual address',
     failover: `the host name of the virtual address, ${asInSetup}`,
     problem: hostNameProblem,
+    passedOn: true,
+    recorded: true,
+    mustAgree: true,
+    inData: true,
+    resumesWith: 'same',
   },
   netmask: {
     flags: '-m, --netmask <mask>',
@@ -109,12 +132,16 @@ export const optionTable = {
     generate: 'the prefix length or netmask of the virtual address',
     failover: `the prefix length or netmask, ${asInSetup}`,
     problem: (text) => netmaskProblem(text, 4),
+    passedOn: true,
+    mustAgree: true,
+    resumesWith: 'same',
   },
   extraVips: {
     flags: '--extra-vip <specification>',
     setup: `a further virtual IPv4 or IPv6 address, such as one in the BMC network: ${extraVipForm}; may be repeated, and added to a running pair`,
     generate: `a further virtual address: ${extraVipForm}`,
     repeats: true,
+    resumesWith: 'same in any order',
   },
   database: {
     flags: '-t, --database <engine>',
@@ -124,6 +151,10 @@ export const optionTable = {
     default: 'sqlite',
     problem: (text) => oneOf(...databaseEngines)(engineNamed(text)),
     read: engineNamed,
+    passedOn: true,
+    recorded: true,
+    inData: true,
+    resumesWith: 'same',
   },
   databasePasswordFile: {
     flags: '--database-password-file <file>',
@@ -134,8 +165,13 @@ export const optionTable = {
     flags: '--attach <method>',
     setup: 'how paths are attached to the shared directory: bind (the default for a new data set) or symlink',
     generate: 'how paths are attached to the shared directory: symlink, bind',
+    // A bind mount cannot be replaced by other content, as a link can.
+    default: 'bind',
     problem: (text) => oneOf('symlink', 'bind')(text.toLowerCase()),
     read: (text: string) => text.toLowerCase(),
+    recorded: true,
+    mustAgree: true,
+    resumesWith: 'same',
   },
   // The next two depend on other options, so extrasProblems validates them.
   shares: {
@@ -144,6 +180,7 @@ export const optionTable = {
       'a directory or file of your own that follows the management node, such as /var/spool/slurmctld (repeatable)',
     generate: 'a directory or file that xcatha-setup --share has copied to the shared directory (repeatable)',
     repeats: true,
+    resumesWith: 'same',
   },
   units: {
     flags: '--unit <name>',
@@ -152,18 +189,24 @@ export const optionTable = {
     generate:
       'a systemd service that runs on the active node; its failure moves xCAT only with NAME:critical (repeatable)',
     repeats: true,
+    resumesWith: 'same',
   },
   after: {
     flags: '--after <resource>',
     setup: 'the cluster resource that provides the shared directory',
     generate: 'the resource that provides the shared directory; ID:promoted for a promotable clone',
     problem: resourceProblem,
+    passedOn: true,
+    recorded: true,
+    mustAgree: true,
   },
   // The next five depend on each other, so drbdProblems and fileSystemProblems validate them.
   drbd: {
     flags: '--drbd <device>',
     setup: 'a blank disk of this node, to be replicated with DRBD and mounted on the shared directory',
     generate: 'also register DRBD and the file system on it, as xcatha-setup --drbd does',
+    passedOn: true,
+    resumesWith: 'same',
   },
   drbdAddresses: {
     flags: '--drbd-address <node=address>',
@@ -174,6 +217,7 @@ export const optionTable = {
     flags: '--device <device>',
     setup: 'the device that the cluster mounts on the shared directory (registers a Filesystem resource)',
     generate: 'the device that a Filesystem resource mounts on the shared directory',
+    mustAgree: true,
   },
   fstype: {
     flags: '--fstype <type>',
@@ -190,6 +234,8 @@ export const optionTable = {
     setup: 'the cluster nodes that may run the management node; it is banned from all others (default: all)',
     problem: nodesProblem,
     read: listOf,
+    passedOn: true,
+    recorded: true,
   },
   notOn: {
     flags: '--not-on <names>',
@@ -202,6 +248,7 @@ export const optionTable = {
     setup: 'the preferred node (default: the management node stays where it is)',
     generate: 'the preferred node of the group',
     problem: nodeProblem,
+    recorded: true,
   },
   ping: {
     flags: '--ping <addresses>',
@@ -210,6 +257,7 @@ export const optionTable = {
     generate: 'addresses to ping: the node that reaches more of them is preferred',
     problem: pingProblem,
     read: listOf,
+    recorded: true,
   },
   // Not parsed here, so that secrets stay in their files.
   fences: {
@@ -217,13 +265,19 @@ export const optionTable = {
     setup: `a fencing device to register, for one node or for all: ${fenceForm}; pass a secret as key=@/file`,
     generate: `a fencing device for a node: ${fenceForm}`,
     repeats: true,
+    passedOn: true,
   },
-  sbd: { flags: '--sbd', setup: "register this node's SBD disks as a fencing device for every node" },
+  sbd: {
+    flags: '--sbd',
+    setup: "register this node's SBD disks as a fencing device for every node",
+    passedOn: true,
+  },
   fencing: {
     flags: '--no-fencing',
     setup: 'turn fencing off (stonith-enabled=false): two nodes may then write the same data',
     generate: 'turn fencing off (two nodes may then write the same data)',
     default: true,
+    passedOn: true,
   },
   tuneCluster: {
     flags: '--tune-cluster',
@@ -248,6 +302,7 @@ export const optionTable = {
     setup: 'a directory with customized configuration templates',
     generate: 'a directory with customized configuration templates',
     problem: absolutePathProblem,
+    passedOn: true,
   },
   withInstall: { flags: '--with-install', backup: 'also save the installation media and generated images' },
   keep: {
@@ -322,13 +377,15 @@ type TextOf<Row> = Row extends { repeats: true }
 
 type ValueOf<Row> = Row extends { read: (text: string) => infer Value } ? Value : TextOf<Row>;
 
+export type OptionName = keyof Table;
+
 /** The options as given on the command line. */
 export type OptionTexts = { readonly [Name in keyof Table]?: TextOf<Table[Name]> };
 
 /** The parsed options. */
 export type Options = { readonly [Name in keyof Table]?: ValueOf<Table[Name]> };
 
-/** What the administrator asked for. What is absent is worked out from the node, the cluster and the nodes that have joined. */
+/** What the administrator asked for, completed from the cluster and this node's last set-up. */
 export interface SetupOptions extends Options {
   readonly directory: string;
   readonly nic: string;
@@ -337,86 +394,37 @@ export interface SetupOptions extends Options {
   readonly attach?: AttachMode;
   readonly fencing: boolean;
   /** Set by `xcatha-setup restore`: where the data comes from. */
-  readonly restore?: Restore;
+  readonly restore?: RestoreRequest;
 }
 
-const rows = Object.entries(optionTable) as [keyof Table, OptionRow][];
-
-/** Returns an option's flags as the help shows them, such as "-v, --vip". */
-export function flagsOf(option: string): string {
-  return rows.find(([name]) => name === option)?.[1].flags.replace(/ <.*/, '') ?? option;
+/** What the set-up needs to know of a restore. The journal stores it so that the run can be resumed. */
+export interface RestoreRequest {
+  readonly path: string;
+  /** The index of the backup. Undefined if the source is a directory written by dumpxCATdb. */
+  readonly backup?: object | undefined;
+  /** The id of the data set, if the nodes of an existing pair expect a particular one. */
+  readonly set?: string | undefined;
+  /** The data set's paths other than xCAT's standard ones. */
+  readonly shares: readonly string[];
+  /** Paths that the source lacks and that are on the shared directory already. They stay as they are. */
+  readonly kept: readonly string[];
+  /** The records of the nodes that are still set up. */
+  readonly records: readonly NodeRecord[];
 }
 
-/** Returns an option's key in /etc/xcatha.conf, such as "vip". */
-export function optionKey(option: string): string {
-  return flagsOf(option).replace(/^(-\w, )?--/, '');
-}
+type RecordedOptions = {
+  readonly [Name in keyof Table as Table[Name] extends { recorded: true } ? Name : never]?: Options[Name] | undefined;
+};
 
-/** Parses the given options without validating them. */
-export function optionValues(texts: OptionTexts): Options {
-  return Object.fromEntries(
-    rows.flatMap(([name, { read }]) => {
-      const text = texts[name];
-      if (text === undefined) return [];
-      return [[name, read && typeof text === 'string' ? read(text) : text]];
-    }),
-  );
-}
-
-/** Converts parsed options, such as those in a journal, back to their command-line form. */
-export function optionTextsOf(values: Options): OptionTexts {
-  return Object.fromEntries(
-    rows.flatMap(([name, { repeats }]) => {
-      const value = values[name];
-      if (value === undefined) return [];
-      return [[name, Array.isArray(value) && !repeats ? value.join(',') : value]];
-    }),
-  );
-}
-
-/** Whether an option that the set-up requires is missing. */
-export function lacksRequired(texts: OptionTexts): boolean {
-  return rows.some(([name, { required }]) => required !== undefined && texts[name] === undefined);
-}
-
-/** Parses and validates the set-up's options without examining the system. @throws Refusal naming every invalid one. */
-export function readOptions(texts: OptionTexts): SetupOptions {
-  const problems = rows.flatMap(([name, { required, problem }]) => {
-    const flag = `--${optionKey(name)}`;
-    const text = texts[name];
-    if (text === undefined) return required ? [`${flag} is required: ${required}`] : [];
-    if (!problem || typeof text !== 'string') return [];
-    const found = text === '' ? 'must not be empty' : problem(text);
-    return found ? [`${flag} "${printable(text)}" ${found}`] : [];
-  });
-  const defaults: OptionTexts = Object.fromEntries(rows.map(([name, row]) => [name, row.default]));
-  const values = optionValues({ ...defaults, ...texts });
-  problems.push(
-    ...drbdProblems(values),
-    ...fileSystemProblems(values),
-    ...fenceProblems(values),
-    ...extraVipProblems(values),
-    ...extrasProblems(values),
-  );
-  if (values.ip !== undefined && values.ping?.includes(values.ip)) {
-    problems.push(`--ping "${texts.ping}" must not name the virtual address: the active node always reaches it`);
-  }
-  if (problems.length > 0) throw new Refusal(problems);
-  return values as SetupOptions;
-}
-
-/** Returns the options that determine what is done to a node, as a command line. Two runs with the same key are the same request. */
-export function optionsKey(options: Options & Request): string {
-  const names = ['directory', 'nic', 'ip', 'hostname', 'netmask', 'database', 'attach', 'drbd'] as const;
-  const given = names.filter((name) => options[name] !== undefined);
-  const extraVips = (options.extraVips ?? []).map((text) => `--extra-vip ${text}`).sort();
-  const repeated = (['shares', 'units'] as const).flatMap((name) =>
-    (options[name] ?? []).map((text) => `${flagsOf(name)} ${text}`),
-  );
-  const single = given.map((name) => `${flagsOf(name).split(',')[0]} ${options[name]}`);
-  return [...(options.restore ? [`restore ${options.restore.path}`] : []), ...single, ...extraVips, ...repeated].join(
-    ' ',
-  );
+/** The options of the pair: each `recorded` one as it was given, or else inherited, or else its default. */
+export interface ResolvedOptions extends RecordedOptions {
+  readonly directory: string;
+  readonly ip: string;
+  readonly hostname: string;
+  readonly database: DatabaseEngine;
+  readonly attach: AttachMode;
+  /** --device, --fstype and --mount-options. */
+  readonly filesystem: FileSystemRequest | undefined;
 }
 
 /** Directories that cannot be shared storage: those of the operating system, and those cleared at boot. */
@@ -456,21 +464,6 @@ function resourceProblem(text: string): string | undefined {
   return /^[A-Za-z_][\w.-]*$/.test(id) ? undefined : 'must be the id of a cluster resource';
 }
 
-/** Returns the problems with the fencing options, individually and in combination. */
-export function fenceProblems({ fences = [], sbd, fencing }: Options): string[] {
-  const problems = fences.flatMap((text) => {
-    const problem = fenceProblem(text);
-    // Not the whole text: there may be a password in it.
-    return problem ? [`--fence "${printable(text.split(':')[0] ?? '')}" ${problem}`] : [];
-  });
-  const together = secondDeviceProblem(fences);
-  if (together) problems.push(`--fence ${together}`);
-  const given = [...(fences.length > 0 ? ['--fence'] : []), ...(sbd ? ['--sbd'] : [])];
-  if (given.length > 0 && fencing === false)
-    problems.push(`${given[0]} and --no-fencing contradict each other: give one of them`);
-  return problems;
-}
-
 function nodesProblem(text: string): string | undefined {
   const names = wordsOf(text);
   if (names.length === 0 || names.some(nodeProblem)) return 'must be names of cluster nodes, separated by commas';
@@ -489,6 +482,6 @@ function pingProblem(text: string): string | undefined {
 }
 
 /** Splits a list and removes duplicates. */
-export function listOf(text: string): string[] {
+export function listOf(text: string): readonly string[] {
   return [...new Set(wordsOf(text))];
 }

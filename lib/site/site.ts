@@ -54,8 +54,8 @@ import { certificateFacts, cfglocText, requireXcatd, tableFacts } from './facts/
 import type { Finding } from './finding';
 import { Journal, lockFile } from './journal';
 import { databaseContext } from './local-services';
+import type { SetupOptions } from './options';
 import { savedProgress } from './removal-progress';
-import type { Request } from './request';
 import { orderOf } from './rules/registration';
 
 /**
@@ -69,7 +69,7 @@ export type Role = 'active' | 'passive' | 'plain';
  *
  * With a `request`, the facts are for the options of that set-up instead of the registered ones.
  */
-export function siteQuestions(deadline: Deadline, request?: Request) {
+export function siteQuestions(deadline: Deadline, request?: SetupOptions) {
   /** Undefined: no cluster software on this node. */
   const cluster = fact(() => (isInstalled('cibadmin') ? queryCluster({ deadline }) : undefined));
   const ownSet = fact(readLocalSet);
@@ -334,7 +334,7 @@ export function factWrappers({
 const fileTablesMs = 120_000;
 
 /** Extends siteQuestions with what only a set-up needs: facts about this node's own xCAT and the requested interface. */
-export function setupQuestions(deadline: Deadline, request: Request) {
+export function setupQuestions(deadline: Deadline, request: SetupOptions) {
   const site = siteQuestions(deadline, request);
   const ownCfgloc = once(() => readLocalFile(cfglocFile) ?? null);
   const ownEngine = once(engineHere);

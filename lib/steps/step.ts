@@ -8,9 +8,8 @@ import type { OwnerRecord } from '../shared-data/owner';
 import type { Inventory } from '../site/facts/own-xcat';
 import type { Versions } from '../site/facts/versions';
 import type { Journal, Mode, StepId } from '../site/journal';
-import type { SetupOptions } from '../site/options';
+import type { ResolvedOptions, SetupOptions } from '../site/options';
 import type { Reporter } from '../site/reporter';
-import type { InheritedOptions } from '../site/rules/agreement';
 import type { DatabaseEngine } from '../xcat/layout';
 import type { Manifest } from '../xcat/records/manifest';
 import type { NodeRecord, OwnAddress } from '../xcat/records/node-record';
@@ -77,7 +76,7 @@ export interface Extras {
 }
 
 /** The context of the set-up's steps: the completed options, and the facts gathered before anything was changed. */
-export interface SetupContext extends NodeContext, InheritedOptions, Extras {
+export interface SetupContext extends NodeContext, ResolvedOptions, Extras {
   readonly options: SetupOptions;
   readonly drbd?: DrbdSetup | undefined;
   /** The nodes of the cluster, without remote ones. */

@@ -28,7 +28,6 @@ const layers: readonly (readonly string[])[] = [
 ];
 
 /** Imports that still run upward. */
-const upward = ['lib/setup -> lib/backup', 'lib/site -> lib/backup', 'lib/steps -> lib/setup'];
 
 /** The folders that may use each package. */
 const packages: Readonly<Record<string, readonly string[]>> = {

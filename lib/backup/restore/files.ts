@@ -32,7 +32,7 @@ const smallMs = 30_000;
 
 export function restoreOf({ options }: SetupContext): Restore {
   if (!options.restore) throw new Error('this run is not a restore');
-  return options.restore;
+  return options.restore as Restore;
 }
 
 /** Returns the context restricted to the paths that are copied from this node. */

@@ -11,12 +11,13 @@ import { messageOf } from '../../ocf/failure';
 import { wordsOf } from '../../ocf/parameters';
 import { sharedServiceDirectories } from '../../services/data/directories';
 import { type CompletedOptions, completeOptions, type KnownOptions } from '../../setup/known-options';
+import { optionKey, readOptions, rowsWith } from '../../setup/read-options';
 import { closeFinishedRun } from '../../setup/setup';
 import { type Fact, requiredValue } from '../../site/fact';
 import { type Cluster, requiredCluster } from '../../site/facts/cluster';
 import type { Versions } from '../../site/facts/versions';
 import { Journal } from '../../site/journal';
-import { type OptionTexts, optionKey, readOptions, type SetupOptions } from '../../site/options';
+import type { OptionTexts, SetupOptions } from '../../site/options';
 import { Refusal } from '../../site/refusal';
 import { restoreProblem, runningProblem } from '../../site/rules/restore';
 import { siteQuestions } from '../../site/site';
@@ -104,7 +105,7 @@ async function resume(source: RestoreSource, options: SetupOptions, journal: Jou
       `a run was interrupted, and ${options.directory} is on ${storage.ownFileSystem} now: ${advice}`,
     ]);
   }
-  return { shares: [], kept: [], records: [], ...(journal.options as SetupOptions).restore, ...source };
+  return { shares: [], kept: [], records: [], ...(journal.options.restore as Restore | undefined), ...source };
 }
 
 /** @throws Refusal; Failure `storage-*`. */
@@ -155,9 +156,10 @@ export async function dumpProblems(
   return problem ? [`the database dump in ${path} cannot be loaded: ${problem}`] : [];
 }
 
-/** Refuses changes to the options that are stored in xCAT's tables and certificates, in cfgloc, and on the compute nodes. */
+/** Refuses changes to the options that the backup's data depends on. */
 function differences({ options: saved }: BackupIndex, options: SetupOptions): string[] {
-  return (['ip', 'hostname', 'database'] as const)
+  return rowsWith('inData')
+    .map(([name]) => name)
     .filter((name) => options[name] !== undefined && options[name] !== saved[name])
     .map(
       (name) =>

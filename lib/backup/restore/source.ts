@@ -1,8 +1,8 @@
 import { readdirSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { attempt, messageOf } from '../../ocf/failure';
+import type { RestoreRequest } from '../../site/options';
 import { Refusal } from '../../site/refusal';
-import type { NodeRecord } from '../../xcat/records/node-record';
 import { type BackupIndex, backupsIn, isBackup, readIndex, verifyBackup } from '../format';
 import { CsvScan } from './csv-scan';
 
@@ -13,17 +13,8 @@ export interface RestoreSource {
   readonly backup?: BackupIndex | undefined;
 }
 
-/** A source, plus what the restore determined before it began. The journal stores it so that the run can be resumed. */
-export interface Restore extends RestoreSource {
-  /** The id of the data set, if the nodes of an existing pair expect a particular one. */
-  readonly set?: string | undefined;
-  /** The data set's paths other than xCAT's standard ones. */
-  readonly shares: readonly string[];
-  /** Paths that the source lacks and that are on the shared directory already. They stay as they are. */
-  readonly kept: readonly string[];
-  /** The records of the nodes that are still set up. */
-  readonly records: readonly NodeRecord[];
-}
+/** A source, plus what the restore determined before it began. */
+export type Restore = RestoreSource & Omit<RestoreRequest, 'backup'>;
 
 /** The paths that come out of the backup. */
 export function restoredPaths({ backup }: RestoreSource): string[] {

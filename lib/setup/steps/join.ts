@@ -14,6 +14,7 @@ import { localSet, writeLocalSet } from '../../xcat/records/local-set';
 import { copiedBackFile, manifestFile } from '../../xcat/records/manifest';
 import { type NodeRecord, nodeRecordFile } from '../../xcat/records/node-record';
 import { putNodeRecord } from '../node-records';
+import { recordedOptions } from '../resolve-options';
 
 const limitMs = 30_000;
 
@@ -89,10 +90,7 @@ async function stopTimers(): Promise<void> {
 }
 
 function recordOf(context: SetupContext): NodeRecord {
-  const { node, set, versions, directory, address, hostname, database, attach, after, filesystem } = context;
-  const { ip, prefix, nic } = address;
-  const { nodes, prefer, ping } = context;
-  const asked = { directory, ip, prefix, nic, hostname, database, attach, after, filesystem, nodes, prefer, ping };
+  const { node, set, versions, address, filesystem } = context;
   const further = context.extraVips.map(({ label: _label, registeredAs: _id, ...address }) => address);
   const extraVips = further.length > 0 ? further : undefined;
   const tuneCluster = context.options.tuneCluster ?? context.records.find((one) => one.node === node)?.tuneCluster;
@@ -100,7 +98,10 @@ function recordOf(context: SetupContext): NodeRecord {
     node,
     set,
     ...versions,
-    ...asked,
+    ...recordedOptions(context),
+    prefix: address.prefix,
+    nic: address.nic,
+    filesystem,
     extraVips,
     tuneCluster,
     units: context.units,

@@ -12,7 +12,7 @@ import type { Cib } from '../../pacemaker/cib';
 import { currentAttachments } from '../../xcat/attached';
 import { configuredAttachments, type DatabaseEngine, standardPaths } from '../../xcat/layout';
 import { Journal } from '../journal';
-import type { Request } from '../request';
+import type { SetupOptions } from '../options';
 
 /** What the management node is set up with, defaults filled in. */
 export interface Settings {
@@ -42,7 +42,7 @@ export function configuredSettings(cib: Cib | undefined): Settings | undefined {
   }
 }
 
-export function requestedSettings(request: Request): Settings {
+export function requestedSettings(request: SetupOptions): Settings {
   const settings = settingsOf(
     parametersFor({ ...request, shareList: request.shares?.join(','), attach: request.attach ?? 'bind' }),
   );

@@ -8,7 +8,7 @@ import { everyNode } from '../../pacemaker/fencing/devices';
 import type { Manifest } from '../../xcat/records/manifest';
 import type { Cluster } from '../facts/cluster';
 import { type Finding, problem, warning } from '../finding';
-import type { Request } from '../request';
+import type { SetupOptions } from '../options';
 import { lostStorageAdvice } from './removal';
 
 // Whether this node may be set up with the requested options.
@@ -20,7 +20,7 @@ export function groupNode({ situation }: Cluster): string | undefined {
 
 /** Whether --nodes, --prefer and --fence fit the nodes of the cluster. */
 export function nodeNamesProblem(
-  { nodes, prefer }: Request,
+  { nodes, prefer }: SetupOptions,
   fenced: readonly string[],
   { node, clusterNodes: all }: Cluster,
 ): Finding | undefined {

@@ -1,7 +1,5 @@
-import { type FileSystemRequest, fileSystemOf, withDevicePath } from '../../cluster/configuration/storage';
 import type { Accounts } from '../../host/accounts';
-import { namesOfAddress, ownNameOf, strayAddress } from '../../host/names/name-service';
-import type { AttachMode } from '../../host/storage/attachment';
+import { namesOfAddress, strayAddress } from '../../host/names/name-service';
 import { standardPaths } from '../../xcat/layout';
 import type { Manifest } from '../../xcat/records/manifest';
 import type { NodeRecord } from '../../xcat/records/node-record';
@@ -9,40 +7,7 @@ import type { Origin } from '../../xcat/records/origin';
 import { accountDifferences } from '../facts/node-differences';
 import type { Versions } from '../facts/versions';
 import { type Finding, problem, warning } from '../finding';
-import type { Request } from '../request';
-
-/** The options that may be left out on a node because an earlier node was given them. */
-export interface InheritedOptions {
-  readonly hostname: string;
-  readonly attach: AttachMode;
-  readonly after: string | undefined;
-  readonly filesystem: FileSystemRequest | undefined;
-  readonly nodes: readonly string[] | undefined;
-  readonly prefer: string | undefined;
-  readonly ping: readonly string[] | undefined;
-}
-
-/** Fills in omitted options from the records of earlier nodes. @throws Error if the virtual address has no name. */
-export function inheritOptions(options: Request, records: readonly NodeRecord[], hosts = ''): InheritedOptions {
-  const first = records[0];
-  const recorded = first?.filesystem && withDevicePath(first.filesystem);
-  return {
-    hostname: options.hostname ?? first?.hostname ?? nameFromHosts(options.ip, hosts),
-    // A bind mount cannot be replaced by other content, as a link can.
-    attach: options.attach ?? first?.attach ?? 'bind',
-    // --device registers the storage resource and --after names an existing one, so giving either overrides the other's recorded value.
-    after: options.after ?? (options.device ? undefined : first?.after),
-    filesystem: fileSystemOf(options) ?? (options.after === undefined ? recorded : undefined),
-    nodes: options.nodes ?? widestNodes(records),
-    prefer: options.prefer ?? first?.prefer,
-    ping: options.ping ?? first?.ping,
-  };
-}
-
-/** A list of nodes can grow: the longest is the one that was given last. */
-function widestNodes(records: readonly NodeRecord[]): readonly string[] | undefined {
-  return records.flatMap(({ nodes }) => (nodes ? [nodes] : [])).sort((one, other) => other.length - one.length)[0];
-}
+import type { SetupOptions } from '../options';
 
 /** Returns a record without the nodes that were removed from the cluster, which are no longer waited for. A `successor` replaces them. */
 export function withoutRemovedNodes(
@@ -70,17 +35,11 @@ export function nodesProblem(
   }
   const narrower = records.find((record) => nodes && !record.nodes?.every((name) => nodes.includes(name)));
   if (!narrower) return undefined;
-  const there = optionText(narrower.nodes?.join(','));
+  const there = narrower.nodes?.join(',') ?? 'not given';
   return problem(
     `--nodes is ${given} here and was ${there} on ${narrower.node}`,
     'nodes can be added, but not removed',
   );
-}
-
-function nameFromHosts(ip: string, hosts: string): string {
-  const name = ownNameOf(ip, hosts);
-  if (name) return name;
-  throw new Error(`${ip} has no host name: give one with --hostname, or add a line for it to /etc/hosts`);
 }
 
 /**
@@ -114,43 +73,11 @@ export function hostnameProblem(
   );
 }
 
-/** Options that differ from those of other nodes, although the cluster has one value for all. */
-export function disagreements(
-  options: Request,
-  settled: InheritedOptions,
-  prefix: number,
-  records: readonly NodeRecord[],
-): Finding[] {
-  const compared: readonly (readonly [string, string | undefined, (record: NodeRecord) => string | undefined])[] = [
-    ['--shared-directory', options.directory, ({ directory }) => directory],
-    ['--vip', options.ip, ({ ip }) => ip],
-    ['--netmask', String(prefix), (record) => String(record.prefix)],
-    ['--hostname', settled.hostname, ({ hostname }) => hostname],
-    ['--attach', settled.attach, ({ attach }) => attach],
-    ['--after', settled.after, ({ after }) => after],
-    ['--device', deviceText(settled.filesystem), ({ filesystem }) => deviceText(filesystem)],
-  ];
-  return compared.flatMap(([flag, here, there]) => {
-    const other = records.find((record) => there(record) !== here);
-    if (!other) return [];
-    const both = `${optionText(here)} here and was ${optionText(there(other))} on ${other.node}`;
-    return [problem(`${flag} is ${both}`, `give the same on all nodes; ${toChange}`)];
-  });
-}
-
 /** These options cannot be changed in place: they are stored in xCAT's tables, in links and in the cluster configuration. */
-const toChange = 'to change it, first run xcatha-setup remove on each node that is set up';
-
-function deviceText(filesystem: FileSystemRequest | undefined): string | undefined {
-  return filesystem && [withDevicePath(filesystem).device, filesystem.type, filesystem.options ?? ''].join(' ').trim();
-}
-
-function optionText(value: string | undefined): string {
-  return value ?? 'not given';
-}
+export const toChange = 'to change it, first run xcatha-setup remove on each node that is set up';
 
 /** Why the requested database is not that of the data set; also checked on a node that has joined. */
-export function databaseProblem({ directory, database }: Request, manifest: Manifest): Finding | undefined {
+export function databaseProblem({ directory, database }: SetupOptions, manifest: Manifest): Finding | undefined {
   if (manifest.database === database) return undefined;
   return problem(
     `${directory} holds a ${manifest.database} data set, not ${database}`,
@@ -163,7 +90,7 @@ export function databaseProblem({ directory, database }: Request, manifest: Mani
  * the manifest has the version that created the data, before any upgrade.
  */
 export function joinProblems(
-  { directory, database }: Request,
+  { directory, database }: SetupOptions,
   manifest: Manifest,
   versions: Versions,
   others: readonly NodeRecord[],

@@ -8,12 +8,12 @@ import { readDrbdRecord } from '../../features/drbd/record';
 import type { Cluster } from '../facts/cluster';
 import type { StorageFacts } from '../facts/shared-directory';
 import { type Finding, problem } from '../finding';
-import type { Request } from '../request';
+import type { SetupOptions } from '../options';
 
 // Whether a restore may begin: the data is really gone, and this node sees the storage that is to replace it.
 
 export interface RestoreTarget {
-  readonly options: Pick<Request, 'directory' | 'drbd' | 'after'>;
+  readonly options: Pick<SetupOptions, 'directory' | 'drbd' | 'after'>;
   readonly cluster: Cluster;
   readonly storage: Pick<StorageFacts, 'manifest' | 'ownFileSystem'>;
   /** Directories of DNS, DHCP and consoles on the storage. */

@@ -4,8 +4,8 @@ import { requireShape } from '../../host/files/shape';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { answersTo, valueIfKnown } from '../../site/fact';
+import type { SetupOptions } from '../../site/options';
 import { Refusal } from '../../site/refusal';
-import type { Request } from '../../site/request';
 import { isMountedElsewhere, siteQuestions } from '../../site/site';
 import { isSetUp } from '../../xcat/records/local-set';
 import { NoAnswer, sendRequest } from './channel';
@@ -31,7 +31,7 @@ export async function askActiveNode<Name extends keyof RelayRequests>(
  * Asks the active node to describe the shared directory. Returns undefined unless it is mounted only on another node. @throws Refusal if
  * that node does not answer.
  */
-export async function relayedView(request: Request): Promise<RelayedView | undefined> {
+export async function relayedView(request: SetupOptions): Promise<RelayedView | undefined> {
   const { cluster, settings, storage, role } = siteQuestions(Deadline.in(lookMs), request);
   const here = valueIfKnown(await cluster());
   const data = here?.situation.resources.find(({ id }) => id === shareddata.name);

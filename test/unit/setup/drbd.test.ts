@@ -9,7 +9,7 @@ import { drbdRecordValues, readDrbdRecord } from '../../../lib/features/drbd/rec
 import { isFileOfSet, resourceText, withDisk } from '../../../lib/features/drbd/resource-file';
 import { drbdClone, drbdObjects } from '../../../lib/features/drbd/resources';
 import { parseCib } from '../../../lib/pacemaker/cib';
-import { readOptions } from '../../../lib/site/options';
+import { readOptions } from '../../../lib/setup/read-options';
 import { drbdPart, hostsProblem, partProblem, sizeProblem } from '../../../lib/site/rules/drbd-admission';
 import { cibText, failureOf, sectionOf, templates, usual } from '../cluster/sources';
 

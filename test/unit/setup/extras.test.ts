@@ -4,7 +4,7 @@ import { generate } from '../../../lib/cli/generate';
 import { unitRefusal } from '../../../lib/features/units/options';
 import { setSelfCommand } from '../../../lib/host/programs/self';
 import { parseCib } from '../../../lib/pacemaker/cib';
-import { optionsKey, readOptions } from '../../../lib/site/options';
+import { optionsKey, readOptions } from '../../../lib/setup/read-options';
 import { localPathProblem, mountPointProblem } from '../../../lib/site/rules/shares';
 import { extrasProblems } from '../../../lib/site/share-and-unit-options';
 import { sourceTree, templates } from '../cluster/sources';

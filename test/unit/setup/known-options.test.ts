@@ -5,7 +5,7 @@ import { pendingSetupId, propertySetXml } from '../../../lib/cluster/property-se
 import { parseCib } from '../../../lib/pacemaker/cib';
 import { completeOptionsFrom, takenText } from '../../../lib/setup/known-options';
 import { pendingValues } from '../../../lib/setup/pending-options';
-import { optionsKey, readOptions } from '../../../lib/site/options';
+import { optionsKey, readOptions } from '../../../lib/setup/read-options';
 import { sourceTree } from '../support';
 import { record } from './samples';
 

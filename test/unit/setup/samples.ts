@@ -42,6 +42,7 @@ export function sampleContext(journalPath: string, changes: Partial<SetupContext
     clusterAddresses: [],
     address: { nic: 'eth0', ip: '10.88.0.100', prefix: 24, label: 'eth0:0' },
     extraVips: [],
+    ip: '10.88.0.100',
     hostname: 'xcatmn',
     directory: '/shared',
     database: 'sqlite',

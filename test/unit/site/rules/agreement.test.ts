@@ -2,9 +2,7 @@ import { test } from 'tap';
 import {
   clockProblems,
   databaseProblem,
-  disagreements,
   hostnameProblem,
-  inheritOptions,
   joinProblems,
   nodesProblem,
   versionProblems,
@@ -25,37 +23,11 @@ const manifest: Manifest = {
 /** The versions of a node with this xCAT. */
 const of = (xcatVersion: string) => ({ xcatVersion, distribution: 'debian 12' });
 
-test('what a later node leaves out is what the first one was told', async (t) => {
-  const first = { ...record, attach: 'bind' as const, after: 'fs', nodes: ['mn1', 'mn2'] };
-  t.same(inheritOptions(options, [first]), { hostname: 'xcatmn', attach: 'bind', after: 'fs', nodes: ['mn1', 'mn2'] });
-  t.same(printed(disagreements)(options, inheritOptions(options, [first]), 24, [first]), []);
-});
-
-test('new data is attached by bind mounts; a set that has links goes on with them', async (t) => {
-  const given = { ...options, hostname: 'xcatmn' };
-  t.equal(inheritOptions(given, []).attach, 'bind');
-  t.equal(inheritOptions(given, [record]).attach, 'symlink');
-  t.equal(inheritOptions({ ...given, attach: 'symlink' }, []).attach, 'symlink');
-});
-
-test('what the nodes were told differently is named with both values', async (t) => {
-  const other = { ...options, ip: '10.88.0.101', hostname: 'othermn' };
-  t.same(printed(disagreements)(other, inheritOptions(other, [record]), 24, [record]), [
-    '--vip is 10.88.0.101 here and was 10.88.0.100 on mn1: give the same on all nodes; to change it, first run xcatha-setup remove on each node that is set up',
-    '--hostname is othermn here and was xcatmn on mn1: give the same on all nodes; to change it, first run xcatha-setup remove on each node that is set up',
-  ]);
-  const after = { ...options, after: 'fs' };
-  t.same(printed(disagreements)(after, inheritOptions(after, [record]), 24, [record]), [
-    '--after is fs here and was not given on mn1: give the same on all nodes; to change it, first run xcatha-setup remove on each node that is set up',
-  ]);
-});
-
 test('nodes can be added to those that are set up, and none is taken away', async (t) => {
   const [one, both] = [
     { ...record, nodes: ['mn1'] },
     { ...record, node: 'mn2', nodes: ['mn1', 'mn2'] },
   ];
-  t.same(inheritOptions(options, [one, both]).nodes, ['mn1', 'mn2'], 'what was given last');
   t.equal(
     printed(nodesProblem)('mn2', ['mn1'], [one]),
     '--nodes was mn1 when the others were set up, without mn2: give --nodes mn1,mn2 to add it',
@@ -67,25 +39,6 @@ test('nodes can be added to those that are set up, and none is taken away', asyn
   );
   t.match(printed(nodesProblem)('mn1', ['mn1'], [record]), /was not given on mn1/);
   t.equal(printed(nodesProblem)('mn1', undefined, [record]), undefined);
-});
-
-test('what both others were told differently is said once', async (t) => {
-  const other = { ...record, node: 'mn2' };
-  t.equal(
-    printed(disagreements)({ ...options, ip: '10.88.0.101' }, inheritOptions(options, [record, other]), 24, [
-      record,
-      other,
-    ]).length,
-    1,
-  );
-});
-
-test('the shared directory stands in the same place on all nodes, and the prefix is one', async (t) => {
-  const elsewhere = { ...options, directory: '/mnt/shared' };
-  t.same(printed(disagreements)(elsewhere, inheritOptions(elsewhere, [record]), 16, [record]), [
-    '--shared-directory is /mnt/shared here and was /shared on mn1: give the same on all nodes; to change it, first run xcatha-setup remove on each node that is set up',
-    '--netmask is 16 here and was 24 on mn1: give the same on all nodes; to change it, first run xcatha-setup remove on each node that is set up',
-  ]);
 });
 
 test("the virtual address does not take a node's name", async (t) => {

@@ -1,6 +1,7 @@
 import { test } from 'tap';
 import { fileSystemOf } from '../../../lib/cluster/configuration/storage';
-import { type OptionTexts, optionsKey, readOptions } from '../../../lib/site/options';
+import { optionsKey, readOptions } from '../../../lib/setup/read-options';
+import type { OptionTexts } from '../../../lib/site/options';
 import { Refusal } from '../../../lib/site/refusal';
 
 const good: OptionTexts = { directory: '/shared/', nic: 'eth0', ip: '10.0.0.100' };

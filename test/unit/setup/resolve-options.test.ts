@@ -1,0 +1,79 @@
+import { test } from 'tap';
+import { optionsOfPair } from '../../../lib/backup/backup';
+import { rowsWith } from '../../../lib/setup/read-options';
+import { disagreements, recordedOptions, resolveOptions } from '../../../lib/setup/resolve-options';
+import { requestedSettings } from '../../../lib/site/facts/settings';
+import type { SetupOptions } from '../../../lib/site/options';
+import { printed } from '../support';
+import { options, record } from './samples';
+
+test('what a later node leaves out is what the first one was told', async (t) => {
+  const first = { ...record, attach: 'bind' as const, after: 'fs', nodes: ['mn1', 'mn2'] };
+  t.same(resolveOptions(options, [first]), {
+    directory: '/shared',
+    ip: '10.88.0.100',
+    database: 'sqlite',
+    hostname: 'xcatmn',
+    attach: 'bind',
+    after: 'fs',
+    nodes: ['mn1', 'mn2'],
+  });
+  t.same(printed(disagreements)(resolveOptions(options, [first]), 24, [first]), []);
+});
+
+test('new data is attached by bind mounts; a set that has links goes on with them', async (t) => {
+  const given = { ...options, hostname: 'xcatmn' };
+  t.equal(resolveOptions(given, []).attach, 'bind');
+  t.equal(resolveOptions(given, [record]).attach, 'symlink');
+  t.equal(resolveOptions({ ...given, attach: 'symlink' }, []).attach, 'symlink');
+});
+
+test('what the nodes were told differently is named with both values', async (t) => {
+  const other = { ...options, ip: '10.88.0.101', hostname: 'othermn' };
+  t.same(printed(disagreements)(resolveOptions(other, [record]), 24, [record]), [
+    '--vip is 10.88.0.101 here and was 10.88.0.100 on mn1: give the same on all nodes; to change it, first run xcatha-setup remove on each node that is set up',
+    '--hostname is othermn here and was xcatmn on mn1: give the same on all nodes; to change it, first run xcatha-setup remove on each node that is set up',
+  ]);
+  const after = { ...options, after: 'fs' };
+  t.same(printed(disagreements)(resolveOptions(after, [record]), 24, [record]), [
+    '--after is fs here and was not given on mn1: give the same on all nodes; to change it, first run xcatha-setup remove on each node that is set up',
+  ]);
+});
+
+test('what both others were told differently is said once', async (t) => {
+  const other = { ...record, node: 'mn2' };
+  t.equal(
+    printed(disagreements)(resolveOptions({ ...options, ip: '10.88.0.101' }, [record, other]), 24, [record, other])
+      .length,
+    1,
+  );
+});
+
+test('the shared directory stands in the same place on all nodes, and the prefix is one', async (t) => {
+  const elsewhere = { ...options, directory: '/mnt/shared' };
+  t.same(printed(disagreements)(resolveOptions(elsewhere, [record]), 16, [record]), [
+    '--shared-directory is /mnt/shared here and was /shared on mn1: give the same on all nodes; to change it, first run xcatha-setup remove on each node that is set up',
+    '--netmask is 16 here and was 24 on mn1: give the same on all nodes; to change it, first run xcatha-setup remove on each node that is set up',
+  ]);
+});
+
+test('the list of nodes that was given last is inherited', async (t) => {
+  const [one, both] = [
+    { ...record, nodes: ['mn1'] },
+    { ...record, node: 'mn2', nodes: ['mn1', 'mn2'] },
+  ];
+  t.same(resolveOptions(options, [one, both]).nodes, ['mn1', 'mn2']);
+});
+
+test('every recorded option reaches the next node and a backup, and one that must agree is compared', async (t) => {
+  const further = rowsWith('recorded').filter(([name]) => !(name in record) && name !== 'nodes');
+  t.ok(further.length >= 3);
+  for (const [name, { mustAgree }] of further) {
+    const resolved = (value: string, records: (typeof record)[]) =>
+      resolveOptions({ ...options, hostname: 'xcatmn', [name]: value } as SetupOptions, records);
+    const first = { ...record, ...recordedOptions(resolved('one', [])) };
+    t.has(resolveOptions(options, [first]), { [name]: 'one' }, `${name} is inherited`);
+    t.has(optionsOfPair(requestedSettings(options), first, undefined), { [name]: 'one' }, `${name} is saved`);
+    t.equal(disagreements(resolved('two', [first]), 24, [first]).length, mustAgree ? 1 : 0, name);
+  }
+});
