@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { planOf } from '../backup/restore/plan';
 import { removalSteps } from '../setup/plan';
 import { lossesOf, prepareRemoval } from '../setup/removal';
 import { closeFinishedRun, requireUndoable, rollBack, unfinishedSteps } from '../setup/setup';
@@ -28,8 +29,8 @@ export function addRemoveCommands(program: Command): void {
   ) => {
     const run = (flags: Options) =>
       changeNode(async (stop) => {
-        await closeFinishedRun();
-        await requireUndoable();
+        await closeFinishedRun(planOf);
+        await requireUndoable(planOf);
         await work({ ...program.opts<Options>(), ...flags }, stop);
       });
     addSubcommand(program, name, about).action((flags: Options) => reportingErrors(() => run(flags)));
@@ -39,15 +40,16 @@ export function addRemoveCommands(program: Command): void {
 }
 
 async function undo({ dryRun, yes, json }: Options, stop: AbortSignal): Promise<void> {
-  const unfinished = unfinishedSteps();
+  const unfinished = unfinishedSteps(planOf);
   const plan = unfinishedText(unfinished);
   if (dryRun) return print(json ? removalPlanAsJson(null, [], unfinished) : plan);
+  const work = (reporter: Reporter) => rollBack(planOf, reporter);
   // The JSON output is that of a removal without steps.
-  if (json) return runWithJsonReport([], rollBack, (reporter, error) => removalAsJson(null, reporter, error));
+  if (json) return runWithJsonReport([], work, (reporter, error) => removalAsJson(null, reporter, error));
   if (!unfinished) return print(plan);
   if (!yes) await confirmPlan(plan, 'Roll it back?', stop);
   const reporter = newReporter();
-  await rollBack(reporter);
+  await work(reporter);
   reporter.line('the interrupted run has been rolled back');
 }
 
@@ -75,7 +77,7 @@ async function prepare({ withoutStorage }: Options): Promise<RemovalContext | un
  */
 async function dryRunPlan(options: Options): Promise<string> {
   const { json } = options;
-  const unfinished = unfinishedSteps();
+  const unfinished = unfinishedSteps(planOf);
   if (unfinished) return json ? removalPlanAsJson(null, [], unfinished) : unfinishedText(unfinished);
   const context = await prepare(options);
   if (!context) return json ? removalPlanAsJson(null, []) : nothingToDo;
@@ -85,11 +87,11 @@ async function dryRunPlan(options: Options): Promise<string> {
 
 async function removeWithProgress(options: Options, stop: AbortSignal): Promise<void> {
   const { yes, withoutStorage } = options;
-  const unfinished = unfinishedSteps();
+  const unfinished = unfinishedSteps(planOf);
   const reporter = newReporter();
   if (unfinished) {
     if (!yes) await confirmPlan(unfinishedText(unfinished), 'Roll it back?', stop);
-    await rollBack(reporter);
+    await rollBack(planOf, reporter);
   }
   const context = await prepare(options);
   if (!context) {
@@ -108,7 +110,7 @@ async function removeWithProgress(options: Options, stop: AbortSignal): Promise<
 async function removeWithJson(options: Options, stop: AbortSignal): Promise<void> {
   let node: string | null = null;
   const work = async (reporter: Reporter) => {
-    await rollBack(reporter);
+    await rollBack(planOf, reporter);
     const context = await prepare(options);
     if (!context) return;
     node = context.node;

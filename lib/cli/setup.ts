@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { planOf } from '../backup/restore/plan';
 import { groupId } from '../cluster/configuration/model';
 import { type Remedy, remedyText } from '../cluster/remedy';
 import { awaitJoin } from '../cluster/state/joining';
@@ -134,7 +135,7 @@ async function perform(options: SetupOptions, stop: AbortSignal): Promise<void> 
 }
 
 function prepareWithProgress(options: SetupOptions): Promise<PreparedSetup | Preliminary> {
-  return whilePlanning((waiting) => prepare(options, warningLog, waiting));
+  return whilePlanning((waiting) => prepare(options, planOf, warningLog, waiting));
 }
 
 async function carryOut(prepared: PreparedSetup, options: SetupOptions, stop: AbortSignal): Promise<void> {

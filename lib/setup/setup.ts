@@ -1,4 +1,3 @@
-import { restorePlan, restoreWarnings } from '../backup/restore/plan';
 import { registeredParameters } from '../cluster/state/group';
 import { takeLock } from '../host/lock';
 import { readHosts } from '../host/names/hosts-file';
@@ -17,13 +16,18 @@ import { type CheckedStep, checkPlan, performUnjournaled, undoSteps } from '../s
 import type { SetupContext, Step } from '../steps/step';
 import { rollbackProblem } from '../steps/used-data';
 import { installXcat, notInstalledReason } from '../xcat/installation';
-import { plan } from './plan';
 import { preflight } from './preflight';
 import type { Preliminary } from './preliminary';
 import { optionsKey } from './read-options';
 import { notInTablesWarning } from './steps/extra-vips';
 
 export { installCommand as installWords } from '../xcat/installation';
+
+/** Returns the steps of a run with these options, and the warnings that precede the set-up's own. A restore has other ones. */
+export type PlanOf = (options: SetupOptions) => {
+  readonly steps: readonly Step[];
+  warnings?(context: SetupContext): string[];
+};
 
 /** A set-up that has passed its checks and has changed nothing yet. */
 export interface PreparedSetup {
@@ -83,8 +87,13 @@ export async function installMissingXcat(
  * Checks everything and returns the plan, without changing anything. Returns a preliminary step instead if one must first make the shared
  * directory available. @throws Refusal with all problems.
  */
-export async function prepare(options: SetupOptions, log: Log, waiting: Waiting): Promise<PreparedSetup | Preliminary> {
-  const earlier = journalHere();
+export async function prepare(
+  options: SetupOptions,
+  planOf: PlanOf,
+  log: Log,
+  waiting: Waiting,
+): Promise<PreparedSetup | Preliminary> {
+  const earlier = journalHere(planOf);
   if (earlier?.unfinished && optionsKey(earlier.options) !== optionsKey(options)) {
     const { restore } = earlier.options;
     const again = restore ? `restore ${restore.path}` : 'without options';
@@ -98,17 +107,18 @@ export async function prepare(options: SetupOptions, log: Log, waiting: Waiting)
   if (context.mode === 'create' && !context.manifest && !isInstalled('rsync')) {
     throw new Refusal(["rsync is not installed, but is needed to copy xCAT's data: install the package rsync"]);
   }
+  const plan = planOf(options);
   const checked = await checkPlan(
-    planOf(options).filter((step) => step.applies?.(context) ?? true),
+    plan.steps.filter((step) => step.applies?.(context) ?? true),
     context,
     (step) => waiting(`planning the step: ${step.name}`),
   );
   const ofSteps = await Promise.all(checked.map(({ step }) => step.warnings?.(context) ?? []));
-  return { context, checked, warnings: [...warningsOf(context), ...ofSteps.flat()] };
-}
-
-function planOf({ restore }: SetupOptions): readonly Step[] {
-  return restore ? restorePlan : plan;
+  return {
+    context,
+    checked,
+    warnings: [...(plan.warnings?.(context) ?? []), ...warningsOf(context), ...ofSteps.flat()],
+  };
 }
 
 /** Whether the shared data would come from an xCAT that defines no nodes, which is correct only at a new site. */
@@ -117,14 +127,14 @@ export function takesEmptyXcat({ inventory }: SetupContext): boolean {
 }
 
 /** This node's journal, if there is one. @throws Refusal when it cannot be read, or has steps that this version does not know. */
-function journalHere(): Journal | undefined {
+function journalHere(planOf: PlanOf): Journal | undefined {
   let journal: Journal | undefined;
   try {
     journal = Journal.read();
   } catch (error) {
     throw new Refusal([messageOf(error)]);
   }
-  if (!journal || !hasFormerSteps(journal)) return journal;
+  if (!journal || !hasFormerSteps(journal, planOf(journal.options).steps)) return journal;
   throw new Refusal(['a set-up by an earlier version of xcatha was interrupted: roll it back with that version']);
 }
 
@@ -132,9 +142,9 @@ function journalHere(): Journal | undefined {
  * Whether the unfinished run has steps that this release can neither resume nor undo. The first release changed the first node's local xCAT
  * before copying the data, partly in steps with the same ids; their memos tell them apart.
  */
-function hasFormerSteps({ entries, mode, options }: Journal): boolean {
+function hasFormerSteps({ entries, mode }: Journal, steps: readonly Step[]): boolean {
   return entries.some(({ step, memo }) => {
-    if (!planOf(options).some(({ id }) => id === step)) return true;
+    if (!steps.some(({ id }) => id === step)) return true;
     if (typeof memo !== 'object' || memo === null) return false;
     if (step === 'vip' || step === 'links') return !('setting' in memo);
     return (step === 'attributes' && 'changed' in memo) || (step === 'database' && mode === 'create' && 'from' in memo);
@@ -144,7 +154,7 @@ function hasFormerSteps({ entries, mode, options }: Journal): boolean {
 function warningsOf(context: SetupContext): string[] {
   const { ownFileSystem, fileSystem, directory, database, options, address, hostname } = context;
   const { origin, unusedNodes } = context;
-  const warnings = options.restore ? restoreWarnings(context) : [];
+  const warnings: string[] = [];
   if (takesEmptyXcat(context)) {
     const advice = 'if your nodes are defined on another host, run xcatha-setup there first';
     warnings.push(`xCAT on ${context.node} has no nodes defined, and its data will become the shared data: ${advice}`);
@@ -177,10 +187,10 @@ function warningsOf(context: SetupContext): string[] {
 }
 
 /** The steps of an interrupted run, in the order in which they are rolled back; undefined where there is no such run. @throws Refusal. */
-export function unfinishedSteps(): string[] | undefined {
-  const journal = journalHere();
+export function unfinishedSteps(planOf: PlanOf): string[] | undefined {
+  const journal = journalHere(planOf);
   if (!journal?.unfinished) return undefined;
-  const begun = planOf(journal.options).filter((step) => journal.entry(step.id));
+  const begun = planOf(journal.options).steps.filter((step) => journal.entry(step.id));
   return begun.map((step) => step.name).reverse();
 }
 
@@ -189,8 +199,8 @@ export function unfinishedSteps(): string[] | undefined {
  * removal may take it away. The last step that counts is "join" on the first node, "register" on the others, and "deactivate" for a
  * restore, whose data a registered group can use from then on. A dry run does this too, since it only records what is already true.
  */
-export async function closeFinishedRun(): Promise<void> {
-  const journal = journalHere();
+export async function closeFinishedRun(planOf: PlanOf): Promise<void> {
+  const journal = journalHere(planOf);
   if (!journal?.unfinished || !journal.isDone(journal.options.restore ? 'deactivate' : 'join')) return;
   if (journal.mode !== 'create' && !journal.entry('register')) return;
   const cib = await savedCib();
@@ -198,18 +208,18 @@ export async function closeFinishedRun(): Promise<void> {
 }
 
 /** @throws Refusal where an interrupted run must not be rolled back. */
-export async function requireUndoable(): Promise<void> {
-  const journal = journalHere();
+export async function requireUndoable(planOf: PlanOf): Promise<void> {
+  const journal = journalHere(planOf);
   const problem = journal?.unfinished ? await rollbackProblem(journal) : undefined;
   if (problem !== undefined) throw new Refusal([problem]);
 }
 
 /** Rolls back an interrupted run. Returns whether there was one. @throws Refusal; SetupFailure. */
-export async function rollBack(reporter: Reporter): Promise<boolean> {
-  const journal = journalHere();
+export async function rollBack(planOf: PlanOf, reporter: Reporter): Promise<boolean> {
+  const journal = journalHere(planOf);
   if (!journal?.unfinished) return false;
-  await requireUndoable();
-  const leftovers = await undoSteps(planOf(journal.options), journal, reporter);
+  await requireUndoable(planOf);
+  const leftovers = await undoSteps(planOf(journal.options).steps, journal, reporter);
   if (leftovers.length > 0) throw new SetupFailure('the rollback is incomplete', leftovers);
   return true;
 }

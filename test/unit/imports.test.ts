@@ -28,6 +28,7 @@ const layers: readonly (readonly string[])[] = [
 ];
 
 /** Imports that still run upward. */
+const upward = ['lib/steps -> lib/setup'];
 
 /** The folders that may use each package. */
 const packages: Readonly<Record<string, readonly string[]>> = {

@@ -1,5 +1,6 @@
 import { readUnit } from '../../cluster/configuration/site-units';
 import { plan } from '../../setup/plan';
+import type { PlanOf } from '../../setup/setup';
 import { needsActivation } from '../../setup/steps/activation';
 import type { StepId } from '../../site/journal';
 import { type SetupContext, type Step, StepPlan } from '../../steps/step';
@@ -49,6 +50,10 @@ export const restorePlan: readonly Step[] = [
   ...plan.flatMap((step) => variants[step.id]?.(step) ?? [step]),
   startGroup,
 ];
+
+/** Chooses between a set-up and a restore. Every command that may meet an interrupted run has to know both. */
+export const planOf: PlanOf = ({ restore }) =>
+  restore ? { steps: restorePlan, warnings: restoreWarnings } : { steps: plan };
 
 /**
  * Corrects the result of the step "database", which checked this node's own server. The restored server has yet to admit the service nodes,

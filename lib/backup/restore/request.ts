@@ -25,6 +25,7 @@ import { existsOnStorage } from '../../steps/copy';
 import { attachedSet } from '../../xcat/attached';
 import { standardPaths } from '../../xcat/layout';
 import type { BackupIndex } from '../format';
+import { planOf } from './plan';
 import { type Restore, type RestoreSource, restoredPaths } from './source';
 
 // A restore is a set-up of the first node whose data comes from a backup. This turns its command line into the options of that set-up.
@@ -41,7 +42,7 @@ export async function restoreOptions(
   try {
     const cluster = await clusterNow();
     // Somebody has started the group on the complete data of a restore that was killed at its end.
-    if (runningProblem(cluster)) await closeFinishedRun();
+    if (runningProblem(cluster)) await closeFinishedRun(planOf);
     const completed = await completeOptions(given, await otherOptions(source, given, cluster));
     show(completed);
     const options = readOptions(completed.texts);

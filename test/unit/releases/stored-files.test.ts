@@ -3,6 +3,7 @@ import { type Test, test } from 'tap';
 import { agent as services } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
 import { agent as vip } from '../../../agents/xcat-vip';
+import { planOf } from '../../../lib/backup/restore/plan';
 import { registeredParameters } from '../../../lib/cluster/state/group';
 import { cleanUpAfterCrash } from '../../../lib/daemons/boot-cleanup';
 import { changedSinceSaved, restoreOriginalFiles } from '../../../lib/host/files/original-files';
@@ -134,7 +135,7 @@ for (const release of releases) {
     const node = machine(t, { files: { ...ownFiles, ...sharedFiles, [journalFile]: journal }, ...software });
     // That release did the steps of the first node in another order, on the node's own tables.
     const isRefused = release === '3e3a6b7';
-    const rollback = rollBack(recordingReporter());
+    const rollback = rollBack(planOf, recordingReporter());
     if (isRefused) await t.rejects(rollback, /earlier version.*with that version/);
     else t.equal(await rollback, true);
     t.equal(node.files()[journalFile], isRefused ? journal : undefined);
@@ -152,7 +153,7 @@ test('3e3a6b7 skips the address and the host name where the node has them: its l
     await t.test(step, async (t) => {
       const text = JSON.stringify({ ...journal, entries: [{ step, state: 'done', memo }] });
       const node = machine(t, { files: { [journalFile]: text } });
-      await t.rejects(rollBack(recordingReporter()), Refusal);
+      await t.rejects(rollBack(planOf, recordingReporter()), Refusal);
       t.equal(node.files()[journalFile], text);
     });
   }

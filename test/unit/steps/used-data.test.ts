@@ -1,7 +1,7 @@
 import fs from 'node:fs';
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-shareddata';
-import { restorePlan } from '../../../lib/backup/restore/plan';
+import { planOf, restorePlan } from '../../../lib/backup/restore/plan';
 import { running } from '../../../lib/services/running';
 import { rollBack } from '../../../lib/setup/setup';
 import { Journal, type StepId } from '../../../lib/site/journal';
@@ -74,7 +74,7 @@ for (const [what, state] of Object.entries(used)) {
   test(`a rollback is refused, and changes nothing, where ${what}`, async (t) => {
     const node = interrupted(t, state);
     const before = node.files();
-    await t.rejects(rollBack(recordingReporter()), Refusal);
+    await t.rejects(rollBack(planOf, recordingReporter()), Refusal);
     t.strictSame(node.files(), before);
   });
 }
@@ -89,7 +89,7 @@ const unused: Readonly<Record<string, Interruption>> = {
 for (const [what, state] of Object.entries(unused)) {
   test(`a rollback removes the files, and the manifest first, where ${what}`, async (t) => {
     const node = interrupted(t, state);
-    t.equal(await rollBack(recordingReporter()), true);
+    t.equal(await rollBack(planOf, recordingReporter()), true);
     const removals = node.changes().filter((change) => /^(re)?move .*(manifest.json|etc\/xcat)$/.test(change));
     t.match(removals, [`remove ${manifestFile}`, 'move /shared/etc/xcat']);
     t.notOk(node.files()[table]);
@@ -99,7 +99,7 @@ for (const [what, state] of Object.entries(unused)) {
 test("a rollback keeps the files aside once the run's own xCAT has had them", async (t) => {
   const copies = async (t: Test, owner: object) => {
     const node = interrupted(t, { owner: { ...owner, bySetup: true } });
-    await rollBack(recordingReporter());
+    await rollBack(planOf, recordingReporter());
     return Object.keys(node.files()).filter((path) => path.endsWith('/site.sqlite'));
   };
   await t.test('attached', async (t) =>
@@ -110,7 +110,7 @@ test("a rollback keeps the files aside once the run's own xCAT has had them", as
 
 test("a rollback leaves the files that another node's restore has put there since", async (t) => {
   const node = interrupted(t, { owner: { ...claim, node: 'mn2', bySetup: true }, manifest: { unfinishedOn: 'mn2' } });
-  await rollBack(recordingReporter());
+  await rollBack(planOf, recordingReporter());
   t.hasProps(node.files(), [table, manifestFile]);
 });
 
@@ -131,11 +131,11 @@ test('a continued run that fails does not roll back used data, although it has c
   const context = sampleContext(journalFile, { journal: Journal.read() as Journal });
   const run = performSteps(checked, context, recordingReporter(), new AbortController().signal);
   await t.rejects(run, /xcatd does not answer; not rolled back: .* run xcatha-setup restore \/backups\/one to finish/);
-  await t.rejects(rollBack(recordingReporter()), Refusal);
+  await t.rejects(rollBack(planOf, recordingReporter()), Refusal);
   t.equal(node.files()[table], 'work');
 
   fs.rmSync('/shared', { recursive: true });
-  t.equal(await rollBack(recordingReporter()), true, 'once the data has been moved away, it is rolled back');
+  t.equal(await rollBack(planOf, recordingReporter()), true, 'once the data has been moved away, it is rolled back');
 });
 
 test('a continued restore does not load its tables over used data', async (t) => {
@@ -152,8 +152,8 @@ test("the claim of the set-up's agent permits a rollback, and that of Pacemaker'
   const parameters = { directory: '/shared', links: '/etc/xcat' };
   await node.run(agent, 'start', parameters);
   await node.run(agent, 'stop', parameters);
-  await t.rejects(rollBack(recordingReporter()), Refusal);
+  await t.rejects(rollBack(planOf, recordingReporter()), Refusal);
   await onTrial(agent, 'start', parameters);
   await onTrial(agent, 'stop', parameters);
-  t.equal(await rollBack(recordingReporter()), true);
+  t.equal(await rollBack(planOf, recordingReporter()), true);
 });
