@@ -1,5 +1,5 @@
-import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { ensureDirSync, removeSync } from 'fs-extra';
 import { serverDumps } from '../database/server-dumps';
 import { snapshotTables } from '../database/sqlite/snapshot';
 import { pack } from '../host/files/archive';
@@ -135,7 +135,7 @@ async function saveDatabase(saving: BackupJob): Promise<void> {
     return;
   }
   const top = join(target, 'tables');
-  mkdirSync(top + configurationDirectory, { recursive: true });
+  ensureDirSync(top + configurationDirectory);
   const { copied, restless } = await snapshotTables(
     directory + configurationDirectory,
     top + configurationDirectory,
@@ -145,7 +145,7 @@ async function saveDatabase(saving: BackupJob): Promise<void> {
     warn(`${restless.join(', ')} kept changing, and may be a moment older than the other tables`);
   const paths = copied.map((name) => join(configurationDirectory, name));
   await pack(join(target, 'sqlite.tar'), { top, paths }, stop);
-  rmSync(top, { recursive: true });
+  removeSync(top);
 }
 
 /**

@@ -1,5 +1,6 @@
-import { existsSync, mkdirSync, readdirSync, realpathSync, renameSync, rmSync, statSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, realpathSync, renameSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
+import { ensureDirSync, removeSync } from 'fs-extra';
 import { syncDirectory } from '../host/files/atomic-file';
 import { isBelow } from '../host/files/paths';
 import { type Mount, mountOf, readMounts } from '../host/storage/mounts';
@@ -53,7 +54,7 @@ function partialPrefix(set: string): string {
 export function beginBackup(destination: string, set: string): string {
   const partial = join(destination, `${partialPrefix(set)}${crypto.randomUUID().slice(0, 8)}`);
   try {
-    mkdirSync(destination, { recursive: true, mode: 0o700 });
+    ensureDirSync(destination, 0o700);
     for (const name of readdirSync(destination).filter((one) => one.startsWith(partialPrefix(set))))
       discardPartial(join(destination, name));
     mkdirSync(partial, { mode: 0o700 });
@@ -67,7 +68,7 @@ export function beginBackup(destination: string, set: string): string {
 
 /** Deletes an incomplete backup. Errors are ignored, since the next backup tries again. */
 export function discardPartial(partial: string): void {
-  attempt(() => rmSync(partial, { recursive: true, force: true }));
+  attempt(() => removeSync(partial));
 }
 
 /** Flushes a backup to disk and renames it to its final name. @throws Failure as runOk; system errors. */
@@ -91,6 +92,6 @@ export function deleteOldBackups(newest: string, keep: number): void {
     // Rename it first, so that a partly deleted backup never has a valid name.
     const aside = join(dirname(path), `${partialPrefix(own.set)}${basename(path)}`);
     renameSync(path, aside);
-    rmSync(aside, { recursive: true });
+    removeSync(aside);
   }
 }

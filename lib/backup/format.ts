@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { writeJsonSync } from 'fs-extra';
 import { sha256 } from '../host/files/archive';
 import { jsonValue, withFields } from '../host/files/json';
 import { textLines } from '../host/files/text-file';
@@ -91,7 +92,7 @@ export async function sealBackup(
   stop: AbortSignal,
 ): Promise<void> {
   const files = readdirSync(directory).sort();
-  writeFileSync(join(directory, indexName), `${JSON.stringify({ format, ...about, files }, null, 2)}\n`);
+  writeJsonSync(join(directory, indexName), { format, ...about, files }, { spaces: 2 });
   let sums = '';
   for (const name of [indexName, ...files]) sums += `${await sha256(join(directory, name), stop)}  ${name}\n`;
   writeFileSync(join(directory, sumsName), sums);

@@ -1,5 +1,6 @@
-import { lstatSync, mkdirSync, readdirSync, readlinkSync, renameSync, rmSync, type Stats, statSync } from 'node:fs';
+import { lstatSync, readdirSync, readlinkSync, renameSync, rmSync, type Stats, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { ensureDirSync, removeSync } from 'fs-extra';
 import { archiveMs, sha256 } from '../../host/files/archive';
 import { findPaths } from '../../host/files/find';
 import { isSkipped } from '../../host/files/path-lookup';
@@ -63,7 +64,7 @@ export async function installFiles(
   stop: AbortSignal,
 ): Promise<void> {
   for (const path of replaced) {
-    mkdirSync(dirname(copies + path), { recursive: true, mode: 0o700 });
+    ensureDirSync(dirname(copies + path), 0o700);
     await copy(path, copies + path, '--archive', stop);
   }
   if (replaced.length > 0) await flushStorage(copies);
@@ -85,12 +86,12 @@ export async function rollBackFiles(
 ): Promise<string[]> {
   const modified: string[] = [];
   const isModified = async (path: string) => {
-    rmSync(temporaryName(path), { recursive: true, force: true });
+    removeSync(temporaryName(path));
     const found = (await findPaths([path], { tests: ['-newermt', since] })).length > 0;
     if (found) modified.push(path);
     return found;
   };
-  for (const path of created) if (!(await isModified(path))) rmSync(path, { recursive: true, force: true });
+  for (const path of created) if (!(await isModified(path))) removeSync(path);
   for (const path of replaced) {
     rmSync(temporaryName(copies + path), { force: true });
     if (isThere(copies + path) && !(await isModified(path))) {
@@ -110,7 +111,7 @@ function temporaryName(path: string): string {
 
 async function copy(from: string, to: string, preserve: string, stop?: AbortSignal): Promise<void> {
   const temporary = temporaryName(to);
-  rmSync(temporary, { recursive: true, force: true });
+  removeSync(temporary);
   const flags = ['--recursive', '--no-dereference', '--no-target-directory', preserve];
   await runOk('cp', [...flags, from, temporary], { timeoutMs: archiveMs, stop });
   renameSync(temporary, to);

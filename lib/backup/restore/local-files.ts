@@ -1,5 +1,6 @@
-import { mkdirSync, rmSync, statSync } from 'node:fs';
+import { rmSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { ensureDirSync, removeSync } from 'fs-extra';
 import { killExtraction, unpack } from '../../host/files/archive';
 import { namesIn } from '../../host/files/local-file';
 import { freeName, isThere } from '../../host/files/paths';
@@ -54,7 +55,7 @@ export const localFiles: Step<LocalMemo> = {
     const begun = { copies: copiesPlace(context), since: new Date().toISOString() };
     await note({ ...begun, changes: { created: [], replaced: [], refused: [] } });
     progress('extracting local.tar');
-    mkdirSync(staging, { recursive: true, mode: 0o700 });
+    ensureDirSync(staging, 0o700);
     await unpack(archive, staging, 'names', stop);
     dropRootKeys();
     await disownUnknownUsers(work);
@@ -120,7 +121,7 @@ async function disownUnknownUsers({ context, warn }: StepRun<LocalMemo>): Promis
 
 function removeStaging(): void {
   killExtraction(staging);
-  rmSync(staging, { recursive: true, force: true });
+  removeSync(staging);
 }
 
 function shortList(paths: readonly string[]): string {

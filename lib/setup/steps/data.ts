@@ -1,5 +1,6 @@
-import { existsSync, mkdirSync, renameSync } from 'node:fs';
+import { existsSync, renameSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { ensureDirSync } from 'fs-extra';
 import { syncDirectory } from '../../host/files/atomic-file';
 import { freeName } from '../../host/files/paths';
 import { pauseLoggers, reopenLogs, resumeLoggers } from '../../host/programs/loggers';
@@ -433,7 +434,7 @@ export const copyBack: RemovalStep = {
         continue;
       }
       if (copied.placing !== path) {
-        mkdirSync(isFile(source) ? dirname(path) : stagingPath(path), { recursive: true });
+        ensureDirSync(isFile(source) ? dirname(path) : stagingPath(path));
         if (isFile(source)) await copyFile(source, dirname(path), basename(stagingPath(path)), copying);
         else await mirrorTree(source, stagingPath(path), copying);
         await flushStorage(stagingPath(path));
