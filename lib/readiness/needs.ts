@@ -15,7 +15,7 @@ import { catalogue, type ServiceName } from '../services/catalogue';
 import { running } from '../services/running';
 import { tftpPort } from '../services/xcatd/service';
 import { namedInterfaces } from '../site/facts/node-differences';
-import type { Settings } from '../site/facts/settings';
+import { type Settings, virtualAddressesOf } from '../site/facts/settings';
 import { fileOwners, storageFacts } from '../site/facts/shared-directory';
 import { type Versions, versionsHere } from '../site/facts/versions';
 import { databaseContext } from '../site/local-services';
@@ -90,7 +90,7 @@ export async function readNeeds(node: string, deadline: Deadline): Promise<Needs
 export async function publishNeeds(settings: Settings, deadline: Deadline): Promise<Needs> {
   const { database, directory } = settings;
   const accounts = localAccounts();
-  const virtual = [settings, ...settings.extraVips].map(({ ip }) => ip);
+  const virtual = virtualAddressesOf(settings).map(({ ip }) => ip);
   const ifKnown = <T>(part: Promise<T>) => part.catch(() => undefined);
   // A new demand for a test invalidates the cache.
   const key = (await readDemands(deadline)).join();

@@ -43,7 +43,7 @@ import { networkdLinks, resolverObstacle } from './facts/network-managers';
 import { engineHere, inventoryHere } from './facts/own-xcat';
 import { packagedFileFacts } from './facts/packaged-files';
 import { flushingFacts, missingKeaDdns, namedVariantsInUse, nfsFacts, roleServiceFacts } from './facts/services';
-import { configuredSettings, requestedSettings, type Settings } from './facts/settings';
+import { configuredSettings, requestedSettings, type Settings, virtualAddressesOf } from './facts/settings';
 import { delegationFacts, fileOwners, type StorageFacts, storageFacts } from './facts/shared-directory';
 import { readOwnTable, siteSettings } from './facts/site-table';
 import { toolFacts } from './facts/tools';
@@ -115,7 +115,7 @@ export function siteQuestions(deadline: Deadline, request?: SetupOptions) {
       records,
       clusterAddresses: here ? clusterAddresses(here.cib) : [],
     };
-    return addressingHere({ ...hosts, virtual: [own, ...own.extraVips] }, valueOrSkip(await tables()), deadline);
+    return addressingHere({ ...hosts, virtual: virtualAddressesOf(own) }, valueOrSkip(await tables()), deadline);
   });
 
   return {

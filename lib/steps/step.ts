@@ -206,6 +206,11 @@ export interface RemovalStep {
   run(work: StepIo & { readonly context: RemovalContext }): Promise<void>;
 }
 
+/** All virtual addresses after this run, the main one first. */
+export function plannedAddresses({ address, hostname, extraVips }: SetupContext) {
+  return [{ ...address, hostname }, ...extraVips] as const;
+}
+
 /** Whether this node is the management node now: its services belong to the cluster. */
 export function isActiveHere({ activeOn, node }: SetupContext): boolean {
   return activeOn === node;

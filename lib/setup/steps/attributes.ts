@@ -13,6 +13,7 @@ import { addressingHere, pairHere } from '../../site/facts/host-addresses';
 import { startXcatd } from '../../site/local-services';
 import {
   isActiveHere,
+  plannedAddresses,
   type RemovalContext,
   type RemovalStep,
   type SetupContext,
@@ -148,12 +149,12 @@ function attemptsIn({ journal }: SetupContext): AttributesMemo['attempts'] {
 
 /** @throws Failure `xcat-table`; Error. */
 async function hostReferences(context: SetupContext): Promise<References> {
-  const { address, hostname, extraVips, nodes = context.clusterNodes, records, clusterAddresses } = context;
+  const { extraVips, nodes = context.clusterNodes, records, clusterAddresses } = context;
   const deadline = Deadline.in(lookMs);
   const { networks = [], ...others } = await readServerTables(deadline);
   // The plan is made before the step extra-vips adds these rows.
   const tables = { ...others, networks: [...networks, ...missingNetworks(networks, extraVips)] };
-  const virtual = [{ ...address, hostname }, ...extraVips] as const;
+  const virtual = plannedAddresses(context);
   const addressing = await addressingHere({ virtual, nodes, records, clusterAddresses }, tables, deadline);
   const placement = await readPlacement(context, virtual, deadline, context.mode === 'create' ? nodes : []);
   const ofDhcp = [...wrongInterfaces(tables, placement, addressing.resolved), ...wrongGateways(tables, placement)];

@@ -28,7 +28,15 @@ import type { ServiceInstance } from '../../services/selection';
 import { addressingHere } from '../../site/facts/host-addresses';
 import { readOwnTable } from '../../site/facts/site-table';
 import { existsOnStorage, makeParents, moveTree, removeEmptyParents, removeRecord } from '../../steps/copy';
-import { isActiveHere, type SetupContext, type Step, type StepIo, StepPlan, type StepRun } from '../../steps/step';
+import {
+  isActiveHere,
+  plannedAddresses,
+  type SetupContext,
+  type Step,
+  type StepIo,
+  StepPlan,
+  type StepRun,
+} from '../../steps/step';
 import { attachedSet } from '../../xcat/attached';
 import { type SiteTable, siteOf, unknownSite } from '../../xcat/client';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
@@ -120,8 +128,8 @@ function ownSite(): Promise<SiteTable> {
 }
 
 async function exchangeFor(context: SetupContext, { domain = '' }: SiteTable): Promise<ServerReplacements> {
-  const { address, hostname, extraVips, nodes = context.clusterNodes, records, clusterAddresses } = context;
-  const hosts = { virtual: [{ ...address, hostname }, ...extraVips] as const, nodes, records, clusterAddresses };
+  const { nodes = context.clusterNodes, records, clusterAddresses } = context;
+  const hosts = { virtual: plannedAddresses(context), nodes, records, clusterAddresses };
   return (await addressingHere(hosts, { site: [{ key: 'domain', value: domain }] }, Deadline.in(limitMs))).exchange;
 }
 

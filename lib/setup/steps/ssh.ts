@@ -16,7 +16,14 @@ import {
   sshState,
   uninstallSsh,
 } from '../../services/ssh';
-import { isActiveHere, type RemovalStep, type SetupContext, type Step, StepPlan } from '../../steps/step';
+import {
+  isActiveHere,
+  plannedAddresses,
+  type RemovalStep,
+  type SetupContext,
+  type Step,
+  StepPlan,
+} from '../../steps/step';
 
 const limitMs = 60_000;
 
@@ -80,8 +87,8 @@ async function keysOfSet({ mode, directory, relayed }: SetupContext): Promise<Ho
   return mode === 'create' ? undefined : savedHostKeys(roleStateIn(directory, Deadline.in(limitMs)));
 }
 
-function addressesOf({ address, extraVips }: SetupContext): string[] {
-  return [address, ...extraVips].map(({ ip }) => ip);
+function addressesOf(context: SetupContext): string[] {
+  return plannedAddresses(context).map(({ ip }) => ip);
 }
 
 export const removeSsh: RemovalStep = {

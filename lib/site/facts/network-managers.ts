@@ -3,11 +3,11 @@ import type { HeldAddress } from '../../host/network/addresses';
 import { sameIp } from '../../host/network/ip-address';
 import { resolvConfOverride } from '../../host/network/network-manager';
 import { type NetworkdLink, networkdLink } from '../../host/network/networkd';
-import type { Settings } from './settings';
+import { type Settings, virtualAddressesOf } from './settings';
 
 /** The interfaces of the virtual addresses that systemd-networkd manages. Throws system errors. */
 export function networkdLinks(settings: Settings, held: readonly HeldAddress[]): NetworkdLink[] {
-  const nics = [settings, ...settings.extraVips].flatMap(
+  const nics = virtualAddressesOf(settings).flatMap(
     ({ ip, nic }) => held.find((address) => sameIp(address.ip, ip))?.nic ?? nic ?? [],
   );
   return [...new Set(nics)].flatMap((nic) => networkdLink(nic) ?? []);

@@ -30,6 +30,11 @@ export interface Settings {
   readonly setNameserver: boolean;
 }
 
+/** All virtual addresses, the main one first. */
+export function virtualAddressesOf(settings: Settings): readonly [VirtualAddress, ...VirtualAddress[]] {
+  return [settings, ...settings.extraVips];
+}
+
 /** The settings of the registered group, which an administrator may have changed, or else those of this node's set-up. */
 export function configuredSettings(cib: Cib | undefined): Settings | undefined {
   const registered = cib && registeredParameters(cib);

@@ -3,6 +3,7 @@ import { sameIp } from '../../host/network/ip-address';
 import type { VirtualAddress } from '../../host/network/virtual-address';
 import { sshSocket } from '../../services/ssh';
 import { NotApplicable, valueOrSkip } from '../fact';
+import { virtualAddressesOf } from '../facts/settings';
 import { type Finding, listText, ok, problem, warning } from '../finding';
 import { type Check, check, isActive, requireFinished, settingsOrSkip } from '../site';
 
@@ -57,7 +58,7 @@ export const sshCheck: Check = check(
     const ssh = valueOrSkip(look.ssh);
     if (ssh.state === 'no-sshd') throw new NotApplicable('sshd does not run on this node');
     if (ssh.state === 'masked') throw new NotApplicable(`${sshSocket} is masked`);
-    const addresses = [settings, ...settings.extraVips].map(({ ip }) => ip);
+    const addresses = virtualAddressesOf(settings).map(({ ip }) => ip);
     const ownKeyAt = (ips: readonly string[]) =>
       `when this node is active, ssh to ${listText(ips)} gets its own host key`;
     const setUp = 'run xcatha-setup again, on the active node first';
