@@ -15,6 +15,7 @@ export const otherDistributions: readonly string[] = [
   'lab/debian13',
   'conformance/cluster-debian13',
   'conformance/contract-debian13',
+  'conformance/takeover-debian13',
   'cluster/life-debian13',
   'cluster/records',
   'cluster/pcs-move',

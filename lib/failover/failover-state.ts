@@ -5,8 +5,9 @@ import { Failure } from '../ocf/failure';
 import { queryCib } from '../pacemaker/access';
 import { answersTo } from '../site/fact';
 import { type Cluster, requiredCluster } from '../site/facts/cluster';
-import { findingText } from '../site/finding';
-import { groupObstacles, successors, takeoverObstacle } from '../site/rules/takeover-obstacles';
+import type { Forecast } from '../site/facts/forecast';
+import { findingText, mergeFindings } from '../site/finding';
+import { groupObstacles, successors, takeoverObstacles } from '../site/rules/takeover-obstacles';
 import { type DataFacts, startObstacles } from '../site/rules/unfinished-data';
 import { siteQuestions } from '../site/site';
 import { alreadyThereFailure, classifyMoves, type Moves, requireNoOtherMove } from './constraint';
@@ -50,10 +51,15 @@ export function isAsWanted({ node, situation }: FailoverState, direction: Direct
 }
 
 /**
- * Checks that the cluster can move the group, and returns the possible target nodes.
+ * Checks that the cluster can move the group, and returns the possible target nodes. `forecast` is that of this move.
  * @throws Failure `move-under-way`, `already-there`, `no-quorum`, `group-unmanaged`, `group-stopped`, `node-unfit`, `no-other-node`.
  */
-export function destinations(found: FailoverState, direction: Direction): readonly string[] {
+export function destinations(
+  found: FailoverState,
+  direction: Direction,
+  forecast: Forecast,
+  force = false,
+): readonly string[] {
   requireNoOtherMove(found.others);
   const { node, situation } = found;
   const [obstacle] = found.data ? startObstacles(found, found.data) : groupObstacles(found);
@@ -61,14 +67,16 @@ export function destinations(found: FailoverState, direction: Direction): readon
     const id = groupObstacles(found)[0]?.id ?? 'group-stopped';
     throw new Failure(id satisfies 'no-quorum' | 'group-unmanaged' | 'group-stopped', findingText(obstacle));
   }
+  const obstaclesOf = (name: string) =>
+    takeoverObstacles(found, forecast, name).filter((one) => !(force && one.isOverridable));
   if (direction === 'deactivate') {
-    const { fit, why } = successors(found, node);
+    const { fit, why } = successors(found, node, obstaclesOf);
     if (fit.length > 0) return fit;
     throw new Failure('no-other-node', `no other node can become the management node: ${findingText(why)}`);
   }
-  const why = takeoverObstacle(found, node);
-  if (why !== undefined)
-    throw new Failure('node-unfit', `${node} cannot become the management node: ${findingText(why)}`);
+  const why = obstaclesOf(node);
+  if (why.length > 0)
+    throw new Failure('node-unfit', `${node} cannot become the management node: ${findingText(mergeFindings(...why))}`);
   // crm_resource refuses to move a group to its current node, even if the group is only partly started.
   const places = new Set(situation.resources.flatMap(({ nodes }) => nodes));
   if (places.size === 1 && places.has(node)) throw alreadyThereFailure(node, situation.resources);

@@ -9,6 +9,7 @@ import { Failure } from '../ocf/failure';
 import { clusterAtRest, queryCib } from '../pacemaker/access';
 import { readReadiness } from '../readiness/exchange';
 import { readinessText } from '../readiness/verdict';
+import { forecastMove } from '../site/facts/forecast';
 import { findingText } from '../site/finding';
 import { runStage } from '../steps/runner';
 import {
@@ -60,7 +61,8 @@ export async function planWithPacemaker(
     requireNoOtherMove(opposingMoves(found, direction));
     return { parameters, plan: cleared, currentState: standing, execute: clearLeftovers };
   }
-  const targets = destinations(found, direction);
+  const forecast = await forecastMove(found, direction === 'activate' ? { to: [node] } : { from: node }, deadline);
+  const targets = destinations(found, direction, forecast, force);
   if (!force) await requireRoomForTakeover(found, parameters, deadline);
   const unchecked = force ? [] : await requireServicesOn(targets, found, dryRun, deadline);
   const own: OwnConstraint = { resource: groupId, way: direction === 'activate' ? 'to' : 'from', node };

@@ -42,7 +42,19 @@ export function dropLeftovers(): void {
   for (const file of filesHere()) {
     const writer = /^\..*\.(\d+)$/.exec(file)?.[1];
     if (writer !== undefined && !existsSync(`/proc/${writer}`))
-      rmSync(join(runStateDirectory(), file), { force: true });
+      rmSync(join(runStateDirectory(), file), { force: true, recursive: true });
+  }
+}
+
+/** Runs `work` with a new directory in memory that only root can enter. What a killed process leaves is removed by the next one. */
+export async function withPrivateDirectory<T>(work: (directory: string) => Promise<T>): Promise<T> {
+  dropLeftovers();
+  const directory = join(runStateDirectory(), `.${crypto.randomUUID()}.${process.pid}`);
+  mkdirSync(directory, { recursive: true, mode: 0o700 });
+  try {
+    return await work(directory);
+  } finally {
+    rmSync(directory, { force: true, recursive: true });
   }
 }
 

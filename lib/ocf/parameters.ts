@@ -124,7 +124,7 @@ const expectation: Record<ParameterType, string> = {
 };
 
 /** Parses a boolean as resource agents do: yes, true, 1, ja, on and their opposites, ignoring case. */
-function parseBoolean(text: string): boolean | undefined {
+export function parseBoolean(text: string): boolean | undefined {
   if (/^(yes|true|1|ja|on)$/i.test(text)) return true;
   if (/^(no|false|0|nein|off)$/i.test(text)) return false;
   return undefined;

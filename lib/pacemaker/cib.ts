@@ -90,6 +90,14 @@ export function listedNodes(cib: Cib): XmlElement[] {
   return childrenOf(childOf(cib.configuration, 'nodes'), 'node');
 }
 
+/** The nvpairs of a node's transient and permanent attributes. */
+export function attributesOfNode(cib: Cib, node: string): XmlElement[] {
+  return [...descendants(cib.configuration.parent ?? cib.configuration, 'node_state'), ...listedNodes(cib)]
+    .filter(({ attributes }) => attributes.uname === node)
+    .flatMap((entry) => descendants(entry, 'instance_attributes'))
+    .flatMap((set) => childrenOf(set, 'nvpair'));
+}
+
 /** The names of all nodes that resources could run on. Remote and guest nodes are resources, and seldom listed as nodes. */
 export function allNodes(cib: Cib): string[] {
   const listed = listedNodes(cib).map(({ attributes: { uname = '' } }) => uname);
@@ -136,11 +144,12 @@ export function primitives(cib: Cib): XmlElement[] {
   return descendants(childOf(cib.configuration, 'resources'), 'primitive');
 }
 
-/** Whether a constraint keeps a resource, or the group or clone that it is in, off a node. */
-export function isBannedFrom(cib: Cib, resource: XmlElement, node: string): boolean {
+/** Whether a constraint that names a resource, or the group or clone that it is in, keeps it off a node. */
+export function isBannedFrom(cib: Cib, { attributes: { id }, parent }: XmlElement, node: string): boolean {
+  if (id === undefined) return false;
   const isBan = ({ name, attributes: { rsc, node: where, score } }: XmlElement) =>
-    name === 'rsc_location' && rsc === resource.attributes.id && where === node && score === '-INFINITY';
-  return constraints(cib).some(isBan) || (resource.parent !== undefined && isBannedFrom(cib, resource.parent, node));
+    name === 'rsc_location' && rsc === id && where === node && score === '-INFINITY';
+  return constraints(cib).some(isBan) || (parent !== undefined && isBannedFrom(cib, parent, node));
 }
 
 /** Whether a resource, or the group or clone that it is in, is stopped on purpose. */

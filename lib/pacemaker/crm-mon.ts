@@ -90,6 +90,8 @@ export interface ClusterState {
   readonly nodes: readonly NodeStatus[];
   /** Stopped ones only with --inactive. */
   readonly resources: readonly ResourceStatus[];
+  /** The negative location scores, with rules, tags and patterns evaluated. `id` is that of the constraint or of its rule. */
+  readonly bans: readonly { readonly id: string; readonly resource: string; readonly node: string }[];
   /** Whether the cluster has quorum or ignores its loss. */
   readonly mayAct: boolean;
   /** The DC's release, such as 2.1.5. */
@@ -120,7 +122,12 @@ export async function parseClusterState(text: string): Promise<ClusterState> {
       .flatMap((nodes) => childrenOf(nodes, 'node'))
       .filter(({ attributes: { type = 'member' } }) => type === 'member')
       .map(nodeStatus),
-    resources: descendants(root, 'resource').map(resourceStatus),
+    resources: resourcesIn(root),
+    bans: descendants(root, 'ban').map(({ attributes: { id = '', resource = '', node = '' } }) => ({
+      id,
+      resource,
+      node,
+    })),
     mayAct: dc.with_quorum === 'true' || options['no-quorum-policy'] === 'ignore',
     release: dc.version?.split('-')[0],
     maintenanceMode: isTrue(options['maintenance-mode']),
@@ -132,6 +139,11 @@ export async function parseClusterState(text: string): Promise<ClusterState> {
       .filter(({ count }) => count > 0),
     fencing: fencingEvents(root),
   };
+}
+
+/** crm_simulate writes the same elements. */
+export function resourcesIn(element: XmlElement): ResourceStatus[] {
+  return descendants(element, 'resource').map(resourceStatus);
 }
 
 function nodeStatus({ attributes }: XmlElement): NodeStatus {

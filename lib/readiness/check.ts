@@ -10,7 +10,7 @@ export function verdictQuestions(site: SiteQuestions, deadline: Deadline) {
     /** The last verdicts of the passive nodes. */
     readiness: once(async () => {
       const here = valueIfKnown(await site.cluster());
-      return here ? readReadiness(here, deadline) : [];
+      return here ? readReadiness(here, deadline, site.forecast()) : [];
     }),
   };
 }

@@ -1,16 +1,22 @@
 import { randomUUID } from 'node:crypto';
 import { type Deadline, waitUntil } from '../ocf/deadline';
 import { nodeAttributes, readAttribute, setAttribute } from '../pacemaker/node-attributes';
-import type { Cluster } from '../site/facts/cluster';
+import { type Cluster, passiveNodes } from '../site/facts/cluster';
+import { forecastLoss } from '../site/facts/forecast';
 import { readVerdicts } from './messages';
 import { notReportingFinding, type Published, type Readiness, readinessOf } from './verdict';
 
 /** Enough for a test that is under way to end, and for the timers of both nodes to run once more. */
 const freshMs = 150_000;
 
-/** The readiness of the passive nodes, by their last verdicts. */
-export async function readReadiness(cluster: Cluster, deadline: Deadline): Promise<Readiness[]> {
-  return readinessOf(cluster, await readPublished(deadline), Date.now() / 1000);
+/** The readiness of the passive nodes, by their last verdicts and by what would happen if the active node were lost. */
+export async function readReadiness(
+  cluster: Cluster,
+  deadline: Deadline,
+  loss = forecastLoss(cluster, deadline),
+): Promise<Readiness[]> {
+  const [forecast, published] = await Promise.all([loss, readPublished(deadline)]);
+  return forecast ? readinessOf(cluster, forecast, published, Date.now() / 1000) : [];
 }
 
 /** Asks the passive nodes to test themselves now, and waits for their verdicts, usually less than a minute. @throws Failure as runOk. */
@@ -19,9 +25,9 @@ export async function freshReadiness(cluster: Cluster, deadline: Deadline): Prom
   await setAttribute(nodeAttributes.testDemand, demand, { deadline });
   const before = await readPublished(deadline);
   const isOnline = (node: string) => cluster.situation.nodes.some(({ name, online }) => name === node && online);
-  let awaited = readinessOf(cluster, before, Date.now() / 1000)
-    .map(({ node }) => node)
-    .filter((node) => isOnline(node) && (before.testing.includes(node) || before.verdicts.has(node)));
+  let awaited = passiveNodes(cluster).filter(
+    (node) => isOnline(node) && (before.testing.includes(node) || before.verdicts.has(node)),
+  );
   const haveAllAnswered = async () => {
     const verdicts = await readVerdicts(deadline);
     awaited = awaited.filter((node) => !verdicts.get(node)?.demands.includes(demand));

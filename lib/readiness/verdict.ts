@@ -1,9 +1,8 @@
-import { locationPrefix } from '../cluster/configuration/model';
 import { operations } from '../cluster/state/history';
-import { findConstraint } from '../pacemaker/cib';
-import type { Cluster } from '../site/facts/cluster';
+import { type Cluster, passiveNodes } from '../site/facts/cluster';
+import type { Forecast } from '../site/facts/forecast';
 import { ageText, type Finding, warning } from '../site/finding';
-import { takeoverObstacle } from '../site/rules/takeover-obstacles';
+import { takeoverObstacles } from '../site/rules/takeover-obstacles';
 import { compareTimer } from './comparison/refresh';
 import { staleSeconds, type Verdict } from './messages';
 
@@ -30,18 +29,20 @@ export interface Published {
 }
 
 /** One entry for each node that is meant to take over; none unless the group runs. `now`: seconds since 1970. */
-export function readinessOf(cluster: Cluster, published: Published, now: number): Readiness[] {
-  const { cib, clusterNodes, situation } = cluster;
-  if (situation.activeNode === undefined) return [];
-  return clusterNodes
-    .filter((node) => node !== situation.activeNode && !findConstraint(cib, `${locationPrefix}${node}`))
-    .map((node) => {
-      const tested = readinessByVerdict(cluster, node, published, now);
-      const unfit = takeoverObstacle(cluster, node);
-      if (!unfit) return tested;
-      const found = tested.state === 'not-ready' ? tested.reasons : [];
-      return { ...tested, state: 'not-ready', reasons: [{ ...unfit, id: 'cluster-nodes' }, ...found], remarks: [] };
-    });
+export function readinessOf(cluster: Cluster, forecast: Forecast, published: Published, now: number): Readiness[] {
+  return passiveNodes(cluster).map((node) => {
+    const tested = readinessByVerdict(cluster, node, published, now);
+    const obstacles = takeoverObstacles(cluster, forecast, node);
+    if (obstacles.length === 0) return tested;
+    const unfit = obstacles.map(({ severity, evidence, remedy = '' }) => ({
+      id: 'cluster-nodes',
+      severity,
+      evidence,
+      remedy,
+    }));
+    const found = tested.state === 'not-ready' ? tested.reasons : [];
+    return { ...tested, state: 'not-ready', reasons: [...unfit, ...found], remarks: [] };
+  });
 }
 
 function readinessByVerdict(cluster: Cluster, node: string, { verdicts, testing }: Published, now: number): Readiness {

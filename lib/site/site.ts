@@ -35,8 +35,9 @@ import { localSet as readLocalSet } from '../xcat/records/local-set';
 import { copiedBackFile } from '../xcat/records/manifest';
 import { bootFilePaths, findBootFiles } from '../xcat/references/boot-files';
 import { type Answers, type Fact, fact, NotApplicable, once, requiredValue, valueIfKnown, valueOrSkip } from './fact';
-import { type Cluster, installedRelease, queryCluster } from './facts/cluster';
+import { type Cluster, installedRelease, passiveNodes, queryCluster } from './facts/cluster';
 import { clientsWithoutAccess, databaseAnswer, databaseFilesOutside, databaseMisfit } from './facts/database';
+import { forecastLoss } from './facts/forecast';
 import * as host from './facts/host';
 import { addressingHere, clusterAddresses } from './facts/host-addresses';
 import { networkdLinks, resolverObstacle } from './facts/network-managers';
@@ -57,6 +58,7 @@ import { databaseContext } from './local-services';
 import type { SetupOptions } from './options';
 import { savedProgress } from './removal-progress';
 import { orderOf } from './rules/registration';
+import { type Obstacle, takeoverObstacles } from './rules/takeover-obstacles';
 
 /**
  * `active`: this node is the management node. `passive`: it is set up, and is not the management node. `plain`: it was never set up.
@@ -92,6 +94,11 @@ export function siteQuestions(deadline: Deadline, request?: SetupOptions) {
     const here = valueIfKnown(await cluster());
     const isBarred = here && findConstraint(here.cib, `${locationPrefix}${here.node}`) !== undefined;
     return !request && isBarred && (await role()) === 'plain' ? undefined : registered();
+  });
+  /** What the fence agents and SBD's disks say of the cluster's devices. */
+  const fenceTraits = fact(async () => {
+    const cib = valueIfKnown(await cluster())?.cib;
+    return cib ? inspectDevices(cib) : {};
   });
   const addresses = fact(() => heldAddresses(deadline));
   const storage = fact(async () => storageFacts(settingsOrSkip({ settings: await registered() }).directory, deadline));
@@ -137,10 +144,11 @@ export function siteQuestions(deadline: Deadline, request?: SetupOptions) {
       if (directory === undefined) throw new NotApplicable('there is no data set');
       return delegationFacts(directory, deadline);
     }),
-    /** What the fence agents and SBD's disks say of the cluster's devices. */
-    fenceTraits: fact(async () => {
-      const cib = valueIfKnown(await cluster())?.cib;
-      return cib ? inspectDevices(cib) : {};
+    fenceTraits,
+    /** What would happen if the active node were lost. Undefined if no node is active. */
+    forecast: once(async () => {
+      const here = valueIfKnown(await cluster());
+      return here && forecastLoss(here, deadline, fenceTraits());
     }),
     /** corosync.conf; undefined where there is none. */
     corosync: once(() => readLocalFile(corosyncConf)),
@@ -419,6 +427,14 @@ export function registeredCluster(look: Facts): Cluster {
   const cluster = clusterOrSkip(look);
   if (cluster.situation.resources.length > 0) return cluster;
   throw new NotApplicable('the group g-xcat is not registered');
+}
+
+/** The obstacles to a takeover by the passive nodes that this check reports. */
+export function obstaclesFor(id: string, look: Facts): Obstacle[] {
+  const cluster = clusterOrSkip(look);
+  const { forecast } = look;
+  const all = forecast ? passiveNodes(cluster).flatMap((node) => takeoverObstacles(cluster, forecast, node)) : [];
+  return all.filter((obstacle) => obstacle.id === id);
 }
 
 /** Whether this node is active rather than passive. Skips the check if it is neither, or the group is starting or stopping here. */

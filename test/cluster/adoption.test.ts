@@ -8,7 +8,6 @@ import { type LabNode, secondNetwork } from '../lab';
 import { network } from '../lab/network';
 import { waitFor } from '../lab/processes';
 import { generousMs } from './client';
-import { problemsOf } from './findings';
 import { addOwnResources, liveIn } from './lived-in';
 import { image } from './netboot';
 import { Site } from './site';
@@ -54,7 +53,7 @@ teardown(async () => {
 
 test("a site in production, under its first host's own addresses", async (t) => {
   const words = ['--extra-vip', `${secondNetwork.vip},eth1`, '--share', scheduler.directory, '--unit', scheduler.unit];
-  site = await Site.fresh('adoption', (line) => t.comment(line), { secondNetwork: true, words });
+  site = await Site.fresh('adoption', (line) => t.comment(line), { secondNetwork: true, fencedBy: 'setup', words });
   active = site.lab.node('mn1');
   for (const bridge of [network.bridge, secondNetwork.bridge])
     networks.push(await ComputeNodes.plugIn(site.lab, bridge));
@@ -85,13 +84,15 @@ test('after the set-up', async (t) => {
   t.match(plan, /secondary name servers .* 10\.88\.0\.100/);
   for (const node of site.lab.nodes) await site.setUp(node.name);
   await clusterServes(t);
-  for (const node of site.lab.nodes) t.strictSame(await problemsOf(node), [], `check on ${node.name}`);
+  for (const node of site.lab.nodes) await followGuide(node);
+  await nothingToReport(t);
 });
 
 test('after a move', async (t) => {
   const to = site.other(active);
   await to.run(['xcatha-failover', '--activate'], limit);
   await clusterServes(t, to);
+  await nothingToReport(t);
 });
 
 test('after adding an address', async (t) => {
@@ -128,6 +129,21 @@ test('after the removal', async (t) => {
   await schedulerRuns(t);
   await qemuNodeBoots(t);
 });
+
+/** What the guide leaves to the administrator. A container cannot set the clock, so timedatectl is told that it is synchronised. */
+async function followGuide(node: LabNode): Promise<void> {
+  await node.writeFile('/etc/cron.d/xcatha', '0 3 * * * root /usr/sbin/xcatha-setup backup /var/backups/xcat\n');
+  await node.writeFile('/usr/local/bin/timedatectl', '#!/bin/sh\necho yes\n');
+  await node.run(['chmod', '+x', '/usr/local/bin/timedatectl']);
+  await node.run(['systemctl', '--quiet', 'enable', '--now', 'chrony']);
+}
+
+async function nothingToReport(t: Test): Promise<void> {
+  for (const node of site.lab.nodes) {
+    const { code, stdout } = await node.exec(['xcatha-setup', 'check'], limit);
+    t.equal(code, 0, `check on ${node.name} has no warning`, { stdout });
+  }
+}
 
 async function clusterServes(t: Test, node?: LabNode): Promise<void> {
   active = await site.waitActive(node?.name);

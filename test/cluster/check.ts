@@ -15,11 +15,6 @@ import type { Site, Stories } from './site';
  */
 const notInLab = ['time-synchronised', 'fencing-tie'];
 
-/** Issues xcatd's certificate for the name $1, with the same key and authority. */
-const issueCertificate = `cd /etc/xcat/cert
-  openssl req -new -key server-key.pem -subj "/CN=$1" |
-    openssl x509 -req -days 3650 -set_serial 99 -CA ../ca/ca-cert.pem -CAkey ../ca/private/ca-key.pem -out server-cert.pem`;
-
 /** Before the set-up nothing is a problem. */
 export async function isFresh(t: Test, node: LabNode): Promise<void> {
   t.same(named(await check(node)), ['time-service']);
@@ -53,8 +48,6 @@ async function pairOf(site: Site): Promise<Pair> {
 async function isGreen(t: Test, site: Site): Promise<void> {
   const { active } = await pairOf(site);
   await site.waitServed();
-  t.ok(named(await check(active)).includes('certificates-name'), "xcatd's certificate still names the first host");
-  await active.run(['sh', '-ec', issueCertificate, 'sh', site.lab.vipHostname]);
   for (const node of site.lab.nodes) {
     await node.run(['systemctl', '--quiet', 'enable', '--now', 'chrony']);
     await node.writeFile(

@@ -1,6 +1,7 @@
 import { setTimeout as setFileTimeout, type Test, test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
+import { blockedStories } from './blocked';
 import { checkStories, isFresh } from './check';
 import { generousMs } from './client';
 import { stalledDownload } from './download';
@@ -29,7 +30,7 @@ test('a management node on two hosts', async (t) => {
   active = await site.waitActive();
 });
 
-for (const [title, tell] of Object.entries(checkStories)) test(title, (t) => tell(t, site));
+for (const [title, tell] of Object.entries({ ...checkStories, ...blockedStories })) test(title, (t) => tell(t, site));
 
 test('--deactivate gives it to the other node, --activate takes it back', async (t) => {
   active = await site.waitActive();

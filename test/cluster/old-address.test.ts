@@ -73,6 +73,7 @@ test('the other host serves them under the same address, name and certificate', 
   for (const node of site.lab.nodes) t.same(await problemsOf(node), [], node.name);
   const ids = ['tables-address', 'boot-files', 'certificates-name', 'policy-trust'];
   const results = (await check(active)).filter(({ id }) => ids.includes(id));
+  t.equal(results.find(({ id }) => id === 'certificates-name')?.evidence.includes(', not '), false, 'it has that name');
   t.same(
     results.map((one) => one.state),
     ids.map(() => 'ok'),

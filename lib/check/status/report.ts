@@ -2,7 +2,7 @@ import { isBesideGroup } from '../../cluster/configuration/followers';
 import { type FencingGap, fencingGap } from '../../cluster/fencing/gaps';
 import { remedy } from '../../cluster/remedy';
 import { storageIds } from '../../cluster/state/dependencies';
-import { type MoveConstraint, moveConstraints, retriedResources } from '../../cluster/state/group';
+import { type MoveConstraint, movesInEffect, retriedResources } from '../../cluster/state/group';
 import { failCounts, groupStarts, latest, type OperationRecord, operations } from '../../cluster/state/history';
 import { clusterLog, emptyLog, mergeHistory } from '../../cluster/state/log';
 import { failedText, isInTransition, type NodeStatus } from '../../cluster/state/situation';
@@ -23,6 +23,7 @@ import type { Cluster } from '../../site/facts/cluster';
 import { type Finding, mergeFindings } from '../../site/finding';
 import { unlistedFinding, unlistedNodes } from '../../site/rules/cluster';
 import { type OwnRuns, unfinishedRun } from '../../site/rules/host';
+import { cleanupWithStorage, probeFinding } from '../../site/rules/placement-causes';
 import {
   copyFinding,
   isAvailable,
@@ -31,13 +32,7 @@ import {
   replicationReport,
 } from '../../site/rules/replication';
 import { groupFailures } from '../../site/rules/running';
-import {
-  cleanupWithStorage,
-  groupObstacles,
-  nodeFinding,
-  probeFinding,
-  successors,
-} from '../../site/rules/takeover-obstacles';
+import { nodeFinding, shutdownLockFinding, successors, takeoverObstacles } from '../../site/rules/takeover-obstacles';
 import { startObstacles, unfinishedData } from '../../site/rules/unfinished-data';
 import { isGroupInTransition, isMountedElsewhere, siteQuestions } from '../../site/site';
 import { lastBackupFile } from '../../xcat/records/last-backup';
@@ -90,6 +85,7 @@ export async function statusFacts() {
       corosync,
       fenceTraits,
     },
+    forecast: site.forecast,
     ...verdictQuestions(site, deadline),
     /** What an agent on this node is retrying. */
     retrying: fact(retryUnderWay),
@@ -162,7 +158,7 @@ export function buildStatusReport(found: StatusFacts) {
     nodes: (situation?.nodes ?? []).map((node) => ({ name: node.name, state: nodeState(node) })),
     /** Whether each passive node can take over. */
     readiness: found.readiness,
-    canFailOver: facts !== undefined && state === 'running' && canFailOver(facts, found),
+    canFailOver: state === 'running' && found.readiness.some((one) => one.state === 'ready'),
     members,
     /** The site's own units. */
     units: (facts ? unitStates(facts.cib, facts.situation) : []).map(({ id, name, critical, role, node }) => ({
@@ -203,13 +199,6 @@ export function buildStatusReport(found: StatusFacts) {
       ...(facts ? notesOf(facts, found) : []),
     ],
   };
-}
-
-/** Whether a passive node is ready, and the cluster could move the group there, also if it had to fence first. */
-function canFailOver(cluster: Cluster, found: StatusFacts): boolean {
-  const banned = moveConstraints(cluster.cib).flatMap(({ way, node }) => (way === 'from' ? [node] : []));
-  const hasStandby = found.readiness.some(({ node, state }) => state === 'ready' && !banned.includes(node));
-  return hasStandby && [...groupObstacles(cluster), ...fencingGaps(cluster, found)].length === 0;
 }
 
 /** Whether xcatha-retry.timer clears transient failures. `inactive`: it is not turned off, but does not run on this node. */
@@ -287,20 +276,37 @@ function notesOf(cluster: Cluster, found: StatusFacts): Note[] {
     evidence: 'not all resources are started, after failures',
     remedy: remedy`to let the cluster try again, clear the fail counts: ${cleanup}`,
   };
-  const next = activeNode === undefined ? undefined : successors(cluster, activeNode);
-  const isStuck = next?.fit.length === 0;
-  return [
+  const general = [
     ...startObstacles(cluster, found),
     ...unlistedNodes(cluster, found.corosync ?? '').map(unlistedFinding),
     ...fencingGaps(cluster, found),
+  ];
+  const stuck = whyNoSuccessor(cluster, found, general);
+  const lock = resources.length > 0 ? shutdownLockFinding(cluster.cib) : undefined;
+  return [
+    ...general,
+    ...(lock ? [lock] : []),
     ...unitFindings(cluster),
     ...(hasGivenUp && !unfinishedData(cluster, found) ? [givenUp] : []),
-    ...(next ? [] : cluster.clusterNodes.flatMap((node) => probeFinding(cluster.cib, node) ?? [])),
-    ...moveConstraints(cluster.cib).map((constraint) => moveNote(constraint, cluster)),
-    ...(isStuck ? [{ ...next.why, evidence: `the management node cannot fail over: ${next.why.evidence}` }] : []),
-    ...storageNotes(cluster, isStuck ? next.why : undefined),
+    ...(activeNode !== undefined ? [] : cluster.clusterNodes.flatMap((node) => probeFinding(cluster.cib, node) ?? [])),
+    ...movesInEffect(cluster.cib).map((constraint) => moveNote(constraint, cluster)),
+    ...(stuck ? [stuck] : []),
+    ...storageNotes(cluster, stuck),
     ...cluster.situation.nodes.flatMap((node) => (node.unclean ? (nodeFinding(node.name, node) ?? []) : [])),
   ];
+}
+
+/** Why no node can take over from the active one, apart from what has been `said`. */
+function whyNoSuccessor(cluster: Cluster, { forecast }: StatusFacts, said: readonly Note[]): Finding | undefined {
+  const { activeNode } = cluster.situation;
+  if (activeNode === undefined || !forecast) return undefined;
+  const isNew = ({ evidence }: Finding) => !said.some((note) => note.evidence === evidence);
+  const { fit, why } = successors(cluster, activeNode, (node) =>
+    takeoverObstacles(cluster, forecast, node).filter(isNew),
+  );
+  if (fit.length > 0) return undefined;
+  const verdict = why.severity === 'unknown' ? 'may be unable to fail over' : 'cannot fail over';
+  return { ...why, evidence: `the management node ${verdict}: ${why.evidence}` };
 }
 
 /**

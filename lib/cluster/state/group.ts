@@ -81,6 +81,11 @@ export function moveConstraints(cib: Cib): MoveConstraint[] {
   return moveElements(cib).map(readConstraint);
 }
 
+/** Those whose lifetime has not passed. The others stay in the CIB, without effect. */
+export function movesInEffect(cib: Cib, now = Date.now() / 1000): MoveConstraint[] {
+  return moveConstraints(cib).filter(({ ends }) => ends === undefined || ends >= now);
+}
+
 /** Parses a move constraint. One with a lifetime names its node in a rule, next to the expiry date. */
 function readConstraint(constraint: XmlElement): MoveConstraint {
   const { id = '', rsc: resource = '', node } = constraint.attributes;

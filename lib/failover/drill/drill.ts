@@ -6,8 +6,9 @@ import { Failure, messageOf } from '../../ocf/failure';
 import { roleStateIn } from '../../role-state/role-state';
 import { readSavedSite } from '../../role-state/saved-site';
 import { queryCluster } from '../../site/facts/cluster';
-import { type Finding, findingText, listText } from '../../site/finding';
-import { takeoverObstacle } from '../../site/rules/takeover-obstacles';
+import { forecastMove } from '../../site/facts/forecast';
+import { type Finding, findingText, listText, mergeFindings } from '../../site/finding';
+import { takeoverObstacles } from '../../site/rules/takeover-obstacles';
 import { runStage } from '../../steps/runner';
 import { type SiteTable, unknownSite } from '../../xcat/client';
 import { clearConstraint, clearMove, type OwnConstraint, requestMove, requireOnlyMove } from '../constraint';
@@ -125,15 +126,18 @@ export class Drill {
       const stops = { node: standby, isHere: standby === found.node };
       await waitForRequests({ stops }, this.waitMs, false, (line) => show.say(line));
     }
-    let obstacle: Finding | undefined;
+    let obstacles: Finding[] = [];
     const isFit = async (): Promise<boolean> => {
-      obstacle = takeoverObstacle(await queryCluster({ deadline: Deadline.in(lookMs) }), home);
-      if (obstacle) show.progress(`waiting, because ${obstacle.evidence}`);
-      return obstacle === undefined || stop.aborted;
+      const deadline = Deadline.in(lookMs);
+      const cluster = await queryCluster({ deadline });
+      const forecast = await forecastMove(cluster, { to: [home], isHeld: true }, deadline);
+      obstacles = takeoverObstacles(cluster, forecast, home).filter(({ isOverridable }) => !isOverridable);
+      if (obstacles[0]) show.progress(`waiting, because ${obstacles[0].evidence}`);
+      return obstacles.length === 0 || stop.aborted;
     };
     await waitUntil(isFit, Deadline.in(recoveryMs), 2000);
     if (stop.aborted) throw new Error('interrupted');
-    if (obstacle) throw new Error(findingText(obstacle));
+    if (obstacles.length > 0) throw new Error(findingText(mergeFindings(...obstacles)));
     const back = moveTo(home);
     const before = await clusterSituation();
     await requestMove(back);

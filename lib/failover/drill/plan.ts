@@ -9,6 +9,7 @@ import { freshReadiness, readReadiness } from '../../readiness/exchange';
 import { readinessText } from '../../readiness/verdict';
 import { type ServiceName, serviceNames } from '../../services/catalogue';
 import { roleServices } from '../../services/required/role-services';
+import { forecastMove } from '../../site/facts/forecast';
 import { configuredSettings, type Settings } from '../../site/facts/settings';
 import { findingText, listText, mergeFindings } from '../../site/finding';
 import type { Waiting } from '../../site/reporter';
@@ -49,12 +50,12 @@ export async function planDrill(
   waiting('reading the state of the cluster');
   const before = await readFailoverState(deadline);
   // Fail at once if no move is possible, without waiting for the readiness test.
-  const tested = listText(nodesOf(before).candidates);
+  const tested = listText((await nodesOf(before, force, deadline)).candidates);
   waiting(`waiting for the readiness test of ${tested}, which takes about a minute`);
   const verdicts = await (dryRun || force || isTested ? readReadiness : freshReadiness)(before, deadline);
   waiting('checking the free space and the services in use');
   const found = await readFailoverState(deadline);
-  const { home, candidates } = nodesOf(found);
+  const { home, candidates } = await nodesOf(found, force, deadline);
   const ofCandidates = verdicts.filter(({ node }) => candidates.includes(node));
   const verdict = ofCandidates.find(({ state }) => state === 'ready') ?? ofCandidates[0];
   const standby = verdict?.node ?? candidates[0] ?? '';
@@ -77,12 +78,15 @@ export async function planDrill(
 }
 
 /** Returns the active node and the possible targets. A drill that is run on a passive node targets that node. */
-function nodesOf(found: FailoverState): { readonly home: string; readonly candidates: readonly string[] } {
+async function nodesOf(found: FailoverState, force: boolean | undefined, deadline: Deadline) {
   const home = found.situation.activeNode;
   if (home === undefined) {
     throw new Failure('not-running', `${groupId} is not completely started on one node: see xcatha-setup status`);
   }
-  return { home, candidates: destinations(found, home === found.node ? 'deactivate' : 'activate') };
+  const isHome = home === found.node;
+  const to = isHome ? found.clusterNodes.filter((node) => node !== home) : [found.node];
+  const forecast = await forecastMove(found, { to, isHeld: true }, deadline);
+  return { home, candidates: destinations(found, isHome ? 'deactivate' : 'activate', forecast, force) };
 }
 
 /** @throws Failure `services-unknown`. */

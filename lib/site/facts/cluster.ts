@@ -1,9 +1,10 @@
+import { locationPrefix } from '../../cluster/configuration/model';
 import { clusterSituation, type Situation } from '../../cluster/state/situation';
 import { run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { type ClusterAccess, queryCib, thisNode } from '../../pacemaker/access';
-import { type Cib, clusterNodes } from '../../pacemaker/cib';
+import { type Cib, clusterNodes, findConstraint } from '../../pacemaker/cib';
 import { type Fact, requiredValue } from '../fact';
 import { type Replication, replicationFacts } from './replication';
 
@@ -27,6 +28,12 @@ export async function queryCluster(access: ClusterAccess & { readonly deadline: 
     replicationFacts(cib, access.deadline),
   ]);
   return { cib, node, clusterNodes: clusterNodes(cib), situation, replications };
+}
+
+/** The nodes that are meant to take over. None unless the group runs. */
+export function passiveNodes({ cib, clusterNodes, situation: { activeNode } }: Cluster): string[] {
+  if (activeNode === undefined) return [];
+  return clusterNodes.filter((node) => node !== activeNode && !findConstraint(cib, `${locationPrefix}${node}`));
 }
 
 /** The release of Pacemaker on this node, such as 2.1.5; undefined where none is installed. Needs no running cluster. */

@@ -7,7 +7,7 @@ import { splitAlias } from '../../host/network/interfaces';
 import { prefixLength } from '../../host/network/ip-address';
 import type { VirtualAddress } from '../../host/network/virtual-address';
 import type { AttachMode, Attachment } from '../../host/storage/attachment';
-import { wordsOf } from '../../ocf/parameters';
+import { parseBoolean, wordsOf } from '../../ocf/parameters';
 import type { Cib } from '../../pacemaker/cib';
 import { currentAttachments } from '../../xcat/attached';
 import { configuredAttachments, type DatabaseEngine, standardPaths } from '../../xcat/layout';
@@ -78,7 +78,7 @@ function settingsOf(parameters: ReturnType<typeof parametersFor>): Omit<Settings
       links === undefined ? standardPaths(database) : [...new Set(wordsOf(links))],
       wordsOf(valueAt(shareddata, 'shares')),
     ).map((one) => standing.find((other) => other.path === one.path && other.source === one.source) ?? one),
-    setHostname: valueAt(vip, 'set_hostname') !== 'false',
-    setNameserver: valueAt(vip, 'set_nameserver') !== 'false',
+    setHostname: parseBoolean(valueAt(vip, 'set_hostname') ?? '') ?? true,
+    setNameserver: parseBoolean(valueAt(vip, 'set_nameserver') ?? '') ?? true,
   };
 }

@@ -37,16 +37,16 @@ export const certificateChecks: readonly Check[] = [
     if (soon.some((one) => left(one) < 0)) return problem(`expired: ${soon.map(dayOf).join(', ')}`, advice);
     return warning(`expires: ${soon.map(dayOf).join(', ')}`, advice);
   }),
-  check('certificates-name', "xcatd's certificate is issued for the virtual name", (look) => {
+  check('certificates-name', "xcatd's certificate has a name that xCAT's clients accept", (look) => {
     const server = valueOrSkip(look.certificates).find(({ file }) => file.endsWith('/server-cert.pem'));
     const { hostname } = settingsOrSkip(look);
     if (!server || hostname === undefined) throw new NotApplicable('there is no such certificate, or no virtual name');
     const short = hostname.split('.')[0] ?? hostname;
     if (server.names.some((name) => name.split('.')[0] === short)) return ok(server.names.join(', '));
-    return warning(
-      `it is made out to ${server.names.join(', ')}, not to ${short}`,
-      `this is usual after a set-up, and xCAT's commands and service nodes accept it: do nothing, unless a client of the REST interface rejects the name; then run ${regenerate}`,
-    );
+    return {
+      ...ok(`${server.names.join(', ')}, not ${short}, which xCAT's commands and service nodes accept`),
+      remedy: `only if another client rejects the name: run ${regenerate}`,
+    };
   }),
 ];
 

@@ -8,8 +8,10 @@ import { isSameNode } from '../../pacemaker/fencing/devices';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import type { Cluster } from '../facts/cluster';
 import { type Finding, listText, mergeFindings, ok, problem, warning } from '../finding';
-import { type Check, check, clusterOrSkip } from '../site';
-import { failCountFinding, nodeFinding, probeFinding, quorumFinding } from './takeover-obstacles';
+import { type Check, check, clusterOrSkip, obstaclesFor } from '../site';
+import { probeFinding } from './placement-causes';
+import { quorumFinding } from './survival';
+import { nodeFinding, shutdownLockFinding } from './takeover-obstacles';
 import { startObstacles } from './unfinished-data';
 
 /** Corosync and Pacemaker. */
@@ -56,22 +58,24 @@ export const clusterChecks: readonly Check[] = [
             situation.nodes.find((one) => one.name === name),
           );
     return mergeFindings(
-      ...clusterNodes.map(
-        (name) => stateOf(name) ?? probeFinding(cib, name) ?? failCountFinding(cib, name) ?? ok(name),
-      ),
+      ...clusterNodes.map((name) => stateOf(name) ?? probeFinding(cib, name) ?? ok(name)),
+      ...(unlisted.length > 0 ? [] : obstaclesFor('cluster-nodes', look)),
     );
   }),
   check(
     'cluster-survivor',
     'one node keeps quorum when the other is lost',
     (look) =>
+      obstaclesFor('cluster-survivor', look)[0] ??
       quorumFinding(clusterOrSkip(look).cib, look.corosync ?? '') ??
       quorumDeviceFinding(valueOrSkip(look.clusterUnits)) ??
-      ok('by corosync.conf'),
+      ok(look.forecast?.loss?.votes ? 'by votequorum and corosync.conf' : 'by corosync.conf'),
   ),
-  check('cluster-in-charge', 'the cluster has quorum, and may start and move the group', (look) =>
-    mergeFindings(ok('quorate, and nothing is stopped or unmanaged'), ...startObstacles(clusterOrSkip(look), look)),
-  ),
+  check('cluster-in-charge', 'the cluster has quorum, and may start and move the group', (look) => {
+    const cluster = clusterOrSkip(look);
+    const well = ok('quorate, and nothing is stopped or unmanaged');
+    return mergeFindings(well, ...startObstacles(cluster, look), shutdownLockFinding(cluster.cib));
+  }),
   check('cluster-conflicts', 'no cluster property or resource keeps the group from being registered', (look) => {
     const { cib, clusterNodes } = clusterOrSkip(look);
     if (registeredParameters(cib)) return ok('it is registered');

@@ -12,7 +12,7 @@ import { deviceOf, type Fencing, hasArbiter, levelsFor, readFencing } from '../.
 import { localTimeOf } from '../../pacemaker/time';
 import { NotApplicable, valueIfKnown } from '../fact';
 import { type Finding, listText, mergeFindings, ok, problem, warning } from '../finding';
-import { type Check, check, clusterOrSkip, type Facts } from '../site';
+import { type Check, check, clusterOrSkip, type Facts, obstaclesFor } from '../site';
 import { startupFinding } from './takeover-obstacles';
 
 const risk = 'a node that is cut off may still write to the shared data';
@@ -41,6 +41,7 @@ export const fencingChecks: readonly Check[] = [
       ...gaps.map((gap) =>
         problem(gap.evidence, remedy`a takeover from that node is blocked or unsafe: ${gap.remedy}`),
       ),
+      ...(gaps.length > 0 ? [] : obstaclesFor('fencing-devices', look)),
     );
   }),
   check('fencing-levels', 'behind fence-xcatha, every device is still used, with its own timeouts', (look) => {

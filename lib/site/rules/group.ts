@@ -7,7 +7,7 @@ import {
   shareddata,
 } from '../../cluster/configuration/resources';
 import { joinRemedies, remedy } from '../../cluster/remedy';
-import { bans, moveConstraints, registeredParameters } from '../../cluster/state/group';
+import { bans, movesInEffect, registeredParameters } from '../../cluster/state/group';
 import { filesystemsOf } from '../../cluster/state/storage';
 import { wordsOf } from '../../ocf/parameters';
 import { type Cib, childrenOf, findConstraint, findResource } from '../../pacemaker/cib';
@@ -21,6 +21,7 @@ import {
   clusterOrSkip,
   type Facts,
   isCopiedBack,
+  obstaclesFor,
   registeredCluster,
   settingsOrSkip,
   storageOrSkip,
@@ -109,6 +110,8 @@ export const groupChecks: readonly Check[] = [
   deviceCheck,
   check('group-nodes', 'the group may run on the nodes that are set up, at least two, and on no other', (look) => {
     const { cib, clusterNodes } = registeredCluster(look);
+    const obstacles = obstaclesFor('group-nodes', look);
+    if (obstacles.length > 0) return mergeFindings(...obstacles);
     const joined = storageOrSkip(look).records.map(({ node }) => node);
     const allowed = clusterNodes.filter((node) => !findConstraint(cib, `${locationPrefix}${node}`));
     const strange = allowed.filter((node) => !joined.includes(node));
@@ -125,7 +128,7 @@ export const groupChecks: readonly Check[] = [
     );
   }),
   check('group-constraints', 'no cli-ban or cli-prefer is left over', (look) => {
-    const left = moveConstraints(registeredCluster(look).cib);
+    const left = movesInEffect(registeredCluster(look).cib);
     if (left.length === 0) return ok('no such constraint');
     const ids = left.map(({ id }) => id).join(', ');
     const effect = left.some(({ way }) => way === 'to')

@@ -8,8 +8,8 @@ import { NotApplicable } from '../fact';
 import type { Cluster } from '../facts/cluster';
 import { ok, problem, warning } from '../finding';
 import { type Check, check, isGroupInTransition, registeredCluster, storageOrSkip } from '../site';
+import { cleanupWithStorage } from './placement-causes';
 import { outdatedSurvivor } from './replication';
-import { cleanupWithStorage } from './takeover-obstacles';
 
 /** The resources of the management node, and those of its storage. */
 function neededIds({ cib, situation }: Cluster): string[] {

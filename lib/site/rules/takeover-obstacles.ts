@@ -1,34 +1,93 @@
-import { isAddressId } from '../../cluster/configuration/followers';
 import { cleanupOf, forResources, groupId } from '../../cluster/configuration/model';
-import { groupResources } from '../../cluster/configuration/resources';
-import { joinRemedies, type Remedy, remedy } from '../../cluster/remedy';
-import { storageAndParents, storageIds } from '../../cluster/state/dependencies';
-import { bans, stoppedOnPurpose } from '../../cluster/state/group';
-import { failCounts } from '../../cluster/state/history';
-import { bannedByProbe, essentialIds } from '../../cluster/state/probes';
+import { remedy } from '../../cluster/remedy';
+import { stoppedOnPurpose } from '../../cluster/state/group';
 import type { NodeStatus, ResourceStatus, Situation } from '../../cluster/state/situation';
-import {
-  type Cib,
-  clusterNodes,
-  clusterProperty,
-  fencingState,
-  findResource,
-  isFalse,
-  valuesOf,
-} from '../../pacemaker/cib';
-import { corosyncConf, corosyncValues, keepsQuorumAlone } from '../../pacemaker/corosync';
+import { type Cib, clusterNodes, clusterProperty, fencingState, isFalse, isTrue } from '../../pacemaker/cib';
+import { corosyncValues } from '../../pacemaker/corosync';
+import { type Fact, valueIfKnown } from '../fact';
 import type { Cluster } from '../facts/cluster';
+import type { Forecast, Outcome } from '../facts/forecast';
 import { type Finding, listText, mergeFindings, problem, warning } from '../finding';
 import { copyFinding } from './replication';
+import { fencingFindings, ignoresQuorum, votesFinding } from './survival';
 
-// What the cluster can do with the group. xcatha-failover refuses by these rules, `check` and `status` show them.
+/** Something that keeps a node from taking over. */
+export interface Obstacle extends Finding {
+  /** The check that reports it. */
+  readonly id: string;
+  /** A move that is forced ignores it. */
+  readonly isOverridable?: true;
+}
 
-/** Whether the surviving node keeps quorum. `corosync` is the text of corosync.conf. */
-export function quorumFinding(cib: Cib, corosync: string): Finding | undefined {
-  if (keepsQuorumAlone(corosync) || ignoresQuorum(cib)) return undefined;
-  return problem(
-    'when one node is lost, the other one has no quorum, and stops all resources',
-    `add "two_node: 1" to the quorum section of ${corosyncConf} on both nodes, and restart the cluster`,
+/**
+ * What keeps a node from taking over, in the event that the forecast is for. `status`, `check`, the metrics, the readiness test, a move
+ * and the drill all go by this, and only filter it.
+ */
+export function takeoverObstacles(cluster: Cluster, forecast: Forecast, node: string): Obstacle[] {
+  const state = nodeFinding(
+    node,
+    cluster.situation.nodes.find(({ name }) => name === node),
+  );
+  const general = [
+    ...reportedBy('cluster-in-charge', groupObstacles(cluster)),
+    ...reportedBy('cluster-nodes', [state]),
+  ];
+  if (state) return general;
+  // The scheduler does not know the state of a copy. What it makes of these causes would only repeat them.
+  const known = [...general, ...reportedBy('drbd-replication', [copyFinding(cluster, node)])];
+  const outcome = forecast.outcomeOn(node);
+  const placement = known.length > 0 ? known : placementObstacles(outcome, node);
+  const { loss } = forecast;
+  if (!loss) return placement;
+  const after = placement.length === 0 ? valueIfKnown(outcome)?.resources : undefined;
+  return [
+    ...placement,
+    ...reportedBy('cluster-survivor', [votesFinding(cluster, loss)]),
+    ...fencingFindings(cluster, loss, after).map((finding) => ({ id: 'fencing-devices', ...finding })),
+  ];
+}
+
+function reportedBy(id: string, findings: readonly (Finding | undefined)[]): Obstacle[] {
+  return findings.flatMap((finding) => (finding ? [{ ...finding, id }] : []));
+}
+
+function placementObstacles(outcome: Fact<Outcome>, node: string): Obstacle[] {
+  const id = 'group-nodes';
+  if (!('known' in outcome)) {
+    const evidence = `it is not known whether the cluster would start ${groupId} on ${node}: ${outcome.why}`;
+    const advice =
+      'crm_verify --live-check --verbose shows errors in the configuration; an invalid transition may be a loop of order constraints';
+    return [{ id, severity: 'unknown', evidence, remedy: advice, isOverridable: true }];
+  }
+  const { missing, causes, leavesAgain } = outcome.known;
+  if (missing.length === 0) return [];
+  const unexplained = problem(
+    `the cluster would not run ${listText(missing)} on ${node}`,
+    'crm_simulate --live-check --show-scores shows the scores',
+  );
+  return (causes.length > 0 ? causes : [unexplained]).map((cause) =>
+    leavesAgain
+      ? { id, ...cause, evidence: `it would move away again at once: ${cause.evidence}`, isOverridable: true }
+      : { id, ...cause },
+  );
+}
+
+/** The other nodes that can take over from a node, and why the rest cannot. */
+export function successors(cluster: Cluster, node: string, obstaclesOf: (other: string) => readonly Obstacle[]) {
+  const others = cluster.clusterNodes.filter((name) => name !== node);
+  const alone = problem('the cluster has only this node', 'add a second one');
+  return {
+    fit: others.filter((name) => obstaclesOf(name).length === 0),
+    why: others.length === 0 ? alone : mergeFindings(...others.flatMap(obstaclesOf)),
+  };
+}
+
+/** It does not block the takeover after a failure, or a move. */
+export function shutdownLockFinding(cib: Cib): Finding | undefined {
+  if (!isTrue(clusterProperty(cib, 'shutdown-lock'))) return undefined;
+  return warning(
+    'shutdown-lock=true, so the management node stops and does not move when its node is shut down or rebooted',
+    remedy`move it before each shutdown, or ${{ setProperty: { name: 'shutdown-lock', value: 'false' } }}`,
   );
 }
 
@@ -38,10 +97,6 @@ export function startupFinding(cib: Cib): Finding | undefined {
   return problem('startup-fencing=false, so a node that boots alone assumes that the other nodes are off', {
     setProperty: { name: 'startup-fencing', value: 'true' },
   });
-}
-
-function ignoresQuorum(cib: Cib): boolean {
-  return clusterProperty(cib, 'no-quorum-policy') === 'ignore';
 }
 
 type GroupState = Pick<Cluster, 'cib' | 'situation'>;
@@ -124,74 +179,4 @@ export function nodeFinding(name: string, node: NodeStatus | undefined): Finding
   if (node.standby) return warning(`${name} is in standby`, remedy`when the work is done, ${{ unstandby: name }}`);
   if (!node.maintenance) return undefined;
   return warning(`${name} is in maintenance`, remedy`when the work is done, ${{ endNodeMaintenance: name }}`);
-}
-
-/** Why a node cannot become the active node: its state, a constraint, a probe, a fail count, or its DRBD copy. */
-export function takeoverObstacle(cluster: Cluster, name: string): Finding | undefined {
-  const { cib, situation } = cluster;
-  const state = nodeFinding(
-    name,
-    situation.nodes.find((node) => node.name === name),
-  );
-  const ban = bans(cib, [groupId, ...storageAndParents(cib)]).find(({ node }) => node === name);
-  if (state || !ban)
-    return state ?? probeFinding(cib, name) ?? failCountFinding(cib, name) ?? copyFinding(cluster, name);
-  return problem(
-    `${name} is banned by the constraint ${ban.id}`,
-    remedy`unless that is intended, ${{ deleteConstraint: ban.id }}`,
-  );
-}
-
-/** Whether a node is still banned by a probe that returned "not installed". */
-export function probeFinding(cib: Cib, name: string): Finding | undefined {
-  const ids = bannedByProbe(cib, name, essentialIds(cib));
-  if (ids.length === 0) return undefined;
-  return problem(
-    `${name} cannot take over, because the last probe there found ${listText(ids)} "not installed"`,
-    `install what is missing, then run xcatha-setup on ${name}, which has the cluster probe again`,
-  );
-}
-
-/** Whether a fail count has reached migration-threshold on a node. */
-export function failCountFinding(cib: Cib, name: string): Finding | undefined {
-  const isNeeded = (id: string): boolean => isInGroup(id) || isAddressId(id) || storageIds(cib).includes(id);
-  const reached = failCounts(cib).find(
-    ({ node, resource, count }) => node === name && isNeeded(resource) && hasFailedTooOften(cib, resource, count),
-  );
-  if (!reached) return undefined;
-  const advice = remedy`fix the cause, then ${cleanupWithStorage(cib, [reached.resource])}, or wait for failure-timeout`;
-  return warning(`${name} cannot take over because of the fail count of ${reached.resource}`, advice);
-}
-
-/** The cleanup commands for these resources. Storage resources get their own, because a cleanup of the group does not reach them. */
-export function cleanupWithStorage(cib: Cib, ids: readonly string[]): Remedy {
-  const storage = storageIds(cib).filter((id) => ids.includes(id));
-  const own = ids.filter((id) => !storage.includes(id));
-  return joinRemedies(
-    [...storage.map((cleanup) => ({ cleanup })), ...(own.length > 0 ? [cleanupOf(own)] : [])],
-    ' and ',
-  );
-}
-
-function isInGroup(resource: string): boolean {
-  return groupResources.some(({ name }) => name === resource);
-}
-
-/** A failed start counts as infinitely many failures. */
-function hasFailedTooOften(cib: Cib, resource: string, count: string): boolean {
-  const primitive = findResource(cib, resource);
-  const members = [primitive, primitive?.parent].filter((one) => one !== undefined);
-  const [threshold] = members.flatMap((one) => valuesOf(one, 'meta_attributes')['migration-threshold'] ?? []);
-  const limit = Number(threshold) || Number.POSITIVE_INFINITY;
-  return count === 'INFINITY' || Number(count) >= limit;
-}
-
-/** The other nodes that can become the active node, and why the rest cannot. */
-export function successors(cluster: Cluster, node: string): { readonly fit: readonly string[]; readonly why: Finding } {
-  const others = cluster.clusterNodes.filter((name) => name !== node);
-  const alone = problem('the cluster has only this node', 'add a second one');
-  return {
-    fit: others.filter((name) => !takeoverObstacle(cluster, name)),
-    why: others.length === 0 ? alone : mergeFindings(...others.map((name) => takeoverObstacle(cluster, name))),
-  };
 }

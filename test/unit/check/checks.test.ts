@@ -1,9 +1,10 @@
 import { type Test, test } from 'tap';
 import { exitCodeOf } from '../../../lib/check/inspect';
 import { remedyText } from '../../../lib/cluster/remedy';
+import { valueOrSkip } from '../../../lib/site/fact';
 import type { Severity } from '../../../lib/site/finding';
 import { defects } from './defects';
-import type { Defect } from './defects/edits';
+import { constraint, type Defect, inCib } from './defects/edits';
 import { checked, goodLook, passiveLook, record } from './samples';
 
 /** What does not apply to a management node on SQLite whose directory the cluster does not mount. */
@@ -132,6 +133,7 @@ test('every check is shown to find something', async (t) => {
     'cluster-running',
     'cluster-conflicts',
     'cluster-tuning',
+    'certificates-name',
     'upgrade-unattended',
     'group-registered',
     // In replication.test.ts.
@@ -144,6 +146,24 @@ test('every check is shown to find something', async (t) => {
       .filter((id) => !found.has(id)),
     [],
   );
+});
+
+test('no false alarms', async (t) => {
+  const alarms = async (...given: Parameters<typeof goodLook>) =>
+    idsOf(checked(await goodLook(...given)), 'unknown', 'warning', 'problem');
+  const certificates = valueOrSkip((await goodLook()).certificates).map((one) => ({ ...one, names: ['mn1'] }));
+  t.same(await alarms({ certificates: { known: certificates } }), [], "the certificate has the first host's name");
+  const bans = ['mn1', 'mn2'].map(
+    (node) => `<rsc_location id="${node}-no" rsc-pattern="^lustre" node="${node}" score="-INFINITY"/>`,
+  );
+  t.same(await alarms({}, constraint(bans.join(''))), [], 'a ban of other resources');
+  for (const value of ['no', '0', 'OFF']) {
+    const look = await goodLook(
+      {},
+      inCib('<nvpair name="ip"', `<nvpair id="h" name="set_hostname" value="${value}"/>$&`),
+    );
+    t.equal(look.settings?.setHostname, false, `set_hostname=${value}`);
+  }
 });
 
 test('a watchdog on each node is fencing too, without a device', async (t) => {

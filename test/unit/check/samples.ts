@@ -4,7 +4,9 @@ import { type CheckFacts, inspect } from '../../../lib/check/inspect';
 import { withAdvice } from '../../../lib/cli/check';
 import { buildModel, tuningProperties } from '../../../lib/cluster/configuration/model';
 import { render } from '../../../lib/cluster/configuration/render';
-import { clusterNodes, parseCib } from '../../../lib/pacemaker/cib';
+import { clusterNodes, parseCib, primitives } from '../../../lib/pacemaker/cib';
+import type { Cluster } from '../../../lib/site/facts/cluster';
+import type { Forecast, Loss, Outcome } from '../../../lib/site/facts/forecast';
 import { configuredSettings } from '../../../lib/site/facts/settings';
 import { toolFacts } from '../../../lib/site/facts/tools';
 import type { NodeRecord } from '../../../lib/xcat/records/node-record';
@@ -67,6 +69,19 @@ export async function clusterOf({ cib = same, mon = same }: Edits = {}) {
   return { cib: parsed, node: 'mn2', clusterNodes: clusterNodes(parsed), situation, replications: [] };
 }
 
+/** A scheduler that starts everything, unless `outcome` says otherwise. test/conformance/takeover.ts has the real one. */
+export function moveForecast({ cib }: Cluster, outcome: Partial<Outcome> = {}): Forecast {
+  const started = { group: undefined, role: 'Started', nodes: [], managed: true };
+  const flags = { disabled: false, failed: false, blocked: false, pending: false };
+  const resources = primitives(cib).map(({ attributes: { id = '' } }) => ({ id, ...started, ...flags }));
+  return { outcomeOn: () => ({ known: { missing: [], causes: [], resources, ...outcome } }) };
+}
+
+export function lossForecast(cluster: Cluster, loss: Partial<Loss> = {}, outcome: Partial<Outcome> = {}): Forecast {
+  const node = cluster.situation.activeNode ?? '';
+  return { ...moveForecast(cluster, outcome), loss: { node, votes: undefined, corosync: '', traits: {}, ...loss } };
+}
+
 /** An edit that changes nothing is a mistake of the test. */
 function edited(text: string, edit: (text: string) => string): string {
   const result = edit(text);
@@ -113,6 +128,7 @@ export async function goodLook(changes: Partial<CheckFacts> = {}, edits: Edits =
     now: new Date('2026-11-25'),
     role: 'active',
     cluster: { known: cluster },
+    forecast: lossForecast(cluster, { corosync: changes.corosync ?? '' }),
     corosync: `nodelist {\n${corosync.join('\n')}\n}\nquorum {\ntwo_node: 1\n}\n`,
     settings,
     registered: settings,

@@ -1,10 +1,22 @@
 import { buildStatusReport, type StatusFacts } from '../../../lib/check/status/report';
 import { statusAsMetrics } from '../../../lib/cli/metrics';
 import { emptyLog } from '../../../lib/cluster/state/log';
+import type { Verdict } from '../../../lib/readiness/messages';
+import { readinessOf } from '../../../lib/readiness/verdict';
 import { drbdLook } from '../check/drbd-samples';
+import { clusterOf, lossForecast } from '../check/samples';
 
 const ready = { node: 'mn1', state: 'ready', ageSeconds: 40, reasons: [], remarks: [] } as const;
 const reason = { id: 'services-installed', severity: 'problem', evidence: 'no bind9' } as const;
+
+/** A node that has passed its test, in a cluster in maintenance mode. */
+async function inMaintenance() {
+  const cluster = await clusterOf({
+    mon: (text) => text.replace('maintenance-mode="false"', 'maintenance-mode="true"'),
+  });
+  const verdicts = new Map([['mn1', { at: 960, reasons: [], remarks: [], demands: [] } as unknown as Verdict]]);
+  return readinessOf(cluster, lossForecast(cluster), { verdicts, testing: [] }, 1000);
+}
 
 /** The metrics of a pair on DRBD in several states, collected at second 1000. */
 export async function sampleMetrics() {
@@ -21,11 +33,10 @@ export async function sampleMetrics() {
     });
     return statusAsMetrics({ ...report, since: report.state === 'running' ? 900 : undefined }, new Date(1_000_000));
   };
-  const inMaintenance = (text: string) => text.replace('maintenance-mode="false"', 'maintenance-mode="true"');
   return {
     healthy: await metrics({}),
     notReady: await metrics({ readiness: [{ ...ready, state: 'not-ready', reasons: [reason, reason] }] }),
-    maintenance: await metrics({}, { mon: inMaintenance }),
+    maintenance: await metrics({ readiness: await inMaintenance() }),
     oddName: await metrics({ readiness: [{ ...ready, node: 'a"b\\c\nd' }] }),
     noCluster: await metrics({ cluster: { why: 'the cluster does not answer' }, readiness: [] }),
   };

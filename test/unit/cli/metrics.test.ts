@@ -19,7 +19,7 @@ test('the metrics say what the status says', async (t) => {
       'drbd_in_sync{resource="r0"} 1',
     ],
     notReady: ['status_code 1', 'failover_ready 0', 'standby_problem{node="mn1",check="services-installed"} 1'],
-    maintenance: ['standby_ready{node="mn1"} 1', 'failover_ready 0'],
+    maintenance: ['standby_ready{node="mn1"} 0', 'failover_ready 0'],
     oddName: ['standby_ready{node="a\\"b\\\\c\\nd"} 1'],
     noCluster: ['status_code 2', 'cluster_up 0', 'management_node_up{address="10.88.0.100"} 0', 'failover_ready 0'],
   };

@@ -5,7 +5,8 @@ import { describeStatus, statusAsJson } from '../../../lib/cli/status';
 import type { Terminal } from '../../../lib/cli/terminal';
 import { emptyLog } from '../../../lib/cluster/state/log';
 import { valueOrSkip } from '../../../lib/site/fact';
-import { clusterOf, type Edits, goodLook, recorded } from '../check/samples';
+import { problem } from '../../../lib/site/finding';
+import { clusterOf, type Edits, goodLook, lossForecast, recorded } from '../check/samples';
 import { parseSituation } from '../crm-mon';
 
 const plain: Terminal = { write: () => {}, interactive: false, colour: false, columns: 80 };
@@ -154,17 +155,21 @@ test('exit codes and words of what is not well', async (t) => {
   t.match(describeStatus(lame, plain, now), /\nservices +http +no process \(apache2\)\n/);
 });
 
-test('a constraint on the only other node is a note', async (t) => {
-  const bar = (node: string) => (text: string) =>
-    text.replace(
-      /<constraints\/>|<constraints>/,
-      (open) =>
-        `<constraints><rsc_location id="noway" rsc="g-xcat" node="${node}" score="-INFINITY"/>${open.endsWith('/>') ? '</constraints>' : ''}`,
-    );
-  const barred = await report({}, { cib: bar('mn1') });
-  t.match(notesOf(barred), ['the management node cannot fail over: mn1 is banned by the constraint noway']);
+test('what keeps the only other node from taking over is a note', async (t) => {
+  const causes = [problem('mn1 is banned by the constraint noway', 'delete it')];
+  const barred = await report({ forecast: lossForecast(await clusterOf(), {}, { missing: ['xcat-vip'], causes }) });
+  t.same(notesOf(barred), ['the management node cannot fail over: mn1 is banned by the constraint noway: delete it']);
   t.equal(statusCode(barred), 1);
-  t.same(notesOf(await report({}, { cib: bar('mn2') })), [], 'on the active node it says nothing of a failover');
+  const unknown = await report({ forecast: { outcomeOn: () => ({ why: 'crm_simulate timed out' }) } });
+  t.match(notesOf(unknown), [/^the management node may be unable to fail over: .*timed out/]);
+});
+
+test('shutdown-lock is a note, and a move whose lifetime has passed is none', async (t) => {
+  const lock = (text: string) => text.replace('name="dc-deadtime" value="2s"', 'name="shutdown-lock" value="true"');
+  t.match(notesOf(await report({}, { cib: lock })), [/^shutdown-lock=true, so .* does not move/]);
+  const expired = `<rsc_location id="cli-ban-g-xcat-on-mn1" rsc="g-xcat"><rule id="r" score="-INFINITY">
+    <date_expression id="d" operation="lt" end="2020-01-01 00:00:00 +01:00"/></rule></rsc_location>`;
+  t.same(notesOf(await report({}, { cib: (text) => text.replace('</constraints>', `${expired}$&`) })), []);
 });
 
 test('without a cluster it says so', async (t) => {
@@ -216,7 +221,7 @@ test("a move's own constraint is no leftover while it is under way", async (t) =
   const starting = (text: string) => text.replace(/(id="xcat-db"[^>]*) role="Started"/, '$1 role="Starting"');
   t.same(notesOf(await report({}, { cib, mon: starting })), ['a move to mn1 is under way (cli-prefer-g-xcat)']);
   t.match(notesOf(await report({}, { cib })), [/^cli-prefer-g-xcat is left over: /]);
-  const ends = '<date_expression id="end" operation="lt" end="2026-11-25 05:00:00Z"/>';
+  const ends = '<date_expression id="end" operation="lt" end="2099-11-25 05:00:00Z"/>';
   const timed = (text: string) =>
     cib(text).replace(/(score="INFINITY")\/>(<\/constraints>)/, `$1><rule id="r">${ends}</rule></rsc_location>$2`);
   t.match(notesOf(await report({}, { cib: timed })), [

@@ -4,7 +4,10 @@ import { render } from '../../../lib/cluster/configuration/render';
 import { registeredParameters } from '../../../lib/cluster/state/group';
 import { classifyMoves, noteConstraint } from '../../../lib/failover/constraint';
 import { destinations, type FailoverState, isAsWanted, opposingMoves } from '../../../lib/failover/failover-state';
+import type { Direction } from '../../../lib/failover/plan';
 import { clusterNodes } from '../../../lib/pacemaker/cib';
+import type { Outcome } from '../../../lib/site/facts/forecast';
+import { moveForecast } from '../check/samples';
 import { cib, expected, failureOf, sectionOf, templates, usual } from '../cluster/sources';
 import { parseSituation } from '../crm-mon';
 import { failureFrom } from '../support';
@@ -39,6 +42,10 @@ async function situation(changes: Changes = {}): Promise<FailoverState> {
   };
 }
 
+function targets(found: FailoverState, direction: Direction, outcome: Partial<Outcome> = {}, force = false) {
+  return destinations(found, direction, moveForecast(found, outcome), force);
+}
+
 const location = (id: string, node: string, score: string, rsc = 'g-xcat') =>
   `<rsc_location id="${id}" rsc="${rsc}" node="${node}" score="${score}"/>`;
 
@@ -50,8 +57,8 @@ test('what is as it was asked for is known', async (t) => {
 });
 
 test('the group goes to this node, or to any other that can have it', async (t) => {
-  t.same(destinations(await situation({ node: 'mn2' }), 'activate'), ['mn2']);
-  t.same(destinations(await situation(), 'deactivate'), ['mn2']);
+  t.same(targets(await situation({ node: 'mn2' }), 'activate'), ['mn2']);
+  t.same(targets(await situation(), 'deactivate'), ['mn2']);
 });
 
 test('what keeps the cluster from moving it is told before anything is done', async (t) => {
@@ -66,18 +73,31 @@ test('what keeps the cluster from moving it is told before anything is done', as
     [{ status: unmanaged }, 'deactivate', 'group-unmanaged'],
     [{ status: standby }, 'deactivate', 'no-other-node'],
     [{ status: lone }, 'deactivate', 'no-other-node'],
-    [{ constraints: location('g-xcat-not-on-mn2', 'mn2', '-INFINITY') }, 'deactivate', 'no-other-node'],
     [{ status: standby, node: 'mn2' }, 'activate', 'node-unfit'],
-    [{ constraints: location('g-xcat-not-on-mn2', 'mn2', '-INFINITY'), node: 'mn2' }, 'activate', 'node-unfit'],
   ];
   for (const [changes, direction, id] of cases) {
     const found = await situation(changes);
-    t.equal(await failureOf(() => destinations(found, direction)), id, JSON.stringify(changes));
+    t.equal(await failureOf(() => targets(found, direction)), id, JSON.stringify(changes));
   }
   const found = await situation();
   const root = { name: 'cib', attributes: { 'have-quorum': '0' }, children: [], parent: undefined };
   const cutOff = { ...found, cib: { ...found.cib, configuration: { ...found.cib.configuration, parent: root } } };
-  t.equal(await failureOf(() => destinations(cutOff, 'deactivate')), 'no-quorum');
+  t.equal(await failureOf(() => targets(cutOff, 'deactivate')), 'no-quorum');
+});
+
+test('a move that the scheduler would not complete is refused; with force only if it would start nothing', async (t) => {
+  const [here, there] = [await situation(), await situation({ node: 'mn2' })];
+  const missing = ['xcat-network'];
+  t.match(await failureFrom(() => targets(here, 'deactivate', { missing }, true)), {
+    id: 'no-other-node',
+    message: /would not run xcat-network on mn2: crm_simulate --live-check --show-scores/,
+  });
+  t.equal(await failureOf(() => targets(there, 'activate', { missing }, true)), 'node-unfit');
+  t.equal(await failureOf(() => targets(here, 'deactivate', { missing, leavesAgain: true })), 'no-other-node');
+  t.same(targets(here, 'deactivate', { missing, leavesAgain: true }, true), ['mn2']);
+  const unknown = { outcomeOn: () => ({ why: 'crm_simulate timed out' }) };
+  t.match(await failureFrom(() => destinations(here, 'deactivate', unknown)), { message: /not known .* timed out/ });
+  t.same(destinations(here, 'deactivate', unknown, true), ['mn2']);
 });
 
 test('a group that an interrupted restore has stopped is not to be started', async (t) => {
@@ -85,7 +105,7 @@ test('a group that an interrupted restore has stopped is not to be started', asy
   const refusal = (storage: object) => {
     const look = { cluster: { known: found }, role: 'passive', unfinished: { known: false } };
     const data = { ...look, storage: { known: storage } } as unknown as FailoverState['data'];
-    return failureFrom(() => destinations({ ...found, data }, 'activate'));
+    return failureFrom(() => targets({ ...found, data }, 'activate'));
   };
   const { id, message } = await refusal({ unfinishedOn: 'mn2' });
   t.equal(id, 'group-stopped');
@@ -126,13 +146,13 @@ test('move constraints are found, and nothing else', async (t) => {
 
 test("somebody else's move is left alone, and named", async (t) => {
   const found = await situation({ constraints: withEnd('prefer', 'mn1', '2026-11-25 13:00:00Z'), node: 'mn2' });
-  const { id, message } = await failureFrom(() => destinations(found, 'activate'));
+  const { id, message } = await failureFrom(() => targets(found, 'activate'));
   t.equal(id, 'move-under-way');
   t.equal(
     message,
     'another move of g-xcat to mn1 (cli-prefer-g-xcat) is under way, or was left behind: wait for it, or clear it with crm resource clear g-xcat',
   );
-  t.equal(await failureOf(() => destinations(found, 'deactivate')), 'move-under-way');
+  t.equal(await failureOf(() => targets(found, 'deactivate')), 'move-under-way');
 });
 
 test("where it is as it is wanted, another move to the same place is in nobody's way", async (t) => {
@@ -155,7 +175,7 @@ test('what is over is taken away first: its time has run out, or this node was k
   process.env.HA_RSCTMP = t.testdir({});
   const ran = await situation({ constraints: withEnd('ban', 'mn2', '2026-11-25 11:59:59Z') });
   t.match(ran, { others: [], leftovers: [{ id: 'cli-ban-g-xcat-on-mn2' }] });
-  t.same(destinations(ran, 'deactivate'), ['mn2'], 'it bars no node');
+  t.same(targets(ran, 'deactivate'), ['mn2'], 'it bars no node');
   const killed = withEnd('ban', 'mn1', '2026-11-25 12:50:00Z');
   t.equal((await situation({ constraints: killed })).others.length, 1, 'nobody here has asked');
   noteConstraint({ resource: 'g-xcat', way: 'from', node: 'mn1' }, now - 600);
@@ -171,12 +191,12 @@ test('a node that has the group, though not whole, cannot be asked to have it', 
     text.replace(/(id="xcat-services"[^>]*) role="Started"([^>]*)>\s*<node [^>]*>/, '$1 role="Stopped"$2>');
   const found = await situation({ status: lame });
   t.equal(isAsWanted(found, 'activate'), false);
-  const { id, message } = await failureFrom(() => destinations(found, 'activate'));
+  const { id, message } = await failureFrom(() => targets(found, 'activate'));
   t.equal(id, 'already-there');
   t.match(message, /^mn1 already has g-xcat, but xcat-services is Stopped there: wait .* crm resource cleanup g-xcat/);
-  t.same(destinations(found, 'deactivate'), ['mn2']);
+  t.same(targets(found, 'deactivate'), ['mn2']);
   const failing = (text: string) => text.replace(/(id="xcat-services"[^>]*) failed="false"/, '$1 failed="true"');
   const failed = await situation({ status: failing });
   t.equal(isAsWanted(failed, 'activate'), false);
-  t.match(await failureFrom(() => destinations(failed, 'activate')), { message: /xcat-services has failed there/ });
+  t.match(await failureFrom(() => targets(failed, 'activate')), { message: /xcat-services has failed there/ });
 });

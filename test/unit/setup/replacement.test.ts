@@ -5,7 +5,7 @@ import { parseCib } from '../../../lib/pacemaker/cib';
 import { withoutRemovedNodes } from '../../../lib/site/rules/agreement';
 import { unlistedNodes } from '../../../lib/site/rules/cluster';
 import { noPlaceProblem, withReplacementHost } from '../../../lib/site/rules/drbd-admission';
-import { probeFinding } from '../../../lib/site/rules/takeover-obstacles';
+import { probeFinding } from '../../../lib/site/rules/placement-causes';
 import { printed } from '../support';
 import { record } from './samples';
 

@@ -24,14 +24,4 @@ export const certificatesDefects: readonly Defect[] = [
       },
     }),
   },
-  {
-    id: 'certificates-name',
-    state: 'warning',
-    evidence: /mn1/,
-    look: ({ certificates }) => ({
-      certificates: {
-        known: ('known' in certificates ? certificates.known : []).map((one) => ({ ...one, names: ['mn1'] })),
-      },
-    }),
-  },
 ];

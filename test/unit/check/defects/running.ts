@@ -11,7 +11,6 @@ export const runningDefects: readonly Defect[] = [
     id: 'group-failures',
     state: 'warning',
     evidence: /xcat-vip has failed 3 times on mn1/,
-    also: ['cluster-nodes'],
     edits: inCib(
       '<nvpair id="status-1-.feature-set"',
       '<nvpair id="q" name="fail-count-xcat-vip#monitor_10000" value="3"/><nvpair id="status-1-.feature-set"',

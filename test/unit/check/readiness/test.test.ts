@@ -6,7 +6,7 @@ import { isTestDue } from '../../../../lib/daemons/compare';
 import type { Verdict } from '../../../../lib/readiness/messages';
 import { type Needs, publicPorts, unknownNeeds } from '../../../../lib/readiness/needs';
 import { isVerdictNotDue, type Published, readinessOf } from '../../../../lib/readiness/verdict';
-import { clusterOf, passiveLook } from '../samples';
+import { clusterOf, lossForecast, passiveLook } from '../samples';
 
 const service = { programs: [], users: [], groups: [] };
 const needs: Needs = {
@@ -176,7 +176,7 @@ test('a verdict counts until it is stale, and a missing one is a fault only wher
     node = 'mn2',
   ) => {
     const verdicts = new Map(verdict && [['mn1', { ...good, at: start, activeAt: start, ...verdict }]]);
-    const all = readinessOf({ ...recorded, node }, { verdicts, testing }, start + seconds);
+    const all = readinessOf({ ...recorded, node }, lossForecast(recorded), { verdicts, testing }, start + seconds);
     return all
       .map((one) => [one.node, one.state, one.ageSeconds, ...one.reasons.map(({ id }) => id)].join(' ').trim())
       .join();
@@ -192,7 +192,9 @@ test('a verdict counts until it is stale, and a missing one is a fault only wher
   t.equal(judged(500), 'mn1 untested  nodes-reporting', 'its timer does not run');
   t.equal(judged(500, undefined, []), 'mn1 untested', 'an earlier release');
   const old = { verdicts: new Map([['mn1', { ...good, activeAt: start - 9000 }]]), testing: [] };
-  const excused = [40, 500].flatMap((seconds) => readinessOf(recorded, old, start + seconds).map(isVerdictNotDue));
+  const excused = [40, 500].flatMap((seconds) =>
+    readinessOf(recorded, lossForecast(recorded), old, start + seconds).map(isVerdictNotDue),
+  );
   t.same(excused, [true, false], 'the attribute becomes stale only when the verdict does');
 });
 
@@ -200,7 +202,7 @@ test('a node that has rebooted and is not probed yet is not taken for an earlier
   const cluster = await clusterOf({
     cib: (text) => text.replace(/(<node_state [^>]*uname="mn1"[^>]*>).*?(<\/node_state>)/s, '$1$2'),
   });
-  const [one] = readinessOf(cluster, { verdicts: new Map(), testing: [] }, Date.now() / 1000);
+  const [one] = readinessOf(cluster, lossForecast(cluster), { verdicts: new Map(), testing: [] }, Date.now() / 1000);
   t.match(one, { state: 'untested', remarks: [/first test is due/] });
 });
 
@@ -208,7 +210,7 @@ test('a node that the cluster would not choose is not ready, whatever its test s
   const cluster = await clusterOf({
     mon: (text) => text.replace(/(<node name="mn1"[^>]* standby=)"false"/, '$1"true"'),
   });
-  const [one] = readinessOf(cluster, { verdicts: new Map([['mn1', good]]), testing: [] }, 10);
+  const [one] = readinessOf(cluster, lossForecast(cluster), { verdicts: new Map([['mn1', good]]), testing: [] }, 10);
   t.match(one, { state: 'not-ready', reasons: [{ id: 'cluster-nodes', evidence: 'mn1 is in standby' }] });
 });
 

@@ -5,8 +5,8 @@ import { retriedResources } from '../../../../lib/cluster/state/group';
 import { emptyLog } from '../../../../lib/cluster/state/log';
 import { destinations } from '../../../../lib/failover/failover-state';
 import { requiredCluster } from '../../../../lib/site/facts/cluster';
-import { drbdLook, fenced, type Pair, withConstraint } from '../../check/drbd-samples';
-import { checked } from '../../check/samples';
+import { drbdLook, fenced, type Pair } from '../../check/drbd-samples';
+import { checked, moveForecast } from '../../check/samples';
 
 /** What status, check and xcatha-failover say on a node of that pair. */
 async function answers(pair: Pair) {
@@ -24,7 +24,7 @@ async function answers(pair: Pair) {
   let move: string;
   try {
     const found = { ...cluster, parameters: {}, leftovers: [], others: [] };
-    move = `to ${destinations(found, pair.on ? 'activate' : 'deactivate')}`;
+    move = `to ${destinations(found, pair.on ? 'activate' : 'deactivate', moveForecast(cluster))}`;
   } catch (error) {
     move = String(error);
   }
@@ -112,12 +112,9 @@ test('an active node that has lost its disk is reported, and may hand over', asy
   t.match(result('drbd-replication'), { state: 'problem', evidence: /^DRBD r0 has no disk on mn2/ });
 });
 
-test('a ban or a fail count of the storage keeps a node from taking over', async (t) => {
-  const ban = '<rsc_location id="cli-ban-ms-on-mn1" rsc="ms" role="Master" node="mn1" score="-INFINITY"/>';
-  t.match((await answers({ cib: withConstraint(ban) })).move, /mn1 is banned by the constraint cli-ban-ms-on-mn1/);
+test('a fail count of the storage has its own cleanup', async (t) => {
   const count = '<nvpair id="n" name="fail-count-fs#start_0" value="INFINITY"/>';
-  const { move, result } = await answers({ cib: (text) => text.replace('<nvpair id="score"', `${count}$&`) });
-  t.match(move, /fail count of fs: fix the cause, then \w+ resource cleanup fs,/);
+  const { result } = await answers({ cib: (text) => text.replace('<nvpair id="score"', `${count}$&`) });
   t.match(result('group-failures'), { state: 'warning', advice: /resource cleanup fs$/ });
 });
 

@@ -1,0 +1,82 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { failureText, run } from '../host/programs/run';
+import { withPrivateDirectory } from '../host/run-state';
+import type { Deadline } from '../ocf/deadline';
+import { type Cib, descendants, parseCib, parseXml, type XmlElement } from './cib';
+import { type ResourceStatus, resourcesIn } from './crm-mon';
+
+// Asks Pacemaker's scheduler what it would do, with crm_simulate on a copy of the CIB. The cluster is not touched.
+
+/** A location constraint for a single node. */
+export interface Location {
+  readonly rsc: string;
+  readonly node: string;
+  readonly score: string;
+}
+
+/** How the simulated cluster differs from the real one. */
+export interface Scenario {
+  readonly failedNode?: string | undefined;
+  readonly added?: readonly Location[];
+  readonly removed?: readonly XmlElement[];
+}
+
+/** The cluster after a simulation. */
+export interface Simulated {
+  /** Without the scenario's added constraints. */
+  readonly cib: Cib;
+  readonly resources: readonly ResourceStatus[];
+}
+
+const addedPrefix = 'xcatha-simulated-';
+const mostTransitions = 10;
+const transitionMs = 20_000;
+
+/**
+ * Runs transitions, in which every action succeeds, until one leaves all resources where they were.
+ * @throws Error if crm_simulate fails or the cluster does not settle; Failure `unreadable-xml`; system errors.
+ */
+export function simulate(cib: Cib, scenario: Scenario, deadline: Deadline): Promise<Simulated> {
+  // crm_simulate writes the CIB, which may hold passwords, to a shadow file.
+  return withPrivateDirectory(async (directory) => {
+    const saved = join(directory, 'result.xml');
+    let input = scenarioText(cib, scenario);
+    let previous: string | undefined;
+    for (let count = 0; count < mostTransitions; count++) {
+      const event = count === 0 && scenario.failedNode !== undefined ? [`--node-fail=${scenario.failedNode}`] : [];
+      const args = ['--simulate', '--xml-pipe', '--output-as=xml', `--save-output=${saved}`, ...event];
+      const env = { CIB_shadow_dir: directory };
+      const result = await run('crm_simulate', args, { input, env, deadline, timeoutMs: transitionMs });
+      const errors = [...result.stdout.matchAll(/<error>([^<]*)/g)].map(([, text]) => text).join('\n');
+      if (result.code !== 0) throw new Error(failureText({ ...result, command: 'crm_simulate', stdout: errors }));
+      const [status] = descendants(await parseXml(result.stdout, 'crm_simulate'), 'revised_cluster_status');
+      if (!status) throw new Error('crm_simulate did not report the resulting state');
+      const resources = resourcesIn(status);
+      const placement = resources.map(({ id, role, nodes }) => `${id} ${role} ${nodes}`).sort();
+      input = readFileSync(saved, 'utf8');
+      if (placement.join() === previous) {
+        const own = new RegExp(`<rsc_location id="${addedPrefix}[^>]*/>`, 'g');
+        return { cib: await parseCib(input.replace(own, '')), resources };
+      }
+      previous = placement.join();
+    }
+    throw new Error(`resources still move after ${mostTransitions} simulated transitions`);
+  });
+}
+
+function scenarioText({ configuration }: Cib, { added = [], removed = [] }: Scenario): string {
+  const locations = added.map((location, at) => tag('rsc_location', { id: `${addedPrefix}${at}`, ...location }, ''));
+  const write = (element: XmlElement): string => {
+    const children = element.children.filter((child) => !removed.includes(child)).map(write);
+    const more = element.name === 'constraints' ? locations : [];
+    return tag(element.name, element.attributes, [...children, ...more].join(''));
+  };
+  return write(configuration.parent ?? configuration);
+}
+
+function tag(name: string, attributes: XmlElement['attributes'], content: string): string {
+  const escaped = (value: string) => value.replace(/[<>&"\t\n\r]/g, (character) => `&#${character.charCodeAt(0)};`);
+  const pairs = Object.entries(attributes).map(([key, value]) => ` ${key}="${escaped(value)}"`);
+  return `<${name}${pairs.join('')}>${content}</${name}>`;
+}

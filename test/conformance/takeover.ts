@@ -1,0 +1,250 @@
+import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { setTimeout as setFileTimeout, test } from 'tap';
+import { clusterSituation } from '../../lib/cluster/state/situation';
+import { runStateDirectory } from '../../lib/host/run-state';
+import { Deadline } from '../../lib/ocf/deadline';
+import { attempt } from '../../lib/ocf/failure';
+import { queryCib } from '../../lib/pacemaker/access';
+import { clusterNodes } from '../../lib/pacemaker/cib';
+import { forecastLoss, forecastMove, type Move } from '../../lib/site/facts/forecast';
+import { findingText } from '../../lib/site/finding';
+import { takeoverObstacles } from '../../lib/site/rules/takeover-obstacles';
+import { Random } from '../campaign/random';
+import {
+  all,
+  attribute,
+  cibFile,
+  colocation,
+  constraint,
+  type Edit,
+  extraAddress,
+  failCount,
+  location,
+  moveUntil,
+  onMn2,
+  order,
+  placeOf,
+  property,
+  replace,
+  resources,
+  result,
+  rule,
+  runningCluster,
+  setting,
+  settled,
+  smallMn2,
+} from './takeover-cib';
+
+// The verdict on a takeover, beside the real scheduler. This runs inside a node's image: see in-image.ts.
+setFileTimeout(0);
+
+const pair = runningCluster();
+
+/** What the product says against a node, after a failure or for a move. */
+async function obstacles(text: string, node = 'mn2', move?: Move) {
+  writeFileSync(cibFile, text);
+  const deadline = Deadline.in(600_000);
+  const [cib, situation] = await Promise.all([queryCib({ cibFile }), clusterSituation({ cibFile })]);
+  const cluster = { cib, situation, node: 'mn1', clusterNodes: clusterNodes(cib), replications: [] };
+  const forecast = await (move
+    ? forecastMove(cluster, move, deadline)
+    : forecastLoss(cluster, deadline, Promise.resolve({ known: {} })));
+  if (!forecast) throw new Error('the management node does not run');
+  return takeoverObstacles(cluster, forecast, node);
+}
+
+async function verdict(...given: Parameters<typeof obstacles>): Promise<string> {
+  return (await obstacles(...given)).map((one) => findingText(one, 'pcs')).join('\n') || 'ready';
+}
+
+const ban = (resource: string) => location('ban', resource, '-INFINITY');
+const noPingd = 'attribute="pingd" operation="not_defined"';
+const tag = replace('</constraints>', '$&<tags><tag id="all"><obj_ref id="xcat-network"/></tag></tags>');
+const inSet = (kind: string, more: string, ...ids: string[]) =>
+  constraint(
+    `<${kind} id="set" ${more}><resource_set id="set-1">${ids.map((id) => `<resource_ref id="${id}"/>`).join('')}</resource_set></${kind}>`,
+  );
+const optIn = all(
+  property('symmetric-cluster', 'false'),
+  constraint('<rsc_location id="allowed" rsc-pattern=".*" node="mn1" score="0"/>'),
+  replace(/<rsc_location id="g-xcat-with-network".*?<\/rsc_location>/s, ''),
+);
+
+const blocked: [Edit, RegExp][] = [
+  [ban('g-xcat'), /^mn2 is banned by the constraint ban: unless that is intended, pcs constraint delete ban$/],
+  [ban('xcat-network'), /^mn2 is banned by the constraint ban \(for xcat-network\)/],
+  [ban(extraAddress), /constraint ban \(for xcat-vip-10/],
+  [ban('xcat-unit-slurmctld'), /constraint ban \(for xcat-unit-slurmctld/],
+  [location('some', 'g-xcat', '-20000'), /constraint some:/],
+  [
+    all(rule('net', 'rsc="g-xcat"', noPingd), attribute('mn1', 'pingd', '1')),
+    /constraint net \(by the node attribute pingd\)/,
+  ],
+  [location('role', 'drbd-xcat-clone', '-INFINITY', 'mn2', 'role="Promoted"'), /constraint role \(for drbd-xcat-clone/],
+  [all(tag, ban('all')), /constraint ban \(for all\)/],
+  [rule('pattern', 'rsc-pattern="^xcat-n"', onMn2), /constraint pattern/],
+  [moveUntil('2099-01-01 00:00:00Z'), /constraint cli-ban-g-xcat-on-mn2: pcs resource clear g-xcat$/],
+  [
+    all(property('node-health-strategy', 'migrate-on-red'), attribute('mn2', '#health-disk', 'red')),
+    /^with node-health-strategy=.*#health-disk=red/,
+  ],
+  [smallMn2, /^with placement-strategy=utilization, mn2 lacks/],
+  [optIn, /^with symmetric-cluster=false/],
+  [
+    location('only', 'xcat-network', '0', 'mn1', 'resource-discovery="exclusive"'),
+    /constraint only .*resource-discovery=exclusive/,
+  ],
+  [all(ban('lustre'), colocation('with', 'g-xcat', 'lustre')), /constraint ban \(for lustre; see also with\)/],
+  [all(ban('lustre'), order('after', 'lustre', 'g-xcat')), /constraint ban \(for lustre; see also after\)/],
+  [all(ban('lustre'), inSet('rsc_colocation', 'score="INFINITY"', 'lustre', 'g-xcat')), /for lustre; see also set/],
+  [
+    (cib) =>
+      settled(all(location('there', 'lustre', 'INFINITY'), colocation('apart', 'g-xcat', 'lustre', '-INFINITY'))(cib)),
+    /constraint apart between g-xcat and lustre/,
+  ],
+  [setting('fs-xcat', 'is-managed', 'false'), /^fs-xcat is unmanaged .* pcs resource manage fs-xcat$/],
+  [setting('fs-xcat', 'maintenance', 'true'), /^fs-xcat is in maintenance/],
+  [
+    all(
+      failCount('xcat-db', '2', 'monitor_20000'),
+      failCount('xcat-db', '1', 'monitor_60000'),
+      failCount('xcat-vip', '1'),
+    ),
+    /^[^\n]*fail count of xcat-db: .* cleanup g-xcat,[^\n]*$/,
+  ],
+  [
+    all(failCount('fs-xcat', 'INFINITY'), ban('xcat-vip')),
+    /fail count of fs-xcat: .* cleanup fs-xcat,.*\nmn2 is banned by the constraint ban/,
+  ],
+  [result('xcat-services', 'monitor_0', 5), /the last probe there found xcat-services "not installed"/],
+  [
+    (cib) => settled(all(result('fence-mn1', 'start_0', 1), failCount('fence-mn1', 'INFINITY', 'x_0'))(cib)),
+    /^mn1 cannot be fenced: fence-mn1 has failed/,
+  ],
+  [failCount('fence-mn1', 'INFINITY'), /^mn1 cannot be fenced: fence-mn1 would be stopped on mn2/],
+  [setting('fence-mn1', 'target-role', 'Stopped'), /^mn1 cannot be fenced: fence-mn1 is disabled/],
+  [
+    all(rule('low', 'rsc="fence-mn1"', onMn2, '-5'), setting('fence-mn1', 'resource-stickiness', '100')),
+    /fence-mn1 has a negative score on mn2 by the constraint low:/,
+  ],
+  [ban('fence-xcatha'), /fence-xcatha has a negative score on mn2/],
+  [
+    replace(/(id="ping-mn2"[^>]*value=)"10000"/, '$1"0"'),
+    /fence-xcatha would refuse, because mn2 reaches no --ping address \(10\.0\.0\.254/,
+  ],
+];
+
+const secondLevel = all(
+  replace('</resources>', '<primitive id="pdu" class="stonith" type="fence_apc"/>$&'),
+  replace('</fencing-topology>', '<fencing-level id="second" target="mn1" index="2" devices="pdu"/>$&'),
+);
+
+const harmless: Record<string, Edit> = {
+  nothing: all(),
+  'a ban by pattern of other resources': constraint(
+    '<rsc_location id="p" rsc-pattern="^lustre" node="mn2" score="-INFINITY"/>',
+  ),
+  'a ban of a set of other resources': inSet('rsc_location', 'node="mn2" score="-INFINITY"', 'lustre'),
+  'an expired move': moveUntil('2020-01-01 00:00:00Z'),
+  'a negative score that another one outweighs': location('some', 'g-xcat', '-100'),
+  'a fail count below the threshold': failCount('xcat-db', '2', 'monitor_20000'),
+  'a device that only fences the passive node': setting('fence-mn2', 'target-role', 'Stopped'),
+  'a failed device with another level behind it': all(failCount('fence-mn1', 'INFINITY'), secondLevel),
+  'no fencing': property('stonith-enabled', 'false'),
+};
+
+test('each state that blocks a failover is named', async (t) => {
+  for (const [edit, cause] of blocked) t.match(await verdict(edit(pair)), cause, String(cause));
+});
+
+test('what blocks nothing is no obstacle', async (t) => {
+  for (const [name, edit] of Object.entries(harmless)) t.equal(await verdict(edit(pair)), 'ready', name);
+});
+
+test('a planned move is simulated as that move', async (t) => {
+  const [away, there] = [{ from: 'mn1' }, { to: ['mn2'] }];
+  for (const move of [away, there]) {
+    t.equal(await verdict(failCount('fence-mn1', 'INFINITY')(pair), 'mn2', move), 'ready', 'it needs no fencing');
+    t.match(await verdict(ban('xcat-services')(pair), 'mn2', move), /^mn2 is banned by the constraint ban/);
+  }
+  t.equal(await verdict(moveUntil('2099-01-01')(pair), 'mn2', away), 'ready', 'it clears what earlier moves have left');
+  const preferred = location('home', 'g-xcat', '5000', 'mn1')(pair);
+  t.match(await obstacles(preferred, 'mn2', away), [
+    { evidence: /move away again at once: mn1 is preferred to mn2 by the constraint home/, isOverridable: true },
+  ]);
+  t.equal(await verdict(preferred, 'mn2', { ...there, isHeld: true }), 'ready', 'a drill holds it there');
+});
+
+test('of three nodes, each passive one has its own verdict', async (t) => {
+  const cib = ban('xcat-db')(
+    runningCluster(['mn1', 'mn2', 'mn3']).replace('name="clone-max" value="2"', 'name="clone-max" value="3"'),
+  );
+  t.match(await verdict(cib, 'mn2'), /^mn2 is banned by the constraint ban/);
+  t.equal(await verdict(cib, 'mn3'), 'ready');
+});
+
+test('a simulation that fails is "unknown", and leaves no copy of the CIB', async (t) => {
+  mkdirSync('/usr/local/sbin', { recursive: true });
+  const script = '#!/bin/sh\n/usr/sbin/crm_simulate "$@"\nstat -c "mode %a" "$CIB_shadow_dir" >&2\nexit 1\n';
+  writeFileSync('/usr/local/sbin/crm_simulate', script, { mode: 0o755 });
+  t.teardown(() => rmSync('/usr/local/sbin/crm_simulate'));
+  mkdirSync(`${runStateDirectory()}/.killed.4194305/shadow`, { recursive: true });
+  t.match(await obstacles(pair), [{ severity: 'unknown', evidence: /^it is not known whether .*mode 700/ }]);
+  t.same(readdirSync(runStateDirectory()), []);
+  t.same(readdirSync('/var/lib/pacemaker/cib'), []);
+});
+
+function randomEdit(random: Random, id: string): Edit {
+  const resource = random.pick([...resources, 'g-xcat', 'fs-xcat', 'drbd-xcat-clone', 'lustre', 'lustre']);
+  const score = random.pick(['-INFINITY', '-INFINITY', '-20000', '-100', '50', 'INFINITY']);
+  const primitive = random.pick([...resources, 'fs-xcat', 'drbd-xcat', 'lustre']);
+  const [one = '', other = ''] = random.pick([
+    ['g-xcat', 'lustre'],
+    ['lustre', 'g-xcat'],
+    ['xcat-network', 'lustre'],
+  ]);
+  return random.pick([
+    location(id, resource, score),
+    rule(id, `rsc="${resource}"`, onMn2, score),
+    rule(id, `rsc-pattern="${random.pick(['^lustre', '^xcat-[dn]', '^fs-'])}"`, onMn2, score),
+    all(rule(id, `rsc="${resource}"`, `attribute="${id}" operation="not_defined"`, score), attribute('mn1', id, '1')),
+    location(id, resource, '0', 'mn1', 'resource-discovery="exclusive"'),
+    colocation(id, one, other, score),
+    order(id, other, one),
+    failCount(primitive, random.pick(['1', '2', '3', 'INFINITY']), `monitor_${id.slice(1)}000`),
+    once(
+      all(
+        property('node-health-strategy', random.pick(['migrate-on-red', 'only-green', 'none'])),
+        attribute('mn2', '#health-x', random.pick(['red', 'yellow', 'green'])),
+      ),
+      'node-health-strategy',
+    ),
+    once(setting(random.pick(['fs-xcat', 'drbd-xcat-clone', 'lustre']), 'is-managed', 'false'), 'is-managed'),
+    once(smallMn2, 'placement-strategy'),
+  ]);
+}
+
+/** Skips an edit whose setting the CIB has already. */
+function once(edit: Edit, name: string): Edit {
+  return (cib) => (cib.includes(`name="${name}"`) ? cib : edit(cib));
+}
+
+test('on random states the verdict is "ready" exactly where the scheduler starts everything', async (t) => {
+  const seen = new Set<boolean>();
+  for (let seed = 1; seed <= Number(process.env.STATES ?? 40); seed++) {
+    const random = new Random(`takeover ${seed}`);
+    const edits = Array.from({ length: random.between(1, 4) }, (_, at) => randomEdit(random, `r${at + 1}`));
+    const cib = attempt(() => settled(all(...edits)(pair)));
+    const active = cib && placeOf(cib);
+    if (!active) continue;
+    const passive = active === 'mn1' ? 'mn2' : 'mn1';
+    // Order constraints that form a loop make crm_simulate fail.
+    const after = attempt(() => settled(cib, '--node-fail', active));
+    const takesOver = after !== undefined && placeOf(after) === passive;
+    const said = await verdict(cib, passive);
+    t.equal(said === 'ready', takesOver, `seed ${seed}: ${said}`);
+    if (after !== undefined) t.notMatch(said, /not known whether|would not run/, 'a cause is named');
+    seen.add(takesOver);
+  }
+  t.equal(seen.size, 2, 'both answers occur');
+});
