@@ -1,11 +1,10 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { shareddata } from '../cluster/configuration/resources';
-import { registeredUnits } from '../cluster/state/followers';
 import { isStarted } from '../cluster/state/situation';
 import { provisionFor } from '../database/provisions';
 import { sqliteReaderProblem } from '../database/sqlite-migration';
-import { readDrbdRecord } from '../features/drbd/record';
+import { features } from '../features/features';
 import { takeLock } from '../host/lock';
 import { useSeparateProcessGroups } from '../host/programs/run';
 import { Deadline } from '../ocf/deadline';
@@ -167,23 +166,20 @@ async function whileActive<T>(saving: BackupJob, work: (saving: BackupJob) => Pr
  * then.
  */
 export function optionsOfPair(settings: Settings, record: NodeRecord, cib: Cib | undefined): OptionTexts {
-  const { directory, ip, database, attach, extraVips } = settings;
+  const { directory, ip, database, attach } = settings;
   const { nic, filesystem, tuneCluster } = record;
-  const units = cib ? registeredUnits(cib) : (record.units ?? []);
-  const replication = cib && readDrbdRecord(cib);
-  const drbd = replication && (replication.device ?? filesystem?.device);
+  const ofFeatures: OptionTexts = Object.assign(
+    {},
+    ...features.map((one) => one.optionsOfPair?.(settings, record, cib)),
+  );
   const texts = {
     ...optionTextsOf(recordedOptions(record)),
     // An administrator may have changed the settings in the cluster since the record was written.
-    ...{ directory, nic, ip, database, attach, drbd, tuneCluster },
+    ...{ directory, nic, ip, database, attach, tuneCluster },
     hostname: settings.hostname ?? record.hostname,
     netmask: String(settings.prefix ?? record.prefix),
-    extraVips: extraVips.map((one) =>
-      [one.prefix === undefined ? one.ip : `${one.ip}/${one.prefix}`, one.nic ?? nic, one.hostname ?? []].flat().join(),
-    ),
-    units: units.map(({ name, critical }) => (critical ? `${name}:critical` : name)),
-    drbdAddresses: replication?.hosts.map((host) => `${host.node}=${host.ip}`),
-    device: drbd === undefined ? filesystem?.device : undefined,
+    ...ofFeatures,
+    device: ofFeatures.drbd === undefined ? filesystem?.device : undefined,
     fstype: filesystem?.type,
     mountOptions: filesystem?.options,
   };

@@ -3,7 +3,7 @@ import { findPaths } from '../host/files/find';
 import { isSkipped, realPath } from '../host/files/path-lookup';
 import { isBelow, isThere, linkTarget } from '../host/files/paths';
 import { attempt } from '../ocf/failure';
-import { hostPaths } from '../site/rules/shares';
+import { hostPaths } from '../site/rules/shareable-paths';
 import { parentsOf } from '../steps/copy';
 import { reproducibleFiles } from '../xcat/files/images';
 import { namedFiles } from '../xcat/files/includes';

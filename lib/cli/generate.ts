@@ -1,24 +1,17 @@
 import type { Command } from 'commander';
-import { drbdFileSystem, drbdProblems } from '../cluster/configuration/drbd';
-import { extraVipProblems, readExtraVip } from '../cluster/configuration/extra-vips';
-import { buildModel, type ClusterOptions } from '../cluster/configuration/model';
+import { buildModel } from '../cluster/configuration/model';
 import { type Format, render } from '../cluster/configuration/render';
 import { type GroupOptions, optionProblems } from '../cluster/configuration/resources';
-import { mergeUnits, readUnit } from '../cluster/configuration/site-units';
 import { fileSystemOf, fileSystemProblems, readStorage, type Storage } from '../cluster/configuration/storage';
-import { hasOldRoles, resolveStorage } from '../cluster/state/storage';
-import { readDrbdRecord } from '../features/drbd/record';
-import { drbdClone } from '../features/drbd/resources';
-import { extraVipResources } from '../features/extra-vips/resources';
-import { unitResources } from '../features/units/resources';
+import { resolveStorage } from '../cluster/state/storage';
+import { features } from '../features/features';
 import { trimSlash } from '../host/files/paths';
 import { Failure, messageOf } from '../ocf/failure';
 import { printable } from '../ocf/parameters';
 import { ReturnCode } from '../ocf/return-codes';
 import { queryCib } from '../pacemaker/access';
 import { fenceProblems, flagsOf, optionValues } from '../setup/read-options';
-import { type Options, type OptionTexts, optionTable } from '../site/options';
-import { extrasProblems } from '../site/share-and-unit-options';
+import { type OptionTexts, optionTable } from '../site/options';
 import { addOptions } from './command';
 import { fencingToGenerate } from './generate-fencing';
 import { print } from './terminal';
@@ -62,12 +55,7 @@ export async function generate(texts: OptionTexts): Promise<string> {
     const given = wrong.text ? ` ${printable(wrong.text)}` : '';
     throw badOption(`${flagsOf(wrong.option)}${given}: ${wrong.problem}`);
   }
-  const [problem] = [
-    ...drbdProblems(options),
-    ...fileSystemProblems(options),
-    ...extraVipProblems(options),
-    ...extrasProblems(options),
-  ];
+  const [problem] = [...features.flatMap((feature) => feature.optionProblems(options)), ...fileSystemProblems(options)];
   if (problem) throw badOption(problem);
   const storage = options.after === undefined ? undefined : await storageOf(options.after);
   for (const name of ['notOn', 'prefer', 'ping'] as const) {
@@ -82,19 +70,13 @@ export async function generate(texts: OptionTexts): Promise<string> {
   // Use the same defaults as the set-up.
   const { ip = '', directory = '', attach = 'bind' } = options;
   const shareList = options.shares && [...new Set(options.shares.map(trimSlash))].join(',');
-  const siteUnits = mergeUnits((options.units ?? []).map(readUnit));
   const group: GroupOptions = { ...options, shareList, ip, directory, attach };
-  const filesystem = fileSystemOf(options);
-  const drbd = options.drbd === undefined ? undefined : await onDrbd(options);
+  const ofFeatures = await Promise.all(features.map((feature) => feature.generated?.(options)));
   const surroundings = {
     ...options,
-    further: [
-      ...extraVipResources((options.extraVips ?? []).map(readExtraVip)),
-      ...unitResources(siteUnits),
-      ...(drbd?.further ?? []),
-    ],
+    further: ofFeatures.flatMap((part) => part?.further ?? []),
     storage,
-    filesystem: drbd?.filesystem ?? filesystem,
+    filesystem: ofFeatures.find((part) => part?.filesystem)?.filesystem ?? fileSystemOf(options),
     noFencing: options.fencing === false,
     fences,
     existing,
@@ -107,16 +89,6 @@ async function storageOf(text: string): Promise<Storage> {
   const said = readStorage(text);
   const cib = await queryCib().catch(() => undefined);
   return cib ? resolveStorage(text, cib) : said;
-}
-
-/** Returns the DRBD settings. A running cluster supplies the role names, and the values that a set-up with --drbd recorded. */
-async function onDrbd(options: Options): Promise<Pick<ClusterOptions, 'filesystem' | 'further'>> {
-  const cib = await queryCib().catch(() => undefined);
-  const record = cib && readDrbdRecord(cib);
-  return {
-    filesystem: drbdFileSystem(record?.minor ?? 0, { ...record, ...options }),
-    further: [drbdClone(cib !== undefined && hasOldRoles(cib))],
-  };
 }
 
 function badOption(text: string): Failure {

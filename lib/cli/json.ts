@@ -1,9 +1,9 @@
 import { openSyslog } from '../host/syslog';
 import { messageOf } from '../ocf/failure';
 import type { PreparedSetup } from '../setup/setup';
-import { notJoined, outdatedNodes } from '../setup/steps/register';
 import { Interrupted, SetupFailure } from '../site/refusal';
 import type { Reporter, StepResult } from '../site/reporter';
+import { notJoined, outdatedNodes } from '../steps/membership';
 import { hasWork } from '../steps/runner';
 import { detailOf, type SetupContext } from '../steps/step';
 import { withStepAliases } from './compat';

@@ -5,7 +5,6 @@ import { type Remedy, remedyText } from '../cluster/remedy';
 import { awaitJoin } from '../cluster/state/joining';
 import { completeOptions, takenText } from '../setup/known-options';
 import { hasExposedSecret } from '../setup/pending-options';
-import type { Preliminary } from '../setup/preliminary';
 import { lacksRequired, readOptions } from '../setup/read-options';
 import {
   installMissingXcat,
@@ -15,13 +14,13 @@ import {
   prepare,
   takesEmptyXcat,
 } from '../setup/setup';
-import { notJoined, outdatedText } from '../setup/steps/register';
 import type { OptionTexts, SetupOptions } from '../site/options';
 import { Refusal, XcatMissing } from '../site/refusal';
 import type { Reporter } from '../site/reporter';
 import { remountAdvice } from '../site/rules/mounts';
+import { notJoined, outdatedText } from '../steps/membership';
 import { hasWork, performPlan } from '../steps/runner';
-import { StepPlan } from '../steps/step';
+import { type Preliminary, StepPlan } from '../steps/step';
 import { addBackupCommand } from './backup';
 import { addCheckCommand } from './check';
 import { addOptions, givenTexts, newProgram, runProgram, usageError } from './command';

@@ -4,6 +4,7 @@ import { parametersFor, type ResourceDefinition, resourceDefinitions } from '../
 import { registeredUnits } from '../cluster/state/followers';
 import { registeredParameters } from '../cluster/state/group';
 import { extraVipDefinition, extraVipParameters, registeredExtraVipParameters } from '../features/extra-vips/resources';
+import { startSiteUnits, stopSiteUnits, unitsToChange } from '../features/units/failover';
 import type { Deadline } from '../ocf/deadline';
 import { Failure, messageOf } from '../ocf/failure';
 import { ReturnCode } from '../ocf/return-codes';
@@ -17,7 +18,6 @@ import { readManifest } from '../xcat/records/manifest';
 import { type NodeRecord, nodeRecordFile } from '../xcat/records/node-record';
 import { missingHere, refuseMissing } from './missing-services';
 import type { Direction, FailoverIo, FailoverOptions, FailoverPlan } from './plan';
-import { startSiteUnits, stopSiteUnits, unitsToChange } from './site-units';
 
 /**
  * Plans a failover on a node where Pacemaker is not running: run the agents' start actions in order, or their stop actions in reverse. The
@@ -48,9 +48,9 @@ export async function planWithoutPacemaker(
   const standing = (active: boolean) => `this node is ${active ? '' : 'not '}the management node`;
   const units = await unitsToChange(action, record.units, deadline);
   const go = async (work: FailoverIo) => {
-    if (!activates) await stopSiteUnits(units, work);
+    if (!activates) await stopSiteUnits(units, work.show);
     await actOnAll(action, order, record, work);
-    if (activates) await startSiteUnits(units, work);
+    if (activates) await startSiteUnits(units, work.show);
     return lacking.length > 0 ? `${standing(activates)}, without ${packagesText(lacking)}` : standing(activates);
   };
   const stops = activates ? undefined : { node: record.node ?? 'this node', isHere: true };

@@ -1,10 +1,12 @@
+import { drbd, releaseDrbd, removeDrbd } from '../features/drbd/steps';
+import { extraVips } from '../features/extra-vips/steps';
+import { shares } from '../features/shares/steps';
+import { restoreUnitLinks, units } from '../features/units/steps';
 import type { RemovalStep, Step } from '../steps/step';
 import { deactivate, links, removeLeftovers, vip, vipFree } from './steps/activation';
 import { attributes, readdressXcat } from './steps/attributes';
 import { copyBack, data } from './steps/data';
 import { database } from './steps/database';
-import { drbd, releaseDrbd, removeDrbd } from './steps/drbd';
-import { extraVips } from './steps/extra-vips';
 import { join, leave } from './steps/join';
 import { pendingOptions } from './steps/pending-options';
 import { policy } from './steps/policy';
@@ -13,10 +15,7 @@ import { register, removeGroup } from './steps/register';
 import { admission, formerNodes } from './steps/replacement';
 import { serviceData } from './steps/service-data';
 import { keepServicesRunning, restoreLocalConfig, restoreUnits, services } from './steps/services';
-import { shares } from './steps/shares';
 import { removeSsh, ssh } from './steps/ssh';
-import { restoreUnitLinks } from './steps/unit-links';
-import { units } from './steps/units';
 
 /**
  * The steps that set up a node. The first node copies its data and changes only the copy. Its local xCAT is thus untouched until the step

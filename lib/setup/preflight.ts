@@ -7,7 +7,21 @@ import { registeredParameters } from '../cluster/state/group';
 import { resolveStorage } from '../cluster/state/storage';
 import { provisionFor } from '../database/provisions';
 import { sqliteReaderProblem } from '../database/sqlite-migration';
+import {
+  type DrbdContext,
+  type DrbdSetup,
+  emptyReplicaProblem,
+  resolveDrbd,
+  spaceAfterFormat,
+  storageAfterFormat,
+  waitsForDrbd,
+  withDrbd,
+} from '../features/drbd/preflight';
 import { drbdClone } from '../features/drbd/resources';
+import { drbdFirst } from '../features/drbd/steps';
+import { examineExtraVips } from '../features/extra-vips/preflight';
+import { resolveShares, type ShareFacts } from '../features/shares/preflight';
+import { resolveUnits } from '../features/units/preflight';
 import type { HeldAddress } from '../host/network/addresses';
 import { addressPlacement } from '../host/network/claim';
 import { isIPv4, sameNetwork } from '../host/network/ip-address';
@@ -22,7 +36,7 @@ import { type Cluster, requiredCluster } from '../site/facts/cluster';
 import { clusterAddresses } from '../site/facts/host-addresses';
 import type { StorageFacts } from '../site/facts/shared-directory';
 import { versionsHere } from '../site/facts/versions';
-import { type Finding, findingText, isProblem } from '../site/finding';
+import { type Finding, findingText, isProblem, listText } from '../site/finding';
 import { Journal } from '../site/journal';
 import { directoryLocationProblem, type ResolvedOptions, type SetupOptions } from '../site/options';
 import { Refusal, XcatMissing } from '../site/refusal';
@@ -63,17 +77,14 @@ import { setupQuestions } from '../site/site';
 import { OwnerLease } from '../steps/owner-lease';
 import { relayedView } from '../steps/relay/active-node';
 import type { RelayedView } from '../steps/relay/protocol';
-import { isNewHost, type SetupContext } from '../steps/step';
+import { type Extras, isNewHost, type Preliminary, type SetupContext } from '../steps/step';
 import { notInstalledReason } from '../xcat/installation';
 import { configuredAttachments, standardPaths } from '../xcat/layout';
 import type { OwnAddress } from '../xcat/records/node-record';
 import { databasePassword } from './database-preflight';
-import { type DrbdSetup, emptyReplicaProblem, resolveDrbd, storageAfterFormat, waitsForDrbd, withDrbd } from './drbd';
-import { examineExtraVips } from './extra-vips';
 import { reviewFencing } from './fencing';
-import { drbdFirst, fencingFirst, type Preliminary } from './preliminary';
+import { fencingFirst } from './preliminary';
 import { disagreements, resolveOptions } from './resolve-options';
-import { resolveExtras } from './shares-and-units';
 
 const lookMs = 60_000;
 
@@ -173,7 +184,7 @@ async function examineHost(survey: Survey, earlier: Journal | undefined, relayed
 }
 
 /** Checks that this node can create the data set, or join it, and builds the context. @throws Refusal. */
-async function admit(survey: Survey, host: Host, earlier: Journal | undefined, log: Log): Promise<SetupContext> {
+async function admit(survey: Survey, host: Host, earlier: Journal | undefined, log: Log): Promise<DrbdContext> {
   const { options, site, deadline, problems } = survey;
   const { directory, database, restore } = options;
   const { cluster, parameters, storage, drbd, address } = host;
@@ -236,6 +247,7 @@ async function admit(survey: Survey, host: Host, earlier: Journal | undefined, l
     ...engines,
     options,
     drbd,
+    expectedSpace: drbd?.needsFormat ? spaceAfterFormat(drbd) : undefined,
     address,
     extraVips,
     ownAddresses: ownAddressesOf(host.held, [address, ...extraVips]),
@@ -274,6 +286,17 @@ async function admit(survey: Survey, host: Host, earlier: Journal | undefined, l
       ...extras.warnings,
     ],
   };
+}
+
+/** Determines the site's own paths and units after this run. @throws Refusal. */
+async function resolveExtras(found: ShareFacts, deadline: Deadline): Promise<Extras & { warnings: string[] }> {
+  const { problems, postponed, ...shares } = resolveShares(found);
+  // A new unit is not started on data that is still local.
+  const ofUnits = await resolveUnits(found, postponed?.isAsked ?? false, deadline);
+  if (problems.length + ofUnits.problems.length > 0) throw new Refusal([...problems, ...ofUnits.problems]);
+  const notAdded =
+    postponed && `not added yet: ${listText([...postponed.paths, ...ofUnits.postponed])}: ${postponed.obstacle}`;
+  return { ...shares, units: ofUnits.units, warnings: [...(notAdded ? [notAdded] : []), ...ofUnits.warnings] };
 }
 
 /** Determines this node's place in the data set. `localSet` is the set that this node belongs to, if any. */

@@ -1,7 +1,6 @@
-import { drbdProblems } from '../cluster/configuration/drbd';
-import { extraVipProblems } from '../cluster/configuration/extra-vips';
 import { fenceProblem, secondDeviceProblem } from '../cluster/configuration/fencing';
 import { fileSystemProblems } from '../cluster/configuration/storage';
+import { features } from '../features/features';
 import { printable } from '../ocf/parameters';
 import {
   type OptionName,
@@ -12,7 +11,6 @@ import {
   type SetupOptions,
 } from '../site/options';
 import { Refusal } from '../site/refusal';
-import { extrasProblems } from '../site/share-and-unit-options';
 
 // Converts between the options' texts and their values, by the rows of the option table.
 
@@ -77,11 +75,9 @@ export function readOptions(texts: OptionTexts): SetupOptions {
   });
   const values = optionValues({ ...defaults, ...texts });
   problems.push(
-    ...drbdProblems(values),
+    ...features.flatMap((feature) => feature.optionProblems(values)),
     ...fileSystemProblems(values),
     ...fenceProblems(values),
-    ...extraVipProblems(values),
-    ...extrasProblems(values),
   );
   if (values.ip !== undefined && values.ping?.includes(values.ip)) {
     problems.push(`--ping "${texts.ping}" must not name the virtual address: the active node always reaches it`);

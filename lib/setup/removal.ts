@@ -1,6 +1,7 @@
 import { shareddata } from '../cluster/configuration/resources';
 import { registeredExtraVips } from '../cluster/state/followers';
 import { registeredParameters } from '../cluster/state/group';
+import { recordedExtraVips } from '../features/extra-vips/preflight';
 import { isBelow, trimSlash } from '../host/files/paths';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
@@ -27,7 +28,6 @@ import type { RemovalContext } from '../steps/step';
 import { currentAttachments } from '../xcat/attached';
 import { attachmentsOf, standardPaths } from '../xcat/layout';
 import type { Manifest } from '../xcat/records/manifest';
-import { recordedExtraVips } from './extra-vips';
 
 const lookMs = 60_000;
 

@@ -1,4 +1,6 @@
 import { registeredParameters } from '../cluster/state/group';
+import type { DrbdContext } from '../features/drbd/preflight';
+import { notInTablesWarning } from '../features/extra-vips/steps';
 import { takeLock } from '../host/lock';
 import { readHosts } from '../host/names/hosts-file';
 import { addressesOfName, namesOfAddress } from '../host/names/name-service';
@@ -13,13 +15,11 @@ import type { SetupOptions } from '../site/options';
 import { Interrupted, Refusal, SetupFailure } from '../site/refusal';
 import type { Reporter, Waiting } from '../site/reporter';
 import { type CheckedStep, checkPlan, performUnjournaled, undoSteps } from '../steps/runner';
-import type { SetupContext, Step } from '../steps/step';
+import type { Preliminary, SetupContext, Step } from '../steps/step';
 import { rollbackProblem } from '../steps/used-data';
 import { installXcat, notInstalledReason } from '../xcat/installation';
 import { preflight } from './preflight';
-import type { Preliminary } from './preliminary';
 import { optionsKey } from './read-options';
-import { notInTablesWarning } from './steps/extra-vips';
 
 export { installCommand as installWords } from '../xcat/installation';
 
@@ -31,7 +31,7 @@ export type PlanOf = (options: SetupOptions) => {
 
 /** A set-up that has passed its checks and has changed nothing yet. */
 export interface PreparedSetup {
-  readonly context: SetupContext;
+  readonly context: DrbdContext;
   readonly checked: readonly CheckedStep<Step>[];
   /** Things that the administrator should know, but may have intended. */
   readonly warnings: readonly string[];

@@ -1,5 +1,3 @@
-import { drbdFileSystems } from '../cluster/configuration/drbd';
-import { extraVipForm } from '../cluster/configuration/extra-vips';
 import { fenceForm } from '../cluster/configuration/fencing';
 import { formats } from '../cluster/configuration/render';
 import type { FileSystemRequest } from '../cluster/configuration/storage';
@@ -7,6 +5,7 @@ import { absolutePathProblem, trimSlash } from '../host/files/paths';
 import { hostNameProblem } from '../host/names/hostname';
 import { interfaceProblem } from '../host/network/interfaces';
 import { familyOf, ipProblem, netmaskProblem } from '../host/network/ip-address';
+import { virtualAddressForm } from '../host/network/virtual-address';
 import type { AttachMode } from '../host/storage/attachment';
 import { parseDuration, wordsOf } from '../ocf/parameters';
 import { engineOf } from '../xcat/cfgloc';
@@ -138,8 +137,8 @@ export const optionTable = {
   },
   extraVips: {
     flags: '--extra-vip <specification>',
-    setup: `a further virtual IPv4 or IPv6 address, such as one in the BMC network: ${extraVipForm}; may be repeated, and added to a running pair`,
-    generate: `a further virtual address: ${extraVipForm}`,
+    setup: `a further virtual IPv4 or IPv6 address, such as one in the BMC network: ${virtualAddressForm}; may be repeated, and added to a running pair`,
+    generate: `a further virtual address: ${virtualAddressForm}`,
     repeats: true,
     resumesWith: 'same in any order',
   },
@@ -221,7 +220,7 @@ export const optionTable = {
   },
   fstype: {
     flags: '--fstype <type>',
-    setup: `the file system type of --device, such as xfs; with --drbd: ${drbdFileSystems.join(' (the default) or ')}`,
+    setup: 'the file system type of --device, such as xfs; with --drbd: ext4 (the default) or xfs',
     generate: 'the file system type of --device or --drbd',
   },
   mountOptions: {

@@ -3,7 +3,6 @@ import type { Journal } from '../site/journal';
 import { Interrupted, Refusal, SetupFailure } from '../site/refusal';
 import type { Reporter } from '../site/reporter';
 import {
-  type DiskContext,
   detailOf,
   type RemovalContext,
   type RemovalStep,
@@ -95,7 +94,9 @@ export async function performPlan(
  * Like performPlan, but leaves the run unfinished in the journal. Unless `mayUndo` is set, a failure rolls nothing back, because later
  * steps depend on these.
  */
-export async function performSteps<Context extends DiskContext>(
+export async function performSteps<
+  Context extends Pick<SetupContext, 'options' | 'node' | 'directory' | 'journal' | 'hold'>,
+>(
   checked: readonly CheckedStep<Step<unknown, Context>>[],
   context: Context,
   reporter: Reporter,

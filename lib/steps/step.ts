@@ -3,12 +3,13 @@ import type { Accounts } from '../host/accounts';
 import type { HeldAddress } from '../host/network/addresses';
 import type { VirtualAddress } from '../host/network/virtual-address';
 import type { AttachMode, Attachment } from '../host/storage/attachment';
-import type { DrbdSetup } from '../setup/drbd';
+import type { FreeSpace } from '../host/storage/directory';
 import type { OwnerRecord } from '../shared-data/owner';
 import type { Inventory } from '../site/facts/own-xcat';
 import type { Versions } from '../site/facts/versions';
 import type { Journal, Mode, StepId } from '../site/journal';
 import type { ResolvedOptions, SetupOptions } from '../site/options';
+import type { Refusal } from '../site/refusal';
 import type { Reporter } from '../site/reporter';
 import type { DatabaseEngine } from '../xcat/layout';
 import type { Manifest } from '../xcat/records/manifest';
@@ -78,7 +79,8 @@ export interface Extras {
 /** The context of the set-up's steps: the completed options, and the facts gathered before anything was changed. */
 export interface SetupContext extends NodeContext, ResolvedOptions, Extras {
   readonly options: SetupOptions;
-  readonly drbd?: DrbdSetup | undefined;
+  /** The free space of the shared directory, if a step has yet to make its file system. */
+  readonly expectedSpace?: FreeSpace | undefined;
   /** The nodes of the cluster, without remote ones. */
   readonly clusterNodes: readonly string[];
   /** The addresses of the cluster's address resources. */
@@ -133,9 +135,6 @@ export interface SetupContext extends NodeContext, ResolvedOptions, Extras {
   readonly accounts: Accounts;
   readonly ownAddresses: readonly OwnAddress[];
 }
-
-/** The part of the context that is known before the shared directory is mounted. */
-export type DiskContext = Pick<SetupContext, 'options' | 'node' | 'directory' | 'journal' | 'hold' | 'drbd'>;
 
 /** The context of the removal's steps. */
 export interface RemovalContext extends NodeContext {
@@ -224,4 +223,27 @@ export function isSuperseded({ journal, takesData }: RemovalContext): boolean {
 /** Whether no set-up has been completed on this host yet. Unlike `isNew`, that holds throughout an interrupted run. */
 export function isNewHost({ journal }: Pick<SetupContext, 'journal'>): boolean {
   return journal.pastMemo('join') === undefined;
+}
+
+/**
+ * Whether this node must still act as the management node for the set-up. That is true only on the first node and until the step
+ * "deactivate", after which no xCAT runs here. A joining node never does: the attributes and policy are already in the shared data, and the
+ * address may be in use elsewhere.
+ */
+export function needsActivation({ mode, journal }: SetupContext): boolean {
+  return mode === 'create' && journal.entry('deactivate') === undefined;
+}
+
+/** A step that makes the shared directory visible on this node. The other steps depend on what is there, and are planned afterwards. */
+export interface Preliminary {
+  readonly id: string;
+  readonly title: string;
+  readonly finding: StepPlan;
+  readonly node: string;
+  /** The closing message for the administrator. Set only if the directory stays on another node, so that no step follows. */
+  readonly conclusion?: string | undefined;
+  /** @throws as performPlan. */
+  perform(reporter: Reporter, stop: AbortSignal): Promise<void>;
+  /** Called if the other steps were refused. Rolls this one back if possible, and returns the error to report. */
+  abandon(refusal: Refusal, reporter: Reporter): Promise<Error>;
 }

@@ -6,6 +6,11 @@ import type { Distribution } from './distribution';
 
 export type DatabaseEngine = 'sqlite' | ServerEngine;
 
+/** The engine that an option names before it has been validated; the default if it names none. */
+export function engineOf(text: string | undefined): DatabaseEngine {
+  return databaseEngines.find((engine) => engine === text) ?? 'sqlite';
+}
+
 export const databaseEngines: readonly DatabaseEngine[] = ['sqlite', ...serverEngines];
 
 export const xcatdUnit = 'xcatd';

@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import { closeSync, constants, openSync, symlinkSync, truncateSync, writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
+import { conflictProblem } from '../../lib/features/drbd/admission';
+import { examineDisk } from '../../lib/features/drbd/preflight';
 import { blockDevice } from '../../lib/host/storage/block-device';
-import { examineDisk } from '../../lib/setup/drbd';
 import { findingText } from '../../lib/site/finding';
-import { conflictProblem } from '../../lib/site/rules/drbd-admission';
 import { run } from '../lab/host';
 
 // Which disks --drbd takes, on loop devices. Nothing here needs DRBD.

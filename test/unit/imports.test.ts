@@ -10,7 +10,11 @@ const layers: readonly (readonly string[])[] = [
   ['lib/cli', 'lib/daemons'],
   ['lib/backup'],
   ['lib/setup', 'lib/check', 'lib/failover'],
-  ['lib/features/extra-vips', 'lib/features/units', 'lib/features/shares', 'lib/features/drbd'],
+  ['lib/features/features.ts'],
+  // Adding a share pauses the site's units.
+  ['lib/features/shares'],
+  ['lib/features/extra-vips', 'lib/features/units', 'lib/features/drbd'],
+  ['lib/features/feature.ts'],
   ['lib/readiness'],
   ['lib/steps'],
   ['lib/site'],
@@ -26,9 +30,6 @@ const layers: readonly (readonly string[])[] = [
   ['lib/release.ts'],
   ['package.json'],
 ];
-
-/** Imports that still run upward. */
-const upward = ['lib/steps -> lib/setup'];
 
 /** The folders that may use each package. */
 const packages: Readonly<Record<string, readonly string[]>> = {
@@ -93,17 +94,13 @@ function lineOf(folder: string): number {
 }
 
 test('every folder imports only from the lines below it', async (t) => {
-  const found = new Set<string>();
   for (const file of shipped) {
     const from = folderOf(file);
     for (const imported of importsOf(file).ours) {
       const to = folderOf(imported);
-      if (to === from) continue;
-      found.add(`${from} -> ${to}`);
-      if (!upward.includes(`${from} -> ${to}`)) t.ok(lineOf(to) > lineOf(from), `${file} imports ${imported}`);
+      if (to !== from) t.ok(lineOf(to) > lineOf(from), `${file} imports ${imported}`);
     }
   }
-  for (const exception of upward) t.ok(found.has(exception), `${exception} is still needed`);
 });
 
 test('a package is used only by the folders that it is meant for', async (t) => {

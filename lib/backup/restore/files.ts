@@ -6,7 +6,7 @@ import { runOk } from '../../host/programs/run';
 import { bytesText } from '../../host/storage/directory';
 import { Deadline } from '../../ocf/deadline';
 import { roleStateDirectory } from '../../role-state/role-state';
-import { type DataMemo, data, isOwnData, localSize, manifestOf, spaceProblem } from '../../setup/steps/data';
+import { type DataMemo, data, isOwnData, manifestOf } from '../../setup/steps/data';
 import { readOwner } from '../../shared-data/owner';
 import {
   existsOnStorage,
@@ -18,6 +18,7 @@ import {
   removeIncoming,
   removeRecord,
 } from '../../steps/copy';
+import { localSize, spaceProblem } from '../../steps/space';
 import { type SetupContext, type Step, StepPlan, type StepRun } from '../../steps/step';
 import { attachedSet } from '../../xcat/attached';
 import { recordsDirectory } from '../../xcat/layout';

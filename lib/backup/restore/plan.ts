@@ -1,9 +1,8 @@
-import { readUnit } from '../../cluster/configuration/site-units';
+import { readUnit } from '../../features/units/options';
 import { plan } from '../../setup/plan';
 import type { PlanOf } from '../../setup/setup';
-import { needsActivation } from '../../setup/steps/activation';
 import type { StepId } from '../../site/journal';
-import { type SetupContext, type Step, StepPlan } from '../../steps/step';
+import { needsActivation, type SetupContext, type Step, StepPlan } from '../../steps/step';
 import { isDataUsed, overwriteProblem } from '../../steps/used-data';
 import { standardPaths } from '../../xcat/layout';
 import { copyLocalData, guardedFiles, localPathsContext, restoreOf } from './files';

@@ -1,9 +1,9 @@
 import { groupId } from '../../cluster/configuration/model';
 import { shareddata } from '../../cluster/configuration/resources';
-import { readUnit } from '../../cluster/configuration/site-units';
 import { remedyText } from '../../cluster/remedy';
 import { registeredParameters } from '../../cluster/state/group';
 import { serverDumps } from '../../database/server-dumps';
+import { readUnit } from '../../features/units/options';
 import { isBelow, trimSlash } from '../../host/files/paths';
 import { localUnits } from '../../host/programs/local-units';
 import { Deadline, waitUntil } from '../../ocf/deadline';
@@ -19,13 +19,13 @@ import type { Versions } from '../../site/facts/versions';
 import { Journal } from '../../site/journal';
 import type { OptionTexts, SetupOptions } from '../../site/options';
 import { Refusal } from '../../site/refusal';
-import { restoreProblem, runningProblem } from '../../site/rules/restore';
 import { siteQuestions } from '../../site/site';
 import { existsOnStorage } from '../../steps/copy';
 import { attachedSet } from '../../xcat/attached';
 import { standardPaths } from '../../xcat/layout';
 import type { BackupIndex } from '../format';
 import { planOf } from './plan';
+import { restoreProblem, runningProblem } from './rules';
 import { type Restore, type RestoreSource, restoredPaths } from './source';
 
 // A restore is a set-up of the first node whose data comes from a backup. This turns its command line into the options of that set-up.

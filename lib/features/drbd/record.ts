@@ -1,4 +1,3 @@
-import { readDrbdAddress } from '../../cluster/configuration/drbd';
 import { createPropertySet, dropPropertySet, propertySetXml, readPropertySet } from '../../cluster/property-set';
 import { type ClusterAccess, queryCib, runToolOk } from '../../pacemaker/access';
 import type { Cib } from '../../pacemaker/cib';
@@ -75,4 +74,10 @@ export async function updateDrbdRecord(record: DrbdRecord, access: ClusterAccess
 /** Deletes the record if it belongs to this data set. @throws Failure `cluster-down`, `cluster-refused`. */
 export async function dropDrbdRecord(set: string, access: ClusterAccess = {}): Promise<void> {
   await dropPropertySet(drbdRecordId, set, access);
+}
+
+/** Reads NODE=ADDRESS. */
+export function readDrbdAddress(text: string): { readonly node: string; readonly ip: string } {
+  const [, node = '', ip = ''] = /^([\w.-]+)=(.*)$/.exec(text) ?? [];
+  return { node, ip };
 }

@@ -2,8 +2,10 @@ import { addressResourceId } from '../../cluster/configuration/followers';
 import { advertisedOperations, buildResource, type Companion, followerMeta } from '../../cluster/configuration/model';
 import { network, type ResourceDefinition, vip } from '../../cluster/configuration/resources';
 import { addressResources } from '../../cluster/state/followers';
-import type { VirtualAddress } from '../../host/network/virtual-address';
+import { readVirtualAddress, type VirtualAddress, virtualAddressIn } from '../../host/network/virtual-address';
 import { type Cib, valuesOf } from '../../pacemaker/cib';
+import type { ExtraVip, SetupContext } from '../../steps/step';
+import type { NodeRecord } from '../../xcat/records/node-record';
 
 /** The parameters of the further addresses' resources, by resource and name. */
 export function registeredExtraVipParameters(cib: Cib): Record<string, Record<string, string>> {
@@ -53,4 +55,25 @@ export function extraVipResources(addresses: readonly VirtualAddress[]): Compani
       variables: { vip: vip.name, services: network.name, withVip, beforeNetwork },
     };
   });
+}
+
+/**
+ * Returns the addresses for the cluster model. A registered one changes only if it is given again. One that the administrator registered
+ * under another id is left out.
+ */
+export function addressesToRegister({ extraVips, options, records, node }: SetupContext): VirtualAddress[] {
+  const others = records.filter((record) => record.node !== node);
+  const given = (options.extraVips ?? []).map((text) => readVirtualAddress(text).ip);
+  return extraVips.flatMap((address) => {
+    const { ip, registeredAs } = address;
+    if (registeredAs !== undefined && registeredAs !== addressResourceId(ip)) return [];
+    return registeredAs === undefined || given.includes(ip) ? { ...address, nic: commonNic(address, others) } : { ip };
+  });
+}
+
+/** Returns the interface to register for an address, or undefined if its name differs between nodes. The agent then finds it by network. */
+function commonNic(address: ExtraVip, others: readonly NodeRecord[]): string | undefined {
+  const nicOn = ({ extraVips = [], addresses = [] }: NodeRecord) =>
+    (extraVips.find(({ ip }) => ip === address.ip) ?? addresses.find((own) => virtualAddressIn(own, [address])))?.nic;
+  return others.every((record) => (nicOn(record) ?? address.nic) === address.nic) ? address.nic : undefined;
 }

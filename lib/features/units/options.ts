@@ -1,8 +1,51 @@
-import { unitResourceId } from '../../cluster/configuration/followers';
+import { type SiteUnit, unitResourceId } from '../../cluster/configuration/followers';
+import { registeredUnits } from '../../cluster/state/followers';
 import { loggerUnits } from '../../host/programs/loggers';
+import { printable } from '../../ocf/parameters';
 import { type Cib, primitives } from '../../pacemaker/cib';
 import { catalogue, serviceNames, unitsOf } from '../../services/catalogue';
-import type { DatabaseEngine } from '../../xcat/layout';
+import { type DatabaseEngine, engineOf } from '../../xcat/layout';
+import type { Feature } from '../feature';
+import { unitResources } from './resources';
+
+/** The site's own services, which run with the management node (--unit). */
+export const unitsFeature: Feature = {
+  optionProblems: ({ units = [], database }) =>
+    units.flatMap((text) =>
+      unitOptionProblem(text, unitTextProblem(text) ?? unitRefusal(readUnit(text).name, engineOf(database))),
+    ),
+  generated: async ({ units = [] }) => ({ further: unitResources(mergeUnits(units.map(readUnit))) }),
+  resources: ({ units }) => unitResources(units),
+  optionsOfPair: (_settings, { units = [] }, cib) => ({
+    units: (cib ? registeredUnits(cib) : units).map(({ name, critical }) => (critical ? `${name}:critical` : name)),
+  }),
+};
+
+export function unitOptionProblem(text: string, problem: string | undefined): string[] {
+  return problem === undefined ? [] : [`--unit "${printable(text)}" ${problem}`];
+}
+
+/** Reads NAME[.service][:critical]. */
+export function readUnit(text: string): SiteUnit {
+  return { name: text.replace(/(\.service)?(:critical)?$/, ''), critical: text.endsWith(':critical') };
+}
+
+/** Returns the syntax error in a --unit value, if any. */
+function unitTextProblem(text: string): string | undefined {
+  const { name } = readUnit(text);
+  const type = /\.(socket|target|timer|path|mount|automount|swap|slice|scope|device)$/.exec(name)?.[1];
+  if (type !== undefined) return `is a ${type} unit: give a service`;
+  if (/^\w[\w.-]{0,99}(@[\w.-]{1,99})?$/.test(name)) return undefined;
+  return 'must be the name of a systemd service, optionally followed by :critical';
+}
+
+/** Removes duplicates, keeping each unit's first position. A unit is critical if any of its entries is. */
+export function mergeUnits(units: readonly SiteUnit[]): SiteUnit[] {
+  return [...new Set(units.map(({ name }) => name))].map((name) => ({
+    name,
+    critical: units.some((unit) => unit.name === name && unit.critical),
+  }));
+}
 
 /** The units that each host needs to boot, to allow root logins and to run the cluster. */
 const hostUnits =

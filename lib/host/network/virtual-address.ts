@@ -1,5 +1,5 @@
 import type { HeldAddress } from './addresses';
-import { sameNetwork } from './ip-address';
+import { canonicalIp, prefixLength, sameNetwork } from './ip-address';
 
 /** An address that moves with the management node. Without `prefix` and `nic`, each node takes those of its own address in that network. */
 export interface VirtualAddress {
@@ -23,4 +23,18 @@ export function ownAddressBeside({ ip, nic }: VirtualAddress, own: readonly Held
   return own.find(
     (other) => other.ip !== ip && other.nic === (nic ?? other.nic) && sameNetwork(other.ip, ip, other.prefix),
   );
+}
+
+export const virtualAddressForm = 'ADDRESS[/PREFIX],INTERFACE[,NAME]';
+
+export function addressFields(text: string) {
+  const [address = '', nic, hostname, ...surplus] = text.split(',').map((field) => field.trim());
+  const [ip = '', netmask, ...slashes] = address.split('/');
+  return { ip, netmask, nic, hostname, hasSurplus: surplus.length + slashes.length > 0 };
+}
+
+/** Reads a valid text in `virtualAddressForm`. */
+export function readVirtualAddress(text: string): VirtualAddress {
+  const { ip, netmask, nic, hostname } = addressFields(text);
+  return { ip: canonicalIp(ip), prefix: netmask === undefined ? undefined : prefixLength(netmask), nic, hostname };
 }

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { type AgentEnvironment, agentCommand, runAgent } from '../../cluster/change/agent-run';
 import { parametersFor, resourceDefinitions, shareddata, vip as xcatVip } from '../../cluster/configuration/resources';
+import { startedExtraVips, stopExtraVips } from '../../features/extra-vips/steps';
 import { readLocalFile } from '../../host/files/local-file';
 import { hasBlocks } from '../../host/names/text-block';
 import { addAddress, type HeldAddress, heldAddresses } from '../../host/network/addresses';
@@ -16,6 +17,7 @@ import { engineHere } from '../../site/facts/own-xcat';
 import { startXcatd, stopServices } from '../../site/local-services';
 import {
   isActiveHere,
+  needsActivation,
   type RemovalContext,
   type RemovalStep,
   type SetupContext,
@@ -24,7 +26,6 @@ import {
 } from '../../steps/step';
 import type { DatabaseEngine } from '../../xcat/layout';
 import { manifestFile } from '../../xcat/records/manifest';
-import { startedExtraVips, stopExtraVips } from '../extra-vips';
 import { manifestOf } from './data';
 
 /**
@@ -94,15 +95,6 @@ export const vip: Step<VipMemo> = {
     await releaseOwnership(directory, claimant(node), Deadline.in(limitMs));
   },
 };
-
-/**
- * Whether this node must still act as the management node for the set-up. That is true only on the first node and until the step
- * "deactivate", after which no xCAT runs here. A joining node never does: the attributes and policy are already in the shared data, and the
- * address may be in use elsewhere.
- */
-export function needsActivation({ mode, journal }: SetupContext): boolean {
-  return mode === 'create' && journal.entry('deactivate') === undefined;
-}
 
 /**
  * Returns the agent parameters with which the group will be registered, except that set_nameserver is off: no name server answers at the

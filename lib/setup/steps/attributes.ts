@@ -13,6 +13,7 @@ import { addressingHere, pairHere } from '../../site/facts/host-addresses';
 import { startXcatd } from '../../site/local-services';
 import {
   isActiveHere,
+  needsActivation,
   plannedAddresses,
   type RemovalContext,
   type RemovalStep,
@@ -40,7 +41,6 @@ import { runningNodeCommands } from '../../xcat/references/running-nodes';
 import { oneHostAdvice, oneHostSettings } from '../../xcat/references/single-host-settings';
 import type { AttributeChange } from '../../xcat/tables';
 import { checkOldTables, restoreOldTables } from '../compat/old-tables';
-import { needsActivation } from './activation';
 import { useLocalhost } from './database';
 
 /** Timeouts, sized for 10,000 nodes: one for reading the tables and searching the boot files, one for an xCAT make command. */

@@ -1,6 +1,7 @@
 import { existsSync, renameSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { ensureDirSync } from 'fs-extra';
+import { runningSiteUnits, stopUnits } from '../../features/units/steps';
 import { syncDirectory } from '../../host/files/atomic-file';
 import { freeName } from '../../host/files/paths';
 import { pauseLoggers, reopenLogs, resumeLoggers } from '../../host/programs/loggers';
@@ -17,7 +18,7 @@ import {
   notAttached,
   ownDiskSize,
 } from '../../host/storage/attachment';
-import { bytesText, freeSpace, type TreeSize, treeSize } from '../../host/storage/directory';
+import { bytesText, freeSpace, treeSize } from '../../host/storage/directory';
 import { fileSystemAdvice, fileSystemProblem, mountOf, readMounts } from '../../host/storage/mounts';
 import { pseudoMountsBelow } from '../../host/storage/submounts';
 import { Deadline } from '../../ocf/deadline';
@@ -49,6 +50,7 @@ import {
   removeRecord,
   rsyncFlagsFor,
 } from '../../steps/copy';
+import { largePaths, localSize, reserveBytes, spaceProblem, walkMs, zeroSize } from '../../steps/space';
 import {
   type RemovalContext,
   type RemovalStep,
@@ -61,15 +63,8 @@ import { attachmentsOf, standardPaths, xcatdUnit } from '../../xcat/layout';
 import { copiedBackFile, type Manifest, manifestFile } from '../../xcat/records/manifest';
 import { type Origin, originFile } from '../../xcat/records/origin';
 import { stopTestedServer, testStoppedServer } from '../database-preflight';
-import { spaceAfterFormat } from '../drbd';
-import { runningSiteUnits, stopUnits } from './units';
 
 const smallMs = 15_000;
-/** Long enough to visit every file. */
-const walkMs = 24 * 3600 * 1000;
-/** Space that must remain free after the copy, since the data starts growing at once. */
-const reserveBytes = 64 * 1024 * 1024;
-
 export interface DataMemo {
   readonly directory: string;
   readonly node: string;
@@ -136,7 +131,7 @@ export const data: Step<DataMemo> = {
       node,
       running,
       moved: [],
-      ...(context.drbd && { isOnDrbd: true }),
+      ...(context.options.drbd !== undefined && { isOnDrbd: true }),
     };
     await note(memo);
     await testStoppedServer(context, async (testedUnit) => {
@@ -327,48 +322,6 @@ async function foreignDataProblem({ directory, attachments, journal }: SetupCont
     return `${taken.join(', ')}: left over from a data set that xcatha-setup remove copied back to a local disk: ${advice}`;
   }
   return `${taken.join(', ')}: already exists, but was not created by xcatha-setup (no .xcatha/manifest.json): move it away, or give an empty directory`;
-}
-
-const zeroSize: TreeSize = { bytes: 0, inodes: 0 };
-
-/** The size of the data to copy. Where a link has replaced a path, its local original is beside it. */
-export async function localSize(attachments: readonly Attachment[]): Promise<TreeSize> {
-  const deadline = Deadline.in(walkMs);
-  let { bytes, inodes } = zeroSize;
-  for (const { path } of attachments) {
-    const aside = () => treeSize(asidePath(path), deadline);
-    const size = await treeSize(path, deadline)
-      .catch(aside)
-      .catch(() => zeroSize);
-    bytes += size.bytes;
-    inodes += size.inodes;
-  }
-  return { bytes, inodes };
-}
-
-/** From this size on, a path of the site is copied ahead and compared by size and time, like /install. */
-const largeBytes = 256 * 1024 * 1024;
-
-export async function largePaths(paths: readonly string[]): Promise<string[]> {
-  const sizes = await Promise.all(paths.map((path) => treeSize(path, Deadline.in(walkMs)).catch(() => zeroSize)));
-  return paths.filter((_path, index) => (sizes[index]?.bytes ?? 0) >= largeBytes);
-}
-
-export async function spaceProblem(
-  { directory, node, drbd }: SetupContext,
-  size: TreeSize,
-): Promise<string | undefined> {
-  const deadline = Deadline.in(walkMs);
-  const free = drbd?.needsFormat ? spaceAfterFormat(drbd) : await freeSpace(directory, deadline);
-  const there = await treeSize(incomingDirectory(directory, node), deadline).catch(() => zeroSize);
-  const needed = size.bytes + Math.ceil(size.bytes / 20) + reserveBytes - there.bytes;
-  if (free.bytes < needed) {
-    return `${directory} has ${bytesText(free.bytes)} free, xCAT's data needs ${bytesText(needed)}: free some space or use a larger file system`;
-  }
-  if (free.inodes !== undefined && free.inodes < size.inodes - there.inodes) {
-    return `${directory} has room for ${free.inodes} files, xCAT's data has ${size.inodes}: free some space or use a larger file system`;
-  }
-  return undefined;
 }
 
 /** Where a path's copy is staged until it is complete, and where the old local directory is kept afterwards. */

@@ -9,6 +9,7 @@ import { databaseClients } from '../../site/facts/database';
 import { startXcatd, stopXcatd } from '../../site/local-services';
 import {
   isActiveHere,
+  needsActivation,
   type RemovalContext,
   type SetupContext,
   type Step,
@@ -19,7 +20,6 @@ import { cfglocFile, type DatabaseLocation, parseCfgloc, parseConnection, withHo
 import type { DatabaseEngine } from '../../xcat/layout';
 import { createTables, tableNames } from '../../xcat/tables';
 import { databaseProblem, outsideFilesProblem } from '../database-preflight';
-import { needsActivation } from './activation';
 
 const limitMs = 1_800_000;
 const lookMs = 60_000;

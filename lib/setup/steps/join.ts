@@ -7,11 +7,11 @@ import { messageOf } from '../../ocf/failure';
 import { clusterGuarantees } from '../../pacemaker/fencing/node-state';
 import { compareTimer, stopComparing } from '../../readiness/comparison/refresh';
 import { forgetSet } from '../../site/removal-progress';
-import { existsOnStorage, moveTree, removeRecord } from '../../steps/copy';
+import { removeRecord } from '../../steps/copy';
+import { leaveSharedDirectory } from '../../steps/membership';
 import { askActiveNode } from '../../steps/relay/active-node';
-import { type RemovalContext, type RemovalStep, type SetupContext, type Step, StepPlan } from '../../steps/step';
+import { type RemovalStep, type SetupContext, type Step, StepPlan } from '../../steps/step';
 import { localSet, writeLocalSet } from '../../xcat/records/local-set';
-import { copiedBackFile, manifestFile } from '../../xcat/records/manifest';
 import { type NodeRecord, nodeRecordFile } from '../../xcat/records/node-record';
 import { putNodeRecord } from '../node-records';
 import { recordedOptions } from '../resolve-options';
@@ -108,17 +108,6 @@ function recordOf(context: SetupContext): NodeRecord {
     accounts: context.accounts,
     addresses: context.ownAddresses,
   };
-}
-
-/** Performs the part of leaving that needs the shared directory. Returns whether that has ended the data set. */
-export async function leaveSharedDirectory(context: RemovalContext): Promise<boolean> {
-  const { directory, node, manifest, takesData, hold } = context;
-  if (context.withoutStorage) return false;
-  await removeRecord(nodeRecordFile(directory, node).path);
-  const ends = takesData && manifest !== undefined && (await existsOnStorage(directory, manifestFile(directory).path));
-  if (ends) await moveTree(manifestFile(directory).path, copiedBackFile(directory).path);
-  if (takesData) await hold.release();
-  return ends;
 }
 
 /** This node leaves its data set. Where the data was copied back, the copy on the shared directory no longer counts as a set. */

@@ -2,9 +2,9 @@ import { isDeepStrictEqual } from 'node:util';
 import { createPropertySet, deletePropertySet, pendingSetupId, readPropertySet } from '../../cluster/property-set';
 import { messageOf } from '../../ocf/failure';
 import { queryCib } from '../../pacemaker/access';
+import { notJoined } from '../../steps/membership';
 import { type SetupContext, type Step, StepPlan } from '../../steps/step';
 import { pendingValues } from '../pending-options';
-import { notJoined } from './register';
 
 type Values = Record<string, string>;
 

@@ -5,10 +5,9 @@ import { network, services as xcatServices } from '../../cluster/configuration/r
 import { deletePropertySet, pendingSetupId, readPropertySet } from '../../cluster/property-set';
 import { registeredUnits } from '../../cluster/state/followers';
 import { registeredParameters } from '../../cluster/state/group';
-import { hasOldRoles } from '../../cluster/state/storage';
-import { drbdClone, unregisterDrbd } from '../../features/drbd/resources';
-import { extraVipResources } from '../../features/extra-vips/resources';
-import { unitResources } from '../../features/units/resources';
+import type { DrbdContext } from '../../features/drbd/preflight';
+import { unregisterDrbd } from '../../features/drbd/resources';
+import { features } from '../../features/features';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { queryCib } from '../../pacemaker/access';
@@ -16,9 +15,9 @@ import { type ServiceName, serviceNames } from '../../services/catalogue';
 import { requestedServices } from '../../services/selection';
 import { listOf } from '../../site/options';
 import { savedProgress, writeCopyProgress } from '../../site/removal-progress';
+import { notJoined, outdatedText } from '../../steps/membership';
 import { type RemovalStep, type SetupContext, type Step, StepPlan } from '../../steps/step';
 import { addToManifest } from '../../xcat/records/manifest';
-import { addressesToRegister } from '../extra-vips';
 
 const limitMs = 180_000;
 
@@ -37,7 +36,7 @@ interface RegisterMemo {
  * Last step: the group is registered, once, by whichever node is set up last. It is one atomic change of the cluster's
  * configuration. Undo stops and removes a group that this run has made; changes to an older group stay.
  */
-export const register: Step<RegisterMemo> = {
+export const register: Step<RegisterMemo, DrbdContext> = {
   id: 'register',
   name: 'the registration',
   title: () => 'the group g-xcat is registered in the cluster',
@@ -76,28 +75,6 @@ export const register: Step<RegisterMemo> = {
   },
 };
 
-/** The nodes that are to be set up before the group is registered, and have not been; this node counts as joined. */
-export function notJoined({ nodes, clusterNodes, records, node }: SetupContext): string[] {
-  const joined = [node, ...records.map((record) => record.node)];
-  return (nodes ?? clusterNodes).filter((name) => !joined.includes(name));
-}
-
-/**
- * The other nodes that could not run what the registration would add. Release 3e3a6b7 knows neither xcat-network nor the arbiter, and
- * recorded no accounts. A node shows that it has been upgraded by running the set-up again.
- */
-export function outdatedNodes({ records, node, addsLaterResources }: SetupContext): string[] {
-  const others = addsLaterResources ? records.filter((record) => record.node !== node) : [];
-  return others.filter(({ accounts }) => accounts === undefined).map((record) => record.node);
-}
-
-/** Returns a message that names the outdated nodes, or undefined if there are none. */
-export function outdatedText(context: SetupContext): string | undefined {
-  const names = outdatedNodes(context).join(', ');
-  const advice = 'upgrade xcatha there, then run xcatha-setup there';
-  return names ? `registration waits for: ${names}, last set up with an older xcatha; ${advice}` : undefined;
-}
-
 /** Registers again, after a later step has changed what the model depends on. @throws as the step. */
 export async function updateRegistration(context: SetupContext): Promise<void> {
   if ((await register.check(context)).state === 'todo')
@@ -124,11 +101,7 @@ function requestOf(context: SetupContext): RegistrationRequest {
     tuneCluster: options.tuneCluster ?? (!registered && records.some((record) => record.tuneCluster)),
     // For a registered group, the step "shares" sets the parameter together with attaching the paths.
     options: { ...group, shareList: (!registered && context.shares.join(',')) || undefined },
-    further: (cib) => [
-      ...extraVipResources(addressesToRegister(context)),
-      ...unitResources(context.units),
-      ...(context.drbd ? [drbdClone(hasOldRoles(cib))] : []),
-    ],
+    further: (cib) => features.flatMap((feature) => feature.resources?.(context, cib) ?? []),
     after,
     filesystem,
     nodes,

@@ -3,9 +3,6 @@ import { resolveLinks } from '../../host/files/atomic-file';
 import { changedStatements } from '../../host/files/changed-statements';
 import { type ConfigFiles, writeConfigFiles } from '../../host/files/config-files';
 import { freeName, isBelow } from '../../host/files/paths';
-import { run } from '../../host/programs/run';
-import { unitProcesses } from '../../host/programs/unit-processes';
-import { restartUnit } from '../../host/programs/units';
 import type { Attachment } from '../../host/storage/attachment';
 import { copyIn } from '../../host/storage/replacement';
 import { Deadline } from '../../ocf/deadline';
@@ -15,32 +12,26 @@ import { catalogue } from '../../services/catalogue';
 import { type ConsoleServer, isConsoleServer, saveConsoleServer } from '../../services/consoles';
 import { backUpConfiguration, serviceAttachments } from '../../services/data/directories';
 import { dropDataRecords, recordGenerated } from '../../services/data/record';
-import {
-  readdressedFiles,
-  readdressUnit,
-  type SiteConfiguration,
-  siteConfigurations,
-} from '../../services/data/site-configuration';
+import { readdressedFiles, type SiteConfiguration, siteConfigurations } from '../../services/data/site-configuration';
 import { chooseDhcp, dhcpUnits } from '../../services/dhcp/dhcpd';
-import { correctDnsConfiguration, dnsCorrections } from '../../services/dns/addresses';
-import { updateOwnRecords } from '../../services/dns/own-records';
+import { dnsCorrections } from '../../services/dns/addresses';
 import type { ServiceInstance } from '../../services/selection';
 import { addressingHere } from '../../site/facts/host-addresses';
 import { readOwnTable } from '../../site/facts/site-table';
 import { existsOnStorage, makeParents, moveTree, removeEmptyParents, removeRecord } from '../../steps/copy';
+import { readdressRunning, runningConfigurations } from '../../steps/readdress';
 import {
   isActiveHere,
+  needsActivation,
   plannedAddresses,
   type SetupContext,
   type Step,
-  type StepIo,
   StepPlan,
   type StepRun,
 } from '../../steps/step';
 import { attachedSet } from '../../xcat/attached';
 import { type SiteTable, siteOf, unknownSite } from '../../xcat/client';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
-import { needsActivation } from './activation';
 import type { DataMemo } from './data';
 
 const limitMs = 120_000;
@@ -226,10 +217,6 @@ async function removeCopies({ directory, copies }: Memo): Promise<void> {
   }
 }
 
-function runningConfigurations(site: SiteTable): SiteConfiguration[] {
-  return siteConfigurations(site).filter(({ service }) => unitProcesses(service.units[0] ?? '').length > 0);
-}
-
 async function checkRunning(context: SetupContext): Promise<StepPlan> {
   const deadline = Deadline.in(limitMs);
   const site = await readSavedSite(roleStateIn(context.directory, deadline));
@@ -249,21 +236,4 @@ async function checkRunning(context: SetupContext): Promise<StepPlan> {
   )
     plan.push('have named listen on the virtual addresses, send from them, and know their names');
   return plan.length > 0 ? StepPlan.todo(...plan) : StepPlan.done('it names no single host');
-}
-
-/** Replaces server addresses in the configuration of the running services, and updates DNS for this node's current virtual addresses. */
-export async function readdressRunning(
-  site: SiteTable,
-  exchange: ServerReplacements,
-  warn: StepIo['warn'],
-): Promise<void> {
-  const deadline = Deadline.in(limitMs);
-  for (const { service } of runningConfigurations(site)) {
-    const [unit = ''] = service.units;
-    await readdressUnit(unit, site, exchange, deadline);
-    if (service.name !== 'named') continue;
-    await correctDnsConfiguration(site, deadline);
-    if ((await run('rndc', ['reconfig'], { deadline })).code !== 0) await restartUnit(unit, deadline);
-    for (const failure of await updateOwnRecords(site, deadline)) warn(`DNS was not updated: ${failure}`);
-  }
 }

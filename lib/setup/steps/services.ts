@@ -1,4 +1,5 @@
 import { databaseFor } from '../../database/engines';
+import { type UnitsMemo, wasSocketActivated } from '../../features/units/steps';
 import {
   changedSinceSaved,
   discardOriginalFiles,
@@ -50,8 +51,11 @@ import { stopServer } from '../../services/nfs/server';
 import { exportsBelongToRole, hasExportsMark, nfs, nfsRuns, reexport } from '../../services/nfs/service';
 import { makeTimeConfigPermanent } from '../../services/ntp/time-config';
 import { chooseServices, roleOwnedUnits, type ServiceInstance, withChosenDhcp } from '../../services/selection';
+import { starterFacts } from '../../site/facts/unit-starters';
+import { findingText } from '../../site/finding';
 import { bootUnits, idleUnits, runningServices, stopServices } from '../../site/local-services';
 import { savedProgress } from '../../site/removal-progress';
+import { managedUnitStarters } from '../../site/rules/unit-starters';
 import {
   isActiveHere,
   isSuperseded,
@@ -68,8 +72,6 @@ import { localSet } from '../../xcat/records/local-set';
 import { startedForOldSetup } from '../compat/old-tables';
 import { ownAddressing } from './attributes';
 import type { DataMemo } from './data';
-import { wasSocketActivated } from './unit-links';
-import { managedUnitProblems, type UnitsMemo } from './units';
 
 const limitMs = 60_000;
 /**
@@ -422,4 +424,10 @@ async function startStandalone(
   const failures =
     isDns && running ? await updateOwnRecords(site, deadline, [context.journal.options.hostname ?? []].flat()) : [];
   for (const failure of failures) warn(`DNS was not updated: ${failure}`);
+}
+
+/** What could start the units of xcat-services and xcat-db outside the cluster, one sentence each. */
+async function managedUnitProblems({ database, units: all }: SetupContext): Promise<string[]> {
+  const { managed } = await starterFacts(database, all, Deadline.in(limitMs));
+  return managed.flatMap(managedUnitStarters).map((finding) => findingText(finding));
 }

@@ -1,11 +1,10 @@
-import { readExtraVip } from '../../cluster/configuration/extra-vips';
 import { parametersFor, type ResourceDefinition, shareddata, vip } from '../../cluster/configuration/resources';
 import { registeredExtraVips } from '../../cluster/state/followers';
 import { registeredParameters } from '../../cluster/state/group';
 import { trimSlash } from '../../host/files/paths';
 import { splitAlias } from '../../host/network/interfaces';
 import { prefixLength } from '../../host/network/ip-address';
-import type { VirtualAddress } from '../../host/network/virtual-address';
+import { readVirtualAddress, type VirtualAddress } from '../../host/network/virtual-address';
 import type { AttachMode, Attachment } from '../../host/storage/attachment';
 import { parseBoolean, wordsOf } from '../../ocf/parameters';
 import type { Cib } from '../../pacemaker/cib';
@@ -51,7 +50,7 @@ export function requestedSettings(request: SetupOptions): Settings {
   const settings = settingsOf(
     parametersFor({ ...request, shareList: request.shares?.join(','), attach: request.attach ?? 'bind' }),
   );
-  return { ...settings, extraVips: (request.extraVips ?? []).map(readExtraVip) };
+  return { ...settings, extraVips: (request.extraVips ?? []).map(readVirtualAddress) };
 }
 
 /** Derives the settings from the parameters of the resources. */

@@ -19,7 +19,7 @@ import {
   storageOrSkip,
 } from '../site';
 import { lostStorageAdvice } from './removal';
-import { type SharedPlaces, sharePathProblem } from './shares';
+import { type SharedPlaces, sharePathProblem } from './shareable-paths';
 
 /** Checks that the shared directory holds the right data set, and that it is attached on the active node only. */
 export const dataChecks: readonly Check[] = [

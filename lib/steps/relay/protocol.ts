@@ -1,4 +1,3 @@
-import type { DrbdHost } from '../../features/drbd/resource-file';
 import {
   address,
   anyText,
@@ -48,7 +47,7 @@ export interface RelayRequests {
   /** Grant all cluster nodes access to the database, and trust them in xCAT's policy table. */
   admit: { readonly database: DatabaseEngine; readonly ip: string };
   /** Make DRBD replicate to another peer. */
-  replicate: { readonly survivor: string; readonly peer: DrbdHost };
+  replicate: { readonly survivor: string; readonly peer: { readonly node: string; readonly ip: string } };
 }
 
 const database = oneOf(databaseEngines);

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { test } from 'tap';
 import { plan, removalPlan } from '../../../lib/setup/plan';
-import { needsActivation } from '../../../lib/setup/steps/activation';
-import { notJoined } from '../../../lib/setup/steps/register';
 import { Journal } from '../../../lib/site/journal';
+import { notJoined } from '../../../lib/steps/membership';
+import { needsActivation } from '../../../lib/steps/step';
 import { options, record, sampleContext } from './samples';
 
 test("the data is copied first, the copy is changed, and then this node's own services", async (t) => {

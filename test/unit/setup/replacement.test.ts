@@ -1,10 +1,10 @@
 import { test } from 'tap';
 import { objectsOfFormerNodes } from '../../../lib/cluster/change/former-nodes';
+import { noPlaceProblem, withReplacementHost } from '../../../lib/features/drbd/admission';
 import { diskIn, resourceText, withPeer } from '../../../lib/features/drbd/resource-file';
 import { parseCib } from '../../../lib/pacemaker/cib';
 import { withoutRemovedNodes } from '../../../lib/site/rules/agreement';
 import { unlistedNodes } from '../../../lib/site/rules/cluster';
-import { noPlaceProblem, withReplacementHost } from '../../../lib/site/rules/drbd-admission';
 import { probeFinding } from '../../../lib/site/rules/placement-causes';
 import { printed } from '../support';
 import { record } from './samples';

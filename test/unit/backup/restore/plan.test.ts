@@ -2,11 +2,11 @@ import { join } from 'node:path';
 import { test } from 'tap';
 import { optionsOfPair } from '../../../../lib/backup/backup';
 import { restorePlan } from '../../../../lib/backup/restore/plan';
+import { type RestoreTarget, restoreProblem } from '../../../../lib/backup/restore/rules';
+import type { DrbdContext } from '../../../../lib/features/drbd/preflight';
 import { optionsKey, readOptions } from '../../../../lib/setup/read-options';
 import { requestedSettings } from '../../../../lib/site/facts/settings';
 import { Journal } from '../../../../lib/site/journal';
-import { type RestoreTarget, restoreProblem } from '../../../../lib/site/rules/restore';
-import type { SetupContext } from '../../../../lib/steps/step';
 import { clusterOf } from '../../check/samples';
 import { options, record, sampleContext } from '../../setup/samples';
 import { printed } from '../../support';
@@ -35,12 +35,12 @@ function drbdPair() {
 }
 
 test('a restore onto DRBD formats first and hands the disk over; a registered group is never registered again', async (t) => {
-  const stepsOf = (changes: Partial<SetupContext>) => {
+  const stepsOf = (changes: Partial<DrbdContext>) => {
     const context = sampleContext(join(t.testdirName, 'journal'), { options: { ...options, restore }, ...changes });
     const ids = restorePlan.filter((step) => step.applies?.(context) ?? true).map(({ id }) => id);
     return ids.filter((id) => /drbd|group|register|restore/.test(id));
   };
-  const drbd = { part: 'first' } as SetupContext['drbd'];
+  const drbd = { part: 'first' } as DrbdContext['drbd'];
   t.same(stepsOf({ drbd }), ['drbd', 'restore-files', 'restore-tables', 'restore-missing', 'drbd-release', 'register']);
   t.same(stepsOf({ registered: true }), [
     'stop-group',

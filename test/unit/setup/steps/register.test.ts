@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { test } from 'tap';
-import { outdatedNodes, register } from '../../../../lib/setup/steps/register';
+import { register } from '../../../../lib/setup/steps/register';
+import { outdatedNodes } from '../../../../lib/steps/membership';
 import { record, sampleContext } from '../samples';
 
 test('nothing is registered that a node with release 3e3a6b7 cannot run', async (t) => {

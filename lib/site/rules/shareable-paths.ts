@@ -1,9 +1,6 @@
 import { absolutePathProblem, isBelow, trimSlash } from '../../host/files/paths';
 import { catalogue } from '../../services/catalogue';
 import { type DatabaseEngine, standardPaths } from '../../xcat/layout';
-import type { LocalPath } from '../facts/local-path';
-
-// Which of a site's own paths may be shared.
 
 const below = (top: string, names: string): string[] => names.split(' ').map((name) => `${top}/${name}`);
 
@@ -50,19 +47,4 @@ export function sharePathProblem(text: string, { directory, database, shares }: 
     overlap([directory], 'the shared directory') ??
     overlap([...standardPaths(database), ...ofServices, ...shares], 'shared already')
   );
-}
-
-/** Why a path cannot be copied from this node and then covered by the copy. The text follows the path in a message. */
-export function localPathProblem({ path, kind, real, remoteType }: LocalPath): string | undefined {
-  if (remoteType) return `is on network storage (${remoteType}): mount that on both nodes instead`;
-  if (kind === 'absent') return 'does not exist on this node: create it first, with the right owner';
-  if (real !== path) return `leads to ${real} through a symbolic link: give that path`;
-  return kind === 'other' ? 'is neither a directory nor a regular file' : undefined;
-}
-
-/** A file system that the site has mounted may be shared storage of its own, or too large to copy. */
-export function mountPointProblem({ path, mounts: [mount] }: LocalPath): string | undefined {
-  if (mount === undefined) return undefined;
-  const what = mount === path ? 'is a mount point' : `contains the mount point ${mount}`;
-  return `${what}: unmount it, or share a directory inside it`;
 }

@@ -23,14 +23,14 @@ import {
   preCopy,
   removeIncoming,
 } from '../../steps/copy';
+import { largePaths, localSize, spaceProblem } from '../../steps/space';
 import { type SetupContext, type Step, StepPlan, type StepRun } from '../../steps/step';
 import { attachedBy } from '../../xcat/attached';
 import { recordsDirectory, shareAttachments } from '../../xcat/layout';
 import { addToManifest, readManifest } from '../../xcat/records/manifest';
-import { attachWithLateChanges } from '../late-changes';
-import { shareProblems } from '../share-preflight';
-import { largePaths, localSize, spaceProblem } from './data';
-import { runningSiteUnits, startUnits, stopUnits } from './units';
+import { runningSiteUnits, startUnits, stopUnits } from '../units/steps';
+import { attachWithLateChanges } from './late-changes';
+import { shareProblems } from './obstacles';
 
 const limitMs = 60_000;
 

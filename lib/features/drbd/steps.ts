@@ -1,20 +1,6 @@
 import { mkdirSync } from 'node:fs';
 import { filesystemId } from '../../cluster/configuration/model';
 import { type FileSystemRequest, mountArguments, mountCommand } from '../../cluster/configuration/storage';
-import { attachDisconnected, demote, drbdadm, localDrbdState, takeDown } from '../../features/drbd/control';
-import { createMetadata, deviceUuidOf, eraseMetadata, readDeviceUuid } from '../../features/drbd/metadata';
-import { claimDrbd, dropDrbdRecord, readDrbdRecord, updateDrbdRecord } from '../../features/drbd/record';
-import {
-  type DrbdHost,
-  drbdResource,
-  fenceHandlers,
-  isFileOfSet,
-  resourceFile,
-  resourceText,
-  withDisk,
-  withPeer,
-} from '../../features/drbd/resource-file';
-import { drbdCloneId, drbdId, drbdObjects, unregisterDrbd } from '../../features/drbd/resources';
 import { removeFile, replaceFile } from '../../host/files/atomic-file';
 import { readLocalFile } from '../../host/files/local-file';
 import { runOk } from '../../host/programs/run';
@@ -24,14 +10,43 @@ import { type DrbdState, drbdVersion } from '../../host/storage/drbd';
 import { mountAt, readMounts } from '../../host/storage/mounts';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { attempt, messageOf } from '../../ocf/failure';
+import type { Log } from '../../ocf/log';
 import { queryCib, runToolOk } from '../../pacemaker/access';
 import { findResource } from '../../pacemaker/cib';
+import type { Cluster } from '../../site/facts/cluster';
 import { findingText } from '../../site/finding';
 import { Journal } from '../../site/journal';
+import type { SetupOptions } from '../../site/options';
+import { Refusal } from '../../site/refusal';
+import { leaveSharedDirectory } from '../../steps/membership';
+import { OwnerLease } from '../../steps/owner-lease';
 import { askActiveNode } from '../../steps/relay/active-node';
-import { type DiskContext, type RemovalStep, type Step, StepPlan, type StepRun } from '../../steps/step';
-import { type DrbdMemo, type DrbdSetup, examineDisk, isMounted } from '../drbd';
-import { leaveSharedDirectory } from './join';
+import { checkPlan, performSteps, undoSteps } from '../../steps/runner';
+import { type Preliminary, type RemovalStep, type Step, StepPlan, type StepRun } from '../../steps/step';
+import { localSet } from '../../xcat/records/local-set';
+import { attachDisconnected, demote, drbdadm, localDrbdState, takeDown } from './control';
+import { createMetadata, deviceUuidOf, eraseMetadata, readDeviceUuid } from './metadata';
+import {
+  type DiskContext,
+  type DrbdContext,
+  type DrbdMemo,
+  type DrbdSetup,
+  examineDisk,
+  isMounted,
+  nodesOf,
+} from './preflight';
+import { claimDrbd, dropDrbdRecord, readDrbdRecord, updateDrbdRecord } from './record';
+import {
+  type DrbdHost,
+  drbdResource,
+  fenceHandlers,
+  isFileOfSet,
+  resourceFile,
+  resourceText,
+  withDisk,
+  withPeer,
+} from './resource-file';
+import { drbdCloneId, drbdId, drbdObjects, unregisterDrbd } from './resources';
 
 /*
  * The first node formats its disk while DRBD has no connection, works on it, and releases it. The second node's blank disk becomes the
@@ -241,11 +256,14 @@ async function hasOwnMetadata(path: string, set: string): Promise<boolean> {
 }
 
 /** Hands the disk over: to the second node, and from there to Pacemaker. */
-export const releaseDrbd: Step<{
-  readonly set: string;
-  readonly filesystem: FileSystemRequest;
-  readonly directory: string;
-}> = {
+export const releaseDrbd: Step<
+  {
+    readonly set: string;
+    readonly filesystem: FileSystemRequest;
+    readonly directory: string;
+  },
+  DrbdContext
+> = {
   id: 'drbd-release',
   name: 'the release of the DRBD disk',
   title: ({ directory }) => `${directory} is unmounted, for the other node or the cluster to mount`,
@@ -315,3 +333,55 @@ export const removeDrbd: RemovalStep = {
     say('the DRBD disk keeps its copy of the data: erase it with wipefs --all once you no longer need that');
   },
 };
+
+/** Returns the step "drbd" as a preliminary step. `earlier` is this node's journal, if it has one. @throws Refusal. */
+export async function drbdFirst(
+  options: SetupOptions,
+  { node }: Cluster,
+  setup: DrbdSetup,
+  earlier: Journal | undefined,
+  log: Log,
+): Promise<Preliminary> {
+  const { directory } = options;
+  const former = localSet() === undefined ? undefined : earlier;
+  // The other options cannot be compared with the data set from here, so a node that is set up keeps the ones that it has.
+  const kept = { ...(former?.options ?? options), ...(options.drbd && { drbd: options.drbd }) };
+  const journal = earlier?.unfinished
+    ? earlier
+    : Journal.begin({ options: kept, mode: 'join', node, set: setup.record.set }, former);
+  const context: DiskContext = {
+    options,
+    node,
+    directory,
+    journal,
+    drbd: setup,
+    hold: new OwnerLease(directory, node, log),
+  };
+  const checked = await checkPlan([drbd], context);
+  const isAlone = (): boolean => journal.entries.every(({ step }) => step === drbd.id);
+  return {
+    id: drbd.id,
+    title: drbd.title(context),
+    finding: checked[0]?.finding ?? StepPlan.done(''),
+    node,
+    conclusion: setup.part === 'member' ? conclusionOf(context, setup) : undefined,
+    async perform(reporter, stop) {
+      await performSteps(checked, context, reporter, stop, isAlone());
+      if (setup.part === 'member' && (isAlone() || journal.isDone('join'))) await journal.complete();
+    },
+    async abandon(refusal, reporter) {
+      const leftovers = isAlone() ? await undoSteps([drbd], journal, reporter) : [];
+      return new Refusal([...refusal.problems, ...leftovers]);
+    },
+  };
+}
+
+function conclusionOf({ node, directory }: DiskContext, { record, isRegistered }: DrbdSetup): string {
+  if (!isRegistered) {
+    const other = nodesOf(record).filter((name) => name !== node);
+    return `xCAT, DNS and DHCP are off until ${other} has been set up too: run xcatha-setup there`;
+  }
+  if (localSet() !== undefined)
+    return `only the disk was examined, because ${directory} is not mounted here: run xcatha-setup again when the management node runs`;
+  return `${node} has not joined the data set yet, because ${directory} is not mounted here and the management node does not run: run xcatha-setup again when it does`;
+}

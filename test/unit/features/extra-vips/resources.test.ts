@@ -3,19 +3,20 @@ import { join } from 'node:path';
 import { test } from 'tap';
 import { reconcile } from '../../../../lib/cluster/change/reconcile';
 import { foreignResourcesProblem, ownedObjects } from '../../../../lib/cluster/change/unregister';
-import { extraVipProblems, readExtraVip } from '../../../../lib/cluster/configuration/extra-vips';
 import { isAddressId } from '../../../../lib/cluster/configuration/followers';
 import { buildModel, type ClusterModel } from '../../../../lib/cluster/configuration/model';
 import { formats, render } from '../../../../lib/cluster/configuration/render';
 import { registeredExtraVips } from '../../../../lib/cluster/state/followers';
 import { retriedResources } from '../../../../lib/cluster/state/group';
+import { extraVipProblems } from '../../../../lib/features/extra-vips/options';
 import { extraVipResources } from '../../../../lib/features/extra-vips/resources';
+import { readVirtualAddress } from '../../../../lib/host/network/virtual-address';
 import { setSelfCommand } from '../../../../lib/host/programs/self';
-import { cib, sectionOf, sourceTree, templates, usual } from '../sources';
+import { cib, sectionOf, sourceTree, templates, usual } from '../../cluster/sources';
 
 setSelfCommand([process.execPath, join(sourceTree, 'build/js/xcatha.js')]);
 
-const addresses = ['10.1.0.100/255.255.0.0, eth1, mn-bmc', 'FD00:0::100,eth0'].map(readExtraVip);
+const addresses = ['10.1.0.100/255.255.0.0, eth1, mn-bmc', 'FD00:0::100,eth0'].map(readVirtualAddress);
 const ids = ['xcat-vip-10.1.0.100', 'xcat-vip-fd00--100'];
 
 function registered(model: ClusterModel, edit = (xml: string) => xml) {

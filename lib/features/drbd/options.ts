@@ -1,14 +1,39 @@
+import type { FileSystemRequest } from '../../cluster/configuration/storage';
+import { hasOldRoles } from '../../cluster/state/storage';
 import { ipProblem } from '../../host/network/ip-address';
 import { printable } from '../../ocf/parameters';
-import type { FileSystemRequest } from './storage';
+import { queryCib } from '../../pacemaker/access';
+import type { Feature } from '../feature';
+import { readDrbdAddress, readDrbdRecord } from './record';
+import { drbdClone } from './resources';
 
-// What --drbd registers below the Filesystem resource, and its options.
+/** A disk that DRBD replicates for the shared directory (--drbd). */
+export const drbdFeature: Feature = {
+  optionProblems: drbdProblems,
+  /** A running cluster supplies the role names, and the values that a set-up with --drbd has recorded. */
+  async generated(options) {
+    if (options.drbd === undefined) return {};
+    const cib = await queryCib().catch(() => undefined);
+    const record = cib && readDrbdRecord(cib);
+    return {
+      filesystem: drbdFileSystem(record?.minor ?? 0, { ...record, ...options }),
+      further: [drbdClone(cib !== undefined && hasOldRoles(cib))],
+    };
+  },
+  resources: ({ options }, cib) => (options.drbd === undefined ? [] : [drbdClone(hasOldRoles(cib))]),
+  optionsOfPair(_settings, { filesystem }, cib) {
+    const record = cib && readDrbdRecord(cib);
+    if (!record) return {};
+    const drbd = record.device ?? filesystem?.device;
+    return { ...(drbd !== undefined && { drbd }), drbdAddresses: record.hosts.map(({ node, ip }) => `${node}=${ip}`) };
+  },
+};
 
 /** The file systems that the set-up can make. The first is the default. */
-export const drbdFileSystems = ['ext4', 'xfs'] as const;
+const drbdFileSystems = ['ext4', 'xfs'] as const;
 
 /** The texts of the options that concern DRBD. */
-export interface DrbdTexts {
+interface DrbdTexts {
   readonly drbd?: string | undefined;
   readonly drbdAddresses?: readonly string[] | undefined;
   readonly fstype?: string | undefined;
@@ -18,7 +43,7 @@ export interface DrbdTexts {
 }
 
 /** Validates the DRBD options. Returns one message for each problem, naming the option. */
-export function drbdProblems({ drbd, drbdAddresses = [], fstype, device, after }: DrbdTexts): string[] {
+function drbdProblems({ drbd, drbdAddresses = [], fstype, device, after }: DrbdTexts): string[] {
   if (drbd === undefined) return drbdAddresses.length > 0 ? ['--drbd-address requires --drbd'] : [];
   const problems: string[] = [];
   if (!/^\/[\w./:@+=,#-]+$/.test(drbd)) {
@@ -38,12 +63,6 @@ export function drbdProblems({ drbd, drbdAddresses = [], fstype, device, after }
     if (found) problems.push(`--drbd-address "${printable(drbdAddresses[index] ?? '')}" ${found}`);
   });
   return problems;
-}
-
-/** Reads NODE=ADDRESS. */
-export function readDrbdAddress(text: string): { readonly node: string; readonly ip: string } {
-  const [, node = '', ip = ''] = /^([\w.-]+)=(.*)$/.exec(text) ?? [];
-  return { node, ip };
 }
 
 /** The file system on /dev/drbdMINOR. */

@@ -5,10 +5,10 @@ import { registeredParameters, stoppedOnPurpose } from '../../cluster/state/grou
 import { isStarted } from '../../cluster/state/situation';
 import { filesystemsOf } from '../../cluster/state/storage';
 import { readDrbdRecord } from '../../features/drbd/record';
-import type { Cluster } from '../facts/cluster';
-import type { StorageFacts } from '../facts/shared-directory';
-import { type Finding, problem } from '../finding';
-import type { SetupOptions } from '../options';
+import type { Cluster } from '../../site/facts/cluster';
+import type { StorageFacts } from '../../site/facts/shared-directory';
+import { type Finding, problem } from '../../site/finding';
+import type { SetupOptions } from '../../site/options';
 
 // Whether a restore may begin: the data is really gone, and this node sees the storage that is to replace it.
 

@@ -1,11 +1,11 @@
-import type { ConfiguredResource } from '../../features/drbd/installation';
-import { superblockOffset } from '../../features/drbd/metadata';
-import { type DrbdRecord, drbdRecordId } from '../../features/drbd/record';
-import type { DrbdLayout } from '../../features/drbd/resource-file';
 import { sameIp, sameNetwork } from '../../host/network/ip-address';
 import { type BlockDevice, leadsTo } from '../../host/storage/block-device';
 import { bytesText } from '../../host/storage/directory';
-import { type Finding, problem } from '../finding';
+import { type Finding, problem } from '../../site/finding';
+import type { ConfiguredResource } from './installation';
+import { superblockOffset } from './metadata';
+import { type DrbdRecord, drbdRecordId } from './record';
+import type { DrbdLayout } from './resource-file';
 
 // Whether this node may be set up with --drbd.
 

@@ -1,10 +1,10 @@
-import type { SiteUnit } from '../cluster/configuration/followers';
-import { unitTimeouts } from '../features/units/resources';
-import { localUnits } from '../host/programs/local-units';
-import { startUnit, stopUnit } from '../host/programs/units';
-import { Deadline } from '../ocf/deadline';
-import { messageOf } from '../ocf/failure';
-import type { FailoverIo } from './plan';
+import type { SiteUnit } from '../../cluster/configuration/followers';
+import { localUnits } from '../../host/programs/local-units';
+import { startUnit, stopUnit } from '../../host/programs/units';
+import { Deadline } from '../../ocf/deadline';
+import { messageOf } from '../../ocf/failure';
+import type { Reporter } from '../../site/reporter';
+import { unitTimeouts } from './resources';
 
 // The site's own units in a failover without Pacemaker: they start after the management node, and stop before it.
 
@@ -26,7 +26,7 @@ export async function unitsToChange(
 }
 
 /** Starts all of them. @throws Failure `unit-start` for the first critical one that failed; the management node stays up. */
-export async function startSiteUnits(units: readonly SiteUnit[], { show }: FailoverIo): Promise<void> {
+export async function startSiteUnits(units: readonly SiteUnit[], show: Reporter): Promise<void> {
   const failures: unknown[] = [];
   for (const { name, critical } of units) {
     try {
@@ -41,7 +41,7 @@ export async function startSiteUnits(units: readonly SiteUnit[], { show }: Failo
 }
 
 /** @throws Failure `unit-stop`. */
-export async function stopSiteUnits(units: readonly SiteUnit[], { show }: FailoverIo): Promise<void> {
+export async function stopSiteUnits(units: readonly SiteUnit[], show: Reporter): Promise<void> {
   for (const { name } of units) {
     await stopUnit(name, Deadline.in(1000 * unitTimeouts.stop), 500 * unitTimeouts.stop);
     show.say(`stopped ${name}`);

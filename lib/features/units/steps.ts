@@ -14,10 +14,10 @@ import {
 } from '../../host/programs/units';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
-import { starterFacts } from '../../site/facts/unit-starters';
 import { findingText, listText } from '../../site/finding';
-import { foreignStarters, managedUnitStarters } from '../../site/rules/unit-starters';
-import { isActiveHere, type SetupContext, type Step, StepPlan } from '../../steps/step';
+import { Journal } from '../../site/journal';
+import { foreignStarters } from '../../site/rules/unit-starters';
+import { isActiveHere, isSuperseded, type RemovalStep, type SetupContext, type Step, StepPlan } from '../../steps/step';
 
 const lookMs = 60_000;
 /** systemd's own default limit for a start or stop is 90 s. */
@@ -147,12 +147,6 @@ function union<T>(before: readonly T[] = [], now: readonly T[]): T[] {
   return [...new Map([...before, ...now].map((one) => [JSON.stringify(one), one])).values()];
 }
 
-/** What could start the units of xcat-services and xcat-db outside the cluster, one sentence each. */
-export async function managedUnitProblems({ database, units: all }: SetupContext): Promise<string[]> {
-  const { managed } = await starterFacts(database, all, Deadline.in(lookMs));
-  return managed.flatMap(managedUnitStarters).map((finding) => findingText(finding));
-}
-
 /** The site's units that run on this node now, and their sockets, in start order. */
 export async function runningSiteUnits(context: Pick<SetupContext, 'units'>): Promise<string[]> {
   return context.units.length > 0 ? (await survey(context)).running : [];
@@ -170,4 +164,50 @@ export async function stopUnits(names: readonly string[], progress: (text: strin
 export async function startUnits(names: readonly string[], warn: (text: string) => void): Promise<void> {
   for (const unit of names)
     await startUnit(unit, Deadline.in(unitMs)).catch((error: unknown) => warn(messageOf(error)));
+}
+
+/** Restores the links and sockets of the site's units. The step "own-units" then starts the services. */
+export const restoreUnitLinks: RemovalStep = {
+  id: 'unit-links',
+  title: () => "the links and sockets of the site's units are as before the set-up",
+  applies: () => {
+    const { links, ties } = pastChanges(Journal.read());
+    return links.length + ties.length > 0;
+  },
+
+  async check(context) {
+    const { links, ties } = pastChanges(context.journal);
+    const plan = [
+      ...ties.map(({ socket, service }) => `remove the drop-ins that tie ${socket} to ${service}`),
+      ...(isSuperseded(context) ? [] : links.map(({ path }) => `restore ${path}`)),
+    ];
+    return plan.length > 0 ? StepPlan.todo(...plan) : StepPlan.unneeded('another host keeps xCAT');
+  },
+
+  async run({ context, warn }) {
+    const { links, ties, running } = pastChanges(context.journal);
+    for (const tie of ties) untieSocket(tie);
+    if (!isSuperseded(context)) restoreLinks(links);
+    await reloadUnits(Deadline.in(lookMs));
+    if (isSuperseded(context)) return;
+    // A socket cannot start after its service.
+    const sockets = ties.map(({ socket }) => socket).filter((one) => context.takesData || running.includes(one));
+    await startUnits(sockets, warn);
+  },
+};
+
+/** Whether one of a service's sockets was enabled before the set-up. The service then needs no enabling of its own. */
+export function wasSocketActivated(name: string, journal: Journal): boolean {
+  const { enabled, ties } = pastChanges(journal);
+  return ties.some(({ socket, service }) => service === unitName(name) && enabled.includes(socket));
+}
+
+function pastChanges(journal: Journal | undefined): Required<Omit<UnitsMemo, 'stoppedForCopy'>> {
+  const memos = journal?.pastMemos<UnitsMemo>('units') ?? [];
+  return {
+    enabled: memos.flatMap(({ enabled }) => enabled),
+    running: memos.flatMap(({ running }) => running),
+    links: memos.flatMap(({ links = [] }) => links),
+    ties: memos.flatMap(({ ties = [] }) => ties),
+  };
 }

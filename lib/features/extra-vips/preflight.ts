@@ -1,23 +1,18 @@
-import { runAgent } from '../cluster/change/agent-run';
-import { readExtraVip } from '../cluster/configuration/extra-vips';
-import { addressResourceId } from '../cluster/configuration/followers';
-import { vip } from '../cluster/configuration/resources';
-import { registeredExtraVips } from '../cluster/state/followers';
-import { registeredParameters } from '../cluster/state/group';
-import { extraVipDefinition } from '../features/extra-vips/resources';
-import { namesOfAddress, strayAddress } from '../host/names/name-service';
-import type { HeldAddress } from '../host/network/addresses';
-import { familyOf, hostPartProblem, isIPv4 } from '../host/network/ip-address';
-import { ownAddressBeside, type VirtualAddress, virtualAddressIn } from '../host/network/virtual-address';
-import type { Cib } from '../pacemaker/cib';
-import { filesWithAddress } from '../site/facts/host';
-import { type Finding, isProblem, problem } from '../site/finding';
-import type { SetupOptions } from '../site/options';
-import { maskWarning } from '../site/rules/admission';
-import { bootAddressFinding, interfaceFinding } from '../site/rules/vip';
-import type { ExtraVip, SetupContext } from '../steps/step';
-import { vipState, virtualAddressesHere } from '../vip/state';
-import type { NodeRecord } from '../xcat/records/node-record';
+import { registeredExtraVips } from '../../cluster/state/followers';
+import { registeredParameters } from '../../cluster/state/group';
+import { namesOfAddress, strayAddress } from '../../host/names/name-service';
+import type { HeldAddress } from '../../host/network/addresses';
+import { familyOf, hostPartProblem, isIPv4 } from '../../host/network/ip-address';
+import { ownAddressBeside, readVirtualAddress, type VirtualAddress } from '../../host/network/virtual-address';
+import type { Cib } from '../../pacemaker/cib';
+import { filesWithAddress } from '../../site/facts/host';
+import { type Finding, isProblem, problem } from '../../site/finding';
+import type { SetupOptions } from '../../site/options';
+import { maskWarning } from '../../site/rules/admission';
+import { bootAddressFinding, interfaceFinding } from '../../site/rules/vip';
+import type { ExtraVip } from '../../steps/step';
+import { virtualAddressesHere } from '../../vip/state';
+import type { NodeRecord } from '../../xcat/records/node-record';
 
 /** The facts about the node and the cluster against which the addresses are checked. */
 export interface ExtraVipFacts {
@@ -60,7 +55,7 @@ export async function examineExtraVips(
  */
 export async function placeExtraVips(texts: readonly string[], surroundings: ExtraVipFacts) {
   const { main, cib, records, own, link } = surroundings;
-  const given = texts.map(readExtraVip);
+  const given = texts.map(readVirtualAddress);
   const registered = registeredExtraVips(cib);
   // The interface may have another name on this node.
   const inherited = (registeredParameters(cib) ? registered : recordedExtraVips(records)).map((one) => ({
@@ -90,38 +85,6 @@ export async function placeExtraVips(texts: readonly string[], surroundings: Ext
     );
   }
   return { extraVips, findings: findings.filter((one) => one !== undefined) };
-}
-
-/**
- * Returns the addresses for the cluster model. A registered one changes only if it is given again. One that the administrator registered
- * under another id is left out.
- */
-export function addressesToRegister({ extraVips, options, records, node }: SetupContext): VirtualAddress[] {
-  const others = records.filter((record) => record.node !== node);
-  const given = (options.extraVips ?? []).map((text) => readExtraVip(text).ip);
-  return extraVips.flatMap((address) => {
-    const { ip, registeredAs } = address;
-    if (registeredAs !== undefined && registeredAs !== addressResourceId(ip)) return [];
-    return registeredAs === undefined || given.includes(ip) ? { ...address, nic: commonNic(address, others) } : { ip };
-  });
-}
-
-/** Returns the interface to register for an address, or undefined if its name differs between nodes. The agent then finds it by network. */
-function commonNic(address: ExtraVip, others: readonly NodeRecord[]): string | undefined {
-  const nicOn = ({ extraVips = [], addresses = [] }: NodeRecord) =>
-    (extraVips.find(({ ip }) => ip === address.ip) ?? addresses.find((own) => virtualAddressIn(own, [address])))?.nic;
-  return others.every((record) => (nicOn(record) ?? address.nic) === address.nic) ? address.nic : undefined;
-}
-
-/** The resources of the further virtual addresses that are started on this node. */
-export function startedExtraVips(): string[] {
-  return vipState.resources().filter((id) => id !== vip.name);
-}
-
-/** Stops those of `ids` that are started. The agent needs no parameters for that: it stops what its start has recorded. */
-export async function stopExtraVips(node: string, ids: readonly string[] = startedExtraVips()): Promise<void> {
-  for (const id of ids.filter((one) => vipState.recall(one) !== undefined))
-    await runAgent(extraVipDefinition(id), 'stop', { node, parameters: {} });
 }
 
 /**

@@ -1,6 +1,6 @@
 import { agentCommand, runAgent } from '../../cluster/change/agent-run';
 import { addressResourceId } from '../../cluster/configuration/followers';
-import { extraVipDefinition, extraVipParameters } from '../../features/extra-vips/resources';
+import { vip } from '../../cluster/configuration/resources';
 import { addAddress, type HeldAddress, heldAddresses } from '../../host/network/addresses';
 import { sameNetwork } from '../../host/network/ip-address';
 import { otherHostAnswering } from '../../host/network/neighbours';
@@ -8,15 +8,16 @@ import { Deadline } from '../../ocf/deadline';
 import { savedCib } from '../../pacemaker/access';
 import { findResource } from '../../pacemaker/cib';
 import { listText } from '../../site/finding';
-import { type ExtraVip, isActiveHere, type SetupContext, type Step, StepPlan } from '../../steps/step';
+import { notJoined, outdatedText } from '../../steps/membership';
+import { readdressRunning } from '../../steps/readdress';
+import { type ExtraVip, isActiveHere, needsActivation, type SetupContext, type Step, StepPlan } from '../../steps/step';
+import { vipState } from '../../vip/state';
 import { attachedSet } from '../../xcat/attached';
 import { make, type Row, readSite, readTable } from '../../xcat/client';
 import { missingNetworks } from '../../xcat/references/extra-networks';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
-import { recordedExtraVips, stopExtraVips } from '../extra-vips';
-import { needsActivation } from './activation';
-import { notJoined, outdatedText } from './register';
-import { readdressRunning } from './service-data';
+import { recordedExtraVips } from './preflight';
+import { extraVipDefinition, extraVipParameters } from './resources';
 
 const lookMs = 15_000;
 const limitMs = 120_000;
@@ -143,4 +144,15 @@ function ownAddressesFor(addresses: readonly HeldAddress[], held: readonly HeldA
       return own ? [[ip, own.ip]] : [];
     }),
   );
+}
+
+/** The resources of the further virtual addresses that are started on this node. */
+export function startedExtraVips(): string[] {
+  return vipState.resources().filter((id) => id !== vip.name);
+}
+
+/** Stops those of `ids` that are started. The agent needs no parameters for that: it stops what its start has recorded. */
+export async function stopExtraVips(node: string, ids: readonly string[] = startedExtraVips()): Promise<void> {
+  for (const id of ids.filter((one) => vipState.recall(one) !== undefined))
+    await runAgent(extraVipDefinition(id), 'stop', { node, parameters: {} });
 }

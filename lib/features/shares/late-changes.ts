@@ -1,8 +1,8 @@
 import { closeSync, openSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { isThere } from '../host/files/paths';
-import { run, runOk } from '../host/programs/run';
-import type { Attachment } from '../host/storage/attachment';
+import { isThere } from '../../host/files/paths';
+import { run, runOk } from '../../host/programs/run';
+import type { Attachment } from '../../host/storage/attachment';
 
 const limits = { timeoutMs: 3600_000 };
 

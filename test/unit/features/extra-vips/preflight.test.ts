@@ -1,13 +1,13 @@
 import { join } from 'node:path';
 import { test } from 'tap';
-import { buildModel } from '../../../lib/cluster/configuration/model';
-import { render } from '../../../lib/cluster/configuration/render';
-import { extraVipResources } from '../../../lib/features/extra-vips/resources';
-import { addressesToRegister, type ExtraVipFacts, placeExtraVips } from '../../../lib/setup/extra-vips';
-import { missingNetworks } from '../../../lib/xcat/references/extra-networks';
-import { record } from '../check/samples';
-import { cib, sectionOf, templates, usual } from '../cluster/sources';
-import { sampleContext } from './samples';
+import { buildModel } from '../../../../lib/cluster/configuration/model';
+import { render } from '../../../../lib/cluster/configuration/render';
+import { type ExtraVipFacts, placeExtraVips } from '../../../../lib/features/extra-vips/preflight';
+import { addressesToRegister, extraVipResources } from '../../../../lib/features/extra-vips/resources';
+import { missingNetworks } from '../../../../lib/xcat/references/extra-networks';
+import { record } from '../../check/samples';
+import { cib, sectionOf, templates, usual } from '../../cluster/sources';
+import { sampleContext } from '../../setup/samples';
 
 const own = [
   { nic: 'eth0', ip: '10.88.0.1', prefix: 24, label: undefined },

@@ -1,24 +1,22 @@
 import { hostNameProblem } from '../../host/names/hostname';
 import { interfaceProblem } from '../../host/network/interfaces';
-import { canonicalIp, familyOf, ipProblem, netmaskProblem, prefixLength } from '../../host/network/ip-address';
-import type { VirtualAddress } from '../../host/network/virtual-address';
+import { canonicalIp, familyOf, ipProblem, netmaskProblem } from '../../host/network/ip-address';
+import { addressFields, readVirtualAddress, virtualAddressForm } from '../../host/network/virtual-address';
 import { printable } from '../../ocf/parameters';
+import type { Feature } from '../feature';
+import { addressesToRegister, extraVipResources } from './resources';
 
-// Further virtual addresses: the option --extra-vip, and the resource that each one becomes.
-
-export const extraVipForm = 'ADDRESS[/PREFIX],INTERFACE[,NAME]';
-
-function fieldsOf(text: string) {
-  const [address = '', nic, hostname, ...surplus] = text.split(',').map((field) => field.trim());
-  const [ip = '', netmask, ...slashes] = address.split('/');
-  return { ip, netmask, nic, hostname, hasSurplus: surplus.length + slashes.length > 0 };
-}
-
-/** Reads a value that `extraVipProblems` has accepted. */
-export function readExtraVip(text: string): VirtualAddress {
-  const { ip, netmask, nic, hostname } = fieldsOf(text);
-  return { ip: canonicalIp(ip), prefix: netmask === undefined ? undefined : prefixLength(netmask), nic, hostname };
-}
+/** Further virtual addresses (--extra-vip). */
+export const extraVipsFeature: Feature = {
+  optionProblems: extraVipProblems,
+  generated: async ({ extraVips = [] }) => ({ further: extraVipResources(extraVips.map(readVirtualAddress)) }),
+  resources: (context) => extraVipResources(addressesToRegister(context)),
+  optionsOfPair: ({ extraVips }, record) => ({
+    extraVips: extraVips.map(({ ip, prefix, nic = record.nic, hostname }) =>
+      [prefix === undefined ? ip : `${ip}/${prefix}`, nic, hostname ?? []].flat().join(),
+    ),
+  }),
+};
 
 /** Validates the values of --extra-vip, individually and against the other options. */
 export function extraVipProblems(options: {
@@ -27,7 +25,7 @@ export function extraVipProblems(options: {
   readonly ping?: readonly string[];
 }): string[] {
   const { extraVips = [], ip: main, ping = [] } = options;
-  const addresses = extraVips.map((text) => readExtraVip(text).ip);
+  const addresses = extraVips.map((text) => readVirtualAddress(text).ip);
   const conflict = (ip: string, index: number): string | undefined => {
     if (ip === main) return 'is the address of --vip: give another one';
     if (addresses.indexOf(ip) < index) return `repeats ${ip}: give each address once`;
@@ -40,8 +38,8 @@ export function extraVipProblems(options: {
 }
 
 function syntaxProblem(text: string): string | undefined {
-  const { ip, netmask, nic, hostname, hasSurplus } = fieldsOf(text);
-  if (!nic || hasSurplus) return `must be ${extraVipForm}, such as 10.1.0.100/24,eth1`;
+  const { ip, netmask, nic, hostname, hasSurplus } = addressFields(text);
+  if (!nic || hasSurplus) return `must be ${virtualAddressForm}, such as 10.1.0.100/24,eth1`;
   const [field, problem] =
     Object.entries({
       address: ipProblem(ip),

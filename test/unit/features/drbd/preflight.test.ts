@@ -1,17 +1,17 @@
 import { test } from 'tap';
-import { generate } from '../../../lib/cli/generate';
-import { waitsForFencing } from '../../../lib/cluster/change/early-fencing';
-import { reconcile } from '../../../lib/cluster/change/reconcile';
-import { drbdFileSystem } from '../../../lib/cluster/configuration/drbd';
-import { buildModel } from '../../../lib/cluster/configuration/model';
-import { render } from '../../../lib/cluster/configuration/render';
-import { drbdRecordValues, readDrbdRecord } from '../../../lib/features/drbd/record';
-import { isFileOfSet, resourceText, withDisk } from '../../../lib/features/drbd/resource-file';
-import { drbdClone, drbdObjects } from '../../../lib/features/drbd/resources';
-import { parseCib } from '../../../lib/pacemaker/cib';
-import { readOptions } from '../../../lib/setup/read-options';
-import { drbdPart, hostsProblem, partProblem, sizeProblem } from '../../../lib/site/rules/drbd-admission';
-import { cibText, failureOf, sectionOf, templates, usual } from '../cluster/sources';
+import { generate } from '../../../../lib/cli/generate';
+import { waitsForFencing } from '../../../../lib/cluster/change/early-fencing';
+import { reconcile } from '../../../../lib/cluster/change/reconcile';
+import { buildModel } from '../../../../lib/cluster/configuration/model';
+import { render } from '../../../../lib/cluster/configuration/render';
+import { drbdPart, hostsProblem, partProblem, sizeProblem } from '../../../../lib/features/drbd/admission';
+import { drbdFileSystem } from '../../../../lib/features/drbd/options';
+import { drbdRecordValues, readDrbdRecord } from '../../../../lib/features/drbd/record';
+import { isFileOfSet, resourceText, withDisk } from '../../../../lib/features/drbd/resource-file';
+import { drbdClone, drbdObjects } from '../../../../lib/features/drbd/resources';
+import { parseCib } from '../../../../lib/pacemaker/cib';
+import { readOptions } from '../../../../lib/setup/read-options';
+import { cibText, failureOf, sectionOf, templates, usual } from '../../cluster/sources';
 
 const hosts = [
   { node: 'mn1', ip: '10.1.0.1' },

@@ -3,44 +3,30 @@ import { lookup } from 'node:dns/promises';
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { drbdFileSystem, readDrbdAddress } from '../cluster/configuration/drbd';
-import { filesystemId } from '../cluster/configuration/model';
-import type { FileSystemRequest } from '../cluster/configuration/storage';
-import { registeredParameters } from '../cluster/state/group';
-import {
-  type ConfiguredResource,
-  configuredResources,
-  missingPrograms,
-  moduleVersion,
-} from '../features/drbd/installation';
-import { deviceUuidOf, readDeviceUuid } from '../features/drbd/metadata';
-import { type DrbdRecord, readDrbdRecord } from '../features/drbd/record';
-import {
-  type DrbdHost,
-  type DrbdLayout,
-  drbdResource,
-  isFileOfSet,
-  resourceFile,
-} from '../features/drbd/resource-file';
-import { drbdCloneId } from '../features/drbd/resources';
-import { namesIn, readLocalFile } from '../host/files/local-file';
-import { currentHostname } from '../host/names/hostname';
-import { heldAddresses } from '../host/network/addresses';
-import { listeningPorts } from '../host/network/ports';
-import { isEnabledAtBoot } from '../host/programs/units';
-import { type BlockDevice, blockDevice, deviceUse, leadsTo, signaturesOn } from '../host/storage/block-device';
-import type { FreeSpace } from '../host/storage/directory';
-import { drbdState } from '../host/storage/drbd';
-import { mountAt, readMounts } from '../host/storage/mounts';
-import type { Deadline } from '../ocf/deadline';
-import { findResource, valuesOf } from '../pacemaker/cib';
-import { corosyncNodes } from '../pacemaker/corosync';
-import type { Cluster } from '../site/facts/cluster';
-import type { StorageFacts } from '../site/facts/shared-directory';
-import { type Finding, problem } from '../site/finding';
-import type { Journal } from '../site/journal';
-import type { SetupOptions } from '../site/options';
-import { Refusal } from '../site/refusal';
+import { filesystemId } from '../../cluster/configuration/model';
+import type { FileSystemRequest } from '../../cluster/configuration/storage';
+import { registeredParameters } from '../../cluster/state/group';
+import { namesIn, readLocalFile } from '../../host/files/local-file';
+import { currentHostname } from '../../host/names/hostname';
+import { heldAddresses } from '../../host/network/addresses';
+import { listeningPorts } from '../../host/network/ports';
+import { isEnabledAtBoot } from '../../host/programs/units';
+import { type BlockDevice, blockDevice, deviceUse, leadsTo, signaturesOn } from '../../host/storage/block-device';
+import type { FreeSpace } from '../../host/storage/directory';
+import { drbdState } from '../../host/storage/drbd';
+import { mountAt, readMounts } from '../../host/storage/mounts';
+import type { Deadline } from '../../ocf/deadline';
+import { findResource, valuesOf } from '../../pacemaker/cib';
+import { corosyncNodes } from '../../pacemaker/corosync';
+import type { Cluster } from '../../site/facts/cluster';
+import type { StorageFacts } from '../../site/facts/shared-directory';
+import { type Finding, problem } from '../../site/finding';
+import type { Journal } from '../../site/journal';
+import type { SetupOptions } from '../../site/options';
+import { Refusal } from '../../site/refusal';
+import type { SetupContext } from '../../steps/step';
+import { localSet } from '../../xcat/records/local-set';
+import type { Manifest } from '../../xcat/records/manifest';
 import {
   conflictProblem,
   type DrbdPart,
@@ -53,9 +39,13 @@ import {
   signatureProblem,
   sizeProblem,
   withReplacementHost,
-} from '../site/rules/drbd-admission';
-import { localSet } from '../xcat/records/local-set';
-import type { Manifest } from '../xcat/records/manifest';
+} from './admission';
+import { type ConfiguredResource, configuredResources, missingPrograms, moduleVersion } from './installation';
+import { deviceUuidOf, readDeviceUuid } from './metadata';
+import { drbdFileSystem } from './options';
+import { type DrbdRecord, readDrbdAddress, readDrbdRecord } from './record';
+import { type DrbdHost, type DrbdLayout, drbdResource, isFileOfSet, resourceFile } from './resource-file';
+import { drbdCloneId } from './resources';
 
 // The preflight for --drbd: determines what it involves on this node, before anything is changed.
 
@@ -80,6 +70,14 @@ export interface DrbdSetup {
   /** This is the first node, and it has not made the file system yet. */
   readonly needsFormat: boolean;
 }
+
+/** The set-up's context with what the preflight has found for DRBD. */
+export interface DrbdContext extends SetupContext {
+  readonly drbd?: DrbdSetup | undefined;
+}
+
+/** The part of that context that is known before the shared directory is mounted. */
+export type DiskContext = Pick<DrbdContext, 'options' | 'node' | 'directory' | 'journal' | 'hold' | 'drbd'>;
 
 /** What the step "drbd" records in the journal. */
 export interface DrbdMemo {

@@ -1,15 +1,15 @@
-import { loggerUnits } from '../host/programs/loggers';
-import { run } from '../host/programs/run';
-import { writersOf } from '../host/programs/writers';
-import { attachmentState, checkAttachable } from '../host/storage/attachment';
-import { sharedStorage } from '../host/storage/storage';
-import { Deadline } from '../ocf/deadline';
-import { messageOf } from '../ocf/failure';
-import { localPath } from '../site/facts/local-path';
-import { accountDifferences, ownersCommand, parseOwners } from '../site/facts/node-differences';
-import { bootUnits, runningServices } from '../site/local-services';
-import type { SetupContext } from '../steps/step';
-import { shareAttachments } from '../xcat/layout';
+import { loggerUnits } from '../../host/programs/loggers';
+import { run } from '../../host/programs/run';
+import { writersOf } from '../../host/programs/writers';
+import { attachmentState, checkAttachable } from '../../host/storage/attachment';
+import { sharedStorage } from '../../host/storage/storage';
+import { Deadline } from '../../ocf/deadline';
+import { messageOf } from '../../ocf/failure';
+import { localPath } from '../../site/facts/local-path';
+import { accountDifferences, ownersCommand, parseOwners } from '../../site/facts/node-differences';
+import { bootUnits, runningServices } from '../../site/local-services';
+import type { SetupContext } from '../../steps/step';
+import { shareAttachments } from '../../xcat/layout';
 
 // What would keep the site's own paths from working on this node, or lose writes while they are copied.
 

@@ -1,0 +1,39 @@
+import { trimSlash } from '../../host/files/paths';
+import { printable } from '../../ocf/parameters';
+import type { LocalPath } from '../../site/facts/local-path';
+import { sharePathProblem } from '../../site/rules/shareable-paths';
+import { engineOf } from '../../xcat/layout';
+import type { Feature } from '../feature';
+
+/** The site's own paths on the shared directory (--share). They are a parameter of xcat-shareddata, and have no resources. */
+export const sharesFeature: Feature = {
+  optionProblems({ directory = '', shares = [], database }) {
+    // Without the shared directory, which is required, overlaps cannot be judged.
+    const paths = directory === '' ? [] : [...new Set(shares.map(trimSlash))];
+    return paths.flatMap((path, at) =>
+      shareOptionProblem(
+        path,
+        sharePathProblem(path, { directory, database: engineOf(database), shares: paths.slice(0, at) }),
+      ),
+    );
+  },
+};
+
+export function shareOptionProblem(text: string, problem: string | undefined): string[] {
+  return problem === undefined ? [] : [`--share "${printable(text)}" ${problem}`];
+}
+
+/** Why a path cannot be copied from this node and then covered by the copy. The text follows the path in a message. */
+export function localPathProblem({ path, kind, real, remoteType }: LocalPath): string | undefined {
+  if (remoteType) return `is on network storage (${remoteType}): mount that on both nodes instead`;
+  if (kind === 'absent') return 'does not exist on this node: create it first, with the right owner';
+  if (real !== path) return `leads to ${real} through a symbolic link: give that path`;
+  return kind === 'other' ? 'is neither a directory nor a regular file' : undefined;
+}
+
+/** A file system that the site has mounted may be shared storage of its own, or too large to copy. */
+export function mountPointProblem({ path, mounts: [mount] }: LocalPath): string | undefined {
+  if (mount === undefined) return undefined;
+  const what = mount === path ? 'is a mount point' : `contains the mount point ${mount}`;
+  return `${what}: unmount it, or share a directory inside it`;
+}

@@ -1,0 +1,102 @@
+import { shareddata } from '../../cluster/configuration/resources';
+import { registeredParameters } from '../../cluster/state/group';
+import { isBelow, trimSlash } from '../../host/files/paths';
+import { attachmentState } from '../../host/storage/attachment';
+import { wordsOf } from '../../ocf/parameters';
+import type { Cluster } from '../../site/facts/cluster';
+import { localPath } from '../../site/facts/local-path';
+import { listText } from '../../site/finding';
+import type { Journal } from '../../site/journal';
+import type { SetupOptions } from '../../site/options';
+import { groupNode } from '../../site/rules/admission';
+import { sharePathProblem } from '../../site/rules/shareable-paths';
+import { shareAttachments, standardPaths } from '../../xcat/layout';
+import type { Manifest } from '../../xcat/records/manifest';
+import type { NodeRecord } from '../../xcat/records/node-record';
+import { localPathProblem, mountPointProblem, shareOptionProblem } from './options';
+
+export interface ShareFacts {
+  readonly options: SetupOptions;
+  readonly cluster: Cluster;
+  readonly manifest: Manifest | undefined;
+  /** The shared directory with all symbolic links resolved. */
+  readonly realDirectory: string;
+  readonly records: readonly NodeRecord[];
+  /** The journal of a run that this one continues. */
+  readonly interrupted: Journal | undefined;
+  /** Paths that xCAT's own settings name. They are shared where that is possible, and never refused. */
+  readonly needed: readonly string[];
+}
+
+/** Merges --share with the pair's existing shares. */
+export function resolveShares(found: ShareFacts) {
+  const { options, cluster } = found;
+  const { present, linked } = presentShares(found);
+  const registered = wordsOf(registeredParameters(cluster.cib)?.[shareddata.name]?.shares);
+  const asked = [...new Set([...registered, ...(options.shares ?? [])].map(trimSlash))].filter(
+    (path) => ![...present, ...linked].includes(path),
+  );
+  const wanted = [...asked, ...neededShares(found, [...present, ...linked, ...asked])];
+  const obstacle = wanted.length > 0 ? shareObstacle(found) : undefined;
+  const places = { ...options, directory: found.realDirectory, shares: [...present, ...linked] };
+  const problems = asked.flatMap((path) => {
+    const isLocal = obstacle === undefined && !isAttached(options.directory, path);
+    const local = () => localPathProblem(localPath(path)) ?? mountPointProblem(localPath(path));
+    return shareOptionProblem(path, sharePathProblem(path, places) ?? (isLocal ? local() : undefined));
+  });
+  const newShares = obstacle === undefined ? wanted : [];
+  return {
+    shares: [...present, ...newShares],
+    newShares,
+    problems,
+    /** The paths that this run cannot add, and why. `isAsked`: the administrator has named one of them. */
+    postponed: obstacle === undefined ? undefined : { paths: wanted, obstacle, isAsked: asked.length > 0 },
+  };
+}
+
+function isAttached(directory: string, path: string): boolean {
+  return shareAttachments(directory, [path]).every((attachment) => attachmentState(attachment) === 'attached');
+}
+
+/**
+ * Returns the paths that are already shared: `present` through --share, and `linked` through an administrator's edit of the parameter
+ * `links`.
+ */
+function presentShares({ options, cluster, manifest, interrupted }: ShareFacts): {
+  present: string[];
+  linked: string[];
+} {
+  if (options.restore) return { present: [...options.restore.shares], linked: [] };
+  const copied =
+    manifest?.paths ??
+    (interrupted?.entry('data')?.memo as { readonly moved: readonly string[] } | undefined)?.moved ??
+    [];
+  const extra = (paths: readonly string[]) => paths.filter((path) => !standardPaths(options.database).includes(path));
+  const parameters = registeredParameters(cluster.cib)?.[shareddata.name];
+  if (!parameters) return { present: extra(copied), linked: [] };
+  const listed = (name: string) => extra(wordsOf(parameters[name]).map(trimSlash));
+  return {
+    present: listed('shares').filter((path) => copied.includes(path)),
+    linked: listed('links').filter((path) => copied.includes(path) || isAttached(options.directory, path)),
+  };
+}
+
+function neededShares({ options, needed }: ShareFacts, shares: readonly string[]): string[] {
+  const canShare = (path: string) =>
+    sharePathProblem(path, { ...options, shares }) === undefined &&
+    (isAttached(options.directory, path) || localPathProblem(localPath(path)) === undefined);
+  const paths = [...new Set(needed.map(trimSlash))].filter(canShare);
+  return paths.filter((path) => !paths.some((other) => other !== path && isBelow(path, [other])));
+}
+
+/** Returns why this run cannot add a shared path, if it cannot. The data must come from the first node or, later, from the active node. */
+function shareObstacle({ cluster, manifest, records }: ShareFacts): string | undefined {
+  if (!manifest) return undefined;
+  const active = groupNode(cluster);
+  if (active === undefined) return 'when the management node runs, run the same command on the active node';
+  if (active !== cluster.node) return `run the same command on the active node, ${active}, and then here again`;
+  // An older agent would ignore the parameter, and the site's services would use local data on that node.
+  const outdated = records.filter(({ node, units }) => node !== cluster.node && units === undefined);
+  if (outdated.length === 0) return undefined;
+  return `upgrade xcatha on ${listText(outdated.map(({ node }) => node))} and run xcatha-setup there, then here again`;
+}
