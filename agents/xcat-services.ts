@@ -108,8 +108,8 @@ async function start(values: Values, context: ActionContext): Promise<void> {
   const steps = await import('../lib/services/actions/resource-start.js');
   requireSharedData(context.log);
   const startup = await steps.prepareStart(values, context);
-  await steps.startServices(startup);
-  await steps.generateMissingConfig(startup);
+  const isConfigPending = await steps.startServices(startup);
+  await steps.generateMissingConfig(startup, isConfigPending);
   await steps.finishStart(startup);
 }
 

@@ -30,23 +30,23 @@ interface InitialHostsEntries {
 
 /**
  * Restores the entries in /etc/hosts, both those from makehosts and the administrator's. DNS and DHCP take all names from there, and
- * silently drop a missing one (docs/xcat.md, section 5). With `auto`, makehosts runs only if no complete list was saved. `settled` means
- * that the entries were already restored here, and this node has been active since.
+ * silently drop a missing one (docs/xcat.md, section 5). With `auto`, makehosts runs only if no complete list was saved. `isRestored`
+ * means that the entries were already restored here, and this node has been active since.
  * @throws Failure `make-failed`, `storage-*`; Error for too large a file; system errors.
  */
 export async function restoreHostsEntries(
   site: SiteTable,
   makehosts: 'always' | 'auto' | 'never',
-  settled: boolean,
+  isRestored: boolean,
   roleState: RoleState | undefined,
   deadline: Deadline,
 ): Promise<void> {
   const own = ownNames(site);
   const { lines, isComplete, nodes } = await readSavedEntries(roleState);
-  const saved = settled ? linesToSave(wholeHostsText(), own) : lines;
+  const saved = isRestored ? linesToSave(wholeHostsText(), own) : lines;
   const text = hostsText();
   const outdated =
-    roleState && isComplete && !settled ? await outdatedLines(linesToSave(text, own), saved, roleState) : [];
+    roleState && isComplete && !isRestored ? await outdatedLines(linesToSave(text, own), saved, roleState) : [];
   if (makehosts === 'always' || (makehosts === 'auto' && !isComplete)) {
     await setRoleLines({ hidden: outdated });
     await makeNodeLines(nodes ?? (await definedNodes(deadline)), () => make(['makehosts'], deadline));
@@ -55,7 +55,7 @@ export async function restoreHostsEntries(
     await setRoleLines({ hidden: outdated, restored: linesToAdd(withoutLines(text, outdated), saved, own) });
     if (nodes) await recordNodes(nodes);
   }
-  if (roleState) await save(wholeHostsText(), own, roleState, settled ? undefined : outdated);
+  if (roleState) await save(wholeHostsText(), own, roleState, isRestored ? undefined : outdated);
 }
 
 /**

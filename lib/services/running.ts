@@ -14,8 +14,8 @@ import type { ServiceName } from './catalogue';
 import type { RequestedServices, RequiredService, ServiceInstance } from './selection';
 
 /**
- * The state of an xcat-services resource on this node, first written before any service is touched. It is stored as JSON, so the keys must
- * not be renamed.
+ * The state of an xcat-services resource on this node, for its stop, its monitors and other processes. A start can be killed
+ * at any moment, so it records what it is about to do before it does it. The stored keys must not change: see `storedKeys`.
  */
 export interface Running {
   /** The cluster's name for this node. */
@@ -40,34 +40,58 @@ export interface Running {
    */
   readonly nfs?: 'starting' | 'serving' | 'unmanaged';
   /** Services that wait for xcatd to generate their configuration. They are not monitored yet. */
-  readonly unmade?: readonly ServiceName[];
+  readonly pendingConfig?: readonly ServiceName[];
   /**
    * Services that were not started because they have nothing to do. Files that xCAT writes for them later are still saved for the next
    * node.
    */
   readonly idle?: readonly ServiceName[];
   /** The service directories that are attached to the shared data. Undefined if an earlier release started the services. */
-  readonly knowledge?: readonly Attachment[];
+  readonly attachedDirectories?: readonly Attachment[];
   /** Warnings about parts of the role state that could not be restored, for example on a full disk. */
-  readonly lacking?: readonly string[];
+  readonly restoreWarnings?: readonly string[];
   /** Notices about configurations that were regenerated because the service rejected them, with the path of each backup. */
   readonly replaced?: readonly string[];
   /** The services whose configuration has already been backed up. */
   readonly backedUp?: readonly ServiceName[];
   /** /etc/hosts has been restored, so it may now be saved for the next node. */
-  readonly settled: boolean;
+  readonly hostsRestored?: boolean;
   /** xcatd was seen to run its in.tftpd. */
   readonly tftp: boolean;
   /** The processes that held the services' ports at the end of the start. A monitor checks these first. */
   readonly listeners: readonly Listener[];
 }
 
+/** The fields that are stored under another name. A running resource may have been started by an earlier release. */
+const storedKeys = {
+  attachedDirectories: 'knowledge',
+  pendingConfig: 'unmade',
+  restoreWarnings: 'lacking',
+  hostsRestored: 'settled',
+} satisfies Partial<Record<keyof Running, string>>;
+
+function withKeys(state: Running, renamings: readonly (readonly string[])[]): Running {
+  const renamed = (key: string) => renamings.find(([from]) => from === key)?.[1] ?? key;
+  return Object.fromEntries(Object.entries(state).map(([key, value]) => [renamed(key), value])) as Running;
+}
+
+class RunningMemory extends ResourceMemory<Running> {
+  override recall(resource: string): Running | undefined {
+    const stored = super.recall(resource);
+    const toFields = Object.entries(storedKeys).map(([field, key]) => [key, field]);
+    return stored && withKeys(stored, toFields);
+  }
+
+  override remember(resource: string, state: Running): void {
+    super.remember(resource, withKeys(state, Object.entries(storedKeys)));
+  }
+}
+
 /** What each resource of the agent runs here, by its id in the cluster. */
-export const running = new ResourceMemory<Running>('services', 'xcat-services', {
+export const running = new RunningMemory('services', 'xcat-services', {
   services: 'list',
   site: 'object',
   nfsRanBefore: 'boolean',
-  settled: 'boolean',
   tftp: 'boolean',
   listeners: 'list',
 });
@@ -108,9 +132,9 @@ async function correctedMaster({ master }: SiteTable, { node, deadline }: Action
   return ip !== undefined && own.includes(ip) ? ip : undefined;
 }
 
-/** Whether the site settings have been read from xcatd since this node became active. */
-export function isSiteCached(): boolean {
-  return recall(siteMemory) !== undefined;
+/** Returns the site settings if they have been read from xcatd since this node became active. */
+export function cachedSite(): CachedSite | undefined {
+  return withFields<CachedSite>(recall(siteMemory), { site: 'object', hasWrongMaster: 'boolean' });
 }
 
 export function forgetSite(): void {
@@ -121,9 +145,7 @@ export function forgetSite(): void {
 /** Returns the state of a resource, updated with the cached site settings. */
 export function recallRunning(resource: string): Running | undefined {
   const known = running.recall(resource);
-  return (
-    known && { ...known, ...withFields<CachedSite>(recall(siteMemory), { site: 'object', hasWrongMaster: 'boolean' }) }
-  );
+  return known && { ...known, ...cachedSite() };
 }
 
 /** Whether a start of any resource of the agent is under way on this node. */
@@ -131,12 +153,27 @@ export function isStarting(): boolean {
   return running.all().some(({ starter }) => starter !== undefined && stillRuns(starter));
 }
 
-/** Merges `change` into the state of a resource, if it has one. Throws system errors. */
-export function updateState(resource: string, change: (known: Running) => Partial<Running>): void {
+/**
+ * Merges `change` into the stored state of a resource, if it has one, and returns the result. A start never stores a copy of its own,
+ * because another resource's start may have generated its configurations meanwhile (actions/pending-config.ts). Throws system errors.
+ */
+export function updateState(resource: string, change: (known: Running) => Partial<Running>): Running | undefined {
   const known = running.recall(resource);
-  const more = known && change(known);
+  if (!known) return undefined;
+  const more = change(known);
+  const state = { ...known, ...more };
   // Skip empty changes: the state may be that of another resource, whose action could be writing it.
-  if (more && Object.keys(more).length > 0) running.remember(resource, { ...known, ...more });
+  if (Object.keys(more).length > 0) running.remember(resource, state);
+  return state;
+}
+
+/** Records directories that are about to be attached. Returns all that the resource has recorded. Throws system errors. */
+export function recordAttached(resource: string, places: readonly Attachment[]): readonly Attachment[] {
+  const isOther = ({ path }: Attachment) => !places.some((place) => place.path === path);
+  const state = updateState(resource, ({ attachedDirectories = [] }) => ({
+    attachedDirectories: [...attachedDirectories.filter(isOther), ...places],
+  }));
+  return state?.attachedDirectories ?? places;
 }
 
 /**
@@ -144,13 +181,13 @@ export function updateState(resource: string, change: (known: Running) => Partia
  * errors.
  */
 export function recordStarted(resource: string, name: ServiceName, started: ServiceInstance | undefined): void {
-  updateState(resource, ({ services, unmade = [], idle = [] }) => {
+  updateState(resource, ({ services, pendingConfig = [], idle = [] }) => {
     const now = services.flatMap((one) => (one.name === name ? (started ?? []) : one));
     const pids = now.flatMap(({ units }) => units.flatMap(unitProcesses));
     const others = idle.filter((one) => one !== name);
     return {
       services: now,
-      unmade: unmade.filter((one) => one !== name),
+      pendingConfig: pendingConfig.filter((one) => one !== name),
       idle: started ? others : [...others, name],
       listeners: listenersAmong(pids),
     };

@@ -103,7 +103,7 @@ function readState(): State {
 /** Undefined on a passive node, and while xcatd or the storage does not answer: the last scope stays in force. */
 async function currentScope(deadline: Deadline): Promise<Scope | undefined> {
   const directory = attachedSet()?.directory;
-  const isServing = running.all().some(({ settled }) => settled) && unitProcesses(xcatdUnit).length > 0;
+  const isServing = running.all().some(({ hostsRestored }) => hostsRestored) && unitProcesses(xcatdUnit).length > 0;
   if (directory === undefined || !isServing) return undefined;
   const limit = deadline.within(limitMs / 2);
   try {

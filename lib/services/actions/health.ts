@@ -30,11 +30,11 @@ type MonitoredState = Running & { readonly database: string };
 
 /** Leaves out services that now belong to another resource, and those that wait for xcatd or a start to generate their configuration. */
 export function monitoredServices(
-  { services, site, unmade = [] }: Running,
+  { services, site, pendingConfig = [] }: Running,
   asked: RequestedServices,
 ): ServiceInstance[] {
-  const arePending = unmade.length > 0 && (isStarting() || !xcatdIsUp(site));
-  return services.filter(({ name }) => asked.names.includes(name) && !(arePending && unmade.includes(name)));
+  const arePending = pendingConfig.length > 0 && (isStarting() || !xcatdIsUp(site));
+  return services.filter(({ name }) => asked.names.includes(name) && !(arePending && pendingConfig.includes(name)));
 }
 
 /** Checks a service's processes and ports in /proc, without running any program. Returns the problem, if any. */
@@ -274,15 +274,15 @@ function verdict(problems: Problems, critical: readonly string[]): Outcome | und
 }
 
 /** Returns degraded if the start replaced a configuration, or could not generate or restore something; otherwise success. */
-export function outdatedOutcome({ services, lacking = [], replaced = [] }: Running): Outcome {
+export function outdatedOutcome({ services, restoreWarnings = [], replaced = [] }: Running): Outcome {
   if (replaced.length > 0) return { code: ReturnCode.degraded, id: 'config-replaced', reason: replaced.join('; ') };
   const made = services.filter(({ outdated }) => outdated !== undefined);
   const reasons = made.map(({ name, outdated }) => `${name} may lack entries: ${outdated}`);
   if (reasons.length > 0) {
-    return { code: ReturnCode.degraded, id: 'make-outdated', reason: [...reasons, ...lacking].join('; ') };
+    return { code: ReturnCode.degraded, id: 'make-outdated', reason: [...reasons, ...restoreWarnings].join('; ') };
   }
-  if (lacking.length === 0) return { code: ReturnCode.success };
-  const reason = `could not be restored on this node: ${lacking.join('; ')}`;
+  if (restoreWarnings.length === 0) return { code: ReturnCode.success };
+  const reason = `could not be restored on this node: ${restoreWarnings.join('; ')}`;
   return { code: ReturnCode.degraded, id: 'luggage-lost', reason };
 }
 

@@ -58,7 +58,7 @@ export async function prepareStop(options: ServiceOptions, context: ActionContex
   const state = recallRunning(instance);
   if (serviceNamesOf(state?.services ?? []).includes('xcatd')) await stopTrigger(saveTrigger, deadline);
   const roleState = storageAnswers ? await openRoleState(context.node, deadline).catch(() => undefined) : undefined;
-  if (state?.settled) await saveBeforeStop(state.site, roleState, log);
+  if (state?.hostsRestored) await saveBeforeStop(state.site, roleState, log);
   await saveExportsBeforeStop(roleState, context);
   running.leave(instance);
   const started = state?.services ?? [];
@@ -115,10 +115,10 @@ export async function finishStop(shutdown: Shutdown): Promise<void> {
   const { context, state, roleState, storageAnswers, xcatd, others, active } = shutdown;
   const { deadline, log, instance } = context;
   const warn = (error: unknown) => log.warning(`not everything was cleaned up: ${messageOf(error)}`);
-  const { knowledge: attached = [], idle = [] } = state ?? {};
+  const { attachedDirectories: attached = [], idle = [] } = state ?? {};
   // xcatd lets a running makehosts finish.
   const savedLines =
-    roleState && state?.settled ? await saveHostsEntries(state.site, roleState).catch(warn) : undefined;
+    roleState && state?.hostsRestored ? await saveHostsEntries(state.site, roleState).catch(warn) : undefined;
   if (roleState) {
     await saveServiceFiles([...serviceNamesOf(active), ...idle], roleState).catch(warn);
     await saveServiceDirectories(active, attached, roleState).catch(warn);

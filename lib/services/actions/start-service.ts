@@ -118,8 +118,8 @@ async function bringUp(
   const generator = basis === 'asItIs' ? undefined : catalogue[service.name].generator;
   const [unit = ''] = service.units;
   await stopConflictingUnits(service, deadline);
-  const unmade = generator && (await configure(generator, site, deadline));
-  const reason = unmade ?? idle?.() ?? (await prepare?.(site, deadline));
+  const impossible = generator && (await configure(generator, site, deadline));
+  const reason = impossible ?? idle?.() ?? (await prepare?.(site, deadline));
   if (reason) return reason;
   // Start the companion units first: Kea sends the name of a lease to its DDNS server only once, by UDP.
   if (!generator)

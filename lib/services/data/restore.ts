@@ -10,12 +10,13 @@ import { sharedStorage } from '../../host/storage/storage';
 import { Failure } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import type { RoleState } from '../../role-state/role-state';
+import type { SiteTable } from '../../xcat/client';
 import { attachmentsOf } from '../../xcat/layout';
 import { replaceServersInText } from '../../xcat/references/replace-servers';
 import { catalogue, type ServiceName } from '../catalogue';
 import { interfacesHere, renamingFor, withRenamedInterfaces } from '../dhcp/interface-names';
-import { running, updateState } from '../running';
-import type { ServiceInstance } from '../selection';
+import { recordAttached } from '../running';
+import { type ServiceInstance, serviceNamesOf } from '../selection';
 import type { ServiceData } from '../service';
 import { filterBySharedKind, runOnStorage, serviceAttachments } from './directories';
 import {
@@ -36,33 +37,38 @@ import {
   writeDataRecord,
 } from './record';
 
+export interface RestoredData {
+  /** All service directories that the resource has attached. */
+  readonly attachedDirectories: readonly Attachment[];
+  /** The services whose configuration xCAT must generate. */
+  readonly pendingConfig: readonly ServiceName[];
+}
+
 /**
- * Records and then attaches the data of the services that a resource is about to start. Returns the services whose configuration xCAT must
- * generate, because it is missing or does not fit this node.
+ * Records and then attaches the data of the services that a resource is about to start. A configuration is pending if it is missing or
+ * does not fit this node.
  * @throws Failure `storage-*`, `bind`; system errors.
  */
 export async function restoreServiceData(
   resource: string,
   services: readonly ServiceInstance[],
+  { master }: SiteTable,
   roleState: RoleState,
   log: Log,
-): Promise<ServiceName[]> {
+): Promise<RestoredData> {
   for (const { name, units } of services) {
     // On a node where it has never run, there would be nothing to attach, and it would write to the node's own disk.
     const missing = catalogue[name].data?.stateDirectories?.[units[0] ?? ''];
     if (missing !== undefined) mkdirSync(missing, { recursive: true, mode: 0o755 });
   }
-  const places = serviceAttachments(services, roleState.directory);
-  const isOther = ({ path }: Attachment) => !places.some((place) => place.path === path);
-  updateState(resource, ({ knowledge = [] }) => ({ knowledge: [...knowledge.filter(isOther), ...places] }));
-  const { master = '' } = running.recall(resource)?.site ?? {};
+  const attachedDirectories = recordAttached(resource, serviceAttachments(services, roleState.directory));
   let asked: Promise<FormerHosts> | undefined;
   const formerHosts = () => {
     asked ??= formerHostsFor(master, roleState);
     return asked;
   };
   const fits = await Promise.all(services.map((service) => restoreOne(service, master, formerHosts, roleState, log)));
-  return services.filter((_service, index) => !fits[index]).map(({ name }) => name);
+  return { attachedDirectories, pendingConfig: serviceNamesOf(services.filter((_service, index) => !fits[index])) };
 }
 
 async function restoreOne(

@@ -89,7 +89,7 @@ export async function saveCommandResult(say: (line: string) => void): Promise<nu
 
 /** The resource that has restored the role state on this node. */
 function restoredResource(): Running | undefined {
-  const own = running.resources().find((resource) => running.recall(resource)?.settled);
+  const own = running.resources().find((resource) => running.recall(resource)?.hostsRestored);
   return own === undefined ? undefined : recallRunning(own);
 }
 

@@ -61,7 +61,7 @@ export async function releaseNfsClients(
   const warn = (ip: string, error: unknown) => {
     const text = `NFS at ${ip} stays blocked: ${messageOf(error)}`;
     log.warning(text);
-    updateState(instance, ({ lacking = [] }) => ({ lacking: [...lacking, text] }));
+    updateState(instance, ({ restoreWarnings = [] }) => ({ restoreWarnings: [...restoreWarnings, text] }));
   };
   await Promise.all(ips.filter(isHeld).map((ip) => release(ip).catch((error: unknown) => warn(ip, error))));
 }

@@ -14,20 +14,20 @@ import { exportsBelongToRole, hasExportsMark, nfs, nfsRuns, reexport } from './s
 // The NFS part of a start of xcat-services.
 
 /**
- * Installs the management node's exports, which decide whether the server is started. Returns the fields for the resource's state.
- * @throws Failure `storage-*`.
+ * Installs the management node's exports, which decide whether the server is started. `known` is what an earlier start has left.
+ * Returns the fields for the resource's state. @throws Failure `storage-*`.
  */
 export async function prepareNfs(
   asked: RequestedServices,
   except: readonly string[],
+  known: Running | undefined,
   roleState: RoleState | undefined,
   { instance, log }: ActionContext,
-): Promise<Pick<Running, 'nfs' | 'lacking'>> {
+): Promise<Pick<Running, 'nfs' | 'restoreWarnings'>> {
   if (!asked.names.includes('nfs')) {
     const isElsewhere = except.includes('network') || running.all(instance).some((other) => other.nfs);
     return isElsewhere ? {} : { nfs: 'unmanaged' };
   }
-  const known = running.recall(instance);
   if (known && servesNfs(known) && running.resources().includes(instance)) return { nfs: 'serving' };
   if (!roleState) await restoreOwnExports();
   if (!roleState || nfs.units().length === 0) return { nfs: 'unmanaged' };
@@ -35,14 +35,19 @@ export async function prepareNfs(
     for (const line of await installExports(roleState))
       log.warning(`nfs: the exports of the previous active node replace this node's line: ${line}`);
   };
-  const lacking: string[] = [];
-  return (await restoreOrWarn('NFS exports', install(), lacking)) ? { nfs: 'starting' } : { nfs: 'unmanaged', lacking };
+  const restoreWarnings: string[] = [];
+  return (await restoreOrWarn('NFS exports', install(), restoreWarnings))
+    ? { nfs: 'starting' }
+    : { nfs: 'unmanaged', restoreWarnings };
 }
 
 /** Unblocks NFS clients if the resource has no NFS server to take over. Never throws. */
-export async function startWithoutNfs(asked: RequestedServices, context: ActionContext): Promise<void> {
+export async function startWithoutNfs(
+  { nfs: stage, services }: Running,
+  asked: RequestedServices,
+  context: ActionContext,
+): Promise<void> {
   const { instance, deadline, log } = context;
-  const { nfs: stage, services = [] } = running.recall(instance) ?? {};
   if (stage === undefined || (stage === 'starting' && serviceNamesOf(services).includes('nfs'))) return;
   try {
     if (stage === 'starting') updateState(instance, () => ({ nfs: 'serving' }));
@@ -63,16 +68,16 @@ export async function startWithoutNfs(asked: RequestedServices, context: ActionC
  */
 export async function takeOverNfs<T>(
   { units }: ServiceInstance,
+  { nfs: stage, nfsRanBefore }: Running,
   roleState: RoleState | undefined,
   context: ActionContext,
   start: () => Promise<T>,
 ): Promise<T> {
   const { instance, node = hostname(), deadline, log } = context;
-  const { nfs: stage, nfsRanBefore } = running.recall(instance) ?? {};
   if (stage !== 'starting' || !roleState) return start();
   const warn = (error: unknown) => void log.warning(`nfs: clients may lose their locks: ${messageOf(error)}`);
   const ips = virtualIps();
-  const servesOwn = nfsRanBefore === true && !exportsBelongToRole();
+  const servesOwn = nfsRanBefore && !exportsBelongToRole();
   const [saved, runs] = await Promise.all([
     readSavedClients(roleState).catch(warn),
     nfsRuns(deadline),

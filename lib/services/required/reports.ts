@@ -62,7 +62,7 @@ export function runningOn(node: string, resource: string, deadline: Deadline): P
 }
 
 function servicesOf(known: Running, asked: RequestedServices): Record<'expected' | 'running', RequiredService[]> {
-  const { services, idle = [], unmade = [], missing = [] } = known;
+  const { services, idle = [], pendingConfig = [], missing = [] } = known;
   const hasProcess = (unit: string) => unitProcesses(unit).length > 0;
   const started = services.map(({ name, units: [unit = ''] }) => ({ name, unit }));
   // A console server that had nothing to do at the start is started by xCAT when the first console is defined.
@@ -74,7 +74,7 @@ function servicesOf(known: Running, asked: RequestedServices): Record<'expected'
   );
   const isAsked = ({ name }: RequiredService) => asked.names.includes(name) && isIndependent(name);
   const runs = ({ name, unit }: RequiredService) =>
-    unmade.includes(name) || catalogue[name].inKernel || hasProcess(unit);
+    pendingConfig.includes(name) || catalogue[name].inKernel || hasProcess(unit);
   const own = [...started, ...later].filter(isAsked);
   // Kea's DDNS server is a package of its own, which the next node needs too.
   const beside = services.flatMap(({ name, units }) =>

@@ -58,7 +58,8 @@ export interface FlushingFacts {
 /** Undefined unless the cluster runs xcatd on this node. */
 export function flushingFacts(): FlushingFacts | undefined {
   const listeners = findProcesses((title) => title.startsWith(xcatdTitles[0]));
-  if (listeners.length === 0 || isStarting() || !running.all().some(({ settled }) => settled)) return undefined;
+  if (listeners.length === 0 || isStarting() || !running.all().some(({ hostsRestored }) => hostsRestored))
+    return undefined;
   return {
     commands: listeners.some(hasFlushHook),
     otherWrites: cachingFileSystems().length === 0 || unitProcesses(flushUnit).length > 0,

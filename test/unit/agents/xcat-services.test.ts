@@ -110,6 +110,22 @@ test('xcatd, then the names, then what needs both; what xCAT has made once it do
   t.strictSame(outsideRecords(mn1.files()), outsideRecords(files), "this node's own files are as they were");
 });
 
+test('the state keeps the keys of earlier releases, which may have started the resource or may stop it', async (t) => {
+  const mn1 = await node(t);
+  await mn1.run(agent, 'start');
+  const file = '/run/resource-agents/xcatha/services.json';
+  const stored = JSON.parse(readFileSync(file, 'utf8'));
+  t.hasStrict(stored, { knowledge: [], unmade: [], lacking: [], settled: true });
+  const knowledge = [{ path: '/etc/bind', source: '/shared/etc/bind' }];
+  writeFileSync(file, JSON.stringify({ ...stored, knowledge, unmade: ['conserver'], lacking: ['a key'] }));
+  t.hasStrict(running.recall('xcat-services'), {
+    attachedDirectories: knowledge,
+    pendingConfig: ['conserver'],
+    restoreWarnings: ['a key'],
+    hostsRestored: true,
+  });
+});
+
 test('without xcatd the start fails after all its tries; the stop ends what it has started', async (t) => {
   const mn1 = await node(t);
   const start = 'systemctl start xcatd.service';
