@@ -2,7 +2,7 @@ import type { HeldAddress } from '../../host/network/addresses';
 import { splitAlias } from '../../host/network/interfaces';
 import type { VirtualAddress } from '../../host/network/virtual-address';
 import { wordsOf } from '../../ocf/parameters';
-import type { Row } from '../../xcat/client';
+import { isSet, type Row } from '../../xcat/client';
 import { type Host, hostNaming, type ResolvedNames } from '../../xcat/references/host-naming';
 import { enabledRows, type TableRows } from '../../xcat/references/rows';
 import { type AttributeChange, networkContains, xcatmasterKeyword } from '../../xcat/tables';
@@ -53,7 +53,7 @@ export function wrongInterfaces(
     detected: [main, ...defined].map(({ nic }) => nic).filter(isDetected),
     required: [...new Set([main, ...extra.filter(hasRange)].map(({ nic }) => nic))],
   });
-  const isRight = wanted === value || siteValue(tables, 'externaldhcpservers') !== '';
+  const isRight = wanted === value || isSet(siteValue(tables, 'externaldhcpservers'));
   return [
     ...(isRight ? [] : changedInSite(tables, 'dhcpinterfaces', wanted)),
     ...changedInSite(tables, 'dnsinterfaces', wantedDnsInterfaces(siteValue(tables, 'dnsinterfaces'), layout)),

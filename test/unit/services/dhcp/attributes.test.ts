@@ -68,6 +68,10 @@ test('a value of site.dhcpinterfaces that works on both hosts stays', async (t) 
   t.equal(interfacesFor(tables({ dhcpinterface: 'br0' }), pair('br0', 'br0')), undefined, 'its former name');
 });
 
+test('site.externaldhcpservers=0 counts as unset, as it does for xCAT', async (t) => {
+  t.equal(interfacesFor(tables({ externaldhcpservers: '0' }), pair('br0', 'br0')), 'br0');
+});
+
 test('any other is corrected, and then stays', async (t) => {
   const cases = [
     ['', 'br0', '', 'br0'],
