@@ -10,12 +10,22 @@ import { type ConfiguredInterfaces, configuredInterfaces, interfacesHere } from 
 import type { ServiceInstance } from '../selection';
 import type { ServiceData } from '../service';
 
+/** The move of one account's files to another UID or GID. */
+export interface OwnerChange {
+  readonly kind: keyof Accounts;
+  readonly account: string;
+  readonly from: number;
+  readonly to: number;
+}
+
 /** What is saved in the role state about the data of a service. */
 export interface ServiceDataRecord extends ConfiguredInterfaces {
   /** The `configFlavour` that xCAT generated the configuration for. Undefined if it has not been generated yet. */
   readonly madeFor?: string;
   /** The UIDs and GIDs that own the files in the directories. */
   readonly accounts?: Accounts;
+  /** A change of owners that may be incomplete. `accounts` is as it was before that change. */
+  readonly ownerChange?: OwnerChange | undefined;
   /** The texts of single files, by path. */
   readonly files?: Readonly<Record<string, string>>;
 }

@@ -19,6 +19,7 @@ import { recordAttached } from '../running';
 import { type ServiceInstance, serviceNamesOf } from '../selection';
 import type { ServiceData } from '../service';
 import { filterBySharedKind, runOnStorage, serviceAttachments } from './directories';
+import { remapOwners } from './owners';
 import {
   afterMove,
   discoveryFiles,
@@ -27,15 +28,7 @@ import {
   formerHostsFor,
   noFormerHosts,
 } from './peer-addresses';
-import {
-  accountsOf,
-  configFlavour,
-  dataOf,
-  readDataRecord,
-  type ServiceDataRecord,
-  sharedFiles,
-  writeDataRecord,
-} from './record';
+import { accountsOf, configFlavour, dataOf, type ServiceDataRecord, sharedFiles, writeDataRecord } from './record';
 
 export interface RestoredData {
   /** All service directories that the resource has attached. */
@@ -82,7 +75,6 @@ async function restoreOne(
   const { generator } = catalogue[service.name];
   const data = await dataOf(service.name, roleState);
   if (!data) return true;
-  const saved = await readDataRecord(roleState, service.name);
   const places = serviceAttachments([service], directory).filter((place) => attachmentState(place) !== 'attached');
   const absent = await filterBySharedKind('absent', places, directory, deadline);
   for (const place of absent) await copyIn(place, directory, deadline);
@@ -94,7 +86,7 @@ async function restoreOne(
     deadline,
   );
   const sources = [...places.filter((place) => !absent.includes(place)), ...ofSite].map(({ source }) => source);
-  if (sources.length > 0) await remapOwners(accounts, saved.accounts, sources, roleState, log);
+  const saved = await remapOwners(service.name, accounts, sources, roleState, log);
   const unflushed = places.filter(({ source }) => data.unflushed?.some((path) => source === `${directory}${path}`));
   if (unflushed.length > 0) {
     // If the file system or this node does not support chattr, a power cut may lose the last seconds of writes.
@@ -131,7 +123,7 @@ async function restoreOne(
   }
   const single = fitting?.files && { files: Object.fromEntries(texts.filter(([path]) => !shared.includes(path))) };
   const note = fitting ?? saved;
-  await writeDataRecord(roleState, service.name, note, { ...note, ...single, accounts });
+  await writeDataRecord(roleState, service.name, note, { ...note, ...single, accounts, ownerChange: undefined });
   return fits;
 }
 
@@ -189,27 +181,4 @@ async function restoreFile(path: string, text: string, { groups }: Accounts): Pr
   await replaceFile(path, text, 0o640);
   const [group] = Object.values(groups);
   if (isNew && group !== undefined) chownSync(path, 0, group);
-}
-
-/**
- * Files store numeric UIDs and GIDs, and an account may have a different one on this node. Changes the owners while the service is stopped.
- */
-async function remapOwners(
-  own: Accounts,
-  before: Accounts | undefined,
-  sources: readonly string[],
-  { directory, deadline }: RoleState,
-  log: Log,
-): Promise<void> {
-  for (const kind of ['users', 'groups'] as const) {
-    const sign = kind === 'users' ? '' : ':';
-    for (const [name, number] of Object.entries(own[kind])) {
-      const former = before?.[kind][name];
-      if (former === undefined || former === number) continue;
-      log.info(`${sources.join(', ')}: changing the owner from id ${former} to ${name} (${number} on this node)`);
-      const change = [`--from=${sign}${former}`, `${sign}${number}`];
-      const words = ['/bin/chown', '--recursive', '--no-dereference', ...change, '--', ...sources];
-      await runOnStorage(directory, words, deadline);
-    }
-  }
 }
