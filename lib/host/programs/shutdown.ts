@@ -1,8 +1,11 @@
+import { Deadline } from '../../ocf/deadline';
 import { Failure, messageOf } from '../../ocf/failure';
 import { ownedUnitsNow, stopOrderTarget } from './owned-units';
 import { run } from './run';
 
 const pollMs = 1000;
+/** Most starts end within this time, and then systemd is not asked at all. */
+const usualStartMs = 5000;
 
 /**
  * Waits for a start action, unless the node shuts down first. Pacemaker waits for a running start before it stops anything, and from the
@@ -10,12 +13,13 @@ const pollMs = 1000;
  * never finish, nor could an xCAT command that it has called. The stop action that follows cleans up, as after a start that was killed.
  * @throws Failure `node-stopping`, or what `start` throws.
  */
-export async function unlessShuttingDown(start: Promise<void>): Promise<void> {
+export async function unlessShuttingDown(start: Promise<void>, quietMs = usualStartMs): Promise<void> {
   const reason = 'start aborted: the node or Pacemaker is shutting down, and systemd starts no more units';
+  const quiet = Deadline.in(quietMs);
   let timer: NodeJS.Timeout | undefined;
   const shutdown = new Promise<never>((_resolve, reject) => {
     timer = setInterval(async () => {
-      if (await unitsWaitForPacemaker()) reject(new Failure('node-stopping', reason));
+      if (quiet.remaining() <= 0 && (await unitsWaitForPacemaker())) reject(new Failure('node-stopping', reason));
     }, pollMs);
   });
   const explained = start.catch(async (error: unknown) => {

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type Test, test } from 'tap';
 import { unlessShuttingDown } from '../../../../lib/host/programs/shutdown';
 import { Failure } from '../../../../lib/ocf/failure';
@@ -21,7 +22,7 @@ for (const job of [
 ]) {
   test(`a start is given up while Pacemaker stops and "${job}"`, async (t) => {
     withJobs(t, pacemakerStops, job);
-    t.match(await failureFrom(() => unlessShuttingDown(endless())), { id: 'node-stopping' });
+    t.match(await failureFrom(() => unlessShuttingDown(endless(), 0)), { id: 'node-stopping' });
     t.match(await failureFrom(() => unlessShuttingDown(failing())), { id: 'node-stopping', message: /\(refused\)$/ });
     await t.resolves(unlessShuttingDown(Promise.resolve()));
   });
@@ -36,3 +37,8 @@ for (const jobs of [
     t.match(await failureFrom(() => unlessShuttingDown(failing())), { id: 'unit-start' });
   });
 }
+
+test('systemd is not asked during the first seconds of a start', async (t) => {
+  withJobs(t, pacemakerStops, 'named.service stop waiting');
+  await t.resolves(unlessShuttingDown(sleep(1500), 600_000));
+});
