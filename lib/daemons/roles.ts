@@ -64,8 +64,8 @@ const roles: Readonly<Record<string, Role>> = {
     const { correctDhcpConfiguration } = await import('../services/dhcp/configuration.js');
     for (const line of await correctDhcpConfiguration(args[0])) say(line);
   },
-  async 'dhcp-condition'({ say }) {
-    return (await import('./dhcp-condition.js')).dhcpConditionCode(say);
+  async 'dhcp-condition'({ args, say }) {
+    return (await import('./dhcp-condition.js')).dhcpConditionCode(say, args[0]);
   },
   async dns({ say }) {
     for (const line of await (await import('../services/dns/addresses.js')).correctRunningDns()) say(line);

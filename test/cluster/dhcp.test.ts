@@ -70,7 +70,7 @@ test('after the set-up, DHCP serves the bridge and names the virtual address onl
 
 test('check finds what an earlier release has left, and the set-up corrects it', async (t) => {
   const dropIn = `/run/systemd/system/${site.names.dhcpd}.service.d/50-xcatha.conf`;
-  await active.run(['sed', '-i', '/^ExecStartPre=/d', dropIn]);
+  await active.run(['sed', '-i', '/^ExecCondition=/d', dropIn]);
   await active.run(['systemctl', 'daemon-reload']);
   await site.xcat(active, 'makedhcp', '-n');
   t.has(await getLease(site, cn1), { identifier: active.address, timeServer: active.address });

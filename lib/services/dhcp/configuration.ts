@@ -11,7 +11,7 @@ import { dhcpUnits } from './dhcpd';
 
 // makedhcp names the host's first address in a network wherever xCAT's tables leave a server open, and both DHCP servers use that address
 // as their identifier, to which clients send renewals. xCAT has no setting for the identifier, and makedhcp -n discards every edit. So
-// systemd runs this correction whenever the server is about to read its configuration (see services/dhcpd.ts).
+// systemd runs this correction whenever the server is about to read its configuration (see dhcpd.ts).
 
 const files = { isc: ['/etc/dhcp/dhcpd.conf', '/etc/dhcpd.conf'], kea: ['/etc/kea/kea-dhcp4.conf'] } as const;
 

@@ -66,13 +66,13 @@ export const dhcpd: Service = {
  * makedhcp restarts ISC dhcpd but reloads Kea, so Kea needs a reload hook too.
  */
 function serverHooks(unit: string): string[] {
-  const condition = `ExecCondition=${hookCommand('dhcp-condition')}`;
-  // With the `-` prefix, the server starts even if the hook fails.
-  const correct = (backend: DhcpBackend) => `-${hookCommand('dhcp', backend)}`;
-  if (unitNames(iscUnit).includes(unit)) return [condition, `ExecStartPre=${correct('isc')}`];
+  // One process does both, because every takeover waits for it.
+  const beforeStart = (backend: DhcpBackend) => `ExecCondition=${hookCommand('dhcp-condition', backend)}`;
+  if (unitNames(iscUnit).includes(unit)) return [beforeStart('isc')];
   if (!unitNames(kea.server).includes(unit)) return [];
-  const reload = ['', correct('kea'), '/bin/kill -HUP $MAINPID'];
-  return [condition, `ExecStartPre=${correct('kea')}`, ...reload.map((line) => `ExecReload=${line}`)];
+  // With the `-` prefix, the server reloads even if the correction fails.
+  const reload = ['', `-${hookCommand('dhcp', 'kea')}`, '/bin/kill -HUP $MAINPID'];
+  return [beforeStart('kea'), ...reload.map((line) => `ExecReload=${line}`)];
 }
 
 /** Returns the installed units of a DHCP server, the IPv4 server first. Empty if that one is not installed. */

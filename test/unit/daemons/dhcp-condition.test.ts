@@ -1,6 +1,8 @@
-import { rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
+import { agent as vip } from '../../../agents/xcat-vip';
 import { dhcpConditionCode } from '../../../lib/daemons/dhcp-condition';
+import { runRole } from '../../../lib/daemons/roles';
 import { takeLock } from '../../../lib/host/lock';
 import { lockFile } from '../../../lib/site/journal';
 import { machine } from '../agents/machine';
@@ -45,3 +47,16 @@ for (const [situation, make] of Object.entries(exceptions)) {
     t.equal(await dhcpConditionCode(t.fail), 0);
   });
 }
+
+test('where it may start, the same process corrects its configuration; a failure of that does not keep it from starting', async (t) => {
+  const node = machine(t, { files: { '/etc/hosts': '', '/etc/dhcp/dhcpd.conf': 'next-server 10.0.0.1;\n' } });
+  await node.run(vip, 'start', { ip: '10.0.0.100', hostname: 'mn' });
+  const said: string[] = [];
+  const condition = () => runRole(['dhcp-condition', 'isc'], (text) => said.push(text));
+  node.refuse('write /etc/dhcp/dhcpd.conf');
+  t.equal(await condition(), 0);
+  node.refuse(undefined);
+  t.equal(await condition(), 0);
+  t.match(said, [/not corrected: .*EIO/, /^corrected \/etc\/dhcp\/dhcpd.conf/]);
+  t.equal(readFileSync('/etc/dhcp/dhcpd.conf', 'utf8'), 'next-server 10.0.0.100;\n');
+});
