@@ -6,12 +6,9 @@ import { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
 import { type Log, noLog } from '../ocf/log';
 import { savedCib } from '../pacemaker/access';
-import { dropRoleLines } from '../role-state/hosts-entries';
-import { restoreOwnRootKeys } from '../role-state/root-keys';
+import { roleFiles } from '../services/data/role-files';
 import { cleanUpNfsAtBoot } from '../services/nfs/stop';
-import { restoreOwnTimeConfig } from '../services/ntp/time-config';
 import { roleOwnedUnits } from '../services/selection';
-import { removeFlushHook } from '../services/xcatd/flush-hook';
 import { configuredSettings } from '../site/facts/settings';
 import { Journal } from '../site/journal';
 
@@ -42,10 +39,7 @@ export async function cleanUpAfterCrash(attachments: readonly Attachment[], log:
   if (remembersWithPrefix('', 'xcatha-reported')) return [];
   const deadline = Deadline.in(limitMs);
   const works = [
-    dropRoleLines,
-    removeFlushHook,
-    () => restoreOwnRootKeys(log),
-    () => restoreOwnTimeConfig(deadline, log),
+    ...roleFiles.flatMap(({ restoreOwn }) => (restoreOwn ? () => restoreOwn.run({ deadline, log }) : [])),
     ...[...attachments].reverse().map((attachment) => () => detach(attachment, deadline, log.warning)),
     undoNameEdits,
     () =>

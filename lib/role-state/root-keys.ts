@@ -23,6 +23,11 @@ const overrideName = 'ssh-before';
 /** Records which of this node's own keys are set aside while the management node's keys replace them. */
 export const keysRecord = overridesRecordPath(overrideName);
 
+/** The key files, and the places where this node's own are set aside. */
+export const rootKeyPaths = keyNames
+  .flatMap((name) => [name, `${name}.pub`])
+  .flatMap((file) => [join(directory, file), join(directory, `.${file}.xcatha-local`)]);
+
 /** The contents of a private key file and its .pub file. */
 interface KeyPair {
   readonly private: string;

@@ -3,20 +3,19 @@ import { unitProcesses } from '../../host/programs/unit-processes';
 import { stopTrigger } from '../../host/programs/units';
 import type { ActionContext } from '../../ocf/agent';
 import { attempt, Failure, messageOf } from '../../ocf/failure';
-import { dropRoleLines } from '../../role-state/hosts-entries';
+import type { Log } from '../../ocf/log';
 import { openRoleState, type RoleState } from '../../role-state/role-state';
-import { restoreOwnRootKeys } from '../../role-state/root-keys';
 import { saveHostsEntries } from '../../role-state/saved-hosts';
 import { holdClients } from '../../vip/drop-refusals';
 import { vipState } from '../../vip/state';
 import { attachedSet, sharedStorageAnswers } from '../../xcat/attached';
 import { isSetUp } from '../../xcat/records/local-set';
+import type { ServiceName } from '../catalogue';
 import { stopClientTracking } from '../clients/client-tracker-unit';
 import { detachServiceData, saveServiceDirectories } from '../data/directories';
-import { saveServiceFiles } from '../data/record';
-import { saveBeforeStop, saveTrigger } from '../data/save-state';
+import { roleFiles, saveRoleFiles } from '../data/role-files';
+import { saveTrigger } from '../data/save-state';
 import { handOverNfs, saveExportsBeforeStop } from '../nfs/stop';
-import { restoreOwnTimeConfig, saveTimeConfig } from '../ntp/time-config';
 import { lastRecorded } from '../required/reports';
 import { forgetSite, type Running, recallRunning, running } from '../running';
 import {
@@ -28,7 +27,6 @@ import {
   serviceNamesOf,
   servicesToStop,
 } from '../selection';
-import { removeFlushHook } from '../xcatd/flush-hook';
 import { requestsText, runningRequests } from '../xcatd/requests';
 import { restartedMeanwhile, stopService } from './stop-service';
 import { runWithRetries, type ServiceContext, serviceContext } from './with-retries';
@@ -58,7 +56,7 @@ export async function prepareStop(options: ServiceOptions, context: ActionContex
   const state = recallRunning(instance);
   if (serviceNamesOf(state?.services ?? []).includes('xcatd')) await stopTrigger(saveTrigger, deadline);
   const roleState = storageAnswers ? await openRoleState(context.node, deadline).catch(() => undefined) : undefined;
-  if (state?.hostsRestored) await saveBeforeStop(state.site, roleState, log);
+  if (state?.hostsRestored) await saveBeforeStop(state, roleState, log);
   await saveExportsBeforeStop(roleState, context);
   running.leave(instance);
   const started = state?.services ?? [];
@@ -72,6 +70,16 @@ export async function prepareStop(options: ServiceOptions, context: ActionContex
   const xcatd = services.filter(({ name }) => name === 'xcatd');
   const others = services.filter(({ name }) => name !== 'xcatd');
   return { context, retry, state, roleState, storageAnswers, asked, xcatd, others, active };
+}
+
+/** The stop goes on where this fails. */
+async function saveBeforeStop({ site, services }: Running, roleState: RoleState | undefined, log: Log): Promise<void> {
+  try {
+    if (!roleState) throw new Error('the shared directory does not respond, or this node no longer owns it');
+    await saveRoleFiles('stopping', { site, services: serviceNamesOf(services), roleState });
+  } catch (error) {
+    log.warning(`the state of the management node was not saved for the next node: ${messageOf(error)}`);
+  }
 }
 
 /** Stops the services; all of them, even if one does not stop. @throws Failure `services-stay`. */
@@ -116,16 +124,21 @@ export async function finishStop(shutdown: Shutdown): Promise<void> {
   const { deadline, log, instance } = context;
   const warn = (error: unknown) => log.warning(`not everything was cleaned up: ${messageOf(error)}`);
   const { attachedDirectories: attached = [], idle = [] } = state ?? {};
+  const servesTime = ({ services }: Running) => serviceNamesOf(services).includes('ntp');
+  const restoreOwnFiles = async (service: ServiceName, savedHosts?: readonly string[]) => {
+    for (const { restoreOwn } of roleFiles)
+      if (restoreOwn?.after === service) await restoreOwn.run({ deadline, log, savedHosts }).catch(warn);
+  };
   // xcatd lets a running makehosts finish.
   const savedLines =
     roleState && state?.hostsRestored ? await saveHostsEntries(state.site, roleState).catch(warn) : undefined;
-  if (roleState) {
-    await saveServiceFiles([...serviceNamesOf(active), ...idle], roleState).catch(warn);
+  if (roleState && state) {
+    // The time service is never stopped, so it is not among the active ones.
+    const services = [...serviceNamesOf(active), ...idle, ...(servesTime(state) ? (['ntp'] as const) : [])];
+    await saveRoleFiles('stopped', { site: state.site, services, roleState }).catch(warn);
     await saveServiceDirectories(active, attached, roleState).catch(warn);
   }
-  const servesTime = ({ services }: Running) => serviceNamesOf(services).includes('ntp');
-  if (roleState && state && servesTime(state)) await saveTimeConfig(roleState).catch(warn);
-  if (!running.all().some(servesTime)) await restoreOwnTimeConfig(deadline, log).catch(warn);
+  if (!running.all().some(servesTime)) await restoreOwnFiles('ntp');
   await detachServiceData(others, attached, attachedSet()?.directory, deadline, log);
   // Where xcatha-setup has run, the cluster keeps the units: a reload of systemd would slow down each takeover.
   if (!isSetUp()) {
@@ -138,9 +151,7 @@ export async function finishStop(shutdown: Shutdown): Promise<void> {
   }
   if (xcatd.length > 0) {
     forgetSite();
-    await removeFlushHook().catch(warn);
-    await dropRoleLines(savedLines ?? undefined).catch(warn);
-    await restoreOwnRootKeys(log).catch(warn);
+    await restoreOwnFiles('xcatd', savedLines ?? undefined);
   }
   lastRecorded.forget(instance);
   running.forget(instance);

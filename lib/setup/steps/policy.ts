@@ -1,10 +1,7 @@
 import { staticHostname } from '../../host/names/static-hostname';
 import { Deadline } from '../../ocf/deadline';
 import { roleStateIn } from '../../role-state/role-state';
-import { dropRootKeys, saveRootKeys } from '../../role-state/root-keys';
-import { dropHostsEntries, saveInitialHostsEntries } from '../../role-state/saved-hosts';
-import { dropSavedSite, saveInitialSite } from '../../role-state/saved-site';
-import { recordInitialOwners } from '../../services/data/record';
+import { roleFiles } from '../../services/data/role-files';
 import { namedInterfaces } from '../../site/facts/node-differences';
 import { isActiveHere, type SetupContext, type Step, StepPlan } from '../../steps/step';
 import { readSite, readTable } from '../../xcat/client';
@@ -46,18 +43,14 @@ export const policy: Step<{ readonly directory: string }> = {
     // Save the role state for the first start of the management node, which may be on another node.
     const roleState = roleStateIn(directory, deadline);
     const site = await readSite(deadline);
-    await saveInitialSite(site, roleState);
-    await recordInitialOwners(roleState);
-    await saveInitialHostsEntries(site, roleState, context.options.restore === undefined);
-    await saveRootKeys(roleState);
+    for (const { saveInitial } of roleFiles)
+      await saveInitial?.(site, roleState, context.options.restore === undefined);
   },
 
   /** The rules exist only in the copy and need no undo. The saved role state, with root's key, is outside it. */
   async undo({ memo: { directory } }) {
     const roleState = roleStateIn(directory, Deadline.in(limitMs));
-    await dropSavedSite(roleState);
-    await dropHostsEntries(roleState);
-    await dropRootKeys(roleState);
+    for (const { drop } of roleFiles) await drop?.(roleState);
   },
 };
 

@@ -31,11 +31,10 @@ import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { type Log, noLog } from '../../ocf/log';
 import { roleStateIn } from '../../role-state/role-state';
-import { makeRootKeysPermanent } from '../../role-state/root-keys';
-import { makeHostsEntriesPermanent } from '../../role-state/saved-hosts';
 import { readSavedSite } from '../../role-state/saved-site';
 import { isNonXcatd, type NonXcatdService, startService } from '../../services/actions/start-service';
 import { catalogue, generatedFiles, isIndependent, serviceNames, unitsOf } from '../../services/catalogue';
+import { roleFiles } from '../../services/data/role-files';
 import { readdressUnit, siteConfigurations } from '../../services/data/site-configuration';
 import { runningDhcp } from '../../services/dhcp/configuration';
 import { correctDnsConfiguration } from '../../services/dns/addresses';
@@ -49,7 +48,6 @@ import {
 } from '../../services/nfs/exports';
 import { stopServer } from '../../services/nfs/server';
 import { exportsBelongToRole, hasExportsMark, nfs, nfsRuns, reexport } from '../../services/nfs/service';
-import { makeTimeConfigPermanent } from '../../services/ntp/time-config';
 import { chooseServices, roleOwnedUnits, type ServiceInstance, withChosenDhcp } from '../../services/selection';
 import { starterFacts } from '../../site/facts/unit-starters';
 import { findingText } from '../../site/finding';
@@ -269,29 +267,16 @@ export const keepServicesRunning: RemovalStep = {
     const deadline = Deadline.in(renewMs);
     const roleState = roleStateIn(context.directory, deadline);
     const log: Log = { ...noLog, warning: warn };
-    const tryOrWarn = (what: string, done: Promise<unknown>) =>
-      done.catch((error: unknown) => warn(`${what}: ${messageOf(error)}`));
-    const keepKeys = async () => {
-      for (const path of await makeRootKeysPermanent(roleState, log))
-        say(`root's ssh key is the one that compute nodes accept; this node's previous key is saved as ${path}`);
-    };
-    await tryOrWarn("root's ssh key", keepKeys());
-    const keepTime = async () => {
-      for (const path of await makeTimeConfigPermanent(roleState, log))
-        say(`the time service keeps the configuration of makentp; this node's previous one is saved as ${path}`);
-    };
-    await tryOrWarn('the configuration of makentp', keepTime());
+    const tryOrWarn = <T>(what: string, done: Promise<T>) =>
+      done.catch((error: unknown) => void warn(`${what}: ${messageOf(error)}`));
+    // In reverse, so that a slow makehosts cannot use up the time of the others.
+    for (const { what, makePermanent } of [...roleFiles].reverse())
+      if (makePermanent) for (const line of (await tryOrWarn(what, makePermanent(roleState, log))) ?? []) say(line);
     await tryOrWarn(
       'NFS exports',
       makeExportsPermanent(placesOf(context), roleState).then(restoreExports).then(applyExports),
     );
     const site = await readSite(deadline);
-    const keepHosts = async () => {
-      const copy = await makeHostsEntriesPermanent(site, roleState);
-      if (copy)
-        say(`/etc/hosts no longer has the lines of removed or changed nodes; the previous file is saved as ${copy}`);
-    };
-    await tryOrWarn('names in /etc/hosts', keepHosts());
     const told = savedProgress(context.set)?.services;
     const asked = { names: (told ?? serviceNames).filter(isIndependent), areRequired: false };
     const chosen = await chooseServices(asked, roleState, deadline);

@@ -9,8 +9,8 @@ import type { Deadline } from '../../ocf/deadline';
 import { attempt } from '../../ocf/failure';
 import type { Cib } from '../../pacemaker/cib';
 import { catalogue } from '../../services/catalogue';
+import { roleFiles } from '../../services/data/role-files';
 import { configurationPlaces, siteConfigurations } from '../../services/data/site-configuration';
-import { timeConfigFiles } from '../../services/ntp/time-config';
 import { attachedSets } from '../../xcat/attached';
 import { type Row, siteOf } from '../../xcat/client';
 import { type NamedPlace, namedPlaces, type PlaceTable } from '../../xcat/data-paths';
@@ -177,14 +177,8 @@ async function linksIn(
     .sort((one, other) => one.namedBy.localeCompare(other.namedBy));
 }
 
-/** Local files that the agents change on the active node. */
-const roleFiles = [
-  ...['/etc/hosts', '/etc/resolv.conf', '/etc/nsswitch.conf', '/etc/exports', '/etc/exports.d'],
-  ...['rsa', 'ecdsa', 'ed25519'].flatMap((type) =>
-    ['', '.pub'].flatMap((half) => [`/root/.ssh/id_${type}${half}`, `/root/.ssh/.id_${type}${half}.xcatha-local`]),
-  ),
-  ...Object.values(timeConfigFiles),
-];
+/** Local files that xcat-vip and the NFS server's takeover change on the active node. */
+const editedFiles = ['/etc/resolv.conf', '/etc/nsswitch.conf', '/etc/exports', '/etc/exports.d'];
 
 /** What is attached now, and what the agents carry to the next active node. */
 export function followingPaths(): string[] {
@@ -192,9 +186,7 @@ export function followingPaths(): string[] {
     directory,
     ...attachments.map(({ path }) => path),
   ]);
-  const ofServices = Object.values(catalogue).flatMap(({ data }) => [
-    ...(data?.directories ?? []),
-    ...(data?.files ?? []),
-  ]);
-  return [...new Set([...shared, ...ofServices, ...roleFiles])].sort();
+  const ofServices = Object.values(catalogue).flatMap(({ data }) => data?.directories ?? []);
+  const files = [...roleFiles.flatMap(({ paths = [] }) => paths), ...editedFiles];
+  return [...new Set([...shared, ...ofServices, ...files])].sort();
 }

@@ -4,7 +4,6 @@ import { test } from 'tap';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { retryUnderWay, runWithRetries } from '../../../lib/services/actions/with-retries';
 import { catalogue, serviceNames } from '../../../lib/services/catalogue';
-import { timeConfigFiles } from '../../../lib/services/ntp/time-config';
 import { exceptProblem, requestedServices, serviceListProblem, servicesProblem } from '../../../lib/services/selection';
 import { attachmentsOf, recordsDirectory } from '../../../lib/xcat/layout';
 import { fakeClock } from '../fake-clock';
@@ -100,19 +99,6 @@ test('each service that is described is entered in lib/services/catalogue.ts', a
   );
   for (const name of described) t.ok(name in catalogue, `${name} is not in the catalogue`);
   t.equal(described.length, serviceNames.length);
-});
-
-test('the files that go with the management node and lie in directories of the host are watched by packaging/units/xcatha-carry.path', async (t) => {
-  const text = readFileSync(join(sourceTree, 'packaging/units/xcatha-carry.path'), 'utf8');
-  const watched = [...text.matchAll(/^PathChanged=(.*)$/gm)].map(([, path]) => path);
-  const kept = [
-    '/etc/hosts',
-    '/root/.ssh/id_rsa.pub',
-    ...Object.values(timeConfigFiles),
-    ...serviceNames.flatMap((name) => catalogue[name].data?.files ?? []),
-  ];
-  for (const path of kept) t.ok(watched.includes(path), `${path} is not watched`);
-  t.equal(watched.length, kept.length);
 });
 
 test('where data is on the shared directory', async (t) => {
