@@ -1,6 +1,5 @@
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { basename } from 'node:path';
-import { runRole } from './lib/daemons/roles';
 import { writeOut } from './lib/host/files/output';
 import { setSelfCommand } from './lib/host/programs/self';
 import type { Agent } from './lib/ocf/agent';
@@ -41,7 +40,8 @@ async function main(): Promise<number> {
         );
       return (await import('./lib/cli/failover.js')).runFailover(args);
     default:
-      if (args[0] === 'internal') return runRole(args.slice(1), (text) => write(1, text));
+      if (args[0] === 'internal')
+        return (await import('./lib/daemons/roles.js')).runRole(args.slice(1), (text) => write(1, text));
       if (args[0] === '--version') {
         write(1, `xcatha ${release}\n`);
         return 0;

@@ -1,5 +1,5 @@
 import type { Database, DatabaseContext } from '../lib/database/database';
-import { unitProblem } from '../lib/host/programs/units';
+import { unitProblem } from '../lib/host/programs/unit-files';
 import { ResourceMemory } from '../lib/host/run-state';
 import { waitingForLeases } from '../lib/host/storage/storage';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';

@@ -1,5 +1,4 @@
 import { absolutePathListProblem, absolutePathProblem, trimSlash } from '../lib/host/files/paths';
-import { checkAttachable } from '../lib/host/storage/attachment';
 import { waitingForLeases } from '../lib/host/storage/storage';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
 import type { Deadline } from '../lib/ocf/deadline';
@@ -7,9 +6,8 @@ import { Failure } from '../lib/ocf/failure';
 import { type KnownValues, type ParameterTable, type ParameterValues, parseDuration } from '../lib/ocf/parameters';
 import { ReturnCode } from '../lib/ocf/return-codes';
 import { pacemakerRuns } from '../lib/pacemaker/installation';
-import { logAssumptions } from '../lib/services/assumptions';
 import { fullOutcome, keepReserve, leftOutOutcome, pathsOutcome, probeWrite } from '../lib/shared-data/monitor';
-import { claimantFor, renewOwnership, requireOwnership, takeOwnership } from '../lib/shared-data/owner';
+import { claimantFor, renewOwnership, requireOwnership } from '../lib/shared-data/owner';
 import { attachedBy, attachedSets, forgetAttached } from '../lib/xcat/attached';
 import { configuredAttachments, databaseEngines, standardPaths } from '../lib/xcat/layout';
 
@@ -106,8 +104,11 @@ function ownerTimeoutProblem(text: string): string | undefined {
 
 async function start(values: Values, context: ActionContext): Promise<void> {
   const steps = await import('../lib/shared-data/start.js');
+  const { takeOwnership } = await import('../lib/shared-data/claim.js');
+  const { checkAttachable } = await import('../lib/host/storage/attaching.js');
+  const { logAssumptions } = await import('../lib/services/assumptions.js');
   const { databaseFor, serverKinds } = await import('../lib/database/engines.js');
-  const { withdrawFlushReport: withdrawReport } = await import('../lib/shared-data/flush-report.js');
+  const { withdrawFlushReport } = await import('../lib/shared-data/flush-report.js');
   const { endXcatdOnOwnData } = await import('../lib/services/actions/stop-service.js');
   const { database } = values;
   const { deadline, log } = context;
@@ -122,12 +123,12 @@ async function start(values: Values, context: ActionContext): Promise<void> {
   const manifest = await steps.requireSet(directory, database, context);
   const selection = await steps.selectPaths(directory, manifest, configured, deadline);
   for (const attachment of selection.attachments) checkAttachable(attachment, values.attach);
-  await withdrawReport(directory, deadline);
+  await withdrawFlushReport(directory, deadline);
   const me = { ...claimantFor(context.node), ...(context.isTrial && { bySetup: true as const }) };
   // Some time is reserved for attaching.
-  await takeOwnership(directory, me, values.owner_timeout, deadline.reserving(10_000), log, database);
+  const space = await takeOwnership(directory, me, values.owner_timeout, deadline.reserving(10_000), log, database);
   const serverAccount = database === 'sqlite' ? undefined : serverKinds[database].account;
-  await steps.prepareDiskSpace(directory, database, serverAccount, context);
+  await steps.prepareDiskSpace(directory, database, serverAccount, space, context);
   const stopLocalDaemons = async (by: Deadline): Promise<void> => {
     await endXcatdOnOwnData(by, log);
     await databaseFor(database).stop({ deadline: by, log, statementTimeoutMs: 0 });
@@ -166,8 +167,8 @@ async function monitor(values: Values, context: ActionContext): Promise<Outcome>
   const set = attachedBy(context.instance);
   if (!set) {
     if (context.isProbe && context.node !== undefined && pacemakerRuns()) {
-      const { publishFlushReport: announceWrites } = await import('../lib/shared-data/flush-report.js');
-      await announceWrites(trimSlash(values.directory));
+      const { publishFlushReport } = await import('../lib/shared-data/flush-report.js');
+      await publishFlushReport(trimSlash(values.directory));
     }
     return { code: ReturnCode.notRunning };
   }

@@ -147,11 +147,11 @@ async function start(values: Values, context: ActionContext): Promise<void> {
   const ip = canonicalIp(values.ip);
   const earlier = vipState.recall(context.instance);
   if (earlier && earlier.address.ip !== ip) await stop(values, context);
-  const state = await planAddress(ip, values, context);
+  const plan = await planAddress(ip, values, context);
   await stopStrayXcatd(context);
-  await Promise.all([holdClients([state], context), holdUntilExported(ip, context)]);
-  await bringUpAddress(state, values, context);
-  await applyNames(state, context);
+  await Promise.all([holdClients([plan.state], context), holdUntilExported(ip, context)]);
+  await bringUpAddress(plan, values, context);
+  await applyNames(plan.state, context);
 }
 
 /**

@@ -1,7 +1,8 @@
 import { undoNameEdits } from '../host/names/name-service';
 import { takeOverUnits } from '../host/programs/owned-units';
 import { remembersWithPrefix } from '../host/run-state';
-import { type Attachment, detach } from '../host/storage/attachment';
+import { detach } from '../host/storage/attaching';
+import type { Attachment } from '../host/storage/attachment';
 import { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
 import { type Log, noLog } from '../ocf/log';

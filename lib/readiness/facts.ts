@@ -10,7 +10,7 @@ import { localUnits } from '../host/programs/local-units';
 import type { LoadedModules } from '../host/programs/perl';
 import { programName } from '../host/programs/processes';
 import { failureCause, isInstalled, run } from '../host/programs/run';
-import { startCommands } from '../host/programs/units';
+import { startCommands } from '../host/programs/unit-files';
 import type { Deadline } from '../ocf/deadline';
 import { attempt } from '../ocf/failure';
 import { valuesOf } from '../pacemaker/cib';

@@ -1,6 +1,6 @@
 import { isInstalled } from '../host/programs/run';
 import { selfCommand } from '../host/programs/self';
-import { hasUnitFile, installedUnit } from '../host/programs/units';
+import { hasUnitFile, installedUnit } from '../host/programs/unit-files';
 import type { Deadline } from '../ocf/deadline';
 import type { Failure } from '../ocf/failure';
 import type { SiteTable } from '../xcat/client';

@@ -21,8 +21,8 @@ export async function keepReserve(
   database: DatabaseEngine,
   deadline: Deadline,
 ): Promise<Outcome | undefined> {
-  const { isExhausted, maintainReserve, measureSpace: measureRoom } = await import('./reserve.js');
-  const room = await measureRoom(directory, deadline);
+  const { isExhausted, maintainReserve, measureSpace } = await import('./reserve.js');
+  const room = await measureSpace(directory, deadline);
   if (!room) return undefined;
   if (uptimeSeconds() - since > startingSeconds) await maintainReserve(directory, room, database, deadline);
   if (!isExhausted(room, database)) return undefined;

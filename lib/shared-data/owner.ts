@@ -3,11 +3,9 @@ import { jsonValue } from '../host/files/json';
 import { staticHostname } from '../host/names/static-hostname';
 import { bootId } from '../host/run-state';
 import { isNetworkMount, mountOf, readMounts } from '../host/storage/mounts';
-import { type SharedStorage, sharedStorage, storageLimitMs, waitsForLeasesOn } from '../host/storage/storage';
-import { Deadline } from '../ocf/deadline';
+import { sharedStorage, storageLimitMs } from '../host/storage/storage';
+import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
-import type { Log } from '../ocf/log';
-import { type DatabaseEngine, recordsDirectory } from '../xcat/layout';
 import { heartbeatPath, type OwnerRecord, ownerRecordPath } from './owner-record';
 
 export type { OwnerRecord };
@@ -37,157 +35,6 @@ export async function readOwner(directory: string, deadline: Deadline): Promise<
   const text = await sharedStorage(directory, deadline).read(ownerRecordPath(directory));
   const record = jsonValue(text) as OwnerRecord | undefined;
   return typeof record?.node === 'string' ? record : undefined; // writes are atomic, so a malformed record names no owner
-}
-
-/**
- * Makes this node the owner, as soon as it is certain that no other one is. On a full disk it frees room for a start with that database.
- * @throws Failure `owned` naming the other owner; `storage-*`.
- */
-export async function takeOwnership(
-  directory: string,
-  me: Claimant,
-  ownerTimeoutMs: number,
-  deadline: Deadline,
-  log: Log,
-  database: DatabaseEngine = 'sqlite',
-): Promise<void> {
-  if (waitsForLeasesOn(directory)) await recallOwnerFiles(directory, me, deadline);
-  const found = await readOwner(directory, deadline);
-  const former =
-    found && !isFree(found, me) ? await awaitFormerOwner(directory, found, me, ownerTimeoutMs, deadline, log) : found;
-  // Loaded here, and not by every monitor.
-  const { drawOnReserve } = await import('./reserve.js');
-  await drawOnReserve(directory, database, deadline, log);
-  // Writes must not wait for a lease to expire: the decision to take over would be out of date by then.
-  const soon = () => sharedStorage(directory, deadline.within(storageLimitMs));
-  // The file system's figures may not show that it is full, as under a quota.
-  const write = async (path: string, text: string, lastResort?: () => Promise<void>) => {
-    const attempt = () => soon().write(path, text);
-    await attempt().catch(async (error: unknown) => {
-      if (!(error instanceof Failure && error.id === 'storage-full')) throw error;
-      await drawOnReserve(directory, database, deadline, log, true);
-      await lastResort?.();
-      await attempt();
-    });
-  };
-  // Write the new heartbeat before the owner record.
-  await write(heartbeatPath(directory, me.node), nextHeartbeat(), () => reuseHeartbeatFile(soon(), me));
-  if (former && former.node !== me.node) {
-    await soon().remove(heartbeatPath(directory, former.node));
-  }
-  const record: OwnerRecord = { ...me, claim: crypto.randomUUID(), since: uptimeSeconds(), state: 'held' };
-  await write(ownerRecordPath(directory), JSON.stringify(record));
-  const written = await readOwner(directory, deadline);
-  if (written?.claim !== record.claim) {
-    const who = written?.node ?? 'another node';
-    throw new Failure('owned', `${who} became the owner of ${directory} at the same time`);
-  }
-}
-
-/**
- * Waits out delegations before anything is decided. A node gets them on NFS 4.0, with an earlier release, or from a command such as cat.
- * One on the heartbeat would also make a live owner look silent.
- */
-async function recallOwnerFiles(directory: string, me: Claimant, deadline: Deadline): Promise<void> {
-  const { recallDelegations } = await import('../host/storage/delegations.js');
-  const { measureSpace: measureRoom } = await import('./reserve.js');
-  const { node } = (await readOwner(directory, deadline)) ?? me;
-  await recallDelegations([ownerRecordPath(directory), heartbeatPath(directory, node)], deadline);
-  // A write delegation delays even a stat of the file.
-  await measureRoom(directory, deadline);
-}
-
-/** Waits until an owner that has not released the data can no longer write to it. Returns the record that was seen last. */
-async function awaitFormerOwner(
-  directory: string,
-  owner: OwnerRecord,
-  me: Claimant,
-  ownerTimeoutMs: number,
-  deadline: Deadline,
-  log: Log,
-): Promise<OwnerRecord | undefined> {
-  const {
-    awaitOwnerStopped: awaitRest,
-    proofOwnerStopped: proofOfRest,
-    requireSilentOwnerStopped: requireRestAfterSilence,
-  } = await import('./takeover-proof.js');
-  const { clusterGuarantees: clusterVouches } = await import('../pacemaker/fencing/node-state.js');
-  const areBothResources = (other: OwnerRecord) => other.byCluster === true && me.byCluster === true;
-  if (await clusterVouches(owner.node, areBothResources(owner) ? 'clear' : 'dead', deadline)) {
-    // A set-up never requests fencing.
-    const proof = await (me.byCluster
-      ? awaitRest(directory, owner, deadline, log)
-      : proofOfRest(directory, owner, deadline));
-    if (proof !== undefined) {
-      log.info(`taking ${directory} over from ${owner.node}: the cluster vouches that it has stopped, and ${proof}`);
-      return owner;
-    }
-  }
-  const last = await waitForSilence(directory, owner, me, ownerTimeoutMs, deadline, log);
-  if (!last || isFree(last, me)) return last;
-  await requireRestAfterSilence(directory, last, areBothResources(last), deadline, log);
-  log.warning(
-    `taking ${directory} over from ${last.node}: its heartbeat has not changed for ${ownerTimeoutMs / 1000} s`,
-  );
-  return last;
-}
-
-/** Renames a former owner's heartbeat file to this node's, for a disk too full to create one. */
-async function reuseHeartbeatFile(storage: SharedStorage, me: Claimant): Promise<void> {
-  const { directory } = storage;
-  const own = heartbeatPath(directory, me.node);
-  const others = ['-maxdepth', '1', '-name', 'owner.alive.*', '!', '-path', own];
-  const words = ['/usr/bin/find', recordsDirectory(directory), ...others, '-exec', 'mv', '--', '{}', own, ';'];
-  await storage.run(words);
-}
-
-function isFree(record: OwnerRecord, me: Claimant): boolean {
-  return record.state === 'released' || record.node === me.node;
-}
-
-/**
- * Waits until another owner's heartbeat has not changed for the whole timeout, by this node's clock. A live owner may be about to release
- * the data, since without fencing a start can precede the other node's stop. So a start by the cluster keeps watching while it has time.
- * Returns the last owner record seen.
- */
-async function waitForSilence(
-  directory: string,
-  first: OwnerRecord,
-  me: Claimant,
-  ownerTimeoutMs: number,
-  deadline: Deadline,
-  log: Log,
-): Promise<OwnerRecord | undefined> {
-  const readSequence = ({ node }: OwnerRecord) =>
-    sharedStorage(directory, deadline).read(heartbeatPath(directory, node));
-  const refuse = ({ node }: OwnerRecord, why: string) => {
-    const advice = 'stop the management node or the set-up there first';
-    return new Failure('owned', `${directory} is owned by node ${node}, ${why}; ${advice}`);
-  };
-  const seconds = ownerTimeoutMs / 1000;
-  if (ownerTimeoutMs > deadline.remaining()) {
-    throw refuse(first, `and the start timeout is shorter than the owner_timeout of ${seconds} s`);
-  }
-  log.info(
-    `${directory} is owned by ${first.node}, which may still be running: watching its heartbeat for ${seconds} s`,
-  );
-  const pauseMs = Math.min(1000, ownerTimeoutMs / 5);
-  let owner = first;
-  let sequence = await readSequence(first);
-  let silence = Deadline.in(ownerTimeoutMs);
-  while (!silence.passed()) {
-    // Leave enough time to report the failure.
-    if (deadline.remaining() < Math.min(3 * pauseMs, silence.remaining())) throw refuse(owner, 'which is alive');
-    await silence.sleep(pauseMs);
-    const now = await readOwner(directory, deadline);
-    if (!now || isFree(now, me)) return now;
-    const next = await readSequence(now);
-    if (now.claim === owner.claim && next === sequence) continue;
-    if (!me.byCluster) throw refuse(now, 'which is alive');
-    if (owner === first) log.info(`${now.node} is alive, and may be about to release ${directory}: still waiting`);
-    [owner, sequence, silence] = [now, next, Deadline.in(ownerTimeoutMs)];
-  }
-  return owner;
 }
 
 /**
@@ -222,7 +69,7 @@ function ownerLostFailure(directory: string, me: Claimant, record: OwnerRecord |
 }
 
 /** The next heartbeat value, which only has to differ from the last. Its length is fixed, because it overwrites the file in place. */
-function nextHeartbeat(): string {
+export function nextHeartbeat(): string {
   return `${uptimeSeconds().toFixed(2).padStart(14, '0')}\n`;
 }
 

@@ -99,26 +99,29 @@ export function isExhausted({ free, reserveBytes, reserveFiles }: DiskSpace, dat
   return free.bytes + reserveBytes < serverMinimum.bytes || free.inodes + reserveFiles.length < serverMinimum.inodes;
 }
 
-/** Frees what a takeover lacks. `isFull`: a write has failed, whatever the figures say. @throws Failure `storage-hung`. */
+/**
+ * Frees what a takeover lacks. `isFull`: a write has failed, whatever the figures say. Returns the disk space if nothing had to be freed.
+ * @throws Failure `storage-hung`.
+ */
 export async function drawOnReserve(
   directory: string,
   database: DatabaseEngine,
   deadline: Deadline,
   log: Log,
   isFull = false,
-): Promise<void> {
+): Promise<DiskSpace | undefined> {
   const room = await measureSpace(directory, deadline);
-  if (!room) return;
+  if (!room) return undefined;
   const needs = takeoverNeeds(room, database);
   const free = isFull ? { bytes: 0, inodes: 0 } : room.free;
   const bytes = Math.min(room.reserveBytes, Math.max(0, needs.bytes - free.bytes));
   const files = room.reserveFiles.slice(0, Math.max(0, needs.inodes - free.inodes));
+  if (bytes === 0 && files.length === 0) return room;
   const { work, path } = toolsFor(directory, deadline);
   if (bytes > 0) await work('truncate', `--size=${room.reserveBytes - bytes}`, '--', path(blocksFile));
   if (files.length > 0) await work('rm', '--force', '--', ...files.map(path));
-  if (bytes > 0 || files.length > 0) {
-    log.warning(`${directory} is full: freed ${Math.ceil(bytes / 1024)} KiB and ${files.length} inodes of its reserve`);
-  }
+  log.warning(`${directory} is full: freed ${Math.ceil(bytes / 1024)} KiB and ${files.length} inodes of its reserve`);
+  return undefined;
 }
 
 /**

@@ -1,15 +1,9 @@
 import { uptimeSeconds } from '../host/clock';
 import { isBelow } from '../host/files/paths';
 import { reopenLogs } from '../host/programs/loggers';
-import {
-  type AttachMode,
-  type Attachment,
-  attach,
-  detach,
-  notAttached,
-  withMountDetails,
-} from '../host/storage/attachment';
-import { finishReplacements } from '../host/storage/replacement';
+import { attach, detach, withMountDetails } from '../host/storage/attaching';
+import { type AttachMode, type Attachment, notAttached } from '../host/storage/attachment';
+import { finishReplacements } from '../host/storage/copy-in';
 import { sharedStorage } from '../host/storage/storage';
 import type { ActionContext } from '../ocf/agent';
 import type { Deadline } from '../ocf/deadline';
@@ -18,7 +12,7 @@ import { attachedBy, rememberAttached } from '../xcat/attached';
 import { configurationDirectory, type DatabaseEngine, standardPaths } from '../xcat/layout';
 import { localSet } from '../xcat/records/local-set';
 import { addToManifest, type Manifest, manifestFile } from '../xcat/records/manifest';
-import { maintainReserve, measureSpace, needsRootBlocks, shareRootBlocks } from './reserve';
+import { type DiskSpace, maintainReserve, measureSpace, needsRootBlocks, shareRootBlocks } from './reserve';
 import { detachPaths } from './stop';
 
 // The steps of xcat-shareddata's start.
@@ -117,9 +111,10 @@ export async function prepareDiskSpace(
   directory: string,
   database: DatabaseEngine,
   serverAccount: string | undefined,
+  measured: DiskSpace | undefined,
   { deadline, log }: ActionContext,
 ): Promise<void> {
-  const room = await measureSpace(directory, deadline);
+  const room = measured ?? (await measureSpace(directory, deadline));
   if (!room) return;
   // Only create the reserve here. The monitor refills an existing one.
   if (room.reserveBytes === 0) await maintainReserve(directory, room, database, deadline);

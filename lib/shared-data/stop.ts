@@ -1,6 +1,8 @@
 import { pauseLoggers, resumeLoggers } from '../host/programs/loggers';
-import { type Attachment, attachmentState, detach } from '../host/storage/attachment';
-import { adoptReplacement, replacementAt } from '../host/storage/replacement';
+import { detach } from '../host/storage/attaching';
+import { type Attachment, attachmentState } from '../host/storage/attachment';
+import { adoptReplacement } from '../host/storage/copy-in';
+import { replacementAt } from '../host/storage/replacement';
 import type { ActionContext } from '../ocf/agent';
 import type { Deadline } from '../ocf/deadline';
 import { Failure, messageOf } from '../ocf/failure';

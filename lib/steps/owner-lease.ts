@@ -1,14 +1,8 @@
 import { Deadline } from '../ocf/deadline';
 import { Failure, messageOf } from '../ocf/failure';
 import type { Log } from '../ocf/log';
-import {
-  type Claimant,
-  claimant,
-  releaseOwnership,
-  renewOwnership,
-  requireOwnership,
-  takeOwnership,
-} from '../shared-data/owner';
+import { takeOwnership } from '../shared-data/claim';
+import { type Claimant, claimant, releaseOwnership, renewOwnership, requireOwnership } from '../shared-data/owner';
 
 const renewEveryMs = 3000;
 const ownerTimeoutMs = 30_000;

@@ -1,7 +1,7 @@
 import { uptimeSeconds } from '../host/clock';
 import { currentHostname, hostnameNeededBy, setTemporaryHostname, withNamesLock } from '../host/names/hostname';
 import { applyNameSettings, hostnameOf } from '../host/names/name-service';
-import { heldAddresses } from '../host/network/addresses';
+import { type HeldAddress, heldAddresses } from '../host/network/addresses';
 import { addressPlacement, claimAddress } from '../host/network/claim';
 import { kernelNic, linkState } from '../host/network/interfaces';
 import { announceInBackground } from '../host/network/neighbours';
@@ -26,12 +26,22 @@ interface Options {
   readonly hold_time: number;
 }
 
+/** The address to bring up, and those that the node has already. */
+interface AddressPlan {
+  readonly state: VipState;
+  readonly held: readonly HeldAddress[];
+}
+
 /** Chooses the interface, prefix and host name, and records them. @throws Failure `link-down`, or as addressPlacement and hostnameOf. */
-export async function planAddress(ip: string, options: Options, context: ActionContext): Promise<VipState> {
+export async function planAddress(ip: string, options: Options, context: ActionContext): Promise<AddressPlan> {
   const nic = options.nic === undefined ? undefined : await kernelNic(options.nic, context.deadline);
-  const address = addressPlacement(ip, nic, options.cidr_netmask, await heldAddresses(context.deadline));
+  let held = await heldAddresses(context.deadline);
+  const address = addressPlacement(ip, nic, options.cidr_netmask, held);
   const hostname = options.set_hostname ? hostnameOf(ip, options.hostname) : undefined;
-  if (options.check_link) await awaitLink(address.nic, context);
+  if (options.check_link && linkState(address.nic) !== 'up') {
+    await awaitLink(address.nic, context);
+    held = await heldAddresses(context.deadline);
+  }
   const state = {
     address,
     asked: options.nic,
@@ -41,23 +51,25 @@ export async function planAddress(ip: string, options: Options, context: ActionC
     holdMs: options.hold_time,
   };
   vipState.remember(context.instance, state);
-  return state;
+  return { state, held };
 }
 
 /** A failed start bans this node, so a short outage is waited out. The last seconds are left for the rest of the start. */
 async function awaitLink(nic: string, { deadline, log }: ActionContext): Promise<void> {
-  const hasLink = (): boolean => linkState(nic) === 'up';
-  if (hasLink()) return;
   log.warning(`waiting for a link on ${nic}`);
-  if (await waitUntil(hasLink, deadline.reserving(10_000))) return;
+  if (await waitUntil(() => linkState(nic) === 'up', deadline.reserving(10_000))) return;
   throw new Failure('link-down', `interface ${nic} has no link; check its cable and switch`);
 }
 
 /** Adds the address and announces it. @throws Failure as claimAddress. */
-export async function bringUpAddress(state: VipState, options: Options, context: ActionContext): Promise<void> {
+export async function bringUpAddress(
+  { state, held }: AddressPlan,
+  options: Options,
+  context: ActionContext,
+): Promise<void> {
   const { instance, deadline, log } = context;
   const { address } = state;
-  const added = await claimAddress(address, await heldAddresses(deadline), options.conflict_check, deadline);
+  const added = await claimAddress(address, held, options.conflict_check, deadline);
   if (added && options.conflict_check) vipState.remember(instance, { ...state, askedAt: uptimeSeconds() });
   if (added) log.info(`added ${address.ip}/${address.prefix} to ${address.nic}`);
   await announceInBackground(address, options.announce_count, options.announce_interval).catch((error: unknown) =>

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { withSecretFile } from '../../host/files/secret-file';
 import { type CommandResult, isInstalled, type RunOptions, run } from '../../host/programs/run';
+import { installedUnit } from '../../host/programs/unit-files';
 import { runningUnits } from '../../host/programs/unit-processes';
-import { installedUnit } from '../../host/programs/units';
 import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';

@@ -1,7 +1,8 @@
 import { loggerUnits } from '../../host/programs/loggers';
 import { run } from '../../host/programs/run';
 import { writersOf } from '../../host/programs/writers';
-import { attachmentState, checkAttachable } from '../../host/storage/attachment';
+import { checkAttachable } from '../../host/storage/attaching';
+import { attachmentState } from '../../host/storage/attachment';
 import { sharedStorage } from '../../host/storage/storage';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';

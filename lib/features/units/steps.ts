@@ -1,17 +1,10 @@
 import { rmSync } from 'node:fs';
 import { reloadUnits } from '../../host/programs/owned-units';
 import { isTied, type SocketTie, tieSocket, untieSocket } from '../../host/programs/tied-sockets';
+import { isTrigger, shortName, unitName } from '../../host/programs/unit-files';
 import { restoreLinks, type Symlink } from '../../host/programs/unit-links';
 import { readLocalUnits, type Starters, startersOf } from '../../host/programs/unit-starters';
-import {
-  disableUnits,
-  enableAtBoot,
-  isTrigger,
-  shortName,
-  startUnit,
-  stopUnit,
-  unitName,
-} from '../../host/programs/units';
+import { disableUnits, enableAtBoot, startUnit, stopUnit } from '../../host/programs/units';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { findingText, listText } from '../../site/finding';

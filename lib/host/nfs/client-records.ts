@@ -5,7 +5,8 @@ import { attempt } from '../../ocf/failure';
 import { namesIn, readLocalFile } from '../files/local-file';
 import { linkTarget } from '../files/paths';
 import { isInstalled, runOk } from '../programs/run';
-import { hasUnitFile, startUnit } from '../programs/units';
+import { hasUnitFile } from '../programs/unit-files';
+import { startUnit } from '../programs/units';
 import { nfsSetting } from './settings';
 
 // After a restart, an NFSv4 server lets only the clients that it has on record reclaim their open files and locks. nfsdcld keeps the

@@ -5,7 +5,7 @@ import { removeFile, replaceFile } from '../files/atomic-file';
 import { jsonValue, withFields } from '../files/json';
 import { namesIn, readLocalFile } from '../files/local-file';
 import { run, runOk } from './run';
-import { hasUnitFile } from './units';
+import { hasUnitFile } from './unit-files';
 
 const runtimeDirectory = '/run/systemd/system';
 const dropInName = '50-xcatha.conf';

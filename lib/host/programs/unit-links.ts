@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readlinkSync, symlinkSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { attempt } from '../../ocf/failure';
 import { namesIn } from '../files/local-file';
-import { unitDirectories } from './units';
+import { unitDirectories } from './unit-files';
 
 // The symbolic links that enable units.
 

@@ -1,8 +1,8 @@
 import { basename } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
+import { unitName } from './unit-files';
 import { bootTarget, declaresStart, type GraphUnit, loadUnitGraph, templateName, type UnitGraph } from './unit-graph';
 import { type Symlink, type UnitLink, unitLinks } from './unit-links';
-import { unitName } from './units';
 
 // Finds what can start a service outside the cluster's control, at boot or on demand.
 

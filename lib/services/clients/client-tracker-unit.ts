@@ -1,4 +1,5 @@
-import { hasUnitFile, startUnit, stopUnit } from '../../host/programs/units';
+import { hasUnitFile } from '../../host/programs/unit-files';
+import { startUnit, stopUnit } from '../../host/programs/units';
 import type { ActionContext } from '../../ocf/agent';
 import { messageOf } from '../../ocf/failure';
 import { running } from '../running';

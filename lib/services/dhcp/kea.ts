@@ -3,7 +3,7 @@ import { withoutComments } from '../../host/files/config-files';
 import { jsonValue } from '../../host/files/json';
 import { readLocalFile } from '../../host/files/local-file';
 import { probeSocket } from '../../host/network/service-requests';
-import { installedUnit } from '../../host/programs/units';
+import { installedUnit } from '../../host/programs/unit-files';
 import { type UnitNames, unitNames } from '../../xcat/distribution';
 
 /** Kea's daemons, each with its unit and configuration file. The IPv4 server comes first. */

@@ -1,7 +1,8 @@
 import { configuredExports, currentExports, exportFiles, type NfsExport } from '../../host/exports';
 import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
-import { isActive, startCommands } from '../../host/programs/units';
+import { startCommands } from '../../host/programs/unit-files';
+import { isActive } from '../../host/programs/units';
 import { isSingleNodeFileSystem, mountOf, ownFileSystem, readMounts } from '../../host/storage/mounts';
 import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';

@@ -8,12 +8,12 @@ import { pauseLoggers, reopenLogs, resumeLoggers } from '../../host/programs/log
 import { run } from '../../host/programs/run';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { startUnit } from '../../host/programs/units';
+import { checkAttachable } from '../../host/storage/attaching';
 import {
   type AttachMode,
   type Attachment,
   asidePath,
   attachmentState,
-  checkAttachable,
   hasOwnFileSystem,
   notAttached,
   ownDiskSize,

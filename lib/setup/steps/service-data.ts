@@ -4,7 +4,7 @@ import { changedStatements } from '../../host/files/changed-statements';
 import { type ConfigFiles, writeConfigFiles } from '../../host/files/config-files';
 import { freeName, isBelow } from '../../host/files/paths';
 import type { Attachment } from '../../host/storage/attachment';
-import { copyIn } from '../../host/storage/replacement';
+import { copyIn } from '../../host/storage/copy-in';
 import { Deadline } from '../../ocf/deadline';
 import { type RoleState, roleStateIn } from '../../role-state/role-state';
 import { readSavedSite } from '../../role-state/saved-site';

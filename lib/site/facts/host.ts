@@ -15,13 +15,8 @@ import { listeningPorts } from '../../host/network/ports';
 import { run } from '../../host/programs/run';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { isEnabledAtBoot } from '../../host/programs/units';
-import {
-  type Attachment,
-  attachmentState,
-  checkAttachable,
-  keptNewerDirectories,
-  strayMountTexts,
-} from '../../host/storage/attachment';
+import { checkAttachable, strayMountTexts } from '../../host/storage/attaching';
+import { type Attachment, attachmentState, keptNewerDirectories } from '../../host/storage/attachment';
 import { freeSpace } from '../../host/storage/directory';
 import type { Deadline } from '../../ocf/deadline';
 import { attempt, messageOf } from '../../ocf/failure';

@@ -4,6 +4,7 @@ import { type Test, test } from 'tap';
 import { uptimeSeconds } from '../../../lib/host/clock';
 import { setSelfCommand } from '../../../lib/host/programs/self';
 import { Deadline } from '../../../lib/ocf/deadline';
+import { takeOwnership } from '../../../lib/shared-data/claim';
 import {
   claimant,
   claimantFor,
@@ -12,7 +13,6 @@ import {
   releaseOwnership,
   renewOwnership,
   requireOwnership,
-  takeOwnership,
 } from '../../../lib/shared-data/owner';
 import { manifestFile, readManifest } from '../../../lib/xcat/records/manifest';
 import { fakeClock } from '../fake-clock';

@@ -1,7 +1,8 @@
 import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
-import { installedUnit, isChanging } from '../../../../lib/host/programs/units';
+import { installedUnit } from '../../../../lib/host/programs/unit-files';
+import { isChanging } from '../../../../lib/host/programs/units';
 
 test('a unit that is on its way is told from one that is lost', async (t) => {
   const state = (active: string, changed: number, job = '') =>

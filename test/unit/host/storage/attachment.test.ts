@@ -14,17 +14,11 @@ import { dirname, join } from 'node:path';
 import { type Test, test } from 'tap';
 import { successorPath } from '../../../../lib/host/files/paths';
 import { setSelfCommand } from '../../../../lib/host/programs/self';
-import {
-  asidePath,
-  attach,
-  attachmentState,
-  checkAttachable,
-  detach,
-  keptNewerDirectories,
-  withMountDetails,
-} from '../../../../lib/host/storage/attachment';
+import { attach, checkAttachable, detach, withMountDetails } from '../../../../lib/host/storage/attaching';
+import { asidePath, attachmentState, keptNewerDirectories } from '../../../../lib/host/storage/attachment';
+import { adoptReplacement, finishReplacements } from '../../../../lib/host/storage/copy-in';
 import { mountAt, readMounts } from '../../../../lib/host/storage/mounts';
-import { adoptReplacement, finishReplacements, replacementAt } from '../../../../lib/host/storage/replacement';
+import { replacementAt } from '../../../../lib/host/storage/replacement';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { failureFrom } from '../../support';
 

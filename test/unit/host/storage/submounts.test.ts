@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { strayMounts } from '../../../../lib/host/storage/attachment';
+import { strayMounts } from '../../../../lib/host/storage/attaching';
 import { parseMounts } from '../../../../lib/host/storage/mounts';
 import { mountFilters, mountsPlan } from '../../../../lib/steps/copy';
 
