@@ -2,15 +2,13 @@ import { waitingForLeases } from '../lib/host/storage/storage';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
 import type { KnownValues, ParameterTable, ParameterValues } from '../lib/ocf/parameters';
 import { ReturnCode } from '../lib/ocf/return-codes';
-import { monitoredServices, outdatedOutcome, watchServices, xcatdElsewhere } from '../lib/services/actions/health';
-import { maintainUnits } from '../lib/services/actions/unit-maintenance';
+import { type MonitoredState, monitoredServices, outdatedOutcome, watchServices } from '../lib/services/actions/health';
 import { catalogue, serviceNames } from '../lib/services/catalogue';
-import { recordServices, reportServices } from '../lib/services/required/reports';
-import { withMissing } from '../lib/services/required/required-services';
-import { recallRunning } from '../lib/services/running';
+import { type Running, recallRunning } from '../lib/services/running';
 import {
   exceptProblem,
   needsNoXcatd,
+  type RequestedServices,
   requestedForAction,
   serviceListProblem,
   servicesProblem,
@@ -123,18 +121,40 @@ async function stop(values: KnownValues<typeof parameters>, context: ActionConte
 async function monitor(values: Values, context: ActionContext): Promise<Outcome> {
   const state = recallRunning(context.instance);
   const asked = requestedForAction(values, context, state?.asked);
-  if (context.isProbe) await reportServices(state, asked, context);
+  if (context.isProbe)
+    await (await import('../lib/services/required/reports.js')).reportServices(state, asked, context);
   if (!state) return { code: ReturnCode.notRunning };
-  const { critical, database } = values;
-  const watched = { ...state, database, services: monitoredServices(state, asked) };
-  let problem = await watchServices(watched, critical, () => isDatabaseSilent(database, context), context);
-  if (context.depth >= 10) {
-    if (!problem) await maintainUnits(watched, context);
-    await recordServices(state, asked, context);
-    problem ??= await xcatdElsewhere(context.node, watched);
-  }
+  const watched = { ...state, database: values.database, services: monitoredServices(state, asked) };
+  const problem = await (context.depth < 10
+    ? watchServices(watched, values.critical, context)
+    : watchDeeply(state, watched, asked, values, context));
+  const outcome = problem ?? outdatedOutcome(watched);
   const missing = (state.missing ?? []).filter(({ name }) => asked.names.includes(name));
-  return withMissing(problem ?? outdatedOutcome(watched), missing, context.instance);
+  if (missing.length === 0) return outcome;
+  return (await import('../lib/services/required/required-services.js')).withMissing(
+    outcome,
+    missing,
+    context.instance,
+  );
+}
+
+/** Depth 10 also sends a request to each service, maintains the units, and records the services for the next node. */
+async function watchDeeply(
+  state: Running,
+  watched: MonitoredState,
+  asked: RequestedServices,
+  { critical, database }: Values,
+  context: ActionContext,
+): Promise<Outcome | undefined> {
+  const { withAnswers, xcatdElsewhere } = await import('../lib/services/actions/deep-health.js');
+  const { maintainUnits } = await import('../lib/services/actions/unit-maintenance.js');
+  const { recordServices } = await import('../lib/services/required/reports.js');
+  const problem = await watchServices(watched, critical, context, (found) =>
+    withAnswers(found, watched, () => isDatabaseSilent(database, context), context.deadline),
+  );
+  if (!problem) await maintainUnits(watched, context);
+  await recordServices(state, asked, context);
+  return problem ?? xcatdElsewhere(context.node, watched);
 }
 
 /** Whether the database is unresponsive, which would explain why xcatd does not answer. */

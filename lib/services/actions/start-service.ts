@@ -10,7 +10,8 @@ import { belongsToRole, catalogue, conflictingUnits, type ServiceName } from '..
 import { startDuringRecall } from '../data/delegations';
 import type { ServiceInstance } from '../selection';
 import type { ConfigGenerator } from '../service';
-import { askService, portProblem } from './health';
+import { askService } from './deep-health';
+import { portProblem } from './health';
 import { runWithRetries, type ServiceContext } from './with-retries';
 
 /** How long a started service may take to bind its ports, and an already running one to answer, ms. */

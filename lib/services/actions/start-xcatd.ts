@@ -9,7 +9,7 @@ import { parseCfgloc, readCfgloc } from '../../xcat/cfgloc';
 import { type DatabaseInUse, databaseInUse, readSite, type SiteTable } from '../../xcat/client';
 import { xcatdUnit } from '../../xcat/layout';
 import { holderText, orphanedTftp, xcatdProblem, xcatdProcesses, xcatdStopTimeoutMs } from '../xcatd/service';
-import { databaseProblem } from './health';
+import { databaseProblem } from './deep-health';
 import { wakeSuspended } from './stop-service';
 import { runWithRetries, type ServiceContext } from './with-retries';
 

@@ -104,7 +104,6 @@ export function missingReason(missing: readonly RequiredService[], resource: str
 
 /** Makes the result of a monitor "degraded" where services are missing. They come first: Pacemaker keeps 128 characters of a reason. */
 export function withMissing(outcome: Outcome, missing: readonly RequiredService[], resource: string): Outcome {
-  if (missing.length === 0) return outcome;
   const reason = [missingReason(missing, resource), outcome.reason ?? []].flat().join('; ');
   return { code: ReturnCode.degraded, id: 'service-missing', reason };
 }
