@@ -14,9 +14,20 @@ export interface Mount {
   readonly source: string;
 }
 
-/** All mounts of this namespace, in mount order. Reading them never touches the file systems themselves. */
-export function readMounts(): Mount[] {
-  return parseMounts(readFileSync('/proc/self/mountinfo', 'utf8'));
+let lastRead: readonly Mount[] | undefined;
+
+/**
+ * All mounts of this namespace, in mount order. Reading them never touches the file systems themselves. A monitor asks several times in a
+ * row, so the table is kept until the next `await`: this process cannot mount anything without one.
+ */
+export function readMounts(): readonly Mount[] {
+  if (lastRead === undefined) {
+    lastRead = parseMounts(readFileSync('/proc/self/mountinfo', 'utf8'));
+    queueMicrotask(() => {
+      lastRead = undefined;
+    });
+  }
+  return lastRead;
 }
 
 export function parseMounts(text: string): Mount[] {
