@@ -1,7 +1,7 @@
 import { closeSync, existsSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
-import { Deadline, waitUntil } from '../../ocf/deadline';
+import { type Deadline, raceTimeout } from '../../ocf/deadline';
 import { errnoOf, Failure } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/return-codes';
 import { errorLine } from './error-line';
@@ -74,16 +74,21 @@ const dyingMs = 300;
 /** How long after its end a command's output is still read: a daemon that it left behind may hold the pipe for ever. */
 const drainMs = 500;
 
-/** Runs a program to its end, or to the time limit, when it is killed. Never throws for what the program does. */
+/**
+ * Runs a program to its end, or to the time limit, when it is killed. Never throws for what the program does. execa's own `timeout` and
+ * `cancelSignal` would signal only one process of the group, and then wait for it even if it hangs in the kernel.
+ */
 export async function run(program: string, args: readonly string[], options: RunOptions = {}): Promise<CommandResult> {
+  const { timeoutMs = defaultTimeoutMs, deadline, stop, onOutput } = options;
   const { execa } = await import('execa');
-  const limit = options.deadline?.limit(options.timeoutMs ?? defaultTimeoutMs) ?? options.timeoutMs ?? defaultTimeoutMs;
-  const command = [program, ...args].map(shellWord).join(' ');
   const inputFile = options.inputFile === undefined ? undefined : openSync(options.inputFile, 'r');
   const outputFile = options.outputFile === undefined ? undefined : openSync(options.outputFile, 'wx', 0o600);
   const child = execa(program, args, {
     reject: false,
-    buffer: false,
+    // The output of a copy of millions of files would exceed the maximum string length.
+    buffer: { stdout: onOutput === undefined },
+    maxBuffer: Number.POSITIVE_INFINITY,
+    stripFinalNewline: false,
     cwd: '/',
     detached: shielded,
     extendEnv: false,
@@ -93,51 +98,48 @@ export async function run(program: string, args: readonly string[], options: Run
     stdout: (outputFile as 1) ?? 'pipe',
   });
   for (const file of [inputFile, outputFile]) if (file !== undefined) closeSync(file);
-  const piped = child.stdout as Readable | null;
-  let stdout = '';
-  let stderr = '';
+  const pipe = child.stdout as Readable | null;
+  let tail = '';
   // setEncoding handles a character that is split between two chunks.
-  piped?.setEncoding('utf8').on('data', (piece: string) => {
-    stdout += piece;
-    if (!options.onOutput) return;
-    // The output of a copy of millions of files would exceed the maximum string length.
-    stdout = stdout.slice(-keptCharacters);
-    options.onOutput(piece);
-  });
-  child.stderr.setEncoding('utf8').on('data', (piece: string) => {
-    stderr += piece;
-  });
-  const ended = child.then((result) => ({ code: result.exitCode, cause: result.cause, timedOut: false }));
-  const left = new Promise<void>((resolve) => child.once('exit', () => setTimeout(resolve, drainMs).unref()));
-  const exited = left.then(() => ({ code: child.exitCode ?? undefined, cause: undefined, timedOut: false }));
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<{ code: undefined; cause: undefined; timedOut: true }>((resolve) => {
-    timer = setTimeout(() => resolve({ code: undefined, cause: undefined, timedOut: true }), limit);
-  });
-  // A command with its own process group is killed together with its children.
+  if (onOutput) {
+    pipe?.setEncoding('utf8').on('data', (piece: string) => {
+      tail = (tail + piece).slice(-keptCharacters);
+      onOutput(piece);
+    });
+  }
+
   const kill = (signal: NodeJS.Signals) => {
     if (!shielded) child.kill(signal);
     else if (child.pid !== undefined) killProcess(-child.pid, signal);
   };
   const end = () => kill('SIGTERM');
-  if (options.stop?.aborted) end();
-  options.stop?.addEventListener('abort', end);
-  const { code, cause, timedOut } = await Promise.race([ended, exited, late]);
-  clearTimeout(timer);
-  options.stop?.removeEventListener('abort', end);
+  if (stop?.aborted) end();
+  stop?.addEventListener('abort', end);
+  const drained = new Promise((resolve) => child.once('exit', () => setTimeout(resolve, drainMs).unref()));
+  const limit = deadline?.limit(timeoutMs) ?? timeoutMs;
+  const timedOut = (await raceTimeout(Promise.race([child, drained]), limit, 'late')) === 'late';
+  stop?.removeEventListener('abort', end);
   if (timedOut) kill('SIGKILL');
-  piped?.destroy();
+  // With the pipes closed, execa returns what it has read as soon as the process is gone.
+  pipe?.destroy();
   child.stderr.destroy();
-  const survives = timedOut && child.pid !== undefined && !(await endsSoon(child.pid));
-  const refusal = errnoOf(cause);
-  const missing = refusal === 'ENOENT';
-  const output = { stdout: stdout.replace(/\n$/, ''), stderr: stderr.replace(/\n$/, '') };
-  return { command, code, ...output, timedOut, missing, refusal, survivor: survives ? child.pid : undefined };
+  const result = await (timedOut ? raceTimeout(child, dyingMs, undefined) : child);
+
+  const refusal = errnoOf(result?.cause);
+  return {
+    command: [program, ...args].map(shellWord).join(' '),
+    code: timedOut ? undefined : result?.exitCode,
+    stdout: withoutFinalNewline(result?.stdout ?? tail),
+    stderr: withoutFinalNewline(result?.stderr ?? ''),
+    timedOut,
+    missing: refusal === 'ENOENT',
+    refusal,
+    survivor: !result && child.pid !== undefined && identify(child.pid) ? child.pid : undefined,
+  };
 }
 
-/** Whether a process that has been killed is gone within a moment. */
-function endsSoon(pid: number): Promise<boolean> {
-  return waitUntil(() => identify(pid) === undefined, Deadline.in(dyingMs), 20);
+function withoutFinalNewline(text: string): string {
+  return text.replace(/\n$/, '');
 }
 
 /** Runs a program that has to succeed. @throws Failure `missing-program` (5), or `command-timeout` or `command-failed` (1). */

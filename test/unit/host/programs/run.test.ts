@@ -1,7 +1,9 @@
 import { writeFileSync } from 'node:fs';
+import { PassThrough } from 'node:stream';
 import { test } from 'tap';
-import { failureText, run, runOk } from '../../../../lib/host/programs/run';
-import { Deadline } from '../../../../lib/ocf/deadline';
+import { identify } from '../../../../lib/host/programs/processes';
+import { failureText, run, runOk, useSeparateProcessGroups } from '../../../../lib/host/programs/run';
+import { Deadline, waitUntil } from '../../../../lib/ocf/deadline';
 import { failureFrom } from '../../support';
 
 test('what a command says and how it ends', async (t) => {
@@ -109,4 +111,19 @@ test('runOk throws what went wrong, each with its id and code', async (t) => {
   t.strictSame([late.id, late.code], ['command-timeout', 1]);
   const missing = await failureFrom(() => runOk('xcatha-no-such-program', []));
   t.strictSame([missing.id, missing.code], ['missing-program', 5]);
+});
+
+test('input that never ends does not keep us waiting', async (t) => {
+  t.match(await run('echo', ['done'], { input: new PassThrough() }), { code: 0, stdout: 'done' });
+});
+
+test('in its own process group, a command is stopped together with its children', async (t) => {
+  useSeparateProcessGroups();
+  const stop = new AbortController();
+  const result = await run('sh', ['-c', 'sleep 600 & echo $!; wait'], {
+    stop: stop.signal,
+    onOutput: () => stop.abort(),
+  });
+  t.match(result, { code: undefined, timedOut: false, stdout: /^[1-9]\d*$/ });
+  t.ok(await waitUntil(() => identify(Number(result.stdout)) === undefined, Deadline.in(60_000)));
 });
