@@ -2,7 +2,6 @@ import type { ActionContext, AdvertisedAction, Agent, Outcome } from './agent';
 import { Deadline, raceTimeout } from './deadline';
 import { Failure, messageOf } from './failure';
 import { type Log, openLog } from './log';
-import { metadataDocument } from './metadata';
 import {
   type ParameterTable,
   type ParameterTexts,
@@ -40,7 +39,7 @@ export async function runAction<T extends ParameterTable>(
   }
   switch (action) {
     case 'meta-data':
-      around.stdout(metadataDocument(agent.definition, around.release));
+      around.stdout((await import('./metadata.js')).metadataDocument(agent.definition, around.release));
       return ReturnCode.success;
     // Only reloadable parameters have changed. The agents cache none, so the next action reads the new values. The monitor reports an
     // invalid one, because a failed reload would stop a running resource.

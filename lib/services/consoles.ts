@@ -8,7 +8,6 @@ import { unitProcesses } from '../host/programs/unit-processes';
 import { sharedStorage } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
 import type { RoleState } from '../role-state/role-state';
-import { make } from '../xcat/client';
 import { configurationDirectory } from '../xcat/layout';
 import { isGeneratedByXcat, runBy, type Service } from './service';
 
@@ -127,6 +126,7 @@ export async function saveConsoleServer(
  * errors.
  */
 export async function remakeConserverEntries(deadline: Deadline): Promise<void> {
+  const { make } = await import('../xcat/client.js');
   const accessBlock = /^access \*[^}]*\}/m;
   const [access] = accessBlock.exec(readLocalFile(conserverFile) ?? '') ?? [];
   await make(['makeconservercf'], deadline);

@@ -6,7 +6,6 @@ import { listeningPorts, whoListens } from '../host/network/ports';
 import { killProcess, programName } from '../host/programs/processes';
 import { hasUnitFile } from '../host/programs/unit-files';
 import { unitProcesses } from '../host/programs/unit-processes';
-import { restartUnit } from '../host/programs/units';
 import { type Deadline, waitUntil } from '../ocf/deadline';
 import { attempt, Failure } from '../ocf/failure';
 import type { SiteTable } from '../xcat/client';
@@ -71,6 +70,7 @@ export async function updateTftp(site: SiteTable, deadline: Deadline): Promise<v
     readLocalFile(optionsFile) === optionsText(site) && servers(site).every((one) => served.includes(one));
   if (isCurrent && !lostServer()) return;
   await configure(site);
+  const { restartUnit } = await import('../host/programs/units.js');
   await restartUnit(unit, deadline);
 }
 

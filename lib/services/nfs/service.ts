@@ -2,7 +2,6 @@ import { configuredExports, currentExports, exportFiles, type NfsExport } from '
 import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
 import { startCommands } from '../../host/programs/unit-files';
-import { isActive } from '../../host/programs/units';
 import { isSingleNodeFileSystem, mountOf, ownFileSystem, readMounts } from '../../host/storage/mounts';
 import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
@@ -57,6 +56,7 @@ function scopeHooks(unit: string): string[] {
 
 /** Whether the NFS server runs. systemd is asked, because the server has no user-space process. */
 export async function nfsRuns(deadline: Deadline): Promise<boolean> {
+  const { isActive } = await import('../../host/programs/units.js');
   const [unit] = nfs.units();
   return unit !== undefined && (await isActive(unit, deadline));
 }
