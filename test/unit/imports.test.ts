@@ -129,19 +129,51 @@ test('programs are started by lib/host alone', async (t) => {
   }
 });
 
-test('an agent loads expensive modules only where it uses them', async (t) => {
-  const atTheStart = new Set<string>();
-  const load = (file: string): void => {
-    if (atTheStart.has(file)) return;
-    atTheStart.add(file);
+/** All that is loaded as soon as the executable runs this agent: source files by their path, everything else by its name. */
+function loadedWith(agent: string): string[] {
+  const loaded = new Set(['xcatha.ts', agent]);
+  for (const file of loaded) {
+    if (!shipped.includes(file)) continue;
     const text = codeOf(file).replace(/\bimport\([^)]*\)/g, '');
     const names = preProcessFile(text, true, true).importedFiles.map(({ fileName }) => fileName);
-    for (const name of names.filter((one) => !one.startsWith('.')))
-      t.ok(cheapToLoad.includes(name), `${file}: ${name}`);
-    for (const imported of oursAmong(file, names)) load(imported);
-  };
-  for (const file of ['xcatha.ts', ...filesBelow('agents')]) load(file);
-  t.ok(atTheStart.size > 30);
+    for (const name of [...oursAmong(file, names), ...names.filter((one) => !one.startsWith('.'))]) loaded.add(name);
+  }
+  return [...loaded];
+}
+
+test('an agent loads expensive modules only where it uses them', async (t) => {
+  for (const agent of filesBelow('agents')) {
+    const modules = loadedWith(agent).filter((name) => !shipped.includes(name));
+    t.ok(modules.includes('node:fs'), agent);
+    t.strictSame(
+      modules.filter((name) => !cheapToLoad.includes(name)),
+      [],
+      agent,
+    );
+  }
+});
+
+/** The folders that each monitor of depth 0 may load besides lib/ocf and lib/host, and how many files in all. Each costs about 0.5 %. */
+const monitors = {
+  'xcat-vip': { folders: ['lib/vip'], files: 38 },
+  'xcat-shareddata': { folders: ['lib/shared-data', 'lib/xcat'], files: 48 },
+  'xcat-db': { folders: ['lib/xcat'], files: 44 },
+  'xcat-services': { folders: ['lib/services', 'lib/xcat'], files: 64 },
+};
+
+test('a monitor does not load what only a start, a stop or depth 10 needs', async (t) => {
+  const common = ['xcatha.ts', 'lib/release.ts', 'agents', 'lib/ocf', 'lib/host', 'lib/pacemaker'];
+  const heavy = ['lib/host/programs/units.ts', 'lib/host/storage/attaching.ts', 'lib/xcat/client.ts'];
+  for (const [agent, { folders, files }] of Object.entries(monitors)) {
+    const loaded = loadedWith(`agents/${agent}.ts`).filter((name) => shipped.includes(name));
+    const isAllowed = (file: string) => [...common, ...folders].includes(folderOf(file)) && !heavy.includes(file);
+    t.strictSame(
+      loaded.filter((file) => !isAllowed(file)),
+      [],
+      agent,
+    );
+    t.ok(loaded.length <= files, `${agent} loads ${loaded.length} files`);
+  }
 });
 
 test('shipped code never imports tests', async (t) => {
