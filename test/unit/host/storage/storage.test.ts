@@ -57,7 +57,7 @@ test('storage that hangs is a Failure within the limit, and its child is told to
   t.ok(child, 'it is remembered, in case SIGKILL does not reach it');
   t.ok(await waitUntil(() => identify(child?.pid ?? 0) === undefined, Deadline.in(limitMs)), 'it has ended');
   const read = storageOf(shared).read(join(shared, 'file'));
-  t.strictSame(await read, { text: 'text' }, 'storage that answers again is used again');
+  t.strictSame(await read, 'text', 'storage that answers again is used again');
 });
 
 test('the deadline shortens the limit', async (t) => {
