@@ -1,5 +1,5 @@
 import { forget, recall, remember } from '../host/run-state';
-import { type SiteTable, unknownSite } from '../xcat/client';
+import type { SiteTable } from '../xcat/client';
 import type { RoleState } from './role-state';
 
 // A copy of the site table's settings on the shared directory. DNS, DHCP and the web server start before the database does, and a passive
@@ -11,6 +11,8 @@ const memory = 'xcat-site-saved';
 
 /** Returns the saved settings, with xCAT's defaults for any that are missing. @throws Failure `storage-*`. */
 export async function readSavedSite(roleState: RoleState | undefined): Promise<SiteTable> {
+  // Loaded on demand, because every monitor of xcat-services loads this file.
+  const { unknownSite } = await import('../xcat/client.js');
   return { ...unknownSite, ...((await roleState?.read(name)) as Partial<SiteTable> | undefined) };
 }
 
