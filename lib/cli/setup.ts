@@ -247,7 +247,7 @@ function nextSteps({ context }: PreparedSetup): string {
     const first = context.drbd ? undefined : context.filesystem && remountAdvice(context.filesystem, context.directory);
     const command = `run xcatha-setup there${secretsAdvice(context.options)}`;
     // A host that was set up on another directory is waiting too, and neither host sees the other.
-    const elsewhere = 'if you already did, it used a different directory: run xcatha-setup remove there first';
+    const elsewhere = `if you already did, it used a different directory: it needs -p ${context.directory}, on the same storage`;
     const names = waiting.join(', ');
     const told = `xCAT, DNS and DHCP are off until ${names} has been set up too: ${command} (${elsewhere})\n`;
     return first === undefined ? told : `${told}${first}\n`;
