@@ -13,6 +13,8 @@ import { wordsOf } from '../../ocf/parameters';
 import { queryCib } from '../../pacemaker/access';
 import { running as startedServices } from '../../services/running';
 import { attachAnother } from '../../shared-data/start';
+import { localPath } from '../../site/facts/local-path';
+import { listText } from '../../site/finding';
 import {
   existsOnStorage,
   flushStorage,
@@ -65,7 +67,7 @@ export const shares: Step<SharesMemo> = {
     if (!manifest) {
       return journal.isDone('data')
         ? StepPlan.done("copied together with xCAT's data")
-        : StepPlan.todo("copy them together with xCAT's data");
+        : StepPlan.todo("copy them together with xCAT's data", ...singleFileNote(context.shares));
     }
     const memo = journal.entry('shares')?.memo as SharesMemo | undefined;
     if (newShares.length === 0) {
@@ -91,6 +93,7 @@ export const shares: Step<SharesMemo> = {
     return StepPlan.todo(
       ...(paused ? [`stop ${paused} for the last copy, and start again afterwards`] : []),
       ...local.map(({ path, source }) => `copy ${path} of ${node} to ${source}, and mount that over it`),
+      ...singleFileNote(local.map(({ path }) => path)),
       `${bytesText(size.bytes)} in ${size.inodes} files; set ${shareddata.name} shares=${context.shares.join(',')}`,
     );
   },
@@ -120,6 +123,12 @@ export const shares: Step<SharesMemo> = {
     for (const path of await finish(memo, warn)) warn(`${path} stays shared`);
   },
 };
+
+function singleFileNote(paths: readonly string[]): string[] {
+  const files = paths.filter((path) => localPath(path).kind === 'file');
+  const effect = 'a shared single file is a mount point, so sed -i, mv and logrotate fail on it';
+  return files.length > 0 ? [`from then on, edit ${listText(files)} in place: ${effect}`] : [];
+}
 
 /** Returns the paths that are not attached yet. An interrupted run may have attached some. */
 function localAmong(directory: string, paths: readonly string[]): Attachment[] {
