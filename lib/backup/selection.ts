@@ -51,10 +51,10 @@ export function storedPath(path: string, { directory, shared }: Pick<DataLayout,
   return isBelow(path, shared) ? directory + path : path;
 }
 
-/** Selects the files that the tables name, the `credentials`, and the targets of the links among them. @throws Error. */
+/** Selects the files that the tables name, the `others`, and the targets of the links among them. @throws Error. */
 export async function selectFiles(
   tables: TableRows,
-  credentials: readonly string[],
+  others: readonly string[],
   layout: DataLayout,
   stop: AbortSignal,
 ): Promise<FileSelection> {
@@ -111,7 +111,7 @@ export async function selectFiles(
   let trees = [
     ...install,
     ...files.flatMap(({ path, kind }) => add(path, kind !== 'packages')),
-    ...credentials.flatMap((path) => add(path, true)),
+    ...others.flatMap((path) => add(path, true)),
   ];
   const places = (paths: readonly string[]) => paths.map((path) => storedPath(path, { directory, shared }));
   const pruned = [...places(leftOut), ...foreign, destination];

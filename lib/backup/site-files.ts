@@ -7,6 +7,8 @@ import { isGarbled } from '../host/files/text-file';
 import { treeSize } from '../host/storage/directory';
 import { literalPattern } from '../host/storage/submounts';
 import { Deadline } from '../ocf/deadline';
+import { messageOf } from '../ocf/failure';
+import { ownWebConfiguration } from '../services/web-configuration';
 import { parentsOf } from '../steps/copy';
 import type { StepIo } from '../steps/step';
 import { foreignMounts } from '../xcat/files/table-files';
@@ -14,6 +16,8 @@ import { credentialHomes } from '../xcat/files/users';
 import type { TableRows } from '../xcat/references/rows';
 import type { LeftOut, SiteFiles } from './format';
 import { type DataLayout, type FileSelection, selectFiles, storedPath } from './selection';
+
+const webServerMs = 60_000;
 
 /** A backup being written: from the shared `directory` into `target`. */
 export interface BackupTarget extends StepIo {
@@ -24,7 +28,7 @@ export interface BackupTarget extends StepIo {
 
 /**
  * Saves what a site has made by hand: in boot.tar the `install` trees without media and generated images, and in local.tar the files
- * that xCAT uses outside the `shared` paths. @throws Error.
+ * that xCAT and the web server use outside the `shared` paths. @throws Error.
  */
 export async function saveSiteFiles(
   tables: TableRows,
@@ -36,7 +40,11 @@ export async function saveSiteFiles(
   const layout = { ...paths, directory, foreign: foreignMounts(directory), destination: realpathSync(dirname(target)) };
   const homes = await credentialHomes(tables, layout.foreign, warn);
   const credentials = Object.values(homes).map((home) => join(home, '.xcat'));
-  const selection = await selectFiles(tables, credentials, layout, stop);
+  const web = await ownWebConfiguration(Deadline.in(webServerMs)).catch((error: unknown) => {
+    warn(`the web server's configuration is not saved: ${messageOf(error)}`);
+    return [];
+  });
+  const selection = await selectFiles(tables, [...credentials, ...web], layout, stop);
   for (const problem of selection.unread) warn(`the files that a list names are not saved: ${problem}`);
 
   const trees = withInstall ? [] : layout.install;

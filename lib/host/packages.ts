@@ -1,9 +1,10 @@
-import { statSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Deadline } from '../ocf/deadline';
 import { attempt } from '../ocf/failure';
 import { namesIn, readLocalFile } from './files/local-file';
-import { isInstalled, runOk } from './programs/run';
+import { isInstalled, run, runOk } from './programs/run';
 
 // Queries the package managers.
 
@@ -48,6 +49,35 @@ export async function rpmFiles(names: RegExp, deadline: Deadline): Promise<Packa
     package: name,
     built: Number(built),
   }));
+}
+
+/** Those of the files that no package has installed, or that have been edited since. @throws Failure as runOk; system errors. */
+export async function notAsPackaged(paths: readonly string[], deadline: Deadline): Promise<string[]> {
+  if (paths.length === 0) return [];
+  const limit = { deadline, timeoutMs: 20_000 };
+  const listings: string[] = [];
+  if (isInstalled('dpkg-query'))
+    listings.push((await runOk('dpkg-query', ['--show', `--showformat=\${Conffiles}\\n`], limit)).stdout);
+  if (isInstalled('rpm')) {
+    const format = '--queryformat=[ %{FILENAMES} %{FILEDIGESTS}\\n]';
+    // rpm fails if one of the files is in no package.
+    const { stdout, timedOut } = await run('rpm', ['--query', format, '--file', ...paths], limit);
+    if (timedOut) throw new Error('rpm --query does not answer');
+    listings.push(stdout);
+  }
+  const lines = listings.join('\n').matchAll(/^ (\/.*) ([0-9a-f]{64}|[0-9a-f]{32})\b/gm);
+  const digests = new Map([...lines].map(([, path = '', digest = '']) => [path, digest]));
+  // dpkg lists the files that are not configuration files separately.
+  if (paths.some((path) => !digests.has(path))) for (const { path, digest } of debFiles(/./)) digests.set(path, digest);
+  return paths.filter((path) => {
+    const digest = digests.get(path);
+    if (digest === undefined) return true;
+    return (
+      createHash(digest.length === 32 ? 'md5' : 'sha256')
+        .update(readFileSync(path))
+        .digest('hex') !== digest
+    );
+  });
 }
 
 /** Those of these package name prefixes that apt's unattended-upgrades does not exclude; none where it is off. @throws Failure as runOk. */

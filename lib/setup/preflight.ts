@@ -238,7 +238,15 @@ async function admit(survey: Survey, host: Host, earlier: Journal | undefined, l
   const inventory = manifest || restore ? undefined : await site.inventory();
   // Last, because without xcatd each table takes seconds to read.
   if (member.takesData && !manifest) {
-    const unshared = { outside, hostFiles: await site.hostFiles(), hostCredentials: await site.hostCredentials() };
+    const virtual = [{ ...address, hostname: resolved.hostname }, ...extraVips] as const;
+    const nodes = resolved.nodes ?? clusterNodes;
+    const unshared = {
+      outside,
+      hostFiles: await site.hostFiles(),
+      hostCredentials: await site.hostCredentials(),
+      webFiles: await site.webFiles(),
+      mentions: await site.mentions({ virtual, nodes, records, clusterAddresses: clusterAddresses(cib) }),
+    };
     findings.push(...unsharedFindings(unshared, { directory, database, shares: extras.shares }));
   }
   return {

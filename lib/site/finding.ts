@@ -67,6 +67,11 @@ export function listText(words: readonly string[]): string {
   return words.length < 2 ? (words[0] ?? 'none') : `${words.slice(0, -1).join(', ')} and ${words.at(-1)}`;
 }
 
+/** The first few of a list that may be long, and the number of the others. */
+export function sampleText(words: readonly string[], most = 10): string {
+  return listText(words.length > most ? [...words.slice(0, most), `${words.length - most} more`] : words);
+}
+
 export function ageText(seconds: number): string {
   if (seconds < 120) return `${Math.round(seconds)} s`;
   return seconds < 7200 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3600)} h`;

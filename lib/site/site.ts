@@ -49,7 +49,15 @@ import { delegationFacts, fileOwners, type StorageFacts, storageFacts } from './
 import { readOwnTable, siteSettings } from './facts/site-table';
 import { toolFacts } from './facts/tools';
 import { registeredStarterFacts } from './facts/unit-starters';
-import { hostCredentials, hostFiles, outsidePlaces, usedPlaces, withFiles } from './facts/unshared-paths';
+import {
+  filesNamingHosts,
+  hostCredentials,
+  hostFiles,
+  hostWebFiles,
+  outsidePlaces,
+  usedPlaces,
+  withFiles,
+} from './facts/unshared-paths';
 import { versionsHere } from './facts/versions';
 import { certificateFacts, cfglocText, requireXcatd, tableFacts } from './facts/xcat';
 import type { Finding } from './finding';
@@ -353,6 +361,10 @@ export function setupQuestions(deadline: Deadline, request: SetupOptions) {
     ownRows.set(table, rows);
     return rows;
   };
+  const ownFileTables = once(() => {
+    const limit = Deadline.in(fileTablesMs);
+    return readFileTables((table) => ownTable(table, limit));
+  });
   const standardData = once(async () => ({
     directory: request.directory,
     paths: standardPaths(request.database),
@@ -366,10 +378,15 @@ export function setupQuestions(deadline: Deadline, request: SetupOptions) {
     inventory,
     /** The paths outside the standard ones that xCAT uses: this node's own xCAT on the first node, else the management node's. */
     outside: fact(async () => outsidePlaces(await usedPlaces(ownTable), await standardData(), deadline)),
-    hostFiles: fact(async () => {
-      const limit = Deadline.in(fileTablesMs);
-      return hostFiles(await readFileTables((table) => ownTable(table, limit)), await standardData());
-    }),
+    hostFiles: fact(async () => hostFiles(await ownFileTables(), await standardData())),
+    webFiles: fact(async () => hostWebFiles(await standardData())),
+    /** The site's own files that name one of the pair's hosts. */
+    mentions: (pair: Parameters<typeof addressingHere>[0]) =>
+      fact(async () => {
+        const tables = await ownFileTables();
+        const { exchange } = await addressingHere(pair, tables, Deadline.in(fileTablesMs));
+        return filesNamingHosts(tables, exchange, (await standardData()).directory);
+      })(),
     hostCredentials: fact(async () => hostCredentials({ policy: await ownTable('policy') }, await standardData())),
     mounts: once(readMounts),
     /** The kernel's name for an interface, with and without its alias, and its link state. */

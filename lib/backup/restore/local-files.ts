@@ -7,6 +7,7 @@ import { freeName, isThere } from '../../host/files/paths';
 import { runOk } from '../../host/programs/run';
 import { bytesText, freeSpace } from '../../host/storage/directory';
 import { Deadline } from '../../ocf/deadline';
+import { webDirectories } from '../../services/web-configuration';
 import { type SetupContext, type Step, StepPlan, type StepRun } from '../../steps/step';
 import { foreignMounts } from '../../xcat/files/table-files';
 import { homesOf } from '../../xcat/files/users';
@@ -87,13 +88,13 @@ function copiesPlace(context: SetupContext): string {
 
 /**
  * Returns the paths that a restore must not change. /opt/xcat is restored only onto the same xCAT release: a site may have edited its
- * templates, but those of another release would not work.
+ * templates, but those of another release would not work. Another host's version of a web server file may not work here either.
  */
 function limitsOf(context: SetupContext): ProtectedPaths {
   const { directory, attachments, versions } = context;
   const isSameXcat = restoreOf(context).backup?.versions.xcatVersion === versions.xcatVersion;
   return {
-    fixed: [...systemPaths.filter((path) => path !== '/opt/xcat' || !isSameXcat), '/usr/share'],
+    fixed: [...systemPaths.filter((path) => path !== '/opt/xcat' || !isSameXcat), '/usr/share', ...webDirectories],
     skipped: [...foreignMounts(directory), ...attachments.map(({ path }) => path)],
   };
 }

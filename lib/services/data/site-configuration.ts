@@ -23,7 +23,7 @@ import { catalogue, unitsOf } from '../catalogue';
 import { dhcpUnits } from '../dhcp/dhcpd';
 import { kea } from '../dhcp/kea';
 import { listenLists, sourceOptions } from '../dns/named';
-import { absoluteName, readNamedConf, zoneIncludes, zonesIn } from '../dns/named-conf';
+import { absoluteName, readNamedConf, stockZones, zoneIncludes, zonesIn } from '../dns/named-conf';
 import type { ServiceInstance } from '../selection';
 import { isGeneratedByXcat } from '../service';
 import { withServers } from './peer-addresses';
@@ -48,9 +48,6 @@ const iscConfigurations = ['/etc/dhcp/dhcpd.conf', '/etc/dhcpd.conf'];
 const iscLeases = ['/var/lib/dhcp/dhcpd.leases', '/var/lib/dhcpd/dhcpd.leases', '/var/lib/dhcp/db/dhcpd.leases'];
 /** Included files that belong to the host. */
 const hostFiles = ['/etc/crypto-policies', '/etc/named.root.key', '/etc/rndc.key', '/etc/named.conf.include'];
-/** The zones that distributions declare. */
-const stockZones =
-  /^(\.|localhost(\.localdomain)?\.|(0|255|(1\.0\.0\.|0\.0\.)?127)\.in-addr\.arpa\.|[01](\.0){30,31}\.ip6\.arpa\.)$/;
 const stopMs = 20_000;
 
 /** Returns the configurations of the installed servers. Throws system errors. */

@@ -19,11 +19,16 @@ export interface Zone {
   /** In lower case, with the final dot. */
   readonly name: string;
   readonly file: string | undefined;
+  readonly isPrimary: boolean;
   /** named writes the file and a journal: the zone is dynamic, or transferred from another server. */
   readonly isWritten: boolean;
   /** The keys in its allow-update. */
   readonly updateKeys: readonly string[];
 }
+
+/** The zones that distributions declare. */
+export const stockZones =
+  /^(\.|localhost(\.localdomain)?\.|(0|255|(1\.0\.0\.|0\.0\.)?127)\.in-addr\.arpa\.|[01](\.0){30,31}\.ip6\.arpa\.)$/;
 
 /** The files that makedns may have written. */
 export function namedConfigurations({ bindConfig }: Pick<SiteTable, 'bindConfig'>): string[] {
@@ -57,6 +62,7 @@ export function zonesIn(files: ConfigFiles): Zone[] {
     return {
       name: absoluteName(nameIn(head)),
       file: file && pathIn(resolve(directory, file)),
+      isPrimary: /\btype\s+(master|primary)\b/.test(body),
       isWritten: !/^\s*none\b/.test(updaters) || /\b(update-policy|masters|primaries|dnssec-policy)\b/.test(body),
       updateKeys: [...updaters.matchAll(/\bkey\s+"?([\w.-]+)/g)].map(([, key = '']) => key),
     };
@@ -76,7 +82,7 @@ export function zoneIncludes(zones: readonly Zone[], files: ConfigFiles): string
   return [...found].filter((path) => !own.includes(path));
 }
 
-function workingDirectory(files: ConfigFiles): string {
+export function workingDirectory(files: ConfigFiles): string {
   const [main = '/'] = files.keys();
   return /(?<![\w-])directory\s+"([^"]+)"/.exec(statementsOf(files))?.[1] ?? dirname(main);
 }

@@ -11,7 +11,7 @@ import { absoluteName, keysIn, readNamedConf, zonesIn } from './named-conf';
 
 // The DNS records of the management node itself. They are changed by dynamic updates, which leave the rest of a zone alone.
 
-interface DnsRecord {
+export interface DnsRecord {
   readonly name: string;
   readonly type: string;
   readonly data: string;
@@ -115,7 +115,7 @@ function hostUpdates({ name, ip }: { readonly name: string; readonly ip: string 
   return [add(name, `${addressType(ip)} ${ip}`), ...(isIPv4(ip) ? [add(reverse, `PTR ${name}`)] : [])];
 }
 
-/** The records in the answer section that dig prints. */
+/** The records that dig or named-checkzone prints. */
 export function recordsIn(answer: string): DnsRecord[] {
   const lines = answer.matchAll(/^(\S+)\s+\d+\s+IN\s+(\w+)\s+(.*)$/gm);
   return [...lines].map(([, name = '', type = '', data = '']) => ({
@@ -133,6 +133,6 @@ function addressType(ip: string): string {
   return isIPv4(ip) ? 'A' : 'AAAA';
 }
 
-function labelOf(name: string): string {
+export function labelOf(name: string): string {
   return name.toLowerCase().replace(/\..*/, '');
 }

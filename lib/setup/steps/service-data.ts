@@ -15,9 +15,11 @@ import { dropDataRecords, recordGenerated } from '../../services/data/record';
 import { readdressedFiles, type SiteConfiguration, siteConfigurations } from '../../services/data/site-configuration';
 import { chooseDhcp, dhcpUnits } from '../../services/dhcp/dhcpd';
 import { dnsCorrections } from '../../services/dns/addresses';
+import { recordsNamingHosts } from '../../services/dns/host-records';
 import type { ServiceInstance } from '../../services/selection';
 import { addressingHere } from '../../site/facts/host-addresses';
 import { readOwnTable } from '../../site/facts/site-table';
+import { sampleText } from '../../site/finding';
 import { existsOnStorage, makeParents, moveTree, removeEmptyParents, removeRecord } from '../../steps/copy';
 import { readdressRunning, runningConfigurations } from '../../steps/readdress';
 import {
@@ -35,6 +37,7 @@ import type { ServerReplacements } from '../../xcat/references/replace-servers';
 import type { DataMemo } from './data';
 
 const limitMs = 120_000;
+const zonesMs = 30_000;
 
 /** What the first node has copied. A running pair records nothing, since a change to a virtual address needs no rollback there. */
 interface Memo {
@@ -76,11 +79,14 @@ export const serviceData: Step<Memo> = {
   async warnings(context) {
     if (!needsActivation(context) || context.journal.isDone('service-data')) return [];
     const site = await ownSite();
-    return siteConfigurations(site).flatMap((one) => {
+    const configurations = siteConfigurations(site);
+    const notKept = configurations.flatMap((one) => {
       const why = one.state === 'unused' ? undefined : whyNotKept(one, site);
       const [file] = one.files.keys();
       return why ? [`${file} is not taken over, because ${why}; a copy goes to ${context.directory}/.xcatha/kept`] : [];
     });
+    const dns = configurations.find((one) => one.service.name === 'named' && isKept(one, site));
+    return [...notKept, ...(dns ? await recordWarnings(dns.files, await exchangeFor(context, site)) : [])];
   },
 
   async run(work) {
@@ -107,10 +113,20 @@ function readdressPlan(configuration: SiteConfiguration, exchange: ServerReplace
 
 function dnsNotes({ address, node }: SetupContext): string[] {
   return [
-    `dynamic zones with ${node} as name server get the virtual host name there; other records that point to ${node} stay`,
+    `dynamic zones with ${node} as name server get the virtual host name there`,
     'named.conf gets lines marked /* xcatha */, so that named listens on the virtual addresses and sends from them',
     `secondary name servers and forwarders must accept the management node as ${address.ip}`,
   ];
+}
+
+async function recordWarnings(configuration: ConfigFiles, hosts: ServerReplacements): Promise<string[]> {
+  const { records, unread } = await recordsNamingHosts(configuration, hosts, Deadline.in(zonesMs));
+  const advice = 'point those that mean the management node to the virtual address';
+  return [
+    records.length > 0 && `these DNS records keep pointing to a single host: ${sampleText(records)}; ${advice}`,
+    unread.length > 0 &&
+      `named-checkzone did not read ${sampleText(unread)}: look there for records that point to a single host`,
+  ].flatMap((text) => text || []);
 }
 
 /** Where this node's xCAT does not answer, the plan assumes its defaults. */

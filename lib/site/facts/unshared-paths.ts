@@ -5,19 +5,22 @@ import { realPath } from '../../host/files/path-lookup';
 import { isBelow } from '../../host/files/paths';
 import { isNetworkMount, type Mount, mountOf, ownFileSystem, readMounts } from '../../host/storage/mounts';
 import { pathBehindLinks, sharedStorage } from '../../host/storage/storage';
-import type { Deadline } from '../../ocf/deadline';
+import { Deadline } from '../../ocf/deadline';
 import { attempt } from '../../ocf/failure';
 import type { Cib } from '../../pacemaker/cib';
 import { catalogue } from '../../services/catalogue';
 import { roleFiles } from '../../services/data/role-files';
 import { configurationPlaces, siteConfigurations } from '../../services/data/site-configuration';
+import { ownWebConfiguration } from '../../services/web-configuration';
 import { attachedSets } from '../../xcat/attached';
 import { type Row, siteOf } from '../../xcat/client';
 import { type NamedPlace, namedPlaces, type PlaceTable } from '../../xcat/data-paths';
+import { type HostMentions, hostMentions } from '../../xcat/files/host-mentions';
 import { namedFiles } from '../../xcat/files/includes';
 import { foreignMounts } from '../../xcat/files/table-files';
-import { credentialHomes } from '../../xcat/files/users';
+import { credentialHomes, policyUsers } from '../../xcat/files/users';
 import { configurationDirectory } from '../../xcat/layout';
+import type { ServerReplacements } from '../../xcat/references/replace-servers';
 import { enabledRows, type TableRows } from '../../xcat/references/rows';
 import { localPath } from './local-path';
 
@@ -49,6 +52,9 @@ export interface SharedData {
   readonly isAttached: boolean;
   readonly cib?: Cib | undefined;
 }
+
+const webServerMs = 60_000;
+const searchMs = 15_000;
 
 /** Packages put the same files there on both nodes. */
 const packaged = ['/opt/xcat', '/usr/share'];
@@ -120,7 +126,25 @@ export async function hostCredentials(tables: TableRows, shared: SharedData): Pr
     throw new Error(text);
   });
   const onHost = hostPathFinder(shared);
-  return [...new Set(Object.values(homes).flatMap((home) => onHost(join(home, '.xcat')) ?? []))];
+  // xcatconfig makes the account conserver and its credentials on each host. No console server uses them, and no policy rule names it.
+  const used = Object.entries(homes).filter(([user]) => user !== 'conserver' || policyUsers(tables).includes(user));
+  return [...new Set(used.flatMap(([, home]) => onHost(join(home, '.xcat')) ?? []))];
+}
+
+/** The site's own configuration of the web server, unless it is shared. @throws Failure as runOk; system errors. */
+export async function hostWebFiles(shared: SharedData): Promise<string[]> {
+  const onHost = hostPathFinder(shared);
+  return (await ownWebConfiguration(Deadline.in(webServerMs))).flatMap((path) => onHost(path) ?? []);
+}
+
+/** The site's files that name one of the `hosts`, other than those that the agents rewrite. @throws Failure as runOk; system errors. */
+export function filesNamingHosts(
+  tables: TableRows,
+  hosts: ServerReplacements,
+  directory: string,
+): Promise<HostMentions> {
+  const skipped = [...foreignMounts(directory), ...packaged, ...onEachHost, ...agentFiles];
+  return hostMentions(tables, hosts, skipped, Deadline.in(searchMs));
 }
 
 /** Adds the files that are not in one of the `places`. */
@@ -179,6 +203,8 @@ async function linksIn(
 
 /** Local files that xcat-vip and the NFS server's takeover change on the active node. */
 const editedFiles = ['/etc/resolv.conf', '/etc/nsswitch.conf', '/etc/exports', '/etc/exports.d'];
+/** Those, and the files that follow the active node. */
+const agentFiles = [...roleFiles.flatMap(({ paths = [] }) => paths), ...editedFiles];
 
 /** What is attached now, and what the agents carry to the next active node. */
 export function followingPaths(): string[] {
@@ -187,6 +213,5 @@ export function followingPaths(): string[] {
     ...attachments.map(({ path }) => path),
   ]);
   const ofServices = Object.values(catalogue).flatMap(({ data }) => data?.directories ?? []);
-  const files = [...roleFiles.flatMap(({ paths = [] }) => paths), ...editedFiles];
-  return [...new Set([...shared, ...ofServices, ...files])].sort();
+  return [...new Set([...shared, ...ofServices, ...agentFiles])].sort();
 }

@@ -1,11 +1,12 @@
 import { dirname } from 'node:path';
 import { isBelow } from '../../host/files/paths';
+import type { HostMentions } from '../../xcat/files/host-mentions';
 import { missingAdvice, missingLines } from '../../xcat/files/missing';
 import type { Manifest } from '../../xcat/records/manifest';
 import { groupedBy } from '../../xcat/references/change';
 import { type Fact, NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import { type HostFiles, type OutsidePlace, withFiles } from '../facts/unshared-paths';
-import { type Finding, listText, mergeFindings, ok, problem, warning } from '../finding';
+import { type Finding, listText, mergeFindings, ok, problem, sampleText, warning } from '../finding';
 import {
   type Check,
   check,
@@ -115,10 +116,45 @@ export interface Unshared {
   readonly outside: Fact<readonly OutsidePlace[]>;
   readonly hostFiles: Fact<HostFiles>;
   readonly hostCredentials: Fact<readonly string[]>;
+  readonly webFiles: Fact<readonly string[]>;
+  readonly mentions: Fact<HostMentions>;
 }
 
-/** For the set-up of the first node: reports the paths that it leaves outside the shared data. */
-export function unsharedFindings({ outside, hostFiles, hostCredentials }: Unshared, shared: SharedPlaces): Finding[] {
+/** For the set-up of the first node: reports the files that it does not share or does not correct. */
+export function unsharedFindings(unshared: Unshared, shared: SharedPlaces): Finding[] {
+  return [
+    ...xcatFileFindings(unshared, shared),
+    ...webFindings(unshared.webFiles, shared),
+    // The warning about unreadable tables covers this search.
+    ...('why' in unshared.outside ? [] : mentionFindings(unshared.mentions)),
+  ];
+}
+
+function webFindings(webFiles: Unshared['webFiles'], { shares }: SharedPlaces): Finding[] {
+  const stays = "the web server's configuration stays on this host";
+  if ('why' in webFiles)
+    return [warning(`${stays}, and cannot be listed: ${webFiles.why}`, 'copy your own files to the other node')];
+  const files = webFiles.known.filter((path) => !isBelow(path, shares));
+  if (files.length === 0) return [];
+  const remedy = 'copy them to the other node, and enable the same modules there';
+  return [warning(`${stays}, with these added or edited files: ${listText(files)}`, remedy)];
+}
+
+function mentionFindings(mentions: Unshared['mentions']): Finding[] {
+  const byHand = "search them for this host's address with grep -rlwF";
+  if ('why' in mentions) return [warning(`your scripts and templates were not searched: ${mentions.why}`, byHand)];
+  const { files, unsearched } = mentions.known;
+  return [
+    files.length > 0 &&
+      warning(
+        `these files name a single host, and are not corrected: ${sampleText(files, 20)}`,
+        'where they mean the management node, enter the virtual address, on the active node after the set-up',
+      ),
+    unsearched.length > 0 && warning(`there was no time to search all of ${sampleText(unsearched)}`, byHand),
+  ].flatMap((finding) => finding || []);
+}
+
+function xcatFileFindings({ outside, hostFiles, hostCredentials }: Unshared, shared: SharedPlaces): Finding[] {
   const later = 'afterwards, run xcatha-setup check on the active node';
   if ('why' in outside) {
     const what = "directories that xCAT's tables name, such as site.tftpdir, are not shared by this run";
@@ -145,12 +181,12 @@ export function unsharedFindings({ outside, hostFiles, hostCredentials }: Unshar
   ].flatMap((finding) => finding || []);
 }
 
-/** A wildcard in a synclist can match thousands of files: more than three in one directory are only counted. */
+/** A wildcard in a synclist can match thousands of files: of more than three in one directory, only the first is named. */
 function pathsText(paths: readonly string[]): string {
   const byDirectory = groupedBy(paths, dirname);
   return listText(
-    [...byDirectory].flatMap(([directory, files]) =>
-      files.length > 3 ? [`${files.length} files in ${directory}`] : files,
+    [...byDirectory.values()].flatMap((files) =>
+      files.length > 3 ? [`${files[0]} (and ${files.length - 1} more in that directory)`] : files,
     ),
   );
 }

@@ -115,15 +115,23 @@ test("the first node's plan names what stays on the host, unless the run shares 
     outside: { known: [list] },
     hostFiles: { known: { named: [list, place('include in /srv/list', '/srv/more')], synced } },
     hostCredentials: { known: ['/home/alice/.xcat'] },
+    webFiles: { known: ['/srv/site.conf'] },
+    mentions: { known: { files: [], unsearched: [] } },
   };
   const texts = (facts: Unshared, ...shares: string[]) =>
     unsharedFindings(facts, { directory: '/shared', database: 'sqlite', shares }).map(findingText);
   t.match(texts(unshared), [
     /data: linuximage.pkglist of a leads to \/srv\/list; include in \/srv\/list leads to \/srv\/more\W.*--share/,
-    /: \/srv\/synclist and 4 files in \/srv\/files\W.*copy.*--share/,
+    /: \/srv\/synclist and \/srv\/files\/1 \(and 3 more in that directory\)\W.*copy.*--share/,
     /locks them out: \/home\/alice\/.xcat\W.*copy.*--share/,
+    /web server's .*: \/srv\/site.conf\W.*copy them to the other node/,
   ]);
   t.strictSame(texts(unshared, '/srv', '/home/alice/.xcat'), []);
+  const mentions = { known: { files: ['/install/postscripts/site'], unsearched: ['/tftpboot'] } };
+  t.match(texts({ ...unshared, mentions }, '/srv', '/home'), [
+    /not corrected: \/install\/postscripts\/site\W.*virtual address/,
+    /no time to search all of \/tftpboot/,
+  ]);
   t.match(texts({ ...unshared, hostFiles: { why: 'no answer' } }, '/srv', '/home'), [
     /may stay on this host: no answer/,
   ]);

@@ -1,0 +1,39 @@
+import { basename } from 'node:path';
+import { resolveLinks } from '../host/files/atomic-file';
+import { isBelow } from '../host/files/paths';
+import { notAsPackaged } from '../host/packages';
+import { failureText, isInstalled, run } from '../host/programs/run';
+import type { Deadline } from '../ocf/deadline';
+import { unitsOf } from './catalogue';
+import { programOf } from './packages';
+
+// The web server's configuration is not shared: each host has its own.
+
+export const webDirectories = ['/etc/apache2', '/etc/httpd'];
+/** The scripts of xCAT's packages copy or link these into place. */
+const writtenByXcat = /^xcat(-ws|-ui)?\.conf$/;
+/** SUSE generates these from /etc/sysconfig/apache2 at each start. */
+const generated = ['/etc/apache2/sysconfig.d'];
+
+/** The files that Apache reads on this host, and that the site has added or edited. @throws Error. */
+export async function ownWebConfiguration(deadline: Deadline): Promise<string[]> {
+  const program = programOf(unitsOf('http')[0] ?? '');
+  if (program === undefined || !isInstalled(program)) return [];
+  const result = await run(program, ['-t', '-D', 'DUMP_INCLUDES'], { deadline, timeoutMs: 15_000 });
+  // Apache lists its includes even if it then rejects a directive.
+  if (result.code !== 0 && (result.timedOut || result.stdout === '')) throw new Error(failureText(result));
+  return ownIncludes(result.stdout, (paths) => notAsPackaged(paths, deadline));
+}
+
+/** The site's files in Apache's `listing` of its includes. A link, as a2enconf makes it, is judged by the file that it leads to. */
+export async function ownIncludes(
+  listing: string,
+  notPackaged: (paths: readonly string[]) => Promise<readonly string[]>,
+): Promise<string[]> {
+  const included = [...listing.matchAll(/^ +\((?:\*|\d+)\) (\/.*)$/gm)].map(([, path = '']) => path);
+  const paths = [...new Set(included)].filter(
+    (path) => !writtenByXcat.test(basename(path)) && !isBelow(path, generated),
+  );
+  const own = await notPackaged(paths.map(resolveLinks));
+  return paths.filter((path) => own.includes(resolveLinks(path)));
+}
