@@ -144,8 +144,8 @@ build/xcat-double.stamp: node_modules $(shell find test/xcat-double -type f 2>/d
 	rm -rf $(XCAT_DOUBLE)
 	mkdir -p -m 755 $(addprefix $(XCAT_DOUBLE)/,opt/xcat/bin opt/xcat/sbin usr/sbin etc/systemd/system/multi-user.target.wants)
 	cp -R test/xcat-double/tree/. $(XCAT_DOUBLE)
-	$(BIN)/bun build --compile --bytecode --minify-syntax --no-compile-autoload-dotenv --no-compile-autoload-bunfig \
-	  test/xcat-double/main.ts --outfile $(XCAT_DOUBLE)/opt/xcat/sbin/xcat-double
+	$(BIN)/bun build --compile --bytecode --minify-syntax --compile-jit-policy=100 \
+	  --no-compile-autoload-dotenv --no-compile-autoload-bunfig test/xcat-double/main.ts --outfile $(XCAT_DOUBLE)/opt/xcat/sbin/xcat-double
 	for name in $(XCAT_BIN); do ln -s ../sbin/xcat-double $(XCAT_DOUBLE)/opt/xcat/bin/$$name; done
 	for name in $(XCAT_SBIN); do ln -s xcat-double $(XCAT_DOUBLE)/opt/xcat/sbin/$$name; done
 	ln -s /opt/xcat/sbin/xcatd $(XCAT_DOUBLE)/usr/sbin/xcatd

@@ -19,13 +19,17 @@ import { findFiles, guestFileSeconds, isUnit, otherDistributions, selectFiles, u
 // tap's own runner is not used: it sorts the files by name, holds back each result until all earlier files have ended, and adds loaders
 // to every Node process.
 
-/** Files at a time. Container tests mostly wait, so three fit on two cores. Guests keep a core busy. */
-const jobs = { containers: 3, guests: 2 };
+/** Files at a time. A container test uses a third to half of a core, so five keep two cores busy. Each file with guests needs a core. */
+const jobs = { containers: 5, guests: 2 };
+
+/** The length of the table of the slowest files. */
+const slowestShown = 10;
 
 interface Result {
   readonly name: string;
   readonly passed: number;
   readonly failed: number;
+  readonly seconds: number;
 }
 
 const log = (line: string) => void process.stdout.write(`${line}\n`);
@@ -40,10 +44,11 @@ async function main(names: readonly string[]): Promise<number> {
   const recordsFaults = files.some((file) => file.startsWith('conformance/'));
   if (recordsFaults) forgetFaults();
   const results = await runFiles(files);
+  if (files.length > slowestShown) logSlowest(results);
   if (recordsFaults && results.every(({ failed }) => failed === 0)) {
     const problem = all && names.length === 0 ? writeFaults() : checkFaults();
     log(problem === undefined ? 'ok - docs/faults.md' : `not ok - ${problem}`);
-    results.push({ name: 'docs/faults.md', passed: problem ? 0 : 1, failed: problem ? 1 : 0 });
+    results.push({ name: 'docs/faults.md', passed: problem ? 0 : 1, failed: problem ? 1 : 0, seconds: 0 });
   }
   log(`== ${files.length} files in ${secondsSince(began)} s`);
   for (const { name, failed } of results) if (failed > 0) log(`== FAILED: ${name}`);
@@ -96,8 +101,15 @@ async function runFile(name: string, disks: string): Promise<Result> {
     failed = 1;
     lines.push(`not ok - the file ended with ${signal ?? `exit code ${code}`} after ${passed} assertions`);
   }
-  log([`${name} (${secondsSince(began)} s)${failed > 0 ? ' FAILED' : ''}`, ...lines].join('\n    '));
-  return { name, passed, failed };
+  const seconds = secondsSince(began);
+  log([`${name} (${seconds} s)${failed > 0 ? ' FAILED' : ''}`, ...lines].join('\n    '));
+  return { name, passed, failed, seconds };
+}
+
+function logSlowest(results: readonly Result[]): void {
+  const slowest = results.toSorted((one, other) => other.seconds - one.seconds).slice(0, slowestShown);
+  log('== slowest files');
+  for (const { name, seconds } of slowest) log(`${String(seconds).padStart(7)} s  ${name}`);
 }
 
 function limitSeconds(file: string): number {

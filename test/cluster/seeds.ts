@@ -91,8 +91,8 @@ export const quietSeeds: readonly Seed[] = [
   {
     id: 'room-here',
     on: 'standby',
-    make: 'fallocate -l $(($(df -B1 --output=avail /run | tail -n 1) - 8388608)) /run/filler',
-    undo: 'rm /run/filler',
+    make: 'mount -o remount,size=$(($(df -B1 --output=used /run | tail -n 1) + 8388608)) /run',
+    undo: 'mount -o remount,size=20% /run',
   },
   {
     id: 'tools-installed',

@@ -12,6 +12,7 @@ import {
   type ServerEngine,
   sharedDisks,
 } from '../lab';
+import { withoutInitScripts } from '../lab/cluster';
 import { projectRoot } from '../lab/paths';
 import { waitUntil } from '../lab/processes';
 
@@ -218,10 +219,9 @@ async function setUpNode({ lab, node }: AgentNode, { engine, clusterStays = fals
   await node.run([...xcat, 'mkdef', '-t', 'node', 'cn1', 'groups=all,compute', ...compute, 'bmc=10.88.0.61']);
   await setUpBy(lab, node, sharedDirectory, engine);
   if (clusterStays) return;
-  await Promise.all(
-    lab.nodes.map((each) => each.run(['systemctl', '--quiet', 'disable', '--now', 'pacemaker', 'corosync'])),
-  );
   const cluster = ['pacemaker', 'corosync'];
+  const disable = ['systemctl', '--quiet', 'disable', '--now', ...cluster];
+  await Promise.all(lab.nodes.map((each) => each.run(disable, withoutInitScripts)));
   const ended = async () => (await node.exec(['systemctl', 'is-active', '--quiet', ...cluster])).code !== 0;
   await waitUntil(ended, 60_000, 'the cluster has ended');
   await lab.node('mn2').poweroff();

@@ -17,7 +17,6 @@ testServer(
     fewConnections: ['SET GLOBAL max_connections = 10'],
     manyConnections: ['SET GLOBAL max_connections = 151'],
     needsRestart: false,
-    worksUnasked: true,
     holdConnection: ['mariadb', '-u', 'root', '--unbuffered', '-Ne', "SELECT 'held'; SELECT SLEEP(61)"],
     connections: 10,
     cases: {},

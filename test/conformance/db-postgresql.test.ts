@@ -22,7 +22,11 @@ const postgresql: ServerUnderTest = {
   fewConnections: ['ALTER SYSTEM SET max_connections = 5', 'ALTER SYSTEM SET max_wal_senders = 0'],
   manyConnections: ['ALTER SYSTEM RESET ALL'],
   needsRestart: true,
-  worksUnasked: false,
+  // By default it writes a WAL record 15 s after its start, and visits a database for autovacuum every 20 s.
+  idleSettings: {
+    file: '/etc/postgresql/15/main/conf.d/idle.conf',
+    text: 'autovacuum = off\nwal_level = minimal\nmax_wal_senders = 0\nrecovery_init_sync_method = syncfs\n',
+  },
   holdConnection: ['psql', '-d', 'xcatdb', '-Atc', "SELECT 'held'", '-c', 'SELECT pg_sleep(61)'],
   connections: 2,
   cases: {

@@ -51,6 +51,9 @@ const startingCib = `<cib validate-with="pacemaker-3.0" epoch="1" num_updates="0
 </cib>
 `;
 
+/** Keeps `systemctl enable` and `disable` from running update-rc.d, which reloads systemd several times for each unit. */
+export const withoutInitScripts = { env: { SYSTEMCTL_SKIP_SYSV: '1' } };
+
 /**
  * Writes corosync's and pacemaker's configuration into nodes and starts both; from then on they start at boot. `address` is that
  * of the node with an index, on corosync's network.
@@ -64,7 +67,7 @@ export async function startCluster(nodes: readonly LabNode[], address: (index: n
       await node.writeFile('/etc/corosync/corosync.conf', corosync);
       await node.writeFile(cib, startingCib, 0o600);
       await node.run(['chown', 'hacluster:haclient', cib]);
-      await node.run(['systemctl', '--quiet', 'enable', 'corosync', 'pacemaker']);
+      await node.run(['systemctl', '--quiet', 'enable', 'corosync', 'pacemaker'], withoutInitScripts);
       await node.run(['systemctl', 'start', 'corosync', 'pacemaker']);
     }),
   );

@@ -9,8 +9,10 @@ export function corosyncConf(nodes: readonly string[], address: (index: number) 
   const section = (name: string, lines: readonly string[]) => [`${name} {`, ...lines.map((line) => `  ${line}`), '}'];
   const member = (name: string, index: number) =>
     section('node', [`ring0_addr: ${address(index)}`, `name: ${name}`, `nodeid: ${index + 1}`]);
+  // By default the token goes round 30 times after each message, which is most of corosync's processor time in a lab.
+  const token = [`token: ${paced(1000)}`, 'seqno_unchanged_const: 3'];
   const lines = [
-    ...section('totem', ['version: 2', `cluster_name: ${network.domain}`, 'transport: knet', `token: ${paced(1000)}`]),
+    ...section('totem', ['version: 2', `cluster_name: ${network.domain}`, 'transport: knet', ...token]),
     ...section('nodelist', nodes.flatMap(member)),
     ...section('quorum', ['provider: corosync_votequorum', ...(nodes.length === 2 ? ['two_node: 1'] : [])]),
     ...section('logging', ['to_syslog: yes', 'to_stderr: no']),

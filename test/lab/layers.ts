@@ -1,4 +1,4 @@
-import { existsSync, lstatSync, mkdirSync } from 'node:fs';
+import { existsSync, lstatSync, mkdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { run } from './host';
 
@@ -7,12 +7,13 @@ const mergedIntoUsr = ['bin', 'sbin', 'lib', 'lib64'];
 
 /**
  * Copies a file tree, to be laid over the nodes' roots. A copy, because a layer must not change under a mounted overlay
- * (its source is a build directory), and so that /bin, /sbin and /lib can be moved to /usr as in the image.
+ * (its source is a build directory), and so that /bin, /sbin and /lib can be moved to /usr as in the image. Files are hard links
+ * where possible: make replaces them instead of overwriting them, and all labs then share one executable in the page cache.
  */
 export async function copyTree(source: string, layer: string): Promise<void> {
   if (!existsSync(source)) throw new Error(`${source}: there is no such directory to lay over the nodes`);
   mkdirSync(layer, { recursive: true, mode: 0o755 });
-  await copyContents(source, layer);
+  await copyContents(source, layer, statSync(source).dev === statSync(layer).dev ? 'link' : 'copy');
   for (const name of mergedIntoUsr) {
     const directory = join(layer, name);
     if (!lstatSync(directory, { throwIfNoEntry: false })?.isDirectory()) continue;
@@ -33,6 +34,7 @@ export async function copyDisks(from: string, to: string, nodes: readonly string
   }
 }
 
-async function copyContents(source: string, target: string): Promise<void> {
-  await run('cp', ['--archive', '--reflink=auto', '--', `${source}/.`, target]);
+async function copyContents(source: string, target: string, how: 'copy' | 'link' = 'copy'): Promise<void> {
+  const option = how === 'link' ? '--link' : '--reflink=auto';
+  await run('cp', ['--archive', '--remove-destination', option, '--', `${source}/.`, target]);
 }

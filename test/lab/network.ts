@@ -54,6 +54,8 @@ export function hostsText(nodes: readonly string[]): string {
 /** Makes the namespace with the switches. */
 export async function makeSwitch(namespace: string): Promise<void> {
   await run('ip', ['netns', 'add', namespace]);
+  // Gives each node a small table of TCP sockets (Linux 6.1 and later). Otherwise every read of /proc/net/tcp scans that of the host.
+  await tryRun('ip', ['netns', 'exec', namespace, 'sysctl', 'net.ipv4.tcp_child_ehash_entries=4096']);
   for (const bridge of [network.bridge, network.clusterBridge, secondNetwork.bridge]) {
     await run('ip', ['-n', namespace, 'link', 'add', bridge, 'type', 'bridge', 'forward_delay', '0']);
     await run('ip', ['-n', namespace, 'link', 'set', bridge, 'up']);

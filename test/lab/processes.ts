@@ -76,7 +76,7 @@ export async function waitUntil(
     const answered = performance.now();
     if (asked - began > paced(timeoutMs)) throw new Error(`not within ${paced(timeoutMs) / 1000} s: ${what}`);
     // Polling takes CPU time from the nodes, so back off when the check is slow or the wait is long.
-    const pause = Math.min(Math.max(50, 4 * (answered - asked), (answered - began) / 20), 1000);
+    const pause = Math.min(Math.max(50, 8 * (answered - asked), (answered - began) / 10), 1000);
     await sleep(paced(pause), undefined, signal === undefined ? {} : { signal });
   }
 }

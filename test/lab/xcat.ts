@@ -18,8 +18,9 @@ export async function installXcat(node: LabNode, address: XcatAddress, signal?: 
   const has = async (path: string) => (await node.exec(['test', '-e', path])).code === 0;
   if (!(await has('/opt/xcat/sbin/xcatconfig')) || (await has('/etc/xcat/site.sqlite'))) return;
 
-  // All nodes come from one image, and so would their keys.
-  await node.run(['sh', '-ec', 'rm -f /etc/ssh/ssh_host_*; ssh-keygen -A']);
+  // All nodes come from one image, and so would their keys. An RSA key of the default size takes seconds to make.
+  const rsaKey = 'ssh-keygen -q -t rsa -b 2048 -N "" -f /etc/ssh/ssh_host_rsa_key';
+  await node.run(['sh', '-ec', `rm -f /etc/ssh/ssh_host_*; ${rsaKey}; ssh-keygen -A`]);
   await node.run(['systemctl', '--quiet', 'enable', 'xcatd']);
   const configure = () =>
     node.run(['xcatconfig', '-i'], { env: xcatEnvironment, timeoutMs: 600_000, ...(signal && { signal }) });

@@ -102,6 +102,8 @@ async function deadStorage(t: Test, agents: AgentNode, server: ServerUnderTest):
   await node.run(['umount', mounted]);
   const storage = await SickStorage.at(node, sharedDirectory, mounted);
   succeeds(t, await agents.call('xcat-shareddata', 'start', shared(server)), 'the data is attached');
+  const { idleSettings } = server;
+  if (idleSettings) await node.writeFile(idleSettings.file, idleSettings.text);
   succeeds(t, await call(agents, server, 'start'));
   await storage.becomes('hangs');
   const dead = faulty(server, 'the shared directory does not answer (a dead NFS server)');
@@ -112,9 +114,9 @@ async function deadStorage(t: Test, agents: AgentNode, server: ServerUnderTest):
   t.ok(children.length <= 1, `at most one child is left behind: ${children.join('; ')}`);
   const stopped = await call(agents, server, 'stop', 120_000);
   // One of its threads may be waiting for an answer that does not come: then nothing ends it, and the cluster fences the node.
-  const caught = server.worksUnasked && stopped.code !== 0;
+  const caught = !idleSettings && stopped.code !== 0;
   if (caught) ends(t, stopped, 1, 'unit-stop', 'stop');
-  else if (server.worksUnasked) succeeds(t, stopped, 'stop');
+  else if (!idleSettings) succeeds(t, stopped, 'stop');
   else fault(t, stopped, { ...dead, action: 'stop', code: 0 });
   await storage.becomes('well');
   await waitUntil(async () => (await stuckProcesses(node)).length === 0, 120_000, 'nobody waits for the storage');
@@ -122,6 +124,7 @@ async function deadStorage(t: Test, agents: AgentNode, server: ServerUnderTest):
   succeeds(t, await call(agents, server, 'start'), 'it answers again: start');
   succeeds(t, await monitor(agents, server, 10), 'monitor at depth 10');
   succeeds(t, await call(agents, server, 'stop'), 'stop');
+  if (idleSettings) await node.run(['rm', idleSettings.file]);
   succeeds(t, await agents.call('xcat-shareddata', 'stop', shared(server)), 'the data is taken off');
   await storage.end();
   await attach(t, agents, server);

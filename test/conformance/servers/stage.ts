@@ -23,8 +23,8 @@ export interface ServerUnderTest {
   readonly fewConnections: readonly string[];
   readonly manyConnections: readonly string[];
   readonly needsRestart: boolean;
-  /** It reads and writes also while nobody asks it for anything. */
-  readonly worksUnasked: boolean;
+  /** A configuration file that keeps an idle server from reading and writing. Without one it may do so at any time. */
+  readonly idleSettings?: { readonly file: string; readonly text: string };
   /** Words that print "held" and hold a connection for a minute, and how many of them leave none for xCAT. */
   readonly holdConnection: readonly string[];
   readonly connections: number;

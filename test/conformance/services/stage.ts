@@ -1,13 +1,16 @@
-import type { Test } from 'tap';
+import { type Test, test } from 'tap';
 import { keysPicture, namesPicture } from '../../cluster/picture';
 import type { LabNode } from '../../lab';
 import { waitFor } from '../../lab/processes';
 import {
   type AgentName,
   type AgentNode,
+  agentNode,
+  casesOf,
   ends,
   type Outcome,
   type Parameters,
+  runtimes,
   sharedDirectory,
   succeeds,
 } from '../agentnode';
@@ -28,8 +31,26 @@ export const below: readonly [AgentName, Parameters][] = [
 /** Cases by what they show; each begins with the members below started and nothing else, and ends somewhere, with them started. */
 export type Cases = Readonly<Record<string, (t: Test, agents: AgentNode) => Promise<void>>>;
 
+/** Tests both builds with these cases, in a lab of this name. CONFORMANCE_CASE selects cases by parts of their names, separated by `|`. */
+export function testServices(labName: string, cases: Cases): void {
+  const lab = agentNode(labName, { setUp: true });
+  const chosen = process.env.CONFORMANCE_CASE;
+  for (const runtime of runtimes) {
+    test(`xcat-services, built for ${runtime}`, async (t) => {
+      const agents = await lab;
+      await agents.install(runtime);
+      await onStage(t, agents, async () => {
+        for (const [name, run] of casesOf(runtime, cases)) {
+          if (chosen && !chosen.split('|').some((words) => name.includes(words))) continue;
+          await t.test(name, (t) => perform(t, agents, run));
+        }
+      });
+    });
+  }
+}
+
 /** Prepares the stage, and clears it at the end: the node's own files are what they were. */
-export async function onStage(t: Test, agents: AgentNode, play: () => Promise<void>): Promise<void> {
+async function onStage(t: Test, agents: AgentNode, play: () => Promise<void>): Promise<void> {
   const before = await ownPicture(agents.node);
   await startBelow(t, agents);
   await play();
@@ -38,7 +59,7 @@ export async function onStage(t: Test, agents: AgentNode, play: () => Promise<vo
 }
 
 /** Runs a case there: afterwards nothing is left of it. */
-export async function perform(t: Test, agents: AgentNode, run: Cases[string]): Promise<void> {
+async function perform(t: Test, agents: AgentNode, run: Cases[string]): Promise<void> {
   const asManagementNode = await namesPicture(agents.node);
   const keys = await keysPicture(agents.node);
   await run?.(t, agents).catch(async (error: unknown) => {

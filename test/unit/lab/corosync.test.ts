@@ -9,6 +9,7 @@ test('two nodes: named, numbered, with two_node', async (t) => {
   cluster_name: xl.test
   transport: knet
   token: 1000
+  seqno_unchanged_const: 3
 }
 nodelist {
   node {

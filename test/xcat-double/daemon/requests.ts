@@ -16,8 +16,8 @@ const HANDSHAKE_LIMIT = 10_000;
 /** How often it is written down that clients have to wait (ms). */
 const WARNING_INTERVAL = 30_000;
 
-/** Answered without a process of its own: the tests ask it all the time, and to start a program costs more than the real daemon's fork. */
-const answeredHere: ReadonlySet<string> = new Set(['lsxcatd']);
+/** The most frequent requests get no process of their own: starting a program costs much more than the real daemon's fork. */
+const answeredHere: ReadonlySet<string> = new Set(['lsxcatd', 'tabdump']);
 
 /**
  * The requests of clients: each has a process of its own, named after it, but for those answered here. While more than `limit` are under way, clients that

@@ -1,4 +1,3 @@
-import { SQL } from 'bun';
 import { describeLocation, type ServerLocation } from './cfgloc';
 import type { Database, Row } from './database';
 import { type Dialect, dialectOf, type SqlFailure } from './dialect';
@@ -17,11 +16,11 @@ interface Runner {
  */
 export class ServerDatabase implements Database {
   readonly #dialect: Dialect;
-  readonly #connection: SQL;
+  readonly #connection: Bun.SQL;
 
   constructor(private readonly location: ServerLocation) {
     this.#dialect = dialectOf(location.engine);
-    this.#connection = new SQL({
+    this.#connection = new Bun.SQL({
       adapter: this.#dialect.adapter,
       hostname: location.host,
       port: location.port ?? this.#dialect.port,

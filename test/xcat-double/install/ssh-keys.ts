@@ -11,7 +11,8 @@ export async function makeHostKeys(): Promise<void> {
   mkdirSync(join(POSTSCRIPTS, 'hostkeys'), { recursive: true });
   for (const type of ['rsa', 'ecdsa', 'ed25519']) {
     const file = join(HOST_KEYS, `ssh_host_${type}_key`);
-    if (!existsSync(file)) await mustRun('ssh-keygen', ['-q', '-t', type, '-f', file, '-C', '', '-N', '']);
+    const size = type === 'rsa' ? ['-b', '2048'] : [];
+    if (!existsSync(file)) await mustRun('ssh-keygen', ['-q', '-t', type, ...size, '-f', file, '-C', '', '-N', '']);
     copyFileSync(`${file}.pub`, join(POSTSCRIPTS, 'hostkeys', `ssh_host_${type}_key.pub`));
   }
 }
