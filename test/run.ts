@@ -19,8 +19,8 @@ import { findFiles, guestFileSeconds, isUnit, otherDistributions, selectFiles, u
 // tap's own runner is not used: it sorts the files by name, holds back each result until all earlier files have ended, and adds loaders
 // to every Node process.
 
-/** Files at a time. A container test uses a third to half of a core, so five keep two cores busy. Each file with guests needs a core. */
-const jobs = { containers: 5, guests: 2 };
+/** Files at a time. A container test uses a third to half of a core, so four fit on two cores. Each file with guests needs a core. */
+const jobs = { containers: 4, guests: 2 };
 
 /** The length of the table of the slowest files. */
 const slowestShown = 10;

@@ -55,6 +55,7 @@ export const extended: readonly string[] = [
 /** These start first, after the unit tests, so that no long file runs alone at the end. */
 const longestFirst: readonly string[] = [
   'conformance/services',
+  'conformance/services-data',
   'cluster/upgrade/from-3e3a6b7',
   'cluster/upgrade/from-4ca9e03',
   'cluster/upgrade/from-e528c78',
