@@ -4,8 +4,10 @@ import { neededPrimitives } from '../cluster/state/dependencies';
 import { registeredUnits } from '../cluster/state/followers';
 import { filesystemResources } from '../cluster/state/storage';
 import { readLocalFile } from '../host/files/local-file';
+import { heldAddresses } from '../host/network/addresses';
 import { interfaceNames, kernelNic, linkState } from '../host/network/interfaces';
 import { isSamePort, listeningSockets } from '../host/network/sockets';
+import { apacheConfiguration } from '../host/programs/apache';
 import { localUnits } from '../host/programs/local-units';
 import type { LoadedModules } from '../host/programs/perl';
 import { programName } from '../host/programs/processes';
@@ -15,7 +17,6 @@ import type { Deadline } from '../ocf/deadline';
 import { attempt } from '../ocf/failure';
 import { valuesOf } from '../pacemaker/cib';
 import { isConsoleServer } from '../services/consoles';
-import { programOf } from '../services/packages';
 import { installedServices } from '../services/required/required-services';
 import { type Answers, fact, NotApplicable, once } from '../site/fact';
 import type { Cluster } from '../site/facts/cluster';
@@ -23,8 +24,10 @@ import type { Settings } from '../site/facts/settings';
 import type { Facts } from '../site/site';
 import { loadForXcatd } from '../xcat/perl-modules';
 import { cached } from './cache';
+import { gatewayFindings } from './gateway';
 import type { ServicePort } from './messages';
-import { comparedVersions, type Needs, portsOf } from './needs';
+import { comparedVersions, type Needs, portsOf, webServerProgram } from './needs';
+import { webFindings } from './web-server';
 
 /** The result of the exchange with the active node. */
 export interface ExchangeResult {
@@ -74,6 +77,10 @@ export function readinessQuestions(
     ),
     programFaults: ofNeeds((all) => programFaults(all, deadline)),
     webServerError: ofNeeds((all) => webServerError(all, settings, deadline)),
+    webFaults: ofNeeds((all) => webFaults(all, settings, exchanged.activeNode, deadline)),
+    gatewayFaults: ofNeeds(async ({ gateways = [] }) =>
+      gatewayFindings(gateways, await heldAddresses(deadline), exchanged.activeNode, deadline),
+    ),
     moduleFailure: ofNeeds(({ modules = [] }) => moduleFailure(modules, deadline)),
     missingLocales: ofNeeds(({ locales = [] }) => missingLocales(locales, deadline)),
     portHolders: ofNeeds((all) => portHolders(all, deadline)),
@@ -125,7 +132,7 @@ function isExecutable(path: string): boolean {
 
 /** The web server is the one service whose configuration stays on each host. */
 async function webServerError({ services }: Needs, { attachments }: Settings, deadline: Deadline) {
-  const program = programOf(services.find(({ name }) => name === 'http')?.units[0] ?? '');
+  const program = webServerProgram(services);
   if (program === undefined || !isInstalled(program)) return undefined;
   const result = await run(program, ['-t'], { deadline, timeoutMs: limitMs });
   // It may refer to files that only the active node has.
@@ -133,6 +140,13 @@ async function webServerError({ services }: Needs, { attachments }: Settings, de
     new RegExp(`(^|[\\s'"])${path.replace(/\W/g, '\\$&')}\\b`).test(result.stderr),
   );
   return result.code === 0 || isShared ? undefined : { command: result.command, error: failureCause(result) };
+}
+
+/** None if Apache cannot list its configuration: webServerError reports that, if it is a fault. */
+async function webFaults({ services, web }: Needs, settings: Settings, activeNode: string, deadline: Deadline) {
+  const program = webServerProgram(services);
+  const configuration = web && program && (await apacheConfiguration(program, deadline).catch(() => undefined));
+  return web && configuration ? webFindings(web, configuration, settings, activeNode) : [];
 }
 
 /** Loading xCAT's modules takes seconds, so a success is cached until a file changes, and a module that failed is tried first. */

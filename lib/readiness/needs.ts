@@ -12,6 +12,7 @@ import { attempt } from '../ocf/failure';
 import { publishRecord, readRecords } from '../pacemaker/attribute-records';
 import { nodeAttributes } from '../pacemaker/node-attributes';
 import { catalogue, type ServiceName } from '../services/catalogue';
+import { programOf } from '../services/packages';
 import { running } from '../services/running';
 import { tftpPort } from '../services/xcatd/service';
 import { namedInterfaces } from '../site/facts/node-differences';
@@ -27,7 +28,9 @@ import type { OwnAddress } from '../xcat/records/node-record';
 import type { FileOwners, NamedInterfaces } from '../xcat/records/origin';
 import { accountsShape, addressShape, interfacesShape, ownersFields, versionsFields } from '../xcat/records/shapes';
 import { cached } from './cache';
+import { activeGateways, type Gateway, gatewayAddresses, gatewaysShape } from './gateway';
 import { portFields, readDemands, type ServicePort } from './messages';
+import { type WebNeeds, webNeeds, webShape } from './web-server';
 
 /** A service or database server, as it runs on the active node. */
 export interface NeededService {
@@ -56,6 +59,9 @@ export interface Needs {
   readonly interfaces?: NamedInterfaces | undefined;
   /** The owners of shared files, and the active node's names for them. */
   readonly owners?: (FileOwners & { readonly accounts: Accounts }) | undefined;
+  /** These two are also missing if the active node runs an earlier release. */
+  readonly web?: WebNeeds | undefined;
+  readonly gateways?: readonly Gateway[] | undefined;
 }
 
 /** Validated strictly, because the passive node passes these names to perl, ldd, systemctl and the C library as root. */
@@ -77,6 +83,8 @@ const needsShape = fields<Needs>({
   locales: optional(listOf(word)),
   interfaces: optional(interfacesShape),
   owners: optional(fields({ ...ownersFields, accounts: accountsShape })),
+  web: optional(webShape),
+  gateways: optional(gatewaysShape),
 });
 
 export async function readNeeds(node: string, deadline: Deadline): Promise<Needs | undefined> {
@@ -102,16 +110,21 @@ export async function publishNeeds(settings: Settings, deadline: Deadline): Prom
   const isLocal =
     database !== 'sqlite' &&
     (await ifKnown(cached('service-nodes', hasServiceNodes, { key, maxSeconds: 600 }))) === false;
+  const services = await neededServices(database, accounts, deadline);
+  const held = await heldAddresses(deadline);
+  const ofTables = { key, maxSeconds: 600 };
+  const heldVirtual = held.filter(({ ip }) => virtual.includes(ip));
+  const gateways = await ifKnown(cached('gateways', () => gatewayAddresses(heldVirtual, limit()), ofTables));
   const needs: Needs = {
-    services: await neededServices(database, accounts, deadline),
+    services,
     localService: isLocal ? database : undefined,
     versions: await comparedVersions(database, undefined, deadline),
-    addresses: (await heldAddresses(deadline)).flatMap(({ nic, ip, prefix }) =>
-      virtual.includes(ip) ? [] : [{ nic, ip, prefix }],
-    ),
+    addresses: held.flatMap(({ nic, ip, prefix }) => (virtual.includes(ip) ? [] : [{ nic, ip, prefix }])),
     modules: await ifKnown(cached('modules-in-use', () => modulesInUse(database, deadline), { key })),
     locales: database === 'postgresql' ? await ifKnown(databaseLocales(limit())) : [],
-    interfaces: await ifKnown(cached('interfaces', () => interfacesInTables(limit()), { key, maxSeconds: 600 })),
+    interfaces: await ifKnown(cached('interfaces', () => interfacesInTables(limit()), ofTables)),
+    web: await ifKnown(cached('web', () => neededOfWebServer(services, settings, limit()), ofTables)),
+    gateways: gateways && (await ifKnown(activeGateways(gateways, held, limit()))),
     owners: owners && {
       users: owners.users,
       groups: owners.groups,
@@ -126,14 +139,32 @@ export async function publishNeeds(settings: Settings, deadline: Deadline): Prom
 }
 
 /** What cannot be tested, because the active node could not find it out. */
-export function unknownNeeds({ modules, locales, interfaces, owners }: Needs): string[] {
+export function unknownNeeds({ modules, locales, interfaces, owners, web, gateways }: Needs): string[] {
   const parts = {
     'Perl modules': modules,
     locales,
     "the interfaces in xCAT's tables": interfaces,
     'the owners of shared files': owners,
+    "the web server's URLs": web,
+    'the gateways': gateways,
   };
   return Object.entries(parts).flatMap(([name, part]) => (part === undefined ? [name] : []));
+}
+
+/** Apache's control program; undefined if the management node runs no web server. */
+export function webServerProgram(services: readonly NeededService[]): string | undefined {
+  return programOf(services.find(({ name }) => name === 'http')?.units[0] ?? '');
+}
+
+async function neededOfWebServer(
+  services: readonly NeededService[],
+  settings: Settings,
+  deadline: Deadline,
+): Promise<WebNeeds> {
+  const program = webServerProgram(services);
+  const port = services.find(({ name }) => name === 'http')?.sockets[0]?.port;
+  if (program === undefined || port === undefined) return { port: 80, addresses: [], urls: [] };
+  return webNeeds(program, port, settings, deadline);
 }
 
 /** Each port of the services once. */

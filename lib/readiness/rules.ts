@@ -27,8 +27,9 @@ export const readinessRules: Readonly<Record<string, (look: ReadinessFacts) => F
             `correct it until ${found.command} succeeds`,
           ),
         ]
-      : [];
+      : valueOrSkip(look.webFaults);
   },
+  'standby-gateway': (look) => valueOrSkip(look.gatewayFaults),
   'standby-modules': (look) => {
     const failure = valueOrSkip(look.moduleFailure);
     return failure

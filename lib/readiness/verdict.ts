@@ -4,6 +4,7 @@ import type { Forecast } from '../site/facts/forecast';
 import { ageText, type Finding, warning } from '../site/finding';
 import { takeoverObstacles } from '../site/rules/takeover-obstacles';
 import { compareTimer } from './comparison/refresh';
+import { failedDrillFinding, failedDrillId } from './failed-drill';
 import { staleSeconds, type Verdict } from './messages';
 
 /** A node's first verdict is due this long after it has joined the cluster or the group has started, in seconds. */
@@ -31,7 +32,7 @@ export interface Published {
 /** One entry for each node that is meant to take over; none unless the group runs. `now`: seconds since 1970. */
 export function readinessOf(cluster: Cluster, forecast: Forecast, published: Published, now: number): Readiness[] {
   return passiveNodes(cluster).map((node) => {
-    const tested = readinessByVerdict(cluster, node, published, now);
+    const tested = withDrill(readinessByVerdict(cluster, node, published, now), failedDrillFinding(cluster.cib, node));
     const obstacles = takeoverObstacles(cluster, forecast, node);
     if (obstacles.length === 0) return tested;
     const unfit = obstacles.map(({ severity, evidence, remedy = '' }) => ({
@@ -43,6 +44,17 @@ export function readinessOf(cluster: Cluster, forecast: Forecast, published: Pub
     const found = tested.state === 'not-ready' ? tested.reasons : [];
     return { ...tested, state: 'not-ready', reasons: [...unfit, ...found], remarks: [] };
   });
+}
+
+function withDrill(tested: Readiness, failure: Finding | undefined): Readiness {
+  return failure ? { ...tested, state: 'not-ready', reasons: [...tested.reasons, failure] } : tested;
+}
+
+/** The readiness as it would be without the note of a failed drill, which must not prevent the next one. */
+export function withoutFailedDrill(readiness: Readiness): Readiness {
+  const reasons = readiness.reasons.filter(({ id }) => id !== failedDrillId);
+  if (reasons.length > 0 || readiness.reasons.length === 0) return { ...readiness, reasons };
+  return { ...readiness, reasons, state: readiness.ageSeconds === undefined ? 'untested' : 'ready' };
 }
 
 function readinessByVerdict(cluster: Cluster, node: string, { verdicts, testing }: Published, now: number): Readiness {

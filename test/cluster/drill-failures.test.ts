@@ -48,6 +48,14 @@ test('run on the passive node, it finds a service that runs but does not serve',
   );
   await isBackHome(t, site, home);
   await standby.run(['rm', fault]);
+  const status = async () => (await home.exec(['xcatha-setup', 'status'])).stdout;
+  const noted = await status();
+  t.match(
+    noted,
+    new RegExp(`${standby.name} is not ready.*\n.*the last drill failed on .*: http: HEAD /install/: status 503`),
+  );
+  await home.run(/^ +(crm_attribute .*)$/m.exec(noted)?.[1]?.split(' ') ?? ['false']);
+  t.notMatch(await status(), 'the last drill failed', 'the printed command clears it');
 });
 
 test('Ctrl-C clears the constraint, and the report says where the management node runs', async (t) => {

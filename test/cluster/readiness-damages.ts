@@ -30,6 +30,11 @@ function firewall(table: string, rule: string): Pick<Damage, 'make' | 'undo'> {
   };
 }
 
+const alias = '/etc/apache2/conf-enabled/repos.conf';
+const addAlias = `echo Alias /repos /install/postscripts > ${alias}`;
+const forward = 'echo 1 > /proc/sys/net/ipv4/conf/eth0/forwarding';
+const masquerade = `nft 'table ip site_nat { chain out { type nat hook postrouting priority 100; ip saddr 10.88.0.0/24 oifname "wan" masquerade; }; }'`;
+
 const drivers = { sqlite: 'SQLite', postgresql: 'Pg', mariadb: 'mysql' } as const;
 const versionFile = '/opt/xcat/lib/perl/xCAT/Version.pm';
 const plugins = '/opt/xcat/lib/perl/xCAT_plugin';
@@ -96,6 +101,25 @@ export function damagesFor(engine: EngineName): Record<string, readonly Damage[]
         what: 'a rule names the virtual address',
         ...firewall('c', 'ip daddr 10.88.0.100 tcp dport 80 drop'),
         reason: /^standby-firewall: (?!.*tcp port 53).*tcp port 80 \(http\)/m,
+      },
+      {
+        what: 'an alias is missing',
+        onActive: { make: `${addAlias}; chtab imagename=aliased linuximage.pkgdir=/repos/el9`, undo: '' },
+        make: '',
+        undo: addAlias,
+        reason: /^standby-web-server: the web server would not serve \/repos\/el9\/ /m,
+      },
+      {
+        what: 'the web server listens at another address only',
+        ...edited('/etc/apache2/ports.conf', 'echo Listen 127.0.0.1:80 > /etc/apache2/ports.conf'),
+        reason: /^standby-web-server: the web server would not listen at 10\.88\.0\.100/m,
+      },
+      {
+        what: 'only the active node masquerades for the compute nodes',
+        onActive: { make: `${forward}; ${masquerade}; chtab net=10.88.0.0 networks.gateway=10.88.0.100`, undo: '' },
+        make: forward,
+        undo: masquerade,
+        reason: /^standby-gateway: 10\.88\.0\.100 is the gateway of 10\.88\.0\.0\/24, but only mn\d masquerades/m,
       },
       {
         what: 'the state directory is full',

@@ -3,6 +3,7 @@ import { groupId } from '../../cluster/configuration/model';
 import { clusterSituation, isStarted, type Situation } from '../../cluster/state/situation';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure, messageOf } from '../../ocf/failure';
+import { clearFailedDrill, noteFailedDrill } from '../../readiness/failed-drill';
 import { roleStateIn } from '../../role-state/role-state';
 import { readSavedSite } from '../../role-state/saved-site';
 import { queryCluster } from '../../site/facts/cluster';
@@ -18,7 +19,7 @@ import { waitForRequests } from '../requests';
 import { moveFailure, waitUntilSettled, waitWithProgress } from '../with-pacemaker';
 import { startGuard } from './guard';
 import type { DrillPlan } from './plan';
-import { type Proof, prove } from './proofs';
+import { type Proof, prove, type ServedUrl, servedUrls } from './proofs';
 
 const stepIds = ['move', 'prove', 'clear', 'move-back', 'prove-back'] as const;
 type StepId = (typeof stepIds)[number];
@@ -65,6 +66,7 @@ export class Drill {
   private readonly steps: Step[] = [];
   private readonly proofs: DrillReport['services'][number][] = [];
   private site: SiteTable = unknownSite;
+  private urls: readonly ServedUrl[] = [];
 
   /** `waitMs`: how long the move back waits for running xCAT requests. */
   constructor(
@@ -79,6 +81,7 @@ export class Drill {
     const { stop } = this.work;
     await startGuard();
     await this.readSite();
+    this.urls = await servedUrls(this.plan.ip, this.plan.web);
     for (const constraint of found.leftovers) await clearConstraint(constraint);
     if (stop.aborted) throw new Failure('failover-interrupted', 'interrupted; nothing was moved');
     const away = moveTo(standby);
@@ -115,7 +118,11 @@ export class Drill {
   private async arrive(own: OwnConstraint, before: Situation): Promise<void> {
     await requireOnlyMove(own);
     const now = await waitWithProgress(this.work);
-    if (now.activeNode !== own.node) throw await moveFailure(this.plan.found, now, own, [own.node]);
+    if (now.activeNode !== own.node) {
+      const failure = await moveFailure(this.plan.found, now, own, [own.node]);
+      await this.noteFailure(own.node, failure.message);
+      throw failure;
+    }
     requireCleanMove(before, now);
   }
 
@@ -147,15 +154,27 @@ export class Drill {
   private async proveOn(node: string): Promise<void> {
     const { found, ip, extraIps, services, units } = this.plan;
     await this.readSite();
-    const target = { ip, extraIps, site: this.site, isHere: node === found.node };
+    const target = { ip, extraIps, site: this.site, urls: this.urls, isHere: node === found.node };
     const answers = await Promise.all(services.map((service) => prove(service, target, this.work.stop)));
     const now = await clusterSituation();
     // Otherwise the answers may be another node's.
     if (now.activeNode !== node) throw new Error(`the management node did not stay on ${node}`);
     const proofs = [...answers, ...units.map((id) => unitProof(id, now))];
     this.proofs.push(...proofs.map((proof) => ({ node, ...proof })));
-    const failing = proofs.filter(({ result }) => result === 'failed').map(({ service }) => service);
-    if (failing.length > 0) throw new Error(`${listText(failing)} failed`);
+    const failing = proofs.filter(({ result }) => result === 'failed');
+    if (failing.length === 0) return clearFailedDrill(node);
+    await this.noteFailure(node, failing.map(({ service, detail }) => `${service}: ${detail}`).join(', '));
+    throw new Error(`${listText(failing.map(({ service }) => service))} failed`);
+  }
+
+  /** Keeps the node from counting as ready. An interrupted drill proves nothing. */
+  private async noteFailure(node: string, why: string): Promise<void> {
+    const { show, stop } = this.work;
+    if (stop.aborted) return;
+    await noteFailedDrill(node, why).then(
+      () => show.say(`${node} is not ready until a drill passes there: see xcatha-setup status`),
+      (error: unknown) => show.warn(`status will not show this failure: ${messageOf(error)}`),
+    );
   }
 
   /**

@@ -6,7 +6,9 @@ import { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { pacemakerRuns } from '../../pacemaker/installation';
 import { freshReadiness, readReadiness } from '../../readiness/exchange';
-import { readinessText } from '../../readiness/verdict';
+import { readNeeds } from '../../readiness/needs';
+import { readinessText, withoutFailedDrill } from '../../readiness/verdict';
+import type { WebNeeds } from '../../readiness/web-server';
 import { type ServiceName, serviceNames } from '../../services/catalogue';
 import { roleServices } from '../../services/required/role-services';
 import { forecastMove } from '../../site/facts/forecast';
@@ -30,6 +32,8 @@ export interface DrillPlan extends Pick<FailoverPlan, 'parameters' | 'stops'> {
   readonly extraIps: readonly string[];
   readonly directory: string;
   readonly services: readonly ServiceName[];
+  /** The URLs that compute nodes are given, if the active node has reported them. */
+  readonly web: WebNeeds | undefined;
   /** The ids of the running resources of the site's units. */
   readonly units: readonly string[];
 }
@@ -56,7 +60,7 @@ export async function planDrill(
   waiting('checking the free space and the services in use');
   const found = await readFailoverState(deadline);
   const { home, candidates } = await nodesOf(found, force, deadline);
-  const ofCandidates = verdicts.filter(({ node }) => candidates.includes(node));
+  const ofCandidates = verdicts.filter(({ node }) => candidates.includes(node)).map(withoutFailedDrill);
   const verdict = ofCandidates.find(({ state }) => state === 'ready') ?? ofCandidates[0];
   const standby = verdict?.node ?? candidates[0] ?? '';
   const readiness = verdict ? readinessText(verdict) : `${standby} has not tested its readiness`;
@@ -73,6 +77,7 @@ export async function planDrill(
     stops: { node: home, isHere: home === node },
     extraIps: extraVips.map((extra) => extra.ip).filter(isIPv4),
     services: await servicesInUse(found, ip, directory, deadline),
+    web: (await readNeeds(home, deadline))?.web,
     units: situation.units.filter(isStarted).map(({ id }) => id),
   };
 }

@@ -4,6 +4,7 @@ import { run } from '../../host/programs/run';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { printable } from '../../ocf/parameters';
+import type { WebNeeds } from '../../readiness/web-server';
 import type { ServiceName } from '../../services/catalogue';
 import { askControlPorts } from '../../services/dhcp/dhcpd';
 import type { SiteTable } from '../../xcat/client';
@@ -16,8 +17,15 @@ export interface ProofTarget {
   /** The further virtual IPv4 addresses. */
   readonly extraIps: readonly string[];
   readonly site: SiteTable;
+  /** What the web server provided before the drill. */
+  readonly urls: readonly ServedUrl[];
   /** Whether the addresses are on this node. */
   readonly isHere: boolean;
+}
+
+export interface ServedUrl {
+  readonly path: string;
+  readonly status: number;
 }
 
 /** The result of a request. `skipped` means that the service cannot be tested. */
@@ -97,13 +105,28 @@ async function askXcatd({ ip, site }: ProofTarget, deadline: Deadline): Promise<
   return answer('lsxcatd -d', engine !== undefined, engine ? `database ${engine}` : error && printable(error));
 }
 
-async function askHttp({ ip, site: { httpPort = 80 } }: ProofTarget, deadline: Deadline): Promise<Answer> {
+async function askHttp({ ip, site: { httpPort = 80 }, urls }: ProofTarget, deadline: Deadline): Promise<Answer> {
   const ask = async (path: string) => ({ path, status: await askWebServer(ip, httpPort, path, deadline) });
   const listing = await ask('/install/');
   // Directory listings may be turned off. Then ask for a file that every compute node needs.
   const { path, status } = listing.status === 403 ? await ask('/install/postscripts/xcatdsklspost') : listing;
   if (status === undefined) return answer(`HEAD ${path}`, false);
-  return answer(`HEAD ${path}`, status < 400, `status ${status}`);
+  if (status >= 400) return answer(`HEAD ${path}`, false, `status ${status}`);
+  const now = await Promise.all(urls.map(async (url) => ({ ...(await ask(url.path)), before: url.status })));
+  const lost = now.find((url) => url.status === undefined || (url.status >= 400 && url.status !== url.before));
+  if (lost) return answer(`HEAD ${lost.path}`, false, lost.status ? `status ${lost.status}` : undefined);
+  return answer(`HEAD ${path}`, true, `status ${status}`);
+}
+
+/** Those of the URLs that the web server has now. A directory that may not be listed answers with 403, and a missing one with 404. */
+export async function servedUrls(ip: string, web: WebNeeds | undefined): Promise<ServedUrl[]> {
+  if (!web) return [];
+  const asked = web.urls.map(async (url) => {
+    const path = url.path.replace(/[^!-~]+/gu, encodeURI);
+    const status = await askWebServer(ip, web.port, path, Deadline.in(patienceMs));
+    return status !== undefined && status < 404 ? [{ path, status }] : [];
+  });
+  return (await Promise.all(asked)).flat();
 }
 
 /** DHCP servers read raw packets from their interfaces, and so never see a request from their own host. */

@@ -6,6 +6,7 @@ import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { clusterGuarantees } from '../../pacemaker/fencing/node-state';
 import { compareTimer, stopComparing } from '../../readiness/comparison/refresh';
+import { clearFailedDrill } from '../../readiness/failed-drill';
 import { forgetSet } from '../../site/removal-progress';
 import { removeRecord } from '../../steps/copy';
 import { leaveSharedDirectory } from '../../steps/membership';
@@ -128,6 +129,7 @@ export const leave: RemovalStep = {
       say(`${directory} still has its copy of the data: delete it once you have verified xCAT on this node`);
     await dropPropertySet(pendingSetupId, context.set);
     await stopTimers();
+    await clearFailedDrill(context.node);
     discardOriginalFiles();
     await forgetSet();
     // Remove the journal last: a removal killed here has nothing left to do, and a new set-up does not need it.

@@ -5,7 +5,7 @@ import { operations } from '../../../../lib/cluster/state/history';
 import { isTestDue } from '../../../../lib/daemons/compare';
 import type { Verdict } from '../../../../lib/readiness/messages';
 import { type Needs, publicPorts, unknownNeeds } from '../../../../lib/readiness/needs';
-import { isVerdictNotDue, type Published, readinessOf } from '../../../../lib/readiness/verdict';
+import { isVerdictNotDue, type Published, readinessOf, withoutFailedDrill } from '../../../../lib/readiness/verdict';
 import { clusterOf, lossForecast, passiveLook } from '../samples';
 
 const service = { programs: [], users: [], groups: [] };
@@ -25,6 +25,8 @@ const needs: Needs = {
   addresses: [{ nic: 'eth0', ip: '10.88.0.2', prefix: 24 }],
   interfaces: { dhcp: '', networks: ['eth0', 'gone0'] },
   owners: { users: [33], groups: [], accounts: { users: { www: 33 }, groups: {} } },
+  web: { port: 80, addresses: [], urls: [] },
+  gateways: [],
 };
 const exchanged = { activeNode: 'mn2', needs, blocked: [], clockAhead: 0 };
 const unit = (name: string, installed: boolean) => ({
@@ -55,6 +57,8 @@ async function tested(changes: Partial<TestFacts> = {}) {
     neededUnits: { known: [unit('named', true), unit('xcatd', true), unit('goconserver', false)] },
     programFaults: { known: [] },
     webServerError: { known: undefined },
+    webFaults: { known: [] },
+    gatewayFaults: { known: [] },
     moduleFailure: { known: undefined },
     missingLocales: { known: [] },
     portHolders: { known: [] },
@@ -220,4 +224,24 @@ test('the firewall may close the port of a database that no service node uses', 
   const ports = (localService) => publicPorts({ ...needs, services, localService }).map(({ port }) => port);
   t.same(ports(undefined), [53, 3001, 5432]);
   t.same(ports('postgresql'), [53, 3001]);
+});
+
+test('a failed drill keeps a node from being ready, but not from the next drill', async (t) => {
+  const note =
+    '<instance_attributes id="n"><nvpair id="d" name="xcatha-drill-failed" value="04:00Z: http"/></instance_attributes>';
+  const cluster = await clusterOf({
+    cib: (text) => text.replace(/<node id="1" uname="mn1"\/>/, `<node id="1" uname="mn1">${note}</node>`),
+  });
+  const [found] = readinessOf(
+    cluster,
+    lossForecast(cluster),
+    { verdicts: new Map([['mn1', good]]), testing: ['mn1'] },
+    10,
+  );
+  t.match(found, {
+    state: 'not-ready',
+    reasons: [{ id: 'standby-drill', evidence: /failed on mn1 at 04:00Z: http$/ }],
+  });
+  t.match(JSON.stringify(found?.reasons), 'crm_attribute --node mn1 --name xcatha-drill-failed --delete');
+  t.strictSame(found && withoutFailedDrill(found), { ...found, state: 'ready', reasons: [] });
 });

@@ -5,7 +5,7 @@ import { createServer as createHttpServer } from 'node:http';
 import type { AddressInfo, Server } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
 import { type Test, test } from 'tap';
-import { prove } from '../../../../lib/failover/drill/proofs';
+import { prove, type ServedUrl, servedUrls } from '../../../../lib/failover/drill/proofs';
 import { askTftpServer, askTimeServer } from '../../../../lib/host/network/datagrams';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { type SiteTable, unknownSite } from '../../../../lib/xcat/client';
@@ -18,8 +18,8 @@ async function portOf(t: Test, server: Server): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-function askOnce(service: 'xcatd' | 'http', site: Partial<SiteTable>) {
-  const target = { ip, extraIps: [], site: { ...unknownSite, ...site }, isHere: true };
+function askOnce(service: 'xcatd' | 'http', site: Partial<SiteTable>, urls: ServedUrl[] = []) {
+  const target = { ip, extraIps: [], site: { ...unknownSite, ...site }, urls, isHere: true };
   return prove(service, target, new AbortController().signal, Deadline.in(0));
 }
 
@@ -72,4 +72,18 @@ test('a UDP server counts only if it answers in its protocol', async (t) => {
   reply = [0x24, 2];
   t.equal(await askTimeServer(server, 60_000), true);
   t.equal(await askTftpServer(server, 'file', 200), false);
+});
+
+test('the web server has to provide the URLs that it provided before the move', async (t) => {
+  const statuses: Record<string, number> = { '/install/': 200, '/my%20repos/': 403 };
+  const server = createHttpServer(({ url = '' }, response) => response.writeHead(statuses[url] ?? 404).end());
+  const httpPort = await portOf(t, server);
+  const urls = await servedUrls(ip, {
+    port: httpPort,
+    addresses: [],
+    urls: [{ path: '/my repos/' }, { path: '/never/' }],
+  });
+  t.match(await askOnce('http', { httpPort }, urls), { result: 'passed' });
+  delete statuses['/my%20repos/'];
+  t.match(await askOnce('http', { httpPort }, urls), { result: 'failed', detail: 'HEAD /my%20repos/: status 404' });
 });

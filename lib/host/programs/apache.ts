@@ -1,0 +1,62 @@
+import { existsSync } from 'node:fs';
+import type { Deadline } from '../../ocf/deadline';
+import { runOk } from './run';
+
+/** A line of Apache's configuration. Its name is in lower case. */
+export interface Directive {
+  readonly name: string;
+  readonly words: readonly string[];
+}
+
+/** The directives outside any section, and those directly in each virtual host. */
+export interface ApacheConfiguration {
+  readonly files: readonly string[];
+  readonly main: readonly Directive[];
+  readonly virtualHosts: readonly {
+    readonly addresses: readonly string[];
+    readonly directives: readonly Directive[];
+  }[];
+}
+
+/** Debian, Red Hat and SUSE. */
+const moduleDirectories = ['/usr/lib/apache2/modules', '/usr/lib64/httpd/modules', '/usr/lib64/apache2'];
+
+/**
+ * Has Apache list its configuration, with includes, conditions and variables resolved. mod_info is loaded for this run only; no server is
+ * started. @throws Failure as runOk; Error if there is no listing.
+ */
+export async function apacheConfiguration(program: string, deadline: Deadline): Promise<ApacheConfiguration> {
+  const module = moduleDirectories.map((directory) => `${directory}/mod_info.so`).find(existsSync);
+  const args = ['-t', ...(module ? ['-C', `LoadModule info_module ${module}`] : []), '-D', 'DUMP_CONFIG'];
+  const configuration = parseApacheListing((await runOk(program, args, { deadline, timeoutMs: 15_000 })).stdout);
+  if (configuration.main.length === 0) throw new Error(`${program} cannot list its configuration without mod_info`);
+  return configuration;
+}
+
+export function parseApacheListing(text: string): ApacheConfiguration {
+  const main: Directive[] = [];
+  const virtualHosts: { addresses: string[]; directives: Directive[] }[] = [];
+  // For each open section, the list that takes its directives.
+  const open = [main];
+  for (const line of text.split('\n').map((one) => one.trim())) {
+    const [first = '', ...words] = wordsOf(line.startsWith('<') ? line.replace(/>$/, '') : line);
+    const name = first.toLowerCase();
+    if (name.startsWith('</')) {
+      open.pop();
+    } else if (name.startsWith('<')) {
+      const directives: Directive[] = [];
+      if (name === '<virtualhost') virtualHosts.push({ addresses: words, directives });
+      open.push(directives);
+    } else if (name !== '' && !name.startsWith('#')) {
+      open.at(-1)?.push({ name, words });
+    }
+  }
+  const files = [...text.matchAll(/^\s*# In file: (\/.*)$/gm)].map(([, file = '']) => file);
+  return { files, main, virtualHosts };
+}
+
+function wordsOf(line: string): string[] {
+  return [...line.matchAll(/"([^"]*)"|'([^']*)'|(\S+)/g)].map(
+    ([, double, single, bare]) => double ?? single ?? bare ?? '',
+  );
+}

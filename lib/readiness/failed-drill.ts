@@ -1,0 +1,37 @@
+import { remedy } from '../cluster/remedy';
+import { runTool, runToolOk } from '../pacemaker/access';
+import { type Cib, listedNodes, valuesOf } from '../pacemaker/cib';
+import { type Finding, warning } from '../site/finding';
+
+// A drill that has failed on a node is noted in a permanent attribute of that node, which outlasts a reboot and shows on both nodes.
+
+const attribute = 'xcatha-drill-failed';
+const longestNote = 200;
+
+/** The id of the reason that keeps such a node from being ready. */
+export const failedDrillId = 'standby-drill';
+
+/** @throws Failure as runToolOk. */
+export async function noteFailedDrill(node: string, why: string): Promise<void> {
+  // crmsh and pcs must be able to show and reload the value.
+  const text = `${new Date().toISOString().slice(0, 16)}Z: ${why}`.replace(/[^\w./:,()[\]-]+/g, ' ');
+  await runToolOk('crm_attribute', [...wordsFor(node), `--update=${text.slice(0, longestNote).trim()}`], {});
+}
+
+/** Never throws: `status` keeps showing a note that remains. */
+export async function clearFailedDrill(node: string): Promise<void> {
+  await runTool('crm_attribute', [...wordsFor(node), '--delete'], {}).catch(() => undefined);
+}
+
+export function failedDrillFinding(cib: Cib, node: string): Finding | undefined {
+  const entry = listedNodes(cib).find(({ attributes }) => attributes.uname === node);
+  const note = entry && valuesOf(entry, 'instance_attributes')[attribute];
+  if (!note) return undefined;
+  const clear = ['crm_attribute', ...wordsFor(node), '--delete'].join(' ');
+  const advice = remedy`repair that, then repeat the drill: ${{ command: 'xcatha-failover --drill' }}; or, without a drill: ${{ command: clear }}`;
+  return { ...warning(`the last drill failed on ${node} at ${note}`, advice), id: failedDrillId };
+}
+
+function wordsFor(node: string): string[] {
+  return ['--node', node, '--name', attribute];
+}

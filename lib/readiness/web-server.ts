@@ -1,0 +1,201 @@
+import { existsSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { namesIn } from '../host/files/local-file';
+import { isBelow, linkTarget } from '../host/files/paths';
+import { anyText, fields, line, listOf, matching, number, optional } from '../host/files/shape';
+import { readHosts } from '../host/names/hosts-file';
+import { addressesOfName } from '../host/names/name-service';
+import { familyOf, sameIp } from '../host/network/ip-address';
+import { type ApacheConfiguration, apacheConfiguration, type Directive } from '../host/programs/apache';
+import type { Deadline } from '../ocf/deadline';
+import { attempt } from '../ocf/failure';
+import type { Settings } from '../site/facts/settings';
+import { type Finding, listText, problem } from '../site/finding';
+import { isEnabled, type Row, readTable } from '../xcat/client';
+import { namedPlaces } from '../xcat/data-paths';
+
+// The web server's configuration stays on each host, and its server does not run on a passive node. So both nodes work out from Apache's
+// own listing where it would find the URLs that compute nodes are given. Equal configurations therefore never differ.
+
+/** What the active node's web server provides. */
+export interface WebNeeds {
+  readonly port: number;
+  /** The virtual addresses at which it listens. */
+  readonly addresses: readonly string[];
+  /** `place` is the file, directory or other server that provides the path; undefined if that is unknown. */
+  readonly urls: readonly { readonly path: string; readonly place?: string | undefined }[];
+}
+
+export const webShape = fields<WebNeeds>({
+  port: number,
+  addresses: listOf(line),
+  urls: listOf(fields({ path: matching(/^\/\P{Cc}*$/u), place: optional(anyText) })),
+});
+
+const mostUrls = 200;
+const mostLinks = 40;
+
+/** On the active node. `program` is Apache's control program. @throws Failure as readTable and apacheConfiguration. */
+export async function webNeeds(
+  program: string,
+  port: number,
+  settings: Settings,
+  deadline: Deadline,
+): Promise<WebNeeds> {
+  const configuration = await apacheConfiguration(program, deadline);
+  const server = new WebServer(configuration, port, settings);
+  const paths = [...(await givenPaths(port, settings, deadline)), ...server.pathsToSharedData()];
+  // One path stands for all that are served from the shared path of the same name, such as the images below /install.
+  const byMapping = new Map<string | undefined, WebNeeds['urls'][number]>();
+  for (const path of paths) {
+    const place = server.placeOf(path);
+    const key = place === resolve(path) && server.isShared(place) ? path.split('/')[1] : path;
+    if (!byMapping.has(key)) byMapping.set(key, { path, place });
+  }
+  const urls = [...byMapping.values()].slice(0, mostUrls);
+  // A passive node does not see the part of the configuration that moves with the management node.
+  if (configuration.files.some((file) => server.isShared(server.followLinks(file))))
+    return { port, addresses: [], urls: urls.map(({ path }) => ({ path })) };
+  return { port, addresses: server.virtual.filter((ip) => server.listensAt(ip)), urls };
+}
+
+/** What the web server of this passive node would not provide. */
+export function webFindings(
+  needs: WebNeeds,
+  configuration: ApacheConfiguration,
+  settings: Settings,
+  activeNode: string,
+): Finding[] {
+  const server = new WebServer(configuration, needs.port, settings);
+  const deaf = needs.addresses.filter((ip) => !server.listensAt(ip));
+  const lacking = needs.urls.flatMap(({ path, place }) => {
+    const own = server.placeOf(path);
+    const isServed = place === undefined || (server.isShared(place) ? own === place : own !== undefined);
+    return isServed ? [] : [`${path} from ${place}`];
+  });
+  const findings: Finding[] = [];
+  if (deaf.length > 0) {
+    const evidence = `the web server would not listen at ${listText(deaf)}, port ${needs.port}`;
+    findings.push(problem(evidence, `give its Listen directive no address: Listen ${needs.port}`));
+  }
+  if (lacking.length > 0) {
+    const named = lacking.length > 5 ? [...lacking.slice(0, 4), `${lacking.length - 4} more`] : lacking;
+    const advice = `add the Alias, link or directory that ${activeNode} has for it`;
+    findings.push(problem(`the web server would not serve ${listText(named)}`, advice));
+  }
+  return findings;
+}
+
+/** The paths of the URLs that xCAT's tables give to compute nodes. xCAT makes one by appending a directory to the server's address. */
+async function givenPaths(port: number, settings: Settings, deadline: Deadline): Promise<string[]> {
+  const tables: Record<string, readonly Row[]> = {
+    site: await readTable('site', deadline),
+    linuximage: await readTable('linuximage', deadline),
+  };
+  const directories = (await namedPlaces(async (table) => tables[table] ?? []))
+    .filter(({ kind, namedBy }) => kind === 'data' && /^(linuximage\.|site\.(install|tftp)dir)/.test(namedBy))
+    .map(({ path }) => `${path}/`);
+  const hosts = [settings, ...settings.extraVips].flatMap(({ ip, hostname }) => [ip, hostname?.split('.')[0]]);
+  const isOurs = (host: string) => /^[$!<]/.test(host) || hosts.includes(host) || hosts.includes(host.split('.')[0]);
+  const urls = (tables.linuximage ?? [])
+    .filter(isEnabled)
+    .flatMap((row) => [
+      ...Object.values(row)
+        .join(' ')
+        .matchAll(/http:\/\/([^\s/:]+)(?::(\d+))?(\/[^\s,?#"']*)/g),
+    ])
+    .flatMap(([, host = '', given = '80', path = '']) => (isOurs(host) && Number(given) === port ? [path] : []));
+  return [...directories, ...urls].filter((path) => !/\p{Cc}/u.test(path));
+}
+
+/** This host's web server, as it would answer at the virtual address. */
+class WebServer {
+  readonly virtual: readonly string[];
+  private readonly shared: readonly string[];
+  /** Those of the default virtual host, then those of the main server. */
+  private readonly directives: readonly Directive[];
+
+  constructor(
+    { main, virtualHosts }: ApacheConfiguration,
+    private readonly port: number,
+    { ip, extraVips, directory, attachments }: Settings,
+  ) {
+    this.virtual = [ip, ...extraVips.map((extra) => extra.ip)];
+    this.shared = [directory, ...attachments.map(({ path }) => path)];
+    const matching = virtualHosts.filter(({ addresses }) => addresses.some((one) => this.covers(one, ip)));
+    const host = matching.find(({ addresses }) => addresses.some((one) => one.startsWith(ip))) ?? matching[0];
+    this.directives = [...(host?.directives ?? []), ...main];
+  }
+
+  isShared(path: string): boolean {
+    return isBelow(path, this.shared);
+  }
+
+  listensAt(ip: string): boolean {
+    return this.named('listen').some(([address = '']) => this.covers(address.replace(/^\d+$/, '*:$&'), ip));
+  }
+
+  /** Where a URL's path leads: to another server, into a shared path, or to a local file that exists. */
+  placeOf(path: string): string | undefined {
+    const target = this.directives.map((one) => mapped(one, path)).find(Boolean) ?? join(this.documentRoot(), path);
+    if (!target.startsWith('/')) return target;
+    const place = this.followLinks(target);
+    return this.isShared(place) || existsSync(place) ? place : undefined;
+  }
+
+  /** The aliases, and the links in the document root, that lead into shared paths. Templates and postscripts may use any of them. */
+  pathsToSharedData(): string[] {
+    const aliases = this.named('alias').flatMap(([prefix = '', target]) =>
+      target && prefix.startsWith('/') ? [prefix] : [],
+    );
+    const root = this.documentRoot();
+    const names = this.isShared(this.followLinks(root)) ? [] : (attempt(() => namesIn(root)) ?? []);
+    const paths = [...aliases, ...names.map((name) => `/${name}`)].filter((path) => !/\p{Cc}/u.test(path));
+    return paths.filter((path) => this.isShared(this.placeOf(path) ?? ''));
+  }
+
+  /** Resolves symbolic links until the path enters a shared one, which only the active node has. */
+  followLinks(path: string, links = 0): string {
+    const names = resolve(path).split('/').slice(1);
+    for (const at of names.keys()) {
+      const part = join('/', ...names.slice(0, at + 1));
+      if (this.isShared(part) || links > mostLinks) break;
+      const target = attempt(() => linkTarget(part));
+      if (target) return this.followLinks(resolve(dirname(part), target, ...names.slice(at + 1)), links + 1);
+    }
+    return resolve(path);
+  }
+
+  private documentRoot(): string {
+    return this.named('documentroot')[0]?.[0] ?? '/var/www/html';
+  }
+
+  private named(name: string): (readonly string[])[] {
+    return this.directives.filter((one) => one.name === name).map(({ words }) => words);
+  }
+
+  /** Whether the HOST[:PORT] of a Listen or VirtualHost includes an address. A name that is not in /etc/hosts may be any. */
+  private covers(text: string, ip: string): boolean {
+    const [, host = '', port = '*'] = /^\[?(.*?)\]?(?::(\d+|\*))?$/.exec(text) ?? [];
+    if (port !== '*' && Number(port) !== this.port) return false;
+    if (['*', '_default_', '::'].includes(host)) return true;
+    if (host === '0.0.0.0') return familyOf(ip) === 4;
+    const addresses = familyOf(host) ? [host] : addressesOfName(readHosts(), host);
+    return addresses.length === 0 || addresses.some((address) => sameIp(address, ip));
+  }
+}
+
+/** What an Alias, Redirect or ProxyPass, or its variant with a pattern, makes of a path. Undefined if it does not apply. */
+function mapped({ name, words }: Directive, path: string): string | undefined {
+  const [, kind, isPattern] = /^(alias|scriptalias|redirect|proxypass)(match)?$/.exec(name) ?? [];
+  const [from, to] = kind === 'redirect' ? words.slice(-2) : words;
+  if (!kind || !from || !to || to === '!') return undefined;
+  // The target of a redirection is a URL, even if it is written as a path.
+  const mark = kind === 'redirect' && to.startsWith('/') ? 'the URL ' : '';
+  if (isPattern) {
+    const match = attempt(() => new RegExp(from).exec(path));
+    return match ? mark + to.replace(/\$(\d)/g, (_, at) => match[at] ?? '') : undefined;
+  }
+  const applies = path === from || path.startsWith(from.endsWith('/') ? from : `${from}/`);
+  return applies ? mark + to + path.slice(from.length) : undefined;
+}

@@ -1,0 +1,38 @@
+import { test } from 'tap';
+import { masquerades, parseIptablesRules, parseNftRules } from '../../../../lib/host/network/source-nat';
+
+const network = { ip: '10.88.0.100', prefix: 24 };
+
+test("only those of iptables' rules count that apply to the network", async (t) => {
+  const judged = (...rules: string[]) =>
+    masquerades(parseIptablesRules(`*nat\n${rules.join('\n')}\nCOMMIT\n`), network);
+  t.ok(judged('-A POSTROUTING -o eth1 -j MASQUERADE'));
+  t.ok(judged('-A POSTROUTING -s 10.0.0.0/8 -m comment --comment "the nodes" -j SNAT --to-source 192.0.2.1'));
+  t.ok(judged('-A POSTROUTING -j site', '-A site ! -d 10.88.0.0/24 -j MASQUERADE'));
+  t.notOk(judged('-A POSTROUTING -s 172.17.0.0/16 ! -o docker0 -j MASQUERADE'));
+  t.notOk(judged('-A POSTROUTING ! -s 10.88.0.0/16 -j MASQUERADE'));
+  t.notOk(judged('-A POSTROUTING -m mark --mark 0x2000/0x2000 -j MASQUERADE'));
+  t.notOk(judged('-A POSTROUTING -s 10.89.0.0/24 -j podman', '-A podman ! -d 224.0.0.0/4 -j MASQUERADE'));
+});
+
+test("the same for nft's rules", async (t) => {
+  const place = { family: 'inet', table: 'site' };
+  const rule = (chain: string, ...expr: unknown[]) => ({ rule: { ...place, chain, expr } });
+  const from = (right: unknown) => ({
+    match: { op: '==', left: { payload: { protocol: 'ip', field: 'saddr' } }, right },
+  });
+  const masquerade = { masquerade: null };
+  const judged = (...rules: object[]) => {
+    const set = { set: { ...place, name: 'nodes', elem: [{ range: ['10.88.0.10', '10.88.0.90'] }] } };
+    const nftables = [{ chain: { ...place, name: 'post', hook: 'postrouting' } }, set, ...rules];
+    return masquerades(parseNftRules(JSON.stringify({ nftables })), network);
+  };
+  const zones = {
+    vmap: { key: { meta: { key: 'oifname' } }, data: { set: [['eth1', { goto: { target: 'public' } }]] } },
+  };
+  t.ok(judged(rule('post', from('@nodes'), { snat: { addr: '192.0.2.1' } })));
+  t.ok(judged(rule('post', zones), rule('public', masquerade)));
+  t.notOk(judged(rule('public', masquerade)), 'no packet reaches that chain');
+  t.notOk(judged(rule('post', from({ prefix: { addr: '192.168.122.0', len: 24 } }), masquerade)));
+  t.notOk(judged(rule('post', { match: { op: '==', left: { meta: { key: 'mark' } }, right: 1 } }, masquerade)));
+});

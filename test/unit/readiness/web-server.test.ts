@@ -1,0 +1,52 @@
+import { symlinkSync } from 'node:fs';
+import { type Test, test } from 'tap';
+import { parseApacheListing } from '../../../lib/host/programs/apache';
+import { Deadline } from '../../../lib/ocf/deadline';
+
+const lib = '../../../lib';
+const settings = { ip: '10.88.0.100', extraVips: [], directory: '/shared', attachments: [{ path: '/install' }] };
+const xcat = 'Listen 80\n#  13:\nAliasMatch ^/install/(.*)$ "/install/$1"\n';
+
+/** What a passive node with one listing of Apache says against an active node with another, for an image with this pkgdir. */
+async function faults(t: Test, pkgdir: string, active: string, passive: string): Promise<string[]> {
+  const { webNeeds, webFindings } = t.mockRequire(`${lib}/readiness/web-server`, {
+    [`${lib}/host/programs/apache`]: { apacheConfiguration: async () => parseApacheListing(active) },
+    [`${lib}/xcat/client`]: {
+      isEnabled: () => true,
+      readTable: async (table: string) => (table === 'linuximage' ? [{ imagename: 'compute', pkgdir }] : []),
+    },
+  });
+  const needs = await webNeeds('apachectl', 80, settings, Deadline.in(1000));
+  return webFindings(needs, parseApacheListing(passive), settings, 'mn1').map(({ evidence }) => evidence);
+}
+
+test('an alias or link that only the active node has', async (t) => {
+  const local = t.testdir({ repos: { el9: {} }, www: {}, empty: {} });
+  const alias = `${xcat}Alias "/repos" ${local}/repos\n`;
+  for (const pkgdir of ['/install/el9,/repos/el9', 'http://10.88.0.100/repos/el9/']) {
+    t.same(await faults(t, pkgdir, alias, xcat), [
+      `the web server would not serve /repos/el9/ from ${local}/repos/el9`,
+    ]);
+    t.same(await faults(t, pkgdir, alias, alias), []);
+  }
+  t.same(await faults(t, 'http://mirror.test/repos/el9/', alias, xcat), [], 'nodes do not get it from this server');
+  t.match(await faults(t, '', `${xcat}Alias /x /install/x`, xcat), [/serve \/x from \/install\/x$/], 'shared data');
+  symlinkSync('/install/y', `${local}/www/y`);
+  const root = (name: string) => `${xcat}<VirtualHost *:80>\n  DocumentRoot ${local}/${name}\n</VirtualHost>\n`;
+  t.match(await faults(t, '', root('www'), root('empty')), [/serve \/y from \/install\/y$/]);
+  t.same(await faults(t, '', root('www'), root('www')), []);
+  const atOwn = `${xcat}<VirtualHost 10.88.0.2:80>\n  Alias /repos ${local}/repos\n</VirtualHost>\n`;
+  t.equal((await faults(t, '/repos/el9', alias, atOwn)).length, 1, "in a virtual host of the node's own address");
+});
+
+test('a configuration that moves with the management node is not compared', async (t) => {
+  t.same(await faults(t, '', `${xcat}# In file: /install/web.conf\nAlias /x /install/x\n`, xcat), []);
+});
+
+test('the web server has to listen at the virtual address', async (t) => {
+  const listening = (address: string) => faults(t, '/install/el9', xcat, xcat.replace('80', address));
+  for (const address of ['80', '*:80', '0.0.0.0:80', '[::]:80 http', '10.88.0.100:80'])
+    t.same(await listening(address), [], address);
+  for (const address of ['10.88.0.2:80', '8080', '[::1]:80'])
+    t.same(await listening(address), ['the web server would not listen at 10.88.0.100, port 80'], address);
+});
