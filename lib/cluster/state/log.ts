@@ -126,7 +126,7 @@ export function parseLog(text: string, names: ReadonlyMap<string, string>, now: 
   const found: Notice[] = [];
   const replay = new Replay(names);
   for (const line of text.split('\n')) {
-    const [, time = '', daemon, said] = /^(\S+ +\d+ [\d:.]+) \S+ pacemaker-(\w+) .*?\t?\w+: (.*)$/.exec(line) ?? [];
+    const [, time = '', daemon, said] = /^(\S+ +\d+ [\d:.]+) \S+ pacemaker-(\w+)[ [].*?\t?\w+: (.*)$/.exec(line) ?? [];
     if (said === undefined) continue;
     const at = parseLogTime(time, now);
     const exact = time.includes('.');

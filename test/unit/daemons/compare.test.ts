@@ -12,6 +12,8 @@ test("a run whose parts use all their time ends before its unit's timeout", asyn
   const exhaust = (deadline: Deadline) => deadline.sleep(Number.POSITIVE_INFINITY);
   let forComparison = 0;
   const { runCompareTimer } = t.mockRequire(`${lib}/daemons/compare`, {
+    // The module that the fake clock has patched, not a fresh copy.
+    [`${lib}/ocf/deadline`]: require(`${lib}/ocf/deadline`),
     'node:fs': { ...require('node:fs'), mkdirSync: () => {} },
     [`${lib}/xcat/records/local-set`]: { isSetUp: () => true },
     [`${lib}/xcat/attached`]: { attachedSet: () => undefined },
