@@ -20,6 +20,9 @@ import type { BackupIndex, FileArchive, TreeArchive } from './format';
 import { type BackupTarget, saveSiteFiles } from './site-files';
 
 // What goes into a backup, and how each part is saved while it is in use.
+//
+// A backup holds no lock that could delay xCAT for long or outlive it: SQLite's files and the DNS journals are saved again until none has
+// changed meanwhile.
 
 const lookMs = 60_000;
 const tableMs = 300_000;

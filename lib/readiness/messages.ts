@@ -20,6 +20,8 @@ import { deleteAttribute, nodeAttributes, noValue, readAttribute, setAttribute }
 import { type Finding, severities } from '../site/finding';
 
 // What the nodes send each other for the readiness test. Every run of the timer reads some of it, so this file loads little.
+//
+// The one public attribute changes only with the list of failed rules, and never during a move, because each change aborts the transition.
 
 /** A test has been missed, or has not finished, when a verdict is this old, in seconds. */
 export const staleSeconds = 450;

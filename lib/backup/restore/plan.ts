@@ -11,6 +11,9 @@ import { startGroup, stopGroup, unrestoredResources } from './group';
 import { localFiles } from './local-files';
 import { csvDump, isSameServer, serverDump } from './tables';
 
+// A server's dump is loaded into a copy of the node's own data directory, which fits the installed version. A registered pair keeps its
+// data set id and its cluster configuration.
+
 const isNewPair = ({ registered }: SetupContext) => !registered;
 const isFromDump = (context: SetupContext) => restoreOf(context).backup === undefined;
 

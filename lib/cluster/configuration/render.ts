@@ -16,6 +16,9 @@ import {
 } from './model';
 import { quoting, whyCrmAlters, whyUnstorable, xmlText } from './quoting';
 
+// The template engine is our own, because Handlebars would change or reject shell text that sites have in their copies, such as
+// `${X:-{{group}}}`.
+
 /** The template file of each format. */
 const templateFiles = { crm: 'group.crm', pcs: 'group.pcs', cib: 'group.xml' } as const;
 

@@ -48,6 +48,9 @@ import {
 } from './resource-file';
 import { drbdCloneId, drbdId, drbdObjects, unregisterDrbd } from './resources';
 
+// The nodes share nothing but the CIB at first, so the first node is the one that creates the property set xcatha-drbd, which only one can.
+// It formats while DRBD has no connection. Any other disk gets new meta-data, which DRBD can only synchronise to.
+
 /*
  * The first node formats its disk while DRBD has no connection, works on it, and releases it. The second node's blank disk becomes the
  * target of a full synchronisation, during which that node can already mount the data to join. From the registration on, only Pacemaker

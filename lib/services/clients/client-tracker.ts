@@ -18,6 +18,9 @@ import { noRequests, publishRequests, runningRequests } from '../xcatd/requests'
 
 // The program of xcatha-clients.service. A monitor would be too slow for this: in a boot storm, nearly every open connection is
 // younger than a monitor's interval.
+//
+// The stock portblock agent lists connections only in its monitor, which misses most downloads of a boot storm, and needs iptables rules
+// for each port.
 
 const connectionsEveryMs = 200;
 const requestsEveryMs = 1000;

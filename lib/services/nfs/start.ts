@@ -12,6 +12,11 @@ import { announceRestart, expectClients, presentClients, stopServer } from './se
 import { exportsBelongToRole, hasExportsMark, nfs, nfsRuns, reexport } from './service';
 
 // The NFS part of a start of xcat-services.
+//
+// The server keeps its client lists on the local disk. xcatha-clients copies them and the exports to the role state, and the next node
+// merges them into its own before it starts the server. The stock agents do not fit: nfsserver moves the host's one server and all of
+// /var/lib/nfs, which would end a passive node's own exports and hang statd with the storage, and nfsnotify serves only that layout.
+// exportfs needs a resource for each path and client while xCAT edits /etc/exports, and portblock needs fixed ports for mountd and lockd.
 
 /**
  * Installs the management node's exports, which decide whether the server is started. `known` is what an earlier start has left.

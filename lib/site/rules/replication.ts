@@ -10,6 +10,9 @@ import type { Replication } from '../facts/replication';
 import { type Finding, listText, mergeFindings, problem } from '../finding';
 
 // Whether a node's DRBD copy may serve. DRBD and Pacemaker enforce that; these rules only explain it, and never advise against them.
+//
+// The kernel's state is combined with the CIB, because a disconnected node still calls its own disk up to date. Nothing in xcatha lifts
+// DRBD's fencing.
 
 export const drbdGuide = 'docs/guide/drbd.md';
 
