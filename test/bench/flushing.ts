@@ -1,7 +1,7 @@
 import { flushHookFile } from '../../lib/services/xcatd/flush-hook';
 import { defineImage, image } from '../cluster/netboot';
 import type { Site } from '../cluster/site';
-import { defineComputeNodes } from './computenodes';
+import { defineComputeNodes } from './compute-nodes';
 import { markdownTable } from './markdown';
 import { isFailure, judge, judgementCells, judgementColumns, median } from './ratio';
 import type { Report } from './results';

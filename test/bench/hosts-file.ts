@@ -1,5 +1,5 @@
 import type { Site } from '../cluster/site';
-import { defineComputeNodes } from './computenodes';
+import { defineComputeNodes } from './compute-nodes';
 import { whereStarted } from './groups';
 import { computeNodes, hostsFileReport, type Report } from './results';
 import { takeOver } from './takeovers';

@@ -4,7 +4,7 @@ import type { Site } from '../cluster/site';
 import { ComputeNodes } from '../compute-node';
 import { type BootService, bootServices, type Probe } from '../compute-node/probe';
 import { waitUntil } from '../lab/processes';
-import { memoryMs } from './computenodes';
+import { memoryMs } from './compute-nodes';
 import { isDc, limit, prepareTakeover, switchGroups, whereStarted } from './groups';
 import type { Event, Side } from './results';
 import { keepConfiguration } from './stock';

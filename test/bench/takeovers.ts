@@ -1,7 +1,7 @@
 import type { Site } from '../cluster/site';
 import type { LabNode } from '../lab';
 import { readTuning, setToken, setTuning, tokenTimeouts } from './cluster-settings';
-import { defineComputeNodes } from './computenodes';
+import { defineComputeNodes } from './compute-nodes';
 import { groups, isDc, limit, prepareTakeover, switchGroups, whereStarted } from './groups';
 import { computeNodes, type Event, planSeries, type Series, type Side, type Takeover } from './results';
 import { keepConfiguration } from './stock';

@@ -5,7 +5,7 @@ import type { Site, SiteChoices } from '../cluster/site';
 import { Writer } from '../cluster/writer';
 import { waitUntil } from '../lab/processes';
 import { cleanUpTarget } from './bans';
-import { ClusterLog, failedStopsIn } from './clusterlog';
+import { ClusterLog, failedStopsIn } from './cluster-log';
 import { type Consequence, inflict, type Scene } from './fault';
 import { secondsToService, violations } from './judge';
 import { draw } from './kinds';

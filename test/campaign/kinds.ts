@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { xcatdTitles } from '../../lib/services/xcatd/service';
 import { isIdle } from '../bench/idle';
 import type { Site } from '../cluster/site';
-import { DeadStorage } from '../conformance/deadstorage';
+import { DeadStorage } from '../conformance/dead-storage';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { killAgent } from './agents';

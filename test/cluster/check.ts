@@ -1,5 +1,5 @@
 import type { Test } from 'tap';
-import { DeadStorage } from '../conformance/deadstorage';
+import { DeadStorage } from '../conformance/dead-storage';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { check, type Finding } from './findings';

@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { setTimeout as setFileTimeout, test } from 'tap';
 import { siteChoices } from '../campaign/campaign';
-import { DeadStorage } from '../conformance/deadstorage';
+import { DeadStorage } from '../conformance/dead-storage';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
-import { haveFencingRefused, seeConflicts, sufferRandomFaults } from './randomfaults';
+import { haveFencingRefused, seeConflicts, sufferRandomFaults } from './random-faults';
 import { Site } from './site';
 
 // The management node recovers unattended from transient faults, and a permanent one waits for the administrator.

@@ -8,7 +8,7 @@ import { wholePicture } from './picture';
 import { tellDegradation, tellReload, tellUpgrade } from './reload';
 import { Roles } from './roles';
 import { secretSightings } from './secrets';
-import { letServiceNodeIn, serviceNodeReads } from './servicenode';
+import { letServiceNodeIn, serviceNodeReads } from './service-node';
 import { members, Site, type SiteChoices, type Stories } from './site';
 import { Writer } from './writer';
 

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { setTimeout as setFileTimeout, type Test, test } from 'tap';
-import { DeadStorage } from '../conformance/deadstorage';
+import { DeadStorage } from '../conformance/dead-storage';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { check } from './findings';

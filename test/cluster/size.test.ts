@@ -1,5 +1,5 @@
 import { setTimeout as setFileTimeout, type Test, test } from 'tap';
-import { defineComputeNodes } from '../bench/computenodes';
+import { defineComputeNodes } from '../bench/compute-nodes';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { Roles } from './roles';

@@ -2,7 +2,7 @@ import { setTimeout as setFileTimeout, test } from 'tap';
 import { killAgent } from '../campaign/agents';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
-import { tellDualStack } from './dualstack';
+import { tellDualStack } from './dual-stack';
 import { check } from './findings';
 import { Site } from './site';
 

@@ -1,3 +1,3 @@
-import { testConfiguration } from './clusterconfiguration';
+import { testConfiguration } from './cluster-configuration';
 
 testConfiguration('debian12', { crmTakesOldRoles: true });

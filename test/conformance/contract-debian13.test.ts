@@ -1,6 +1,6 @@
 import { setTimeout as setFileTimeout, test } from 'tap';
-import { agentNode, setUpAnew, setupWords, sharedDirectory, succeeds } from './agentnode';
-import { metadata, testersOn } from './ocftester';
+import { agentNode, setUpAnew, setupWords, sharedDirectory, succeeds } from './agent-node';
+import { metadata, testersOn } from './ocf-tester';
 import { type Ground, subjectsOn, usualGround } from './subjects';
 
 // The contract on Debian 13: its ocf-tester, schemas and shells, and PostgreSQL. What is bad about parameters is the same anywhere.

@@ -1,8 +1,8 @@
 import { setTimeout as setFileTimeout, type Test, test } from 'tap';
 import type { Parameter } from '../../lib/ocf/parameters';
 import { wholePicture } from '../cluster/picture';
-import { type AgentNode, agentDirectory, agentNode, ends, runtimes, succeeds } from './agentnode';
-import { metadata, testersOn } from './ocftester';
+import { type AgentNode, agentDirectory, agentNode, ends, runtimes, succeeds } from './agent-node';
+import { metadata, testersOn } from './ocf-tester';
 import { type Subject, subjectsOn, usualGround } from './subjects';
 
 // What every agent owes the cluster whatever it manages: OCF RA API 1.1, ocf-tester, and the shells that read the meta-data.

@@ -1,5 +1,5 @@
 import { setTimeout as setFileTimeout } from 'tap';
-import { testServer } from './serverlife';
+import { testServer } from './server-life';
 
 setFileTimeout(1_500_000);
 

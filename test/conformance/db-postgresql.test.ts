@@ -1,7 +1,7 @@
 import { setTimeout as setFileTimeout, type Test } from 'tap';
 import { waitUntil } from '../lab/processes';
-import { type AgentNode, succeeds } from './agentnode';
-import { testServer } from './serverlife';
+import { type AgentNode, succeeds } from './agent-node';
+import { testServer } from './server-life';
 import type { ServerUnderTest } from './servers/stage';
 
 setFileTimeout(1_500_000);

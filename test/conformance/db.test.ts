@@ -1,6 +1,6 @@
 import { setTimeout as setFileTimeout, type Test, test } from 'tap';
-import { type AgentNode, agentNode, casesOf, ends, runtimes, succeeds } from './agentnode';
-import { DeadStorage } from './deadstorage';
+import { type AgentNode, agentNode, casesOf, ends, runtimes, succeeds } from './agent-node';
+import { DeadStorage } from './dead-storage';
 import { fault } from './faults';
 import { mountData, mounted } from './shareddata/stage';
 import { stuckProcesses } from './sickstorage';

@@ -3,7 +3,7 @@ import { basename, join } from 'node:path';
 import type { Test } from 'tap';
 import type { Fault } from '../faults/table';
 import { projectRoot } from '../lab/paths';
-import { ends, type Outcome } from './agentnode';
+import { ends, type Outcome } from './agent-node';
 
 const directory = join(projectRoot(), 'build/faults');
 let file: string | undefined;

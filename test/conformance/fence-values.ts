@@ -6,7 +6,7 @@ import { parseCib } from '../../lib/pacemaker/cib';
 import { deviceOf, readFencing } from '../../lib/pacemaker/fencing/topology';
 import type { Lab, LabNode } from '../lab';
 import { templates, usual } from '../unit/cluster/sources';
-import { freshCib, load, nodeTemplates, onFile, registrar } from './clusternode';
+import { freshCib, load, nodeTemplates, onFile, registrar } from './cluster-node';
 
 /** One load takes seconds, so each carries many values, as the parameters of one device. */
 const perLoad = 300;

@@ -1,5 +1,5 @@
 import { setTimeout as setFileTimeout, type Test, test } from 'tap';
-import { agentNode, casesOf, ends, runtimes } from './agentnode';
+import { agentNode, casesOf, ends, runtimes } from './agent-node';
 import {
   allOrNone,
   bindLeavesDisk,

@@ -2,7 +2,7 @@ import { setTimeout as setFileTimeout, type Test, test } from 'tap';
 import { namesPicture, treePicture } from '../cluster/picture';
 import type { FaultAction } from '../faults/table';
 import { waitUntil } from '../lab/processes';
-import { type AgentName, type AgentNode, agentNode, type Outcome, type Parameters } from './agentnode';
+import { type AgentName, type AgentNode, agentNode, type Outcome, type Parameters } from './agent-node';
 import { fault } from './faults';
 import { mounted } from './shareddata/stage';
 import { stuckProcesses } from './sickstorage';

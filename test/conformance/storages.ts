@@ -1,6 +1,6 @@
 import type { FaultAction } from '../faults/table';
 import type { LabNode } from '../lab';
-import { type AgentName, sharedDirectory } from './agentnode';
+import { type AgentName, sharedDirectory } from './agent-node';
 import { mountData, mounted } from './shareddata/stage';
 import { type Health, SickStorage } from './sickstorage';
 

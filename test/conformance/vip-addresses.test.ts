@@ -1,6 +1,6 @@
 import { setTimeout as setFileTimeout, type Test } from 'tap';
-import { type AgentNode, ends, type Parameters, succeeds } from './agentnode';
-import { ip, ip6, placesOf, vip, vip6, vipTests } from './vipnode';
+import { type AgentNode, ends, type Parameters, succeeds } from './agent-node';
+import { ip, ip6, placesOf, vip, vip6, vipTests } from './vip-node';
 
 // Where the address goes, and where it is already. This kernel has no VLAN, bond or dummy interfaces: macvlan and bridge bear
 // their names here; what the agent sees of them (a name, a link that follows another one's) is the same.

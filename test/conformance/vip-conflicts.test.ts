@@ -1,8 +1,8 @@
 import { setTimeout as setFileTimeout, type Test } from 'tap';
 import { waitFor } from '../lab/processes';
-import { type AgentNode, ends, type Outcome, type Parameters, succeeds } from './agentnode';
-import { addPackages } from './extrapackages';
-import { ip, ip6, placesOf, vip, vip6, vipTests, withOtherHost } from './vipnode';
+import { type AgentNode, ends, type Outcome, type Parameters, succeeds } from './agent-node';
+import { addPackages } from './extra-packages';
+import { ip, ip6, placesOf, vip, vip6, vipTests, withOtherHost } from './vip-node';
 
 // Another host has the address (RA #913).
 setFileTimeout(1_800_000);

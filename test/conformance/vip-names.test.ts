@@ -1,8 +1,8 @@
 import { setTimeout as setFileTimeout, type Test } from 'tap';
 import { waitUntil } from '../lab/processes';
-import { type AgentNode, ends, succeeds } from './agentnode';
-import { addPackages } from './extrapackages';
-import { ip, nameFiles, placesOf, vip, vipTests } from './vipnode';
+import { type AgentNode, ends, succeeds } from './agent-node';
+import { addPackages } from './extra-packages';
+import { ip, nameFiles, placesOf, vip, vipTests } from './vip-node';
 
 // The files and programs by which a node resolves names, as sites have them.
 setFileTimeout(1_800_000);

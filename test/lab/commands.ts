@@ -3,7 +3,7 @@ import { run } from './host';
 import { Lab } from './lab';
 import type { LabNode } from './node';
 import type { LabOptions } from './plan';
-import { sharedDisks } from './shareddisks';
+import { sharedDisks } from './shared-disks';
 
 /** What the command line does, one function a command; the result is the exit code. */
 export interface LabCommands {

@@ -53,6 +53,6 @@ export { type NfsCall, type NfsStandIn, standInForNfs } from './nfs-stand-in';
 export type { LabNode } from './node';
 export type { KernelOptions, LabOptions } from './plan';
 export type { ProfileName } from './profiles';
-export { sharedDisks } from './shareddisks';
+export { sharedDisks } from './shared-disks';
 export { builtTrees } from './trees';
 export { databasePassword, moveToDatabaseServer, type ServerEngine } from './xcat-database';

@@ -1,5 +1,5 @@
 import { setTimeout as setFileTimeout, test } from 'tap';
-import { agentNode } from '../conformance/agentnode';
+import { agentNode } from '../conformance/agent-node';
 import { sweptDatabase } from './databases';
 import { resultLine, summary } from './report';
 import { sweepAll } from './run';

@@ -1,4 +1,4 @@
-import type { AgentNode } from '../conformance/agentnode';
+import type { AgentNode } from '../conformance/agent-node';
 import type { ServerEngine } from '../lab';
 
 /** A database engine under the sweep. */

@@ -1,13 +1,13 @@
 import { setTimeout as setFileTimeout } from 'tap';
 import { Site } from '../cluster/site';
-import { agentNode, runtimes } from '../conformance/agentnode';
+import { agentNode, runtimes } from '../conformance/agent-node';
 import { databaseNames, sweptDatabase } from './databases';
 import { FirstNode, type Ground } from './ground';
 import { isClean, resultLine, summary } from './report';
 import { RestoringNode } from './restoring-node';
 import { sweepAll } from './run';
-import { SecondNode, staysOnFirst } from './secondnode';
-import { type Aftermath, aftermaths, restoreAftermaths, SetupSweep } from './setupsweep';
+import { SecondNode, staysOnFirst } from './second-node';
+import { type Aftermath, aftermaths, restoreAftermaths, SetupSweep } from './setup-sweep';
 import { type Extent, modes, whole } from './strikes';
 import type { Subject } from './subjects';
 import type { Result } from './sweep';

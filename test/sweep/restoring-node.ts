@@ -2,7 +2,7 @@ import { backups, tablesOf } from '../cluster/restore';
 import type { Site } from '../cluster/site';
 import { waitUntil } from '../lab/processes';
 import { limit } from './ground';
-import { SecondNode } from './secondnode';
+import { SecondNode } from './second-node';
 
 /** The second node of a pair that is set up, whose group is stopped and whose storage is empty. It restores a backup. */
 export class RestoringNode extends SecondNode {

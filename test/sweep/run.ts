@@ -1,4 +1,4 @@
-import type { AgentNode, Runtime } from '../conformance/agentnode';
+import type { AgentNode, Runtime } from '../conformance/agent-node';
 import type { SweptDatabase } from './databases';
 import type { Extent, Mode } from './strikes';
 import { type Subject, subjectsOn } from './subjects';

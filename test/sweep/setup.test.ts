@@ -3,8 +3,8 @@ import { Site } from '../cluster/site';
 import { FirstNode, type Ground } from './ground';
 import { resultLine, summary } from './report';
 import { RestoringNode } from './restoring-node';
-import { SecondNode, staysOnFirst } from './secondnode';
-import { type Aftermath, SetupSweep } from './setupsweep';
+import { SecondNode, staysOnFirst } from './second-node';
+import { type Aftermath, SetupSweep } from './setup-sweep';
 import type { Extent } from './strikes';
 import type { Result } from './sweep';
 

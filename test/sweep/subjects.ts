@@ -3,7 +3,7 @@ import { definition as services } from '../../agents/xcat-services';
 import { definition as sharedData } from '../../agents/xcat-shareddata';
 import { definition as vip } from '../../agents/xcat-vip';
 import type { AgentDefinition } from '../../lib/ocf/agent';
-import { type AgentName, type Parameters, sharedDirectory } from '../conformance/agentnode';
+import { type AgentName, type Parameters, sharedDirectory } from '../conformance/agent-node';
 import type { SweptDatabase } from './databases';
 
 export type SweptAction = 'start' | 'stop';

@@ -1,7 +1,7 @@
-import type { AgentNode, Outcome, Parameters } from '../conformance/agentnode';
+import type { AgentNode, Outcome, Parameters } from '../conformance/agent-node';
 import { waitUntil } from '../lab/processes';
 import { rowsOf, type SweptDatabase } from './databases';
-import { differences, type NodePicture, nodePicture, settledPicture } from './nodepicture';
+import { differences, type NodePicture, nodePicture, settledPicture } from './node-picture';
 import { type Extent, type Mode, pointName, type Strike, strikeName, strikesAt } from './strikes';
 import type { Subject, SweptAction } from './subjects';
 import { recordPoints, type Struck, type Swept, strike } from './tracer';

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Outcome } from '../conformance/agentnode';
+import type { Outcome } from '../conformance/agent-node';
 import type { LabNode } from '../lab';
 import { projectRoot } from '../lab/paths';
-import { failingCommand } from './failingcommand';
+import { failingCommand } from './failing-command';
 import { type Point, pointsOf, tracedCalls } from './points';
 import type { Strike } from './strikes';
 import { parseTrace } from './trace';

@@ -1,4 +1,4 @@
-import type { AgentNode, Outcome } from '../conformance/agentnode';
+import type { AgentNode, Outcome } from '../conformance/agent-node';
 import type { Subject, SweptAction } from './subjects';
 
 /** What is wrong with the answer of an action in which something failed: it has to say so, and not to claim what is not. */

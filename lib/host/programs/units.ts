@@ -138,7 +138,7 @@ export async function killUnit(unit: string, deadline: Deadline): Promise<void> 
 }
 
 /**
- * A unit that the cluster owns is ordered to stop after Pacemaker (ownedunits.ts). At shutdown an ordinary stop would wait for Pacemaker,
+ * A unit that the cluster owns is ordered to stop after Pacemaker (owned-units.ts). At shutdown an ordinary stop would wait for Pacemaker,
  * which waits for it; with the drop-in of an earlier release also when only Pacemaker is being stopped.
  */
 function jobMode(deadline: Deadline): Promise<string[]> {

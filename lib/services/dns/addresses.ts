@@ -17,7 +17,7 @@ import { listenLists } from './named';
 import { blocksIn, readNamedConf } from './named-conf';
 
 // named sends from the host's own address, but secondaries, primaries and forwarders know the management node by a virtual one. xCAT has no
-// setting for that, and makedns -n discards every edit. So systemd runs this correction whenever named starts (see services/named.ts).
+// setting for that, and makedns -n discards every edit. So systemd runs this correction whenever named starts (see named.ts).
 //
 // The source address is set in named's configuration, because a route's `src` would also bind the host's own connections to a virtual
 // address, and NAT needs connection tracking.

@@ -1,6 +1,6 @@
 import type { Test } from 'tap';
 import { waitUntil } from '../../lab/processes';
-import { type AgentNode, succeeds } from '../agentnode';
+import { type AgentNode, succeeds } from '../agent-node';
 import { fault } from '../faults';
 import { call, faulty, monitor, type ServerCases, type ServerUnderTest, vip } from './stage';
 

@@ -1,6 +1,6 @@
 import type { Test } from 'tap';
 import { waitUntil } from '../../lab/processes';
-import { type AgentNode, ends, sharedDirectory, succeeds } from '../agentnode';
+import { type AgentNode, ends, sharedDirectory, succeeds } from '../agent-node';
 import { fault } from '../faults';
 import { mounted } from '../shareddata/stage';
 import { SickStorage, stuckProcesses } from '../sickstorage';

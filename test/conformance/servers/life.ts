@@ -1,6 +1,6 @@
 import type { Test } from 'tap';
 import { waitUntil } from '../../lab/processes';
-import { type AgentNode, ends, succeeds } from '../agentnode';
+import { type AgentNode, ends, succeeds } from '../agent-node';
 import { fault } from '../faults';
 import { attach, call, faulty, isGone, mainPid, monitor, type ServerCases, type ServerUnderTest, vip } from './stage';
 

@@ -1,5 +1,5 @@
 import type { Test } from 'tap';
-import { type AgentNode, ends, type Outcome, succeeds } from '../agentnode';
+import { type AgentNode, ends, type Outcome, succeeds } from '../agent-node';
 import { mountData, mounted } from '../shareddata/stage';
 
 /** What the cases need to know of a database server on Debian. */

@@ -1,7 +1,7 @@
 import type { Test } from 'tap';
 import type { LabNode } from '../../lab';
 import { waitUntil } from '../../lab/processes';
-import { type AgentNode, succeeds } from '../agentnode';
+import { type AgentNode, succeeds } from '../agent-node';
 import { act, agent, type Cases, running, xcat } from './stage';
 
 export const bootFiles: Cases = {

@@ -1,7 +1,7 @@
 import type { Test } from 'tap';
 import { keysPicture } from '../../cluster/picture';
 import { waitUntil } from '../../lab/processes';
-import { type AgentNode, sharedDirectory, succeeds } from '../agentnode';
+import { type AgentNode, sharedDirectory, succeeds } from '../agent-node';
 import { fault } from '../faults';
 import { act, type Cases, never, startBelow, xcat } from './stage';
 

@@ -1,6 +1,6 @@
 import type { Test } from 'tap';
 import type { LabNode } from '../../lab';
-import { type AgentNode, ends, succeeds } from '../agentnode';
+import { type AgentNode, ends, succeeds } from '../agent-node';
 import { act, agent, type Cases, clock, logSince, monitorUntil, never, running, xcat } from './stage';
 import { goconserver } from './standins';
 

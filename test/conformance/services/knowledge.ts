@@ -1,5 +1,5 @@
 import type { Test } from 'tap';
-import { type AgentNode, ends, sharedDirectory, succeeds } from '../agentnode';
+import { type AgentNode, ends, sharedDirectory, succeeds } from '../agent-node';
 import { act, agent, type Cases, clock, logSince, startBelow, stopBelow, xcat } from './stage';
 
 /** What DNS, DHCP and consoles know lies with the data. One host plays both here. */

@@ -1,6 +1,6 @@
 import type { Test } from 'tap';
 import { waitUntil } from '../../lab/processes';
-import { type AgentNode, ends, succeeds } from '../agentnode';
+import { type AgentNode, ends, succeeds } from '../agent-node';
 import { fault } from '../faults';
 import { act, agent, below, type Cases, monitorUntil, never, running, startBelow, units } from './stage';
 

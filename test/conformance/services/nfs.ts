@@ -1,6 +1,6 @@
 import type { Test } from 'tap';
 import { waitUntil } from '../../lab/processes';
-import { type AgentNode, ends, sharedDirectory, succeeds } from '../agentnode';
+import { type AgentNode, ends, sharedDirectory, succeeds } from '../agent-node';
 import { act, agent, type Cases, monitorUntil, never } from './stage';
 import { nfsLog, nfsServer } from './standins';
 

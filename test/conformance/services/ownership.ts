@@ -1,5 +1,5 @@
 import type { Test } from 'tap';
-import { type AgentNode, ends, succeeds } from '../agentnode';
+import { type AgentNode, ends, succeeds } from '../agent-node';
 import { fault } from '../faults';
 import { act, agent, type Cases, never, running, startBelow, stopBelow, xcat } from './stage';
 

@@ -13,7 +13,7 @@ import {
   runtimes,
   sharedDirectory,
   succeeds,
-} from '../agentnode';
+} from '../agent-node';
 
 export const agent = 'xcat-services';
 /** The units that the cluster owns, in the catalogue's order. The lab's own chrony runs on every node. */

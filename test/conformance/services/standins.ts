@@ -1,5 +1,5 @@
 import type { LabNode } from '../../lab';
-import { sharedDirectory } from '../agentnode';
+import { sharedDirectory } from '../agent-node';
 
 /** A program that this machine cannot run (it is not packaged, or the kernel has no part in it), played by a small script. */
 export interface StandIn {

@@ -2,7 +2,7 @@ import { cpSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Test } from 'tap';
 import { waitUntil } from '../../lab/processes';
-import { type AgentNode, ends, type Parameters, succeeds } from '../agentnode';
+import { type AgentNode, ends, type Parameters, succeeds } from '../agent-node';
 import { fault } from '../faults';
 import { act, agent, type Cases, monitorUntil, never, running, xcat } from './stage';
 

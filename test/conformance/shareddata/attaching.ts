@@ -1,7 +1,7 @@
 import type { Test } from 'tap';
 import type { LabNode } from '../../lab';
 import { waitFor } from '../../lab/processes';
-import { ends, type Parameters, succeeds } from '../agentnode';
+import { ends, type Parameters, succeeds } from '../agent-node';
 import {
   agent,
   data,

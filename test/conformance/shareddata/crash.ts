@@ -1,5 +1,5 @@
 import type { Test } from 'tap';
-import { ends, succeeds } from '../agentnode';
+import { ends, succeeds } from '../agent-node';
 import { agent, data, mountData, mounted, type Scene, ways } from './stage';
 
 // The node, or the agent, dies in the middle.

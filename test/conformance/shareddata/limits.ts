@@ -1,6 +1,6 @@
 import type { Test } from 'tap';
 import type { LabNode } from '../../lab';
-import { sharedDirectory, succeeds } from '../agentnode';
+import { sharedDirectory, succeeds } from '../agent-node';
 import { agent, data, mounted, type Scene, ways } from './stage';
 
 // Mounts below the data, and a disk without room.

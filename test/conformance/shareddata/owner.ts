@@ -1,5 +1,5 @@
 import type { Test } from 'tap';
-import { ends, succeeds } from '../agentnode';
+import { ends, succeeds } from '../agent-node';
 import { agent, data, owner, type Scene, sign } from './stage';
 
 // The owner record: who holds the data, and who may take it.

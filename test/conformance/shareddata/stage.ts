@@ -1,6 +1,6 @@
 import { treePicture } from '../../cluster/picture';
 import type { LabNode } from '../../lab';
-import { type AgentNode, type Parameters, type Runtime, sharedDirectory } from '../agentnode';
+import { type AgentNode, type Parameters, type Runtime, sharedDirectory } from '../agent-node';
 
 export const agent = 'xcat-shareddata';
 export const paths = ['/install', '/etc/xcat', '/root/.xcat', '/tftpboot'];

@@ -1,6 +1,6 @@
 import type { Test } from 'tap';
-import { ends, sharedDirectory, succeeds } from '../agentnode';
-import { DeadStorage } from '../deadstorage';
+import { ends, sharedDirectory, succeeds } from '../agent-node';
+import { DeadStorage } from '../dead-storage';
 import { stuckProcesses } from '../sickstorage';
 import { agent, data, mountData, mounted, paths, type Scene, ways } from './stage';
 

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { failedStopsIn } from '../../campaign/clusterlog';
+import { failedStopsIn } from '../../campaign/cluster-log';
 import { type Course, secondsToService, violations } from '../../campaign/judge';
 import type { Sight } from '../../cluster/observer';
 import { lostWrites } from '../../cluster/writer';

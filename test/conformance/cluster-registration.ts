@@ -5,7 +5,7 @@ import { render } from '../../lib/cluster/configuration/render';
 import type { Lab, LabNode } from '../lab';
 import { recorded } from '../unit/check/samples';
 import { templates, usual } from '../unit/cluster/sources';
-import { difference, freshCib, load, nodeTemplates, oldDrbd, onFile, registrar, type Shells } from './clusternode';
+import { difference, freshCib, load, nodeTemplates, oldDrbd, onFile, registrar, type Shells } from './cluster-node';
 
 const request: RegistrationRequest = { options: usual, templates: nodeTemplates };
 const tuning = ['load-threshold', 'stonith-max-attempts', 'transition-delay'].map(

@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import type { Test } from 'tap';
 import type { LabNode } from '../lab';
-import { type AgentNode, agentDirectory, succeeds } from './agentnode';
+import { type AgentNode, agentDirectory, succeeds } from './agent-node';
 import { type Ground, type Subject, subjectsOn } from './subjects';
 
 const limits = { timeoutMs: 600_000 };

@@ -1,5 +1,5 @@
 import type { Site } from '../cluster/site';
-import type { Outcome } from '../conformance/agentnode';
+import type { Outcome } from '../conformance/agent-node';
 import { type Ground, limit } from './ground';
 import type { Point } from './points';
 import { type Extent, type Mode, type Strike, strikeName, strikesAt } from './strikes';

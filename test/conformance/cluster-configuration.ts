@@ -1,8 +1,8 @@
 import { setTimeout as setFileTimeout, test } from 'tap';
 import type { ProfileName } from '../lab';
-import { testFormats } from './clusterformats';
-import { clusterLab, type Shells } from './clusternode';
-import { testRegistration } from './clusterregistration';
+import { testFormats } from './cluster-formats';
+import { clusterLab, type Shells } from './cluster-node';
+import { testRegistration } from './cluster-registration';
 import { testFenceValues } from './fence-values';
 
 /** All that is written into the cluster, with the shells of a distribution. */

@@ -1,7 +1,7 @@
 import { type Test, test } from 'tap';
 import { namesPicture } from '../cluster/picture';
 import { waitUntil } from '../lab/processes';
-import { type AgentNode, agentNode, casesOf, runtimes } from './agentnode';
+import { type AgentNode, agentNode, casesOf, runtimes } from './agent-node';
 
 /** The virtual addresses that these tests use, and xcat-vip's usual parameters for them. */
 export const ip = '10.88.0.100';

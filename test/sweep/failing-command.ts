@@ -1,4 +1,4 @@
-import type { Outcome } from '../conformance/agentnode';
+import type { Outcome } from '../conformance/agent-node';
 import type { LabNode } from '../lab';
 import type { Point } from './points';
 

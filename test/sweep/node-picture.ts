@@ -1,4 +1,4 @@
-import { type AgentNode, sharedDirectory } from '../conformance/agentnode';
+import { type AgentNode, sharedDirectory } from '../conformance/agent-node';
 import { waitUntil } from '../lab/processes';
 import type { SweptDatabase } from './databases';
 

@@ -4,7 +4,7 @@ import { formats, render } from '../../lib/cluster/configuration/render';
 import { drbdClone } from '../../lib/features/drbd/resources';
 import type { Lab, LabNode } from '../lab';
 import { fullModel, templates, usual } from '../unit/cluster/sources';
-import { difference, freshCib, load, newDrbd, oldDrbd, onFile, registrar, type Shells, verify } from './clusternode';
+import { difference, freshCib, load, newDrbd, oldDrbd, onFile, registrar, type Shells, verify } from './cluster-node';
 
 /** The nodes have no DRBD, and the shells need only the agent's meta-data. */
 const drbdAgent = `#!/bin/sh

@@ -1,6 +1,6 @@
 import { test } from 'tap';
-import { agentNode, type Runtime, sharedDirectory, succeeds } from './agentnode';
-import { testersOn } from './ocftester';
+import { agentNode, type Runtime, sharedDirectory, succeeds } from './agent-node';
+import { testersOn } from './ocf-tester';
 import { access } from './servers/access';
 import { data } from './servers/data';
 import { life } from './servers/life';
