@@ -118,6 +118,10 @@ const blocked: [Edit, RegExp][] = [
   ],
   [result('xcat-services', 'monitor_0', 5), /the last probe there found xcat-services "not installed"/],
   [
+    all(result('fence-mn1', 'monitor_0', 5), result('xcat-vip', 'monitor_0', 5)),
+    /the last probe there found xcat-vip and fence-mn1 "not installed"/,
+  ],
+  [
     (cib) => settled(all(result('fence-mn1', 'start_0', 1), failCount('fence-mn1', 'INFINITY', 'x_0'))(cib)),
     /^mn1 cannot be fenced: fence-mn1 has failed/,
   ],

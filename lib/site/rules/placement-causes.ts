@@ -53,8 +53,8 @@ function failures({ cib, situation }: Cluster, node: string): Suspect[] {
     ...history.filter(({ attributes }) => withoutInstance(attributes.id ?? '') === id),
     ...attributesOfNode(cib, node).filter(({ attributes }) => attributes.name?.split(/[#:]/)[0] === `fail-count-${id}`),
   ];
-  const all = primitives(cib).map(({ attributes: { id = '' } }) => id);
-  const probed = bannedByProbe(cib, node, all);
+  const essentialFirst = new Set([...essentialIds(cib), ...primitives(cib).map(({ attributes: { id = '' } }) => id)]);
+  const probed = bannedByProbe(cib, node, [...essentialFirst]);
   const suspect = (ids: readonly string[], finding: Finding | undefined): Suspect[] =>
     finding ? [{ elements: ids.flatMap(recordsOf), finding: { ...finding, id: 'cluster-nodes' } }] : [];
   return [
