@@ -159,7 +159,7 @@ const controller = /^(pacemaker-controld|crmd)$/;
 const relay = /^(pacemaker-fenced|stonith-ng|)$/;
 /** The scheduler's reasons for fencing a node that has left, and one that has not appeared since the cluster started. */
 const lostReason = /^peer is no longer part of the cluster/;
-const unseenReason = /^peer has not been seen/;
+const unseenReason = 'peer has not been seen by the cluster';
 
 /** Returns the previous active node, why it was fenced, and the events before the takeover. */
 function explainFencing(
@@ -174,7 +174,7 @@ function explainFencing(
   const noticeOf = (what: Notice['what']) =>
     notices.findLast((one) => one.what === what && one.subject === target && isShortlyBefore(one.at, at));
   const failure = failureBehind(target, at, history);
-  const reason = noticeOf('unclean')?.details?.[0];
+  const reason = wasUnseen(target, at, notices) ? unseenReason : noticeOf('unclean')?.details?.[0];
   // Every fenced node is logged as lost, so that is the cause only if nothing else is on record, and the node did not ask itself.
   const hasLeft = reason === undefined ? !relay.test(client) : lostReason.test(reason);
   const lost = hasLeft ? noticeOf('lost') : undefined;
@@ -182,10 +182,19 @@ function explainFencing(
   const why = controller.test(client) || relay.test(client) ? ownReason : `${client} asked for it`;
   const beginning = failure ? [failed(failure)] : lost ? [{ event: 'lost', at: lost.at, exact: lost.exact }] : [];
   return [
-    unseenReason.test(reason ?? '') ? undefined : target,
+    reason === unseenReason ? undefined : target,
     `${target} was fenced (${action}${by === '' ? '' : ` by ${by}`}, ${localTimeOf(event.at)}): ${why}`,
     [...beginning, { event: 'fenced', at, exact: logged?.exact ?? false }],
   ];
+}
+
+/** Whether a node had not joined between the start of Pacemaker here and time `at`. The scheduler does not always log that reason. */
+function wasUnseen(node: string, at: number, notices: readonly Notice[]): boolean {
+  const before = notices.filter((one) => one.at < at);
+  const began = before.findLast(({ what }) => what === 'began');
+  // The controller logs the first members just before it logs its start.
+  const since = (began?.at ?? 0) - causeSeconds;
+  return began !== undefined && !before.some((one) => one.what === 'joined' && one.subject === node && one.at >= since);
 }
 
 /** The failure for which a node was fenced at time `at`: a stop of any resource there, or a start that asked for the fencing. */

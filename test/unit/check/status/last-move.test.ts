@@ -358,6 +358,16 @@ test("the scheduler's reason for a fencing goes before the loss of the node", as
   t.equal(told('peer has not been seen by the cluster')?.from, undefined, 'it may not have been the active node');
 });
 
+test('a node that is fenced because it has not joined was not lost', async (t) => {
+  const notice = (what: 'began' | 'joined' | 'lost', subject: string, ago: number) =>
+    ({ what, subject, at: at - ago, exact: true }) as const;
+  const told = (...notices: ReturnType<typeof notice>[]) =>
+    lastMove([operated('mn1', 'start', at)], [{ ...fenced, client: 'pacemaker-controld' }], 'mn1', notices);
+  const [began, lost] = [notice('began', '', 200), notice('lost', 'mn2', 20)];
+  t.match(told(notice('joined', 'mn2', 5000), began, lost), { from: undefined, why: /: peer has not been seen/ });
+  t.match(told(notice('joined', 'mn2', 201), began, lost), { from: 'mn2', why: /: the cluster had lost it$/ });
+});
+
 test('the fencing of a passive node is not the cause of a start', async (t) => {
   const start = operated('mn1', 'start', at);
   const joined = { what: 'began', subject: '', at: at + 100, exact: true } as const;
