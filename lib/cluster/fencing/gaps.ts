@@ -35,8 +35,7 @@ export function fencingGap(fencing: Fencing, node: string, corosync: string): Fe
   const used = devices.filter(({ id }) => working.includes(id));
   const has = (kind: DeviceKind): boolean => used.some((device) => device.kind === kind);
 
-  if (devices.every(({ kind }) => kind === 'arbiter'))
-    return { evidence: `no device fences ${node}`, remedy: addDevice };
+  if (devices.every(({ kind }) => kind === 'arbiter')) return withoutDevice(fencing, node);
   const unsafe = falseSuccess(fencing, node, used);
   if (unsafe) return unsafe;
   const hasThirdVote =
@@ -54,6 +53,14 @@ export function fencingGap(fencing: Fencing, node: string, corosync: string): Fe
   }
   const evidence = `${node} has no fencing device but kdump, which succeeds only after a kernel panic`;
   return { evidence, remedy: levels.length > 0 ? remedy`${addDevice}, and give it a fencing level` : addDevice };
+}
+
+/** The gap of a node that no usable device fences. A device that is only disabled needs no replacement. */
+function withoutDevice(fencing: Fencing, node: string): FencingGap {
+  const { id } = fencing.devices.find((one) => one.kind !== 'arbiter' && !one.isEnabled && mayFence(one, node)) ?? {};
+  return id === undefined
+    ? { evidence: `no device fences ${node}`, remedy: addDevice }
+    : { evidence: `${node} cannot be fenced: ${id} is disabled`, remedy: { enableDevice: id } };
 }
 
 /** Detects a configuration in which a device would report success without having fenced the node. */

@@ -58,6 +58,8 @@ test('a level is no use if one of its devices cannot be used against the node', 
   const stopped = device('fence-xcatha', 'fence_xcatha', {}, { 'target-role': 'Stopped' });
   t.match(await gap([stopped, ...ownDevices], 'fence-xcatha,fence-mn2'), 'fence-xcatha in level 1 is disabled');
   t.match(await gap([arbiter, ...ownDevices], 'fence-xcatha,fence-mn1'), 'fence-mn1 in level 1 does not list mn2');
+  const disabled = device('fence-mn2', 'fence_ipmilan', { pcmk_host_list: 'mn2' }, { 'target-role': 'Stopped' });
+  t.equal(await gap([arbiter, disabled], 'fence-xcatha,fence-mn2'), 'mn2 cannot be fenced: fence-mn2 is disabled');
   const ban = '<rsc_location id="ban" rsc="fence-xcatha" node="mn1" score="-INFINITY"/>';
   t.match(await gap([arbiter, ...ownDevices], 'fence-xcatha,fence-mn2', ban), 'is banned from all other nodes');
 });
