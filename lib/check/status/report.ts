@@ -344,7 +344,7 @@ function moveNote({ id, resource, way, node, ends }: MoveConstraint, cluster: Cl
   const isLeftOver = cluster.situation.activeNode !== undefined && ends === undefined;
   return {
     evidence: isLeftOver ? `${id} is left over` : `${move}, or was interrupted (${id})`,
-    remedy: remedy`${{ clear: resource }} lets it run anywhere again`,
+    remedy: remedy`to let it run anywhere again, ${{ clear: resource }}`,
   };
 }
 

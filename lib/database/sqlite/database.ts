@@ -48,7 +48,7 @@ async function requireTables({ deadline }: DatabaseContext): Promise<void> {
   const kinds = await sharedStorage(configurationDirectory, deadline).kinds(tableFiles);
   const missing = tableFiles.filter((_file, index) => kinds[index] !== 'file');
   if (missing.length === 0) return;
-  throw new Failure('sqlite-tables', `xCAT's table ${missing.join(', ')} is not there; is the right data attached?`);
+  throw new Failure('sqlite-tables', `is the right data attached? These tables are missing: ${missing.join(', ')}`);
 }
 
 /**

@@ -25,7 +25,7 @@ export const nameChecks: readonly Check[] = [
       }
       if (lost.length > 0) {
         requireActive(look);
-        const restart = remedy`${{ restart: 'xcat-vip' }} fixes it, but restarts the whole group`;
+        const restart = remedy`when the whole group may restart, ${{ restart: 'xcat-vip' }}`;
         const advice = valueIfKnown(look.resolverObstacle) ? 'see names-resolver' : restart;
         return warning(lost.join('; '), advice);
       }
