@@ -6,7 +6,7 @@ import { allowStrangers, learnLate } from './late';
 import { Observer } from './observer';
 import { wholePicture } from './picture';
 import { tellDegradation, tellReload, tellUpgrade } from './reload';
-import { Roles } from './roles';
+import { addKeptName, Roles } from './roles';
 import { secretSightings } from './secrets';
 import { letServiceNodeIn, serviceNodeReads } from './service-node';
 import { members, Site, type SiteChoices, type Stories } from './site';
@@ -40,6 +40,7 @@ export function tellLife({ without = [], before = {}, afterwards = {}, ...choice
   test('two fresh hosts', async (t) => {
     const name = profile === 'debian12' ? `life-${engine}` : `life-${profile}`;
     site = await Site.fresh(name, (line) => t.comment(line), choices);
+    await addKeptName(site);
   });
 
   tellAll(before);

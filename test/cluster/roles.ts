@@ -8,6 +8,12 @@ import type { Site } from './site';
 /** A name that an administrator keeps in the management node's /etc/hosts, and in no table of xCAT. */
 const keptName = { host: 'printer', address: '10.88.0.77' } as const;
 
+/** Adds it to the first node's /etc/hosts, unless it is there. It gets into DNS only if that is generated afterwards. */
+export async function addKeptName({ lab }: Site): Promise<void> {
+  const line = `${keptName.address} ${keptName.host}.${lab.domain} ${keptName.host}`;
+  await lab.node('mn1').run(['sh', '-c', 'grep -qxF "$1" /etc/hosts || echo "$1" >>/etc/hosts', 'sh', line]);
+}
+
 /** What a node must look like as the management node, and as the standby that it was before. */
 export class Roles {
   private readonly names = new Map<string, string>();
@@ -15,10 +21,9 @@ export class Roles {
 
   constructor(private readonly site: Site) {}
 
-  /** Keeps what the nodes' own names and keys are, before anything is set up. The first one has a name that no table has. */
+  /** Keeps what the nodes' own names and keys are, before anything is set up. */
   async rememberNames(): Promise<void> {
-    const line = `${keptName.address} ${keptName.host}.${this.site.lab.domain} ${keptName.host}`;
-    await this.site.lab.node('mn1').run(['sed', '-i', `$ a ${line}`, '/etc/hosts']);
+    await addKeptName(this.site);
     for (const node of this.site.lab.nodes) this.names.set(node.name, await this.ownOf(node));
   }
 
