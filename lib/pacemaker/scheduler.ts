@@ -41,28 +41,39 @@ export function simulate(cib: Cib, scenario: Scenario, deadline: Deadline): Prom
   // crm_simulate writes the CIB, which may hold passwords, to a shadow file.
   return withPrivateDirectory(async (directory) => {
     const saved = join(directory, 'result.xml');
-    let input = scenarioText(cib, scenario);
-    let previous: string | undefined;
-    for (let count = 0; count < mostTransitions; count++) {
-      const event = count === 0 && scenario.failedNode !== undefined ? [`--node-fail=${scenario.failedNode}`] : [];
+    const transition = async (input: string, ...event: string[]): Promise<string> => {
       const args = ['--simulate', '--xml-pipe', '--output-as=xml', `--save-output=${saved}`, ...event];
       const env = { CIB_shadow_dir: directory };
       const result = await run('crm_simulate', args, { input, env, deadline, timeoutMs: transitionMs });
+      if (result.code === 0) return result.stdout;
       const errors = [...result.stdout.matchAll(/<error>([^<]*)/g)].map(([, text]) => text).join('\n');
-      if (result.code !== 0) throw new Error(failureText({ ...result, command: 'crm_simulate', stdout: errors }));
-      const [status] = descendants(await parseXml(result.stdout, 'crm_simulate'), 'revised_cluster_status');
-      if (!status) throw new Error('crm_simulate did not report the resulting state');
-      const resources = resourcesIn(status);
-      const placement = resources.map(({ id, role, nodes }) => `${id} ${role} ${nodes}`).sort();
-      input = readFileSync(saved, 'utf8');
-      if (placement.join() === previous) {
-        const own = new RegExp(`<rsc_location id="${addedPrefix}[^>]*/>`, 'g');
-        return { cib: await parseCib(input.replace(own, '')), resources };
-      }
-      previous = placement.join();
+      throw new Error(failureText({ ...result, command: 'crm_simulate', stdout: errors }));
+    };
+    // Only the CIB of the first transition is used: the report of Pacemaker 3.0 ends after the event.
+    const { failedNode } = scenario;
+    await transition(scenarioText(cib, scenario), ...(failedNode === undefined ? [] : [`--node-fail=${failedNode}`]));
+    for (let count = 1; count < mostTransitions; count++) {
+      const report = await parseXml(await transition(readFileSync(saved, 'utf8')), 'crm_simulate');
+      const resources = reported(report, 'revised_cluster_status');
+      if (placement(resources) !== placement(reported(report, 'cluster_status'))) continue;
+      const own = new RegExp(`<rsc_location id="${addedPrefix}[^>]*/>`, 'g');
+      return { cib: await parseCib(readFileSync(saved, 'utf8').replace(own, '')), resources };
     }
     throw new Error(`resources still move after ${mostTransitions} simulated transitions`);
   });
+}
+
+function reported(report: XmlElement, section: string): ResourceStatus[] {
+  const [status] = descendants(report, section);
+  if (!status) throw new Error(`the report of crm_simulate has no ${section}`);
+  return resourcesIn(status);
+}
+
+function placement(resources: readonly ResourceStatus[]): string {
+  return resources
+    .map(({ id, role, nodes }) => `${id} ${role} ${nodes}`)
+    .sort()
+    .join();
 }
 
 function scenarioText({ configuration }: Cib, { added = [], removed = [] }: Scenario): string {
