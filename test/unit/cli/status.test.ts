@@ -225,7 +225,7 @@ test("a move's own constraint is no leftover while it is under way", async (t) =
   const timed = (text: string) =>
     cib(text).replace(/(score="INFINITY")\/>(<\/constraints>)/, `$1><rule id="r">${ends}</rule></rsc_location>$2`);
   t.match(notesOf(await report({}, { cib: timed })), [
-    /is under way, or was interrupted \(cli-prefer-g-xcat\): crm resource clear/,
+    /is under way, or was interrupted \(cli-prefer-g-xcat\): .*, crm resource clear g-xcat$/,
   ]);
 });
 
