@@ -1,5 +1,6 @@
-import { closeSync, openSync, statSync } from 'node:fs';
+import { closeSync, lstatSync, openSync, readdirSync, statSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
+import { findPaths } from '../../host/files/find';
 import { isThere } from '../../host/files/paths';
 import { run, runOk } from '../../host/programs/run';
 import type { Attachment } from '../../host/storage/attachment';
@@ -61,19 +62,31 @@ export async function copyLateChanges(
   copiedAt: number,
   state: 'current' | 'outdated' = 'current',
 ): Promise<string[]> {
-  // File times come from a coarser clock.
-  const since = `@${Math.floor(copiedAt / 1000) - 1}`;
-  const found = await runOk('find', ['-H', original, '-xdev', '-newerct', since, '-printf', '%y%P\\0'], limits);
   const conflicts: string[] = [];
-  for (const entry of found.stdout.split('\0').filter(Boolean)) {
-    const name = entry.slice(1);
-    const [from, to] = [join(original, name), join(target, name)];
+  for (const from of await changedPaths(original, copiedAt)) {
+    const name = relative(original, from);
+    const to = join(target, name);
     if (!isThere(to)) await copy(from, to, name === '');
-    else if (!entry.startsWith('f') || (await isContained(from, to))) continue;
+    else if ((name !== '' && !lstatSync(from).isFile()) || (await isContained(from, to))) continue;
     else if (state === 'current' && statSync(from).mtimeMs >= statSync(to).mtimeMs) await copy(from, to, name === '');
     else conflicts.push(from);
   }
   return conflicts;
+}
+
+/** What has changed in a file or directory since `time` (ms), without other file systems. */
+async function changedPaths(original: string, time: number): Promise<string[]> {
+  // File times come from a coarser clock.
+  const seconds = Math.floor(time / 1000) - 1;
+  const top = statSync(original);
+  if (!top.isDirectory()) return top.ctimeMs > seconds * 1000 ? [original] : [];
+  // find returns from a deep tree by "..". That leads into the mount that covers the original, so it starts one level below.
+  const entries = readdirSync(original).map((name) => join(original, name));
+  const isLocal = (entry: string) => {
+    const status = lstatSync(entry, { throwIfNoEntry: false });
+    return !status?.isDirectory() || status.dev === top.dev;
+  };
+  return findPaths(entries.filter(isLocal), { tests: ['-xdev', '-newerct', `@${seconds}`] });
 }
 
 /** The top of a tree may be named by a link in /proc. */

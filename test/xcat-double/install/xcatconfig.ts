@@ -78,7 +78,9 @@ async function renewCredentials(): Promise<number> {
 }
 
 async function makeFiles(): Promise<void> {
-  for (const directory of ['/etc/xcat', '/install/postscripts', '/tftpboot', '/var/log/consoles', '/var/log/xcat']) {
+  // xCAT's postscripts are five directories deep, which makes a difference to find.
+  const postscripts = '/install/postscripts/tool/source/x64/release';
+  for (const directory of ['/etc/xcat', postscripts, '/tftpboot', '/var/log/consoles', '/var/log/xcat']) {
     mkdirSync(directory, { recursive: true, mode: 0o755 });
   }
   for (const script of POSTSCRIPTS.map((name) => `/install/postscripts/${name}`))
