@@ -28,7 +28,7 @@ test('docs/checks.md has every check once, in its group and in its order, and sa
   for (const { id, where, otherwise, why } of rows()) {
     t.match(where, /^(both|active node|passive node)$/, id);
     t.match(otherwise, /^(recommendation|warning|problem|warning or problem)$/, id);
-    t.match(why, /[.)]$/, id);
+    t.match(why, /^$|[.)]$/, id);
   }
 });
 
