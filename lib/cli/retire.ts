@@ -1,9 +1,8 @@
 import type { Command } from 'commander';
 import { type Retired, retireCommand } from '../cluster/state/retired';
-import { readUnit } from '../features/units/options';
-import { trimSlash } from '../host/files/paths';
-import { readVirtualAddress } from '../host/network/virtual-address';
-import type { Retirement } from '../setup/retire/context';
+import type { Retirement } from '../features/feature';
+import { retirables } from '../features/features';
+import { optionKey } from '../setup/read-options';
 import { performRetirement, prepareRetirement } from '../setup/retire/plan';
 import type { Options } from '../site/options';
 import type { Reporter } from '../site/reporter';
@@ -72,14 +71,11 @@ async function retire(flags: Flags, stop: AbortSignal): Promise<void> {
 }
 
 /** The lines of the configuration file with which the next set-up would add something again. */
-function configWarnings({ shares, units, extraVips }: Retired, file: string | undefined): string[] {
-  const isRetired: Readonly<Record<string, (value: string) => boolean>> = {
-    share: (value) => shares.includes(trimSlash(value)),
-    unit: (value) => units.includes(readUnit(value).name),
-    'extra-vip': (value) => extraVips.includes(readVirtualAddress(value).ip),
-  };
+function configWarnings(request: Retired, file: string | undefined): string[] {
+  const isRetired = (key: string, value: string) =>
+    retirables.some(({ option, nameOf }) => optionKey(option) === key && request[option].includes(nameOf(value)));
   return configuredValues(file)
-    .filter(({ key, value }) => isRetired[key]?.(value))
+    .filter(({ key, value }) => isRetired(key, value))
     .map(
       ({ key, value, place }) => `${place}: the next xcatha-setup would add ${key} ${value} again: delete that line`,
     );

@@ -1,6 +1,11 @@
 import type { ClusterOptions, Companion } from '../cluster/configuration/model';
+import type { Retired, stillRegistered } from '../cluster/state/retired';
+import type { VirtualAddress } from '../host/network/virtual-address';
+import type { Deadline } from '../ocf/deadline';
 import type { Cib } from '../pacemaker/cib';
+import type { Cluster } from '../site/facts/cluster';
 import type { Settings } from '../site/facts/settings';
+import type { StorageFacts } from '../site/facts/shared-directory';
 import type { Options, OptionTexts } from '../site/options';
 import type { SetupContext } from '../steps/step';
 import type { NodeRecord } from '../xcat/records/node-record';
@@ -18,4 +23,39 @@ export interface Feature {
   resources?(context: SetupContext, cib: Cib): Companion[];
   /** The options that would set up this pair again, for a backup. `record` is this node's. */
   optionsOfPair?(settings: Settings, record: NodeRecord, cib: Cib | undefined): OptionTexts;
+}
+
+/**
+ * An option whose values `xcatha-setup retire` can take out of the pair. A feature's retire.ts exports it, and the steps that
+ * lib/setup/retire/plan.ts lists.
+ */
+export interface Retirable {
+  readonly option: keyof Retired;
+  /** The path, name or address in a value of the option, as `Retired` has it. */
+  nameOf(text: string): string;
+  /** Replaces aliases among the names that the administrator has given. */
+  resolve?(names: readonly string[], deadline: Deadline): Promise<string[]>;
+  /** The names that the cluster has. */
+  registered(cib: Cib): string[];
+  /** Names that can be retired even if the cluster no longer has them. */
+  leftOver?(context: Retirement): string[];
+}
+
+/** The context of the steps of `xcatha-setup retire`: the facts gathered before this attempt has changed anything. */
+export interface Retirement extends Pick<SetupContext, 'options' | 'node' | 'directory' | 'journal' | 'hold'> {
+  readonly request: Retired;
+  readonly cluster: Cluster;
+  readonly settings: Settings;
+  /** What the cluster still has of the request. Unless that is nothing, this node is active. */
+  readonly registered: ReturnType<typeof stillRegistered>;
+  /** The addresses to replace: the registered ones, and those whose resource was deleted by hand. None on a passive node. */
+  readonly addresses: readonly VirtualAddress[];
+  /** The paths whose current data this host has yet to get. */
+  readonly paths: readonly string[];
+  /** Undefined if the data set is not mounted here. */
+  readonly storage: StorageFacts | undefined;
+  /** The other nodes that are set up, as far as `storage` shows them. */
+  readonly others: readonly string[];
+  /** The management node runs here. */
+  readonly isActive: boolean;
 }

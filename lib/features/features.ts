@@ -1,8 +1,14 @@
 import { drbdFeature } from './drbd/options';
 import { extraVipsFeature } from './extra-vips/options';
-import type { Feature } from './feature';
+import { retirableAddresses } from './extra-vips/retire';
+import type { Feature, Retirable } from './feature';
 import { sharesFeature } from './shares/options';
+import { retirableShares } from './shares/retire';
 import { unitsFeature } from './units/options';
+import { retirableUnits } from './units/retire';
 
 /** In the order of their resources in the configuration. */
 export const features: readonly Feature[] = [extraVipsFeature, sharesFeature, unitsFeature, drbdFeature];
+
+/** In the order in which messages name them. */
+export const retirables: readonly Retirable[] = [retirableShares, retirableUnits, retirableAddresses];

@@ -1,4 +1,5 @@
 import { clusterAtRest, runToolOk } from '../../pacemaker/access';
+import { clusterSituation } from '../state/situation';
 
 /** Longer than the stop or the start of any resource, ms. */
 const settleMs = 900_000;
@@ -21,4 +22,13 @@ export async function setStopped(resources: readonly string[], isStopped: boolea
     await runToolOk('crm_resource', ['--resource', resource, '--meta', '--force', ...change], {});
   }
   if (resources.length > 0) await clusterAtRest(settleMs);
+}
+
+/** Lets those resources start that still exist. @throws Failure `cluster-*`. */
+export async function startAgain(resources: readonly string[]): Promise<void> {
+  const { allResources } = await clusterSituation();
+  await setStopped(
+    resources.filter((id) => allResources.some((one) => one.id === id)),
+    false,
+  );
 }

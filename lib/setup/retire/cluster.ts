@@ -7,16 +7,18 @@ import {
   merge,
   verifyDraft,
 } from '../../cluster/change/draft';
-import { setStopped } from '../../cluster/change/resource-settings';
+import { startAgain } from '../../cluster/change/resource-settings';
 import { namesAny } from '../../cluster/change/unregister';
 import { shareddata } from '../../cluster/configuration/resources';
-import { createPropertySet, deletePropertySet } from '../../cluster/property-set';
 import { registeredUnits } from '../../cluster/state/followers';
-import { isAnyRegistered, outdatedPaths, registeredShares, retiredSharesId } from '../../cluster/state/retired';
+import { isAnyRegistered } from '../../cluster/state/retired';
 import { clusterSituation } from '../../cluster/state/situation';
 import { extraVipResources } from '../../features/extra-vips/resources';
+import type { Retirement } from '../../features/feature';
+import { deleteShares, stayingShares } from '../../features/shares/retire';
 import { pause, toPause } from '../../features/shares/steps';
 import { unitResources } from '../../features/units/resources';
+import { runningUnits, stayingOrders } from '../../features/units/retire';
 import { resumeLoggers } from '../../host/programs/loggers';
 import { Deadline } from '../../ocf/deadline';
 import { clusterAtRest, queryCib, runToolOk } from '../../pacemaker/access';
@@ -24,7 +26,6 @@ import { type Cib, constraints, type XmlElement } from '../../pacemaker/cib';
 import { type Step, StepPlan } from '../../steps/step';
 import { attachedBy } from '../../xcat/attached';
 import { shareAttachments } from '../../xcat/layout';
-import type { Retirement } from './context';
 
 const limitMs = 60_000;
 const settleMs = 900_000;
@@ -71,24 +72,8 @@ async function resume(resources: readonly string[]): Promise<void> {
   await startAgain(resources);
 }
 
-/** Lets those resources start that still exist. @throws Failure `cluster-*`. */
-export async function startAgain(resources: readonly string[]): Promise<void> {
-  const { allResources } = await clusterSituation();
-  await setStopped(
-    resources.filter((id) => allResources.some((one) => one.id === id)),
-    false,
-  );
-}
-
 function stopMemo({ journal }: Retirement): StopMemo | undefined {
   return journal.entry('retire-stop')?.memo as StopMemo | undefined;
-}
-
-/** The retired units that ran on this node when the run began, in start order. */
-export function runningUnits(context: Retirement): readonly string[] {
-  const { registered, cluster, node } = context;
-  const runs = (id: string) => cluster.situation.units.some((one) => one.id === id && one.nodes.includes(node));
-  return stopMemo(context)?.running ?? registered.units.filter(({ id }) => runs(id)).map(({ name }) => name);
 }
 
 export const start: Step<never, Retirement> = {
@@ -145,10 +130,6 @@ function resourceIds({ registered }: Retirement): string[] {
   return [...registered.units, ...registered.extraVips].map(({ id }) => id);
 }
 
-function stayingShares({ request }: Retirement, cib: Cib): string[] {
-  return registeredShares(cib).filter((path) => !request.shares.includes(path));
-}
-
 /** The constraints that name the retired resources. `own` are the set-up's, and the locations of a single resource, such as bans. */
 function constraintsOn(context: Retirement, cib: Cib): Record<'own' | 'foreign', XmlElement[]> {
   const generated = [...unitResources(registeredUnits(cib)), ...extraVipResources(context.registered.extraVips)];
@@ -162,43 +143,11 @@ function constraintsOn(context: Retirement, cib: Cib): Record<'own' | 'foreign',
 async function deleteResources(context: Retirement, cib: Cib, draft: Draft): Promise<void> {
   const remove = (name: string, id = '') =>
     runToolOk('cibadmin', ['--delete', '--xml-text', `<${name} id="${id}"/>`], draft.access);
-  // A unit that started after a retired one now starts after the unit before that.
-  const staying = unitResources(registeredUnits(cib).filter(({ name }) => !context.request.units.includes(name)));
-  const orders = staying.flatMap((one) => one.constraints).flatMap((one) => ('first' in one ? [one] : []));
+  const orders = stayingOrders(context, cib);
   for (const { name, attributes } of constraintsOn(context, cib).own) {
     const order = orders.find(({ id }) => id === attributes.id);
     if (order) await merge(draft, `<${name} id="${order.id}" first="${order.first}"/>`);
     else await remove(name, attributes.id);
   }
   for (const id of resourceIds(context)) await remove('primitive', id);
-}
-
-/** Changes the parameter, which is reloadable, and records that no host has the current data yet. */
-async function deleteShares(context: Retirement, cib: Cib, draft: Draft): Promise<void> {
-  const { registered, others } = context;
-  const staying = stayingShares(context, cib).join(',');
-  const change = staying
-    ? ['--set-parameter', 'shares', '--parameter-value', staying]
-    : ['--delete-parameter', 'shares'];
-  await runToolOk('crm_resource', ['--resource', shareddata.name, ...change], draft.access);
-  const outdated = outdatedPaths(cib);
-  for (const node of [context.node, ...others]) outdated[node] = [...(outdated[node] ?? []), ...registered.shares];
-  await writeOutdated(outdated, draft);
-}
-
-/** Records that a node has the current data of these paths. @throws Failure `cluster-*`. */
-export async function markCurrent(node: string, paths: readonly string[]): Promise<void> {
-  const cib = await queryCib();
-  const outdated = outdatedPaths(cib);
-  outdated[node] = (outdated[node] ?? []).filter((path) => !paths.includes(path));
-  const patch = await draftPatch(cib.text, {}, (draft) => writeOutdated(outdated, draft));
-  if (patch !== '') await applyPatch(patch, {});
-}
-
-async function writeOutdated(outdated: Readonly<Record<string, readonly string[]>>, { access }: Draft): Promise<void> {
-  const values = Object.entries(outdated).flatMap(([node, paths]) =>
-    paths.length > 0 ? [[node, paths.join(',')]] : [],
-  );
-  await deletePropertySet(retiredSharesId, access);
-  if (values.length > 0) await createPropertySet(retiredSharesId, Object.fromEntries(values), access);
 }

@@ -7,44 +7,22 @@ import {
   retireCommand,
   stillRegistered,
 } from '../../cluster/state/retired';
-import { readUnit } from '../../features/units/options';
-import { trimSlash } from '../../host/files/paths';
-import { readVirtualAddress, type VirtualAddress } from '../../host/network/virtual-address';
-import { localUnits } from '../../host/programs/local-units';
+import type { Retirement } from '../../features/feature';
+import { retirables } from '../../features/features';
 import { Deadline } from '../../ocf/deadline';
 import type { Log } from '../../ocf/log';
 import { type Cluster, queryCluster } from '../../site/facts/cluster';
-import { configuredSettings, type Settings } from '../../site/facts/settings';
-import { type StorageFacts, storageFacts } from '../../site/facts/shared-directory';
+import { configuredSettings } from '../../site/facts/settings';
+import { storageFacts } from '../../site/facts/shared-directory';
 import { Journal } from '../../site/journal';
 import type { Options } from '../../site/options';
 import { Refusal } from '../../site/refusal';
 import { groupNode } from '../../site/rules/admission';
 import { OwnerLease } from '../../steps/owner-lease';
-import type { SetupContext } from '../../steps/step';
 import { attachedBy } from '../../xcat/attached';
 import { localSet } from '../../xcat/records/local-set';
 
 const lookMs = 60_000;
-
-/** The context of the steps of `xcatha-setup retire`: the facts gathered before this attempt has changed anything. */
-export interface Retirement extends Pick<SetupContext, 'options' | 'node' | 'directory' | 'journal' | 'hold'> {
-  readonly request: Retired;
-  readonly cluster: Cluster;
-  readonly settings: Settings;
-  /** What the cluster still has of the request. Unless that is nothing, this node is active. */
-  readonly registered: ReturnType<typeof stillRegistered>;
-  /** The addresses to replace: the registered ones, and those whose resource was deleted by hand. None on a passive node. */
-  readonly addresses: readonly VirtualAddress[];
-  /** The paths whose current data this host has yet to get. */
-  readonly paths: readonly string[];
-  /** Undefined if the data set is not mounted here. */
-  readonly storage: StorageFacts | undefined;
-  /** The other nodes that are set up, as far as `storage` shows them. */
-  readonly others: readonly string[];
-  /** The management node runs here. */
-  readonly isActive: boolean;
-}
 
 /** Checks that this node can take part in a retirement, without changing anything. @throws Refusal; Failure `cluster-*`, `storage-*`. */
 export async function examineRetirement(given: Options, log: Log): Promise<Retirement> {
@@ -90,21 +68,12 @@ export async function examineRetirement(given: Options, log: Log): Promise<Retir
 }
 
 /** Reads the values as the set-up does, so that its options can be repeated. Without any, an interrupted run continues. @throws Refusal. */
-async function requestOf(
-  { shares = [], units = [], extraVips = [] }: Options,
-  journal: Journal,
-  deadline: Deadline,
-): Promise<Retired> {
-  const distinct = (values: readonly string[]) => [...new Set(values)].sort();
-  const local = await localUnits(
-    units.map((text) => readUnit(text).name),
-    deadline,
-  );
-  const request = {
-    shares: distinct(shares.map(trimSlash)),
-    units: distinct(local.map(({ realName }) => realName)),
-    extraVips: distinct(extraVips.map((text) => readVirtualAddress(text).ip)),
-  };
+async function requestOf(given: Options, journal: Journal, deadline: Deadline): Promise<Retired> {
+  const request = {} as Record<keyof Retired, string[]>;
+  for (const { option, nameOf, resolve } of retirables) {
+    const names = (given[option] ?? []).map(nameOf);
+    request[option] = [...new Set(resolve ? await resolve(names, deadline) : names)].sort();
+  }
   const isEmpty = Object.values(request).flat().length === 0;
   if (!journal.unfinished) {
     if (isEmpty) throw new Refusal(['give what is to be retired: --share PATH, --unit NAME or --extra-vip ADDRESS']);

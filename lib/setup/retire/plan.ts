@@ -1,6 +1,9 @@
-import { registeredExtraVips, registeredUnits } from '../../cluster/state/followers';
-import { outdatedPaths, type Retired, registeredShares } from '../../cluster/state/retired';
-import { pastChanges } from '../../features/units/steps';
+import { outdatedPaths, type Retired } from '../../cluster/state/retired';
+import { references, services, ssh } from '../../features/extra-vips/retire';
+import type { Retirement } from '../../features/feature';
+import { retirables } from '../../features/features';
+import { firstCopy, lastCopy, paths } from '../../features/shares/retire';
+import { units } from '../../features/units/retire';
 import { Failure } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import { printable } from '../../ocf/parameters';
@@ -9,12 +12,10 @@ import { Refusal } from '../../site/refusal';
 import type { Reporter } from '../../site/reporter';
 import { type CheckedStep, checkPlan, performSteps } from '../../steps/runner';
 import type { Step } from '../../steps/step';
-import { references, services, ssh } from './addresses';
+import { optionKey } from '../read-options';
 import { start, stop, unregister } from './cluster';
-import { examineRetirement, type Retirement } from './context';
+import { examineRetirement } from './context';
 import { journalAfter, records } from './records';
-import { firstCopy, lastCopy, paths } from './shares';
-import { units } from './units';
 
 /**
  * The steps of `xcatha-setup retire`. Those before `unregister` can be rolled back. The other host runs the same steps afterwards, and finds
@@ -54,23 +55,20 @@ export async function prepareRetirement(given: Options, log: Log): Promise<Prepa
  * Refuses a value that is mistyped. A host that runs the command second cannot tell, since the cluster no longer has any of them. That is
  * a passive one, or one that was made active to get the data.
  */
-function unknownValues({ request, cluster, journal, addresses, isActive }: Retirement): string[] {
+function unknownValues(context: Retirement): string[] {
+  const { request, cluster, journal, isActive } = context;
   const { cib, node } = cluster;
   const outdated = outdatedPaths(cib)[node] ?? [];
   if (!isActive || journal.unfinished || request.shares.some((path) => outdated.includes(path))) return [];
   const earlier = journal.pastMemos<Retired>('retire-records');
-  const unknown = (flag: string, kind: keyof Retired, present: readonly string[], known: readonly string[] = []) =>
-    request[kind]
-      .filter((value) => ![...present, ...known, ...earlier.flatMap((one) => one[kind])].includes(value))
+  return retirables.flatMap(({ option, registered, leftOver }) => {
+    const present = registered(cib);
+    const known = [...present, ...(leftOver?.(context) ?? []), ...earlier.flatMap((one) => one[option])];
+    const flag = `--${optionKey(option)}`;
+    return request[option]
+      .filter((value) => !known.includes(value))
       .map((value) => `the pair has no ${flag} "${printable(value)}"; it has ${present.join(', ') || 'none'}`);
-  const { enabled, running } = pastChanges(journal);
-  const names = registeredUnits(cib).map(({ name }) => name);
-  const ips = (all: readonly { readonly ip: string }[]) => all.map(({ ip }) => ip);
-  return [
-    ...unknown('--share', 'shares', registeredShares(cib)),
-    ...unknown('--unit', 'units', names, [...enabled, ...running]),
-    ...unknown('--extra-vip', 'extraVips', ips(registeredExtraVips(cib)), ips(addresses)),
-  ];
+  });
 }
 
 /** @throws as performPlan. */

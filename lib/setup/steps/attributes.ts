@@ -1,12 +1,9 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { databaseFor } from '../../database/engines';
 import { isBelow } from '../../host/files/paths';
 import { heldAddresses } from '../../host/network/addresses';
 import { releaseUnits } from '../../host/programs/owned-units';
-import { unitProcesses } from '../../host/programs/unit-processes';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
-import { conserver, remakeConserverEntries } from '../../services/consoles';
 import {
   renamedInterfaceHosts,
   withoutVirtualAddresses,
@@ -19,6 +16,17 @@ import { readOwnTable } from '../../site/facts/site-table';
 import { sampleText } from '../../site/finding';
 import { startXcatd } from '../../site/local-services';
 import {
+  type AttributesMemo,
+  affectsConserver,
+  correct,
+  nodeCommands,
+  planOf,
+  type References,
+  runningNodeLines,
+  undoCorrections,
+  updateConsoles,
+} from '../../steps/references';
+import {
   isActiveHere,
   needsActivation,
   plannedAddresses,
@@ -26,7 +34,6 @@ import {
   type RemovalStep,
   type SetupContext,
   type Step,
-  type StepIo,
   StepPlan,
 } from '../../steps/step';
 import { attachedSet } from '../../xcat/attached';
@@ -38,50 +45,18 @@ import {
   type PairNetwork,
   singleHostAddressing,
 } from '../../xcat/references/addressing';
-import {
-  bootFilePaths,
-  bootFilesText,
-  findBootFiles,
-  type ReplacedWords,
-  replaceServersInFiles,
-  restoreInFiles,
-  wordsToReplace,
-} from '../../xcat/references/boot-files';
-import { applyChanges, changeLines, undoChanges } from '../../xcat/references/change';
+import { bootFilePaths, findBootFiles, wordsToReplace } from '../../xcat/references/boot-files';
 import { corrections, readServerTables, type TableReader, uncorrectable } from '../../xcat/references/corrections';
 import { missingNetworks } from '../../xcat/references/extra-networks';
 import { type TableRows, withChanges } from '../../xcat/references/rows';
-import { runningNodeCommands } from '../../xcat/references/running-nodes';
 import { oneHostAdvice, oneHostSettings } from '../../xcat/references/single-host-settings';
 import type { AttributeChange } from '../../xcat/tables';
 import { checkOldTables, restoreOldTables } from '../compat/old-tables';
 import { useLocalhost } from './database';
 
-/** Timeouts, sized for 10,000 nodes: one for reading the tables and searching the boot files, one for an xCAT make command. */
+/** For reading the tables and searching the boot files, sized for 10,000 nodes. */
 const lookMs = 600_000;
-const makeMs = 3600_000;
 const unitMs = 15_000;
-/** xcatd may answer from its cache for this long after a table has changed (docs/xcat.md, section 6). */
-const cacheMs = 6000;
-/** The maximum number of correction passes if others keep editing the same attributes. */
-const maxRounds = 5;
-
-/** The table attributes and boot files that name an address that compute nodes must not use. */
-export interface References {
-  readonly addressing: Addressing;
-  readonly tables: TableRows;
-  readonly changes: readonly AttributeChange[];
-  readonly files: readonly string[];
-  /** The paths that move with the management node. */
-  readonly shared: readonly string[];
-  /** Settings that are valid on one host only and are not corrected. */
-  readonly oneHost?: readonly string[];
-}
-
-/** What each attempt has changed on a running pair. The first node changes only its copy of the data, and notes nothing. */
-export interface AttributesMemo {
-  readonly attempts: readonly { readonly changes: readonly AttributeChange[]; readonly words: ReplacedWords }[];
-}
 
 /** Makes xCAT's tables and boot files name virtual addresses: on the first node's copy, and later on the active node. */
 export const attributes: Step<AttributesMemo> = {
@@ -106,17 +81,10 @@ export const attributes: Step<AttributesMemo> = {
     for (const warning of warningsOf(found, context)) warn(warning);
   },
 
-  async undo({ memo: { attempts }, progress, warn }) {
+  async undo(work) {
     // With the data detached, the undo would change this node's local data.
-    if (!attachedSet()) return warn('the corrected tables and boot files stay: this node is not active any more');
-    for (const { changes, words } of [...attempts].reverse()) {
-      await undoChanges(changes, { progress });
-      await restoreInFiles(words, { progress });
-    }
-    await updateConsoles(
-      attempts.flatMap(({ changes }) => changes),
-      { progress, warn },
-    );
+    if (!attachedSet()) return work.warn('the corrected tables and boot files stay: this node is not active any more');
+    await undoCorrections(work);
   },
 };
 
@@ -207,55 +175,6 @@ async function referencesIn(
   return { addressing, tables, changes: corrections(tables, addressing, ofDhcp), files, shared };
 }
 
-export function planOf(found: References): string[] {
-  const { changes, files, tables } = found;
-  return [
-    ...changeLines(changes),
-    ...(files.length > 0
-      ? [`replace the address in boot files, without nodeset: ${bootFilesText(files, tables)}`]
-      : []),
-    ...runningNodeLines(found),
-  ];
-}
-
-/**
- * Corrects the references that `find` returns, and repeats if one of those attributes was edited meanwhile. Returns the first result. The
- * site table changes last, so that a resumed run prints the commands for running nodes again.
- */
-export async function correct(find: () => Promise<References>, work: StepIo): Promise<References> {
-  const first = await find();
-  for (const line of runningNodeLines(first)) work.say(line);
-  for (let round = 1, found = first; ; round++, found = await find()) {
-    await replaceServersInFiles(found.files, found.addressing.exchange, work);
-    // As lines that stay: they are the record of the former values.
-    const [edited] = await applyChanges(found.changes, { progress: work.say, stop: work.stop });
-    if (edited === undefined) return first;
-    if (round === maxRounds)
-      throw new Error(
-        `another program keeps changing ${edited.table}.${edited.attribute}: stop it, and run this again`,
-      );
-  }
-}
-
-function runningNodeLines(found: References): string[] {
-  const commands = nodeCommands(found);
-  if (commands.length === 0) return [];
-  return [
-    'when xCAT is up, update the running nodes yourself with:',
-    ...commands.map((command) => `  ${command}`),
-    'repeat that for nodes outside the group all, and remount what has changed in /etc/fstab',
-  ];
-}
-
-/** Returns the commands that update running nodes, or none if no node can have received a replaced address. */
-function nodeCommands({ addressing: { exchange }, tables, changes, files, shared }: References): string[] {
-  const nodes = tables.nodelist?.flatMap(({ node }) => node ?? []) ?? [];
-  const wasGiven = ({ attribute, found }: AttributeChange) => attribute !== 'conserver' && found.split(',').some(isOld);
-  const isOld = (server: string) => exchange.has(server.toLowerCase());
-  const isNeeded = nodes.length > 0 && (files.length > 0 || changes.some(wasGiven));
-  return isNeeded ? runningNodeCommands(exchange, nodes, shared) : [];
-}
-
 /** The directories in corrected NFS sources that do not move with the management node. */
 function unsharedExports({ changes, shared, addressing }: References): string[] {
   const virtual = [...addressing.exchange.values()];
@@ -264,26 +183,6 @@ function unsharedExports({ changes, shared, addressing }: References): string[] 
     ([, server = '', top, rest = '']) => virtual.includes(server) && !isBelow(`${top}${rest}`, shared),
   );
   return [...new Set(unshared.map(([, , top = '']) => top))];
-}
-
-/** Whether conserver may send consoles to a single host. goconserver on a management node serves all, whatever the table says. */
-function affectsConserver(changes: readonly AttributeChange[]): boolean {
-  return (
-    changes.some(({ table }) => table === 'nodehm') && conserver.units().some((unit) => unitProcesses(unit).length > 0)
-  );
-}
-
-/** Runs makeconservercf if the changes affect conserver. A failure is only a warning, since the tables are already correct. */
-export async function updateConsoles(
-  changes: readonly AttributeChange[],
-  { progress, warn }: Pick<StepIo, 'progress' | 'warn'>,
-): Promise<void> {
-  if (!affectsConserver(changes)) return;
-  await sleep(cacheMs);
-  progress('makeconservercf');
-  await remakeConserverEntries(Deadline.in(makeMs)).catch((error: unknown) =>
-    warn(`${messageOf(error)}; fix that and run makeconservercf`),
-  );
 }
 
 /** Makes xCAT use this node's own data and addresses again, wherever a virtual address was set. */

@@ -1,11 +1,11 @@
 import { join } from 'node:path';
+import { applyPatch, type Draft, draftPatch } from '../../cluster/change/draft';
 import { shareddata } from '../../cluster/configuration/resources';
+import { createPropertySet, deletePropertySet } from '../../cluster/property-set';
 import { registeredUnits } from '../../cluster/state/followers';
-import { retiredSharesId } from '../../cluster/state/retired';
-import { copyLateChanges } from '../../features/shares/late-changes';
-import { foreignWriters } from '../../features/shares/obstacles';
+import { outdatedPaths, registeredShares, retiredSharesId } from '../../cluster/state/retired';
 import { currentExports } from '../../host/exports';
-import { isBelow } from '../../host/files/paths';
+import { freeName, isBelow, trimSlash } from '../../host/files/paths';
 import { processesUsing } from '../../host/programs/processes';
 import { runOk } from '../../host/programs/run';
 import { type Attachment, attachmentState, hasOwnFileSystem } from '../../host/storage/attachment';
@@ -13,6 +13,8 @@ import { readMounts } from '../../host/storage/mounts';
 import { mountsBelow, mountText, outermost } from '../../host/storage/submounts';
 import { processNamesText } from '../../host/storage/unmounting';
 import { Deadline, waitUntil } from '../../ocf/deadline';
+import { queryCib, runToolOk } from '../../pacemaker/access';
+import type { Cib } from '../../pacemaker/cib';
 import { detachOne } from '../../shared-data/stop';
 import { usedPlaces } from '../../site/facts/unshared-paths';
 import { listText, sampleText } from '../../site/finding';
@@ -24,12 +26,10 @@ import {
   isFile,
   killOrphanCopies,
   mirrorTree,
+  moveTree,
   preCopy,
+  removeEmptyParents,
 } from '../../steps/copy';
-import { sizeText, totalSize } from '../../steps/space';
-import { type Step, StepPlan, type StepRun } from '../../steps/step';
-import { readTable } from '../../xcat/client';
-import { recordsDirectory } from '../../xcat/layout';
 import {
   formerPath,
   localSpaceProblem,
@@ -37,17 +37,26 @@ import {
   stagedCopy,
   stagingPath,
   swapIntoPlace,
-} from '../steps/copy-back';
-import { markCurrent } from './cluster';
-import type { Retirement } from './context';
+} from '../../steps/local-copy';
+import { sizeText, totalSize } from '../../steps/space';
+import { type Step, StepPlan, type StepRun } from '../../steps/step';
+import { readTable } from '../../xcat/client';
+import { recordsDirectory } from '../../xcat/layout';
+import { manifestFile } from '../../xcat/records/manifest';
+import type { Retirable, Retirement } from '../feature';
+import { copyLateChanges } from './late-changes';
+import { foreignWriters } from './obstacles';
 
 // Each host copies a retired share to its own disk: the active one from the shared directory, the other from the copy that is kept there.
 
+const recordMs = 30_000;
 const limitMs = 60_000;
 const removeMs = 3600_000;
 
+export const retirableShares: Retirable = { option: 'shares', nameOf: trimSlash, registered: registeredShares };
+
 /** Where the shared copy is kept afterwards. Moving it there lets --share add the path again. */
-export function retiredCopy(directory: string, path: string): string {
+function retiredCopy(directory: string, path: string): string {
   return join(recordsDirectory(directory), 'retired', path);
 }
 
@@ -216,4 +225,75 @@ async function putInPlace(path: string, source: string | undefined, work: StepRu
     conflicts.push(...(await copyLateChanges(former, path, copiedAt, 'outdated')));
   await flushStorage(path);
   if (conflicts.length > 0) warn(`written during the switch, and not merged into ${path}: ${sampleText(conflicts)}`);
+}
+
+export function stayingShares({ request }: Retirement, cib: Cib): string[] {
+  return registeredShares(cib).filter((path) => !request.shares.includes(path));
+}
+
+/** Changes the parameter, which is reloadable, and records that no host has the current data yet. */
+export async function deleteShares(context: Retirement, cib: Cib, draft: Draft): Promise<void> {
+  const { registered, others } = context;
+  const staying = stayingShares(context, cib).join(',');
+  const change = staying
+    ? ['--set-parameter', 'shares', '--parameter-value', staying]
+    : ['--delete-parameter', 'shares'];
+  await runToolOk('crm_resource', ['--resource', shareddata.name, ...change], draft.access);
+  const outdated = outdatedPaths(cib);
+  for (const node of [context.node, ...others]) outdated[node] = [...(outdated[node] ?? []), ...registered.shares];
+  await writeOutdated(outdated, draft);
+}
+
+/** Records that a node has the current data of these paths. @throws Failure `cluster-*`. */
+async function markCurrent(node: string, paths: readonly string[]): Promise<void> {
+  const cib = await queryCib();
+  const outdated = outdatedPaths(cib);
+  outdated[node] = (outdated[node] ?? []).filter((path) => !paths.includes(path));
+  const patch = await draftPatch(cib.text, {}, (draft) => writeOutdated(outdated, draft));
+  if (patch !== '') await applyPatch(patch, {});
+}
+
+async function writeOutdated(outdated: Readonly<Record<string, readonly string[]>>, { access }: Draft): Promise<void> {
+  const values = Object.entries(outdated).flatMap(([node, paths]) =>
+    paths.length > 0 ? [[node, paths.join(',')]] : [],
+  );
+  await deletePropertySet(retiredSharesId, access);
+  if (values.length > 0) await createPropertySet(retiredSharesId, Object.fromEntries(values), access);
+}
+
+/** The plan of `setAsideCopies`. */
+export function setAsidePlan(context: Retirement): string[] {
+  const { directory } = context;
+  const paths = listedPaths(context);
+  return [
+    ...paths.map((path) => `move ${directory}${path} to ${retiredCopy(directory, path)}`),
+    ...(paths.length > 0 ? [`write ${manifestFile(directory).path}`] : []),
+  ];
+}
+
+/** Moves the shared copies of the retired paths out of the data set, and takes the paths out of its manifest. */
+export async function setAsideCopies(context: Retirement, say: (text: string) => void): Promise<void> {
+  const { directory, storage } = context;
+  const paths = listedPaths(context);
+  for (const path of paths) {
+    const [source, kept] = [directory + path, retiredCopy(directory, path)];
+    if (await existsOnStorage(directory, source)) {
+      if (await existsOnStorage(directory, kept)) await moveTree(kept, freeName(`${kept}.xcatha-before`));
+      await moveTree(source, kept);
+    }
+    await removeEmptyParents(path, directory);
+    say(`the shared copy of ${path} is kept as ${kept}: delete it when every host has the data`);
+  }
+  if (storage?.manifest && paths.length > 0) {
+    await flushStorage(directory);
+    const staying = storage.manifest.paths.filter((path) => !paths.includes(path));
+    await manifestFile(directory).write({ ...storage.manifest, paths: staying }, Deadline.in(recordMs));
+  }
+}
+
+/** The paths in the manifest that this run retires, or has retired before it was interrupted. */
+function listedPaths({ request, storage, paths, journal }: Retirement): string[] {
+  const isRetired = (path: string) =>
+    paths.includes(path) || (request.shares.includes(path) && journal.entry('retire-paths') !== undefined);
+  return storage?.manifest?.paths.filter(isRetired) ?? [];
 }

@@ -1,9 +1,11 @@
-import { setStopped } from '../../cluster/change/resource-settings';
+import { setStopped, startAgain } from '../../cluster/change/resource-settings';
 import { isAddressId } from '../../cluster/configuration/followers';
 import { groupId } from '../../cluster/configuration/model';
+import { registeredExtraVips } from '../../cluster/state/followers';
 import { changedStatements } from '../../host/files/changed-statements';
 import { heldAddresses } from '../../host/network/addresses';
 import { isIPv4 } from '../../host/network/ip-address';
+import { readVirtualAddress } from '../../host/network/virtual-address';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { readdressedFiles } from '../../services/data/site-configuration';
@@ -15,6 +17,14 @@ import { addressingHere, clusterAddresses, pairHere } from '../../site/facts/hos
 import { virtualAddressesOf } from '../../site/facts/settings';
 import { sampleText } from '../../site/finding';
 import { readdressRunning, runningConfigurations } from '../../steps/readdress';
+import {
+  type AttributesMemo,
+  correct,
+  planOf,
+  type References,
+  undoCorrections,
+  updateConsoles,
+} from '../../steps/references';
 import { type Step, StepPlan } from '../../steps/step';
 import { attachedSet } from '../../xcat/attached';
 import { readSite, readTable, type SiteTable, siteOf } from '../../xcat/client';
@@ -22,13 +32,18 @@ import { bootFilePaths, findBootFiles, wordsToReplace } from '../../xcat/referen
 import { readServerTables, uncorrectable } from '../../xcat/references/corrections';
 import { retirementChanges, successionOf } from '../../xcat/references/retired-addresses';
 import { type TableRows, withChanges } from '../../xcat/references/rows';
-import { type AttributesMemo, attributes, correct, planOf, type References, updateConsoles } from '../steps/attributes';
-import { startAgain } from './cluster';
-import type { Retirement } from './context';
+import type { Retirable, Retirement } from '../feature';
 
 /** Sized for 10,000 nodes. */
 const lookMs = 600_000;
 const limitMs = 120_000;
+
+export const retirableAddresses: Retirable = {
+  option: 'extraVips',
+  nameOf: (text) => readVirtualAddress(text).ip,
+  registered: (cib) => registeredExtraVips(cib).map(({ ip }) => ip),
+  leftOver: ({ addresses }) => addresses.map(({ ip }) => ip),
+};
 
 /** Comes first, so that nodes are sent elsewhere while the address still answers. */
 export const references: Step<AttributesMemo, Retirement> = {
@@ -60,7 +75,7 @@ export const references: Step<AttributesMemo, Retirement> = {
   },
 
   async undo(work) {
-    if (attachedSet()) await attributes.undo?.(work);
+    if (attachedSet()) await undoCorrections(work);
     else work.warn(notActive);
   },
 };

@@ -1,8 +1,9 @@
 import { basename } from 'node:path';
 import { unitResourceId } from '../../cluster/configuration/followers';
 import { remedyText } from '../../cluster/remedy';
+import { registeredUnits } from '../../cluster/state/followers';
 import { registeredShares } from '../../cluster/state/retired';
-import { pastChanges, startUnits, type UnitsMemo, wasSocketActivated } from '../../features/units/steps';
+import { localUnits } from '../../host/programs/local-units';
 import { reloadUnits } from '../../host/programs/owned-units';
 import { untieSocket } from '../../host/programs/tied-sockets';
 import { shortName, unitName } from '../../host/programs/unit-files';
@@ -10,14 +11,28 @@ import { restoreLinks, type Symlink } from '../../host/programs/unit-links';
 import { enableAtBoot } from '../../host/programs/units';
 import { writersOf } from '../../host/programs/writers';
 import { Deadline } from '../../ocf/deadline';
+import type { Cib } from '../../pacemaker/cib';
 import { listText } from '../../site/finding';
 import type { Journal } from '../../site/journal';
 import { type Step, StepPlan } from '../../steps/step';
 import { currentAttachments } from '../../xcat/attached';
-import { runningUnits } from './cluster';
-import type { Retirement } from './context';
+import type { Retirable, Retirement } from '../feature';
+import { readUnit } from './options';
+import { unitResources } from './resources';
+import { pastChanges, startUnits, type UnitsMemo, wasSocketActivated } from './steps';
 
 const limitMs = 60_000;
+
+export const retirableUnits: Retirable = {
+  option: 'units',
+  nameOf: (text) => readUnit(text).name,
+  resolve: async (names, deadline) => (await localUnits(names, deadline)).map(({ realName }) => realName),
+  registered: (cib) => registeredUnits(cib).map(({ name }) => name),
+  leftOver({ journal }) {
+    const { enabled, running } = pastChanges(journal);
+    return [...enabled, ...running];
+  },
+};
 
 /** A unit goes on running, under systemd, on the host where it ran. On any other host it stays off, so that it never runs twice. */
 export const units: Step<never, Retirement> = {
@@ -67,6 +82,19 @@ export const units: Step<never, Retirement> = {
   },
 };
 
+/** The retired units that ran on this node when the run began, in start order. */
+export function runningUnits({ registered, cluster, node, journal }: Retirement): readonly string[] {
+  const noted = journal.entry('retire-stop')?.memo as Pick<UnitsMemo, 'running'> | undefined;
+  const runs = (id: string) => cluster.situation.units.some((one) => one.id === id && one.nodes.includes(node));
+  return noted?.running ?? registered.units.filter(({ id }) => runs(id)).map(({ name }) => name);
+}
+
+/** The orders of the units that stay. One that started after a retired unit now starts after the unit before that. */
+export function stayingOrders({ request }: Retirement, cib: Cib) {
+  const staying = unitResources(registeredUnits(cib).filter(({ name }) => !request.units.includes(name)));
+  return staying.flatMap((one) => one.constraints).flatMap((one) => ('first' in one ? [one] : []));
+}
+
 /** Nothing would stop such a unit before a failover takes its files away. */
 function writerProblems({ request }: Retirement, kept: readonly string[]): string[] {
   const staying = currentAttachments().filter(({ path }) => !request.shares.includes(path));
@@ -87,8 +115,16 @@ function changesOf(names: readonly string[], journal: Journal) {
   return { ties, links: past.links.filter(isOwnLink), files };
 }
 
-/** The memo of an earlier step "units" or "data" without these units, which a removal must leave alone. */
-export function withoutUnits(memo: Partial<UnitsMemo>, names: readonly string[], journal: Journal): Partial<UnitsMemo> {
+/** The history in this node's journal without the retired units, which a removal must leave alone. */
+export function pastWithoutUnits({ request, journal }: Retirement): Journal['past'] {
+  return journal.past.map((entry) =>
+    entry.memo && ['units', 'data'].includes(entry.step)
+      ? { ...entry, memo: withoutUnits(entry.memo as Partial<UnitsMemo>, request.units, journal) }
+      : entry,
+  );
+}
+
+function withoutUnits(memo: Partial<UnitsMemo>, names: readonly string[], journal: Journal): Partial<UnitsMemo> {
   const { ties, links, files } = changesOf(names, journal);
   const others = (all: readonly string[]) => all.filter((unit) => !files.includes(unitName(unit)));
   return {
