@@ -23,6 +23,11 @@ export interface Feature {
   resources?(context: SetupContext, cib: Cib): Companion[];
   /** The options that would set up this pair again, for a backup. `record` is this node's. */
   optionsOfPair?(settings: Settings, record: NodeRecord, cib: Cib | undefined): OptionTexts;
+  /** Warnings about what the pair had at the time of a backup, and will not have after the restore. */
+  notRestored?(
+    backup: { readonly options: OptionTexts; readonly shares: readonly string[] },
+    context: SetupContext,
+  ): string[];
 }
 
 /**

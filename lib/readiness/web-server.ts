@@ -9,7 +9,7 @@ import { familyOf, sameIp } from '../host/network/ip-address';
 import { type ApacheConfiguration, apacheConfiguration, type Directive } from '../host/programs/apache';
 import type { Deadline } from '../ocf/deadline';
 import { attempt } from '../ocf/failure';
-import type { Settings } from '../site/facts/settings';
+import { type Settings, virtualAddressesOf } from '../site/facts/settings';
 import { type Finding, listText, problem } from '../site/finding';
 import { isEnabled, type Row, readTable } from '../xcat/client';
 import { namedPlaces } from '../xcat/data-paths';
@@ -95,7 +95,7 @@ async function givenPaths(port: number, settings: Settings, deadline: Deadline):
   const directories = (await namedPlaces(async (table) => tables[table] ?? []))
     .filter(({ kind, namedBy }) => kind === 'data' && /^(linuximage\.|site\.(install|tftp)dir)/.test(namedBy))
     .map(({ path }) => `${path}/`);
-  const hosts = [settings, ...settings.extraVips].flatMap(({ ip, hostname }) => [ip, hostname?.split('.')[0]]);
+  const hosts = virtualAddressesOf(settings).flatMap(({ ip, hostname }) => [ip, hostname?.split('.')[0]]);
   const isOurs = (host: string) => /^[$!<]/.test(host) || hosts.includes(host) || hosts.includes(host.split('.')[0]);
   const urls = (tables.linuximage ?? [])
     .filter(isEnabled)
@@ -118,9 +118,10 @@ class WebServer {
   constructor(
     { main, virtualHosts }: ApacheConfiguration,
     private readonly port: number,
-    { ip, extraVips, directory, attachments }: Settings,
+    settings: Settings,
   ) {
-    this.virtual = [ip, ...extraVips.map((extra) => extra.ip)];
+    const { ip, directory, attachments } = settings;
+    this.virtual = virtualAddressesOf(settings).map((one) => one.ip);
     this.shared = [directory, ...attachments.map(({ path }) => path)];
     const matching = virtualHosts.filter(({ addresses }) => addresses.some((one) => this.covers(one, ip)));
     const host = matching.find(({ addresses }) => addresses.some((one) => one.startsWith(ip))) ?? matching[0];

@@ -230,8 +230,7 @@ async function admit(survey: Survey, host: Host, earlier: Journal | undefined, l
     hosts,
     link: site.link,
   });
-  // During a change, the cluster has one of the two addresses as a further one.
-  const extraVips = further.extraVips.filter(({ ip }) => !options.former || ip !== options.ip);
+  const { extraVips } = further;
   problems.add(...further.problems);
   if (manifest && member.isNew) problems.add(...joinProblems(options, manifest, versions, member.others));
   if (problems.any) throw problems.refusal();
@@ -266,7 +265,7 @@ async function admit(survey: Survey, host: Host, earlier: Journal | undefined, l
     ...engines,
     options,
     drbd,
-    expectedSpace: drbd?.needsFormat ? spaceAfterFormat(drbd) : undefined,
+    expectedSpace: spaceAfterFormat(drbd),
     address,
     former,
     extraVips,
@@ -282,7 +281,7 @@ async function admit(survey: Survey, host: Host, earlier: Journal | undefined, l
     registeredAttach: host.registeredAttach,
     findsOwnNic: parameters !== undefined && host.registeredNic === undefined,
     hasWatchdog: hasWatchdog(cib),
-    addsLaterResources: host.addsLaterResources || extraVips.some((one) => one.registeredAs === undefined),
+    addsLaterResources: host.addsLaterResources || further.addsResources,
     manifest,
     origin,
     owner: storage.owner,
@@ -538,7 +537,7 @@ async function isStorageHeldBack(site: Site, { after }: SetupOptions, { cib }: C
 /** @throws Refusal where the shared directory is missing or unusable; Failure `storage-*`. */
 async function usableStorage(site: Site, directory: string, drbd: DrbdSetup | undefined) {
   const found = requiredValue(await site.storage());
-  const storage = drbd?.needsFormat ? storageAfterFormat(drbd, found) : found;
+  const storage = storageAfterFormat(drbd, found);
   refuseProblems(directoryFinding(directory, storage));
   const place = storage.real === directory ? undefined : directoryLocationProblem(storage.real);
   if (place) throw new Refusal([`${directory} leads to ${storage.real}, which ${place}`]);

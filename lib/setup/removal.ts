@@ -74,10 +74,11 @@ async function contextOf(log: Log, withoutStorage: boolean): Promise<RemovalCont
   if (set === undefined) return undefined;
   if (!journal)
     throw new Refusal(['there is no journal of the set-up (/var/lib/xcatha/journal.json): undo it by hand']);
-  const { directory, ip, database } = journal.options;
+  const { directory, ip, hostname, database } = journal.options;
   const { cib, node, clusterNodes, situation } = requiredCluster(await site.cluster());
   const registered = registeredParameters(cib) !== undefined;
   const common = { node, directory, set, database, ip, journal, hold: new OwnerLease(directory, node, log) };
+  const main = { ip, hostname };
   if (withoutStorage) {
     const problem = abandonProblem(situation.activeNode);
     if (problem) throw new Refusal([problem]);
@@ -86,7 +87,7 @@ async function contextOf(log: Log, withoutStorage: boolean): Promise<RemovalCont
     return {
       ...common,
       ...{ manifest: undefined, isElsewhere: false, replacedBy: undefined, claim: undefined, linked: [] },
-      extraVips: registeredExtraVips(cib),
+      virtual: [main, ...registeredExtraVips(cib)],
       attachments: attachmentsOf(directory, outermost(attachments)),
       takesData: false,
       withoutStorage,
@@ -129,7 +130,7 @@ async function contextOf(log: Log, withoutStorage: boolean): Promise<RemovalCont
   const services = own ? await sharedServiceDirectories(directory, deadline) : [];
   return {
     ...common,
-    extraVips: registered ? registeredExtraVips(cib) : recordedExtraVips(records),
+    virtual: [main, ...(registered ? registeredExtraVips(cib) : recordedExtraVips(records))],
     manifest: own,
     isElsewhere,
     replacedBy,

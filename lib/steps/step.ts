@@ -149,7 +149,8 @@ export interface SetupContext extends NodeContext, ResolvedOptions, Extras {
 export interface RemovalContext extends NodeContext {
   /** The virtual address. */
   readonly ip: string;
-  readonly extraVips: readonly VirtualAddress[];
+  /** All virtual addresses, that one first. */
+  readonly virtual: readonly [VirtualAddress, ...VirtualAddress[]];
   /** The manifest of this node's data set; undefined if the set was copied back to another node. */
   readonly manifest: Manifest | undefined;
   /** Paths that an administrator has added to the parameter `links`, and that the manifest does not list yet. */

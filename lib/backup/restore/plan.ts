@@ -1,6 +1,4 @@
-import { retireCommand } from '../../cluster/state/retired';
-import { readUnit } from '../../features/units/options';
-import { readVirtualAddress } from '../../host/network/virtual-address';
+import { features } from '../../features/features';
 import { plan } from '../../setup/plan';
 import type { PlanOf } from '../../setup/setup';
 import { addressPlan } from '../../setup/steps/address-change';
@@ -91,7 +89,7 @@ function withSavedKeys(step: Step): Step[] {
 
 /** What a restore does not bring back, or brings back differently. */
 export function restoreWarnings(context: SetupContext): string[] {
-  const { node, database, versions, units } = context;
+  const { node, database, versions } = context;
   const { backup } = restoreOf(context);
   const server = standardPaths(database).filter((path) => !standardPaths('sqlite').includes(path));
   const own = localPathsContext(context)
@@ -104,24 +102,10 @@ export function restoreWarnings(context: SetupContext): string[] {
       `a dump has only the tables: the certificates and ssh keys are those of ${node}, which compute and service nodes may not know; DNS and DHCP are regenerated, without leases, dynamic records and manual changes; text outside ASCII has become question marks`,
     ];
   }
-  const missing = (backup.options.units ?? []).filter(
-    (text) => !units.some(({ name }) => name === readUnit(text).name),
-  );
-  const unshared = backup.shares.filter((path) => !context.attachments.some((one) => one.path === path));
-  const dropped = (backup.options.extraVips ?? [])
-    .map((text) => readVirtualAddress(text).ip)
-    .filter((ip) => !context.extraVips.some((one) => one.ip === ip));
   const [saved, here] = [backup.versions, versions];
   return [
     ...gaps,
-    ...missing.map((text) => `not restored: --unit ${text}; install it on both nodes, then add it with xcatha-setup`),
-    ...unshared.map(
-      (path) => `the pair no longer shares ${path}: its saved data goes to ${context.directory}${path}, unused`,
-    ),
-    ...dropped.map(
-      (ip) =>
-        `the backup names ${ip}, which the pair no longer has: afterwards run ${retireCommand({ extraVips: [ip] })}`,
-    ),
+    ...features.toReversed().flatMap((one) => one.notRestored?.(backup, context) ?? []),
     ...(saved.xcatVersion === here.xcatVersion
       ? []
       : [`the backup is of xCAT ${saved.xcatVersion}, ${node} has ${here.xcatVersion}: afterwards, run xcatconfig -u`]),

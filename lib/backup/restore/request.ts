@@ -3,9 +3,8 @@ import { shareddata } from '../../cluster/configuration/resources';
 import { remedyText } from '../../cluster/remedy';
 import { registeredParameters } from '../../cluster/state/group';
 import { serverDumps } from '../../database/server-dumps';
-import { readUnit } from '../../features/units/options';
+import { installedAmong } from '../../features/units/preflight';
 import { isBelow, trimSlash } from '../../host/files/paths';
-import { localUnits } from '../../host/programs/local-units';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { wordsOf } from '../../ocf/parameters';
@@ -84,11 +83,7 @@ async function otherOptions(
   const isSameStorage = isSameDirectory && (drbd === undefined) === (given.drbd === undefined) && !given.device;
   const storage = isSameStorage ? Object.entries({ drbdAddresses, after, device, fstype, mountOptions }) : [];
   // Skip units that are not installed, so that xCAT can be restored before the site's other software.
-  const local = await localUnits(
-    units.map((text) => readUnit(text).name),
-    Deadline.in(lookMs),
-  );
-  const installed = units.filter((_text, at) => local[at]?.installed);
+  const installed = await installedAmong(units, Deadline.in(lookMs));
   return {
     source: 'the backup',
     texts: { ...texts, ...Object.fromEntries(storage), ...(installed.length > 0 && { units: installed }) },

@@ -254,14 +254,22 @@ export function nodesOf({ hosts }: DrbdLayout): string[] {
   return hosts.map(({ node }) => node);
 }
 
-/** Estimates the free space of the file system before it is created. Its meta-data and root's reserve take up to an eighth. */
-export function spaceAfterFormat({ disk }: DrbdSetup): FreeSpace {
-  return { bytes: Math.floor(disk.bytes * 0.875), inodes: undefined };
+/** Estimates the free space of a file system that has yet to be created. Its meta-data and root's reserve take up to an eighth. */
+export function spaceAfterFormat(setup: DrbdSetup | undefined): FreeSpace | undefined {
+  return setup?.needsFormat ? { bytes: Math.floor(setup.disk.bytes * 0.875), inodes: undefined } : undefined;
 }
 
-/** Predicts the state of the shared directory once the new file system is mounted. `now` is its current state. */
-export function storageAfterFormat({ record }: DrbdSetup, now: StorageFacts): StorageFacts {
-  return { ...now, kind: 'directory', writable: true, mode: 0o755, type: record.fstype, ownFileSystem: undefined };
+/** Predicts the state of the shared directory once a new file system, if any, is mounted. `now` is its current state. */
+export function storageAfterFormat(setup: DrbdSetup | undefined, now: StorageFacts): StorageFacts {
+  if (!setup?.needsFormat) return now;
+  return {
+    ...now,
+    kind: 'directory',
+    writable: true,
+    mode: 0o755,
+    type: setup.record.fstype,
+    ownFileSystem: undefined,
+  };
 }
 
 /** Whether the replicated file system is mounted at the directory on this node. */

@@ -12,7 +12,7 @@ import { mountAt, readMounts } from '../../host/storage/mounts';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { attempt, messageOf } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
-import { queryCib, runToolOk } from '../../pacemaker/access';
+import { queryCib, runToolOk, thisNode } from '../../pacemaker/access';
 import { findResource } from '../../pacemaker/cib';
 import type { Cluster } from '../../site/facts/cluster';
 import { findingText } from '../../site/finding';
@@ -22,6 +22,7 @@ import { Refusal } from '../../site/refusal';
 import { leaveSharedDirectory } from '../../steps/membership';
 import { OwnerLease } from '../../steps/owner-lease';
 import { askActiveNode } from '../../steps/relay/active-node';
+import type { RelayRequests } from '../../steps/relay/protocol';
 import { checkPlan, performSteps, undoSteps } from '../../steps/runner';
 import { type Preliminary, type RemovalStep, type Step, StepPlan, type StepRun } from '../../steps/step';
 import { localSet } from '../../xcat/records/local-set';
@@ -187,6 +188,14 @@ async function announceHost({ context, progress }: DrbdWork): Promise<void> {
   progress('waiting for the active node');
   await askActiveNode(context.node, 'replicate', survivorAndPeer(context));
   await updateDrbdRecord(record);
+}
+
+/** The active node's side of `announceHost`. `node` is the one that asks. */
+export async function acceptHost(node: string, { survivor, peer }: RelayRequests['replicate']): Promise<void> {
+  if (peer.node !== node || survivor === node || survivor !== (await thisNode()))
+    throw new Error(`${node} can only make itself the DRBD peer of the active node`);
+  await replaceFile(resourceFile, withPeer(readLocalFile(resourceFile) ?? '', survivor, peer));
+  await drbdadm('adjust');
 }
 
 /** Whether the disk is attached, and has a whole copy or is receiving one. */

@@ -1,3 +1,4 @@
+import { retireCommand } from '../../cluster/state/retired';
 import { hostNameProblem } from '../../host/names/hostname';
 import { interfaceProblem } from '../../host/network/interfaces';
 import { canonicalIp, familyOf, ipProblem, netmaskProblem } from '../../host/network/ip-address';
@@ -16,6 +17,14 @@ export const extraVipsFeature: Feature = {
       [prefix === undefined ? ip : `${ip}/${prefix}`, nic, hostname ?? []].flat().join(),
     ),
   }),
+  notRestored: ({ options }, { extraVips }) =>
+    (options.extraVips ?? [])
+      .map((text) => readVirtualAddress(text).ip)
+      .filter((ip) => !extraVips.some((one) => one.ip === ip))
+      .map(
+        (ip) =>
+          `the backup names ${ip}, which the pair no longer has: afterwards run ${retireCommand({ extraVips: [ip] })}`,
+      ),
 };
 
 /** Validates the values of --extra-vip, individually and against the other options. */

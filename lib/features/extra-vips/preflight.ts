@@ -46,9 +46,16 @@ export async function examineExtraVips(
 ) {
   const started = virtualAddressesHere().map(({ ip }) => ip);
   const own = held.filter(({ ip }) => !started.includes(ip));
-  const { extraVips, findings } = await placeExtraVips(options.extraVips ?? [], { ...facts, own });
-  const atBoot = extraVips.map(({ ip }) => bootAddressFinding(ip, filesWithAddress(ip)));
-  return { extraVips, problems: findings.filter(isProblem), warnings: [...findings, ...atBoot] };
+  const { extraVips: placed, findings } = await placeExtraVips(options.extraVips ?? [], { ...facts, own });
+  const atBoot = placed.map(({ ip }) => bootAddressFinding(ip, filesWithAddress(ip)));
+  // During a change of the main address, the cluster has one of the two addresses as a further one.
+  const extraVips = placed.filter(({ ip }) => !options.former || ip !== options.ip);
+  return {
+    extraVips,
+    addsResources: extraVips.some(({ registeredAs }) => registeredAs === undefined),
+    problems: findings.filter(isProblem),
+    warnings: [...findings, ...atBoot],
+  };
 }
 
 /**

@@ -14,6 +14,7 @@ import { type ExtraVip, isActiveHere, needsActivation, type SetupContext, type S
 import { vipState } from '../../vip/state';
 import { attachedSet } from '../../xcat/attached';
 import { make, type Row, readSite, readTable } from '../../xcat/client';
+import type { NodeRecord } from '../../xcat/records/node-record';
 import { missingNetworks } from '../../xcat/references/extra-networks';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
 import { recordedExtraVips } from './preflight';
@@ -107,6 +108,17 @@ export function notInTablesWarning(context: SetupContext): string[] {
   if (unentered.length === 0) return [];
   const list = listText(unentered.map(({ ip }) => ip));
   return [`xCAT does not run on this node: to enter ${list} in its tables, run xcatha-setup on the active node too`];
+}
+
+/** The addresses for this node's record. */
+export function extraVipsToRecord({ extraVips: all }: SetupContext): NodeRecord['extraVips'] {
+  return all.length > 0 ? all.map(({ label: _label, registeredAs: _id, ...address }) => address) : undefined;
+}
+
+/** Whether an address, or its name, is new since this node's last set-up. */
+export function hasUnrecordedAddress({ extraVips: all, records, node }: SetupContext): boolean {
+  const recorded = records.find((record) => record.node === node)?.extraVips ?? [];
+  return all.some(({ ip, hostname }) => !recorded.some((one) => one.ip === ip && one.hostname === hostname));
 }
 
 function newAddresses({ extraVips: all }: SetupContext): ExtraVip[] {

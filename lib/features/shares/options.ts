@@ -17,6 +17,10 @@ export const sharesFeature: Feature = {
       ),
     );
   },
+  notRestored: ({ shares }, { attachments, directory }) =>
+    shares
+      .filter((path) => !attachments.some((one) => one.path === path))
+      .map((path) => `the pair no longer shares ${path}: its saved data goes to ${directory}${path}, unused`),
 };
 
 export function shareOptionProblem(text: string, problem: string | undefined): string[] {

@@ -19,6 +19,10 @@ export const unitsFeature: Feature = {
   optionsOfPair: (_settings, { units = [] }, cib) => ({
     units: (cib ? registeredUnits(cib) : units).map(({ name, critical }) => (critical ? `${name}:critical` : name)),
   }),
+  notRestored: ({ options }, { units }) =>
+    (options.units ?? [])
+      .filter((text) => !units.some(({ name }) => name === readUnit(text).name))
+      .map((text) => `not restored: --unit ${text}; install it on both nodes, then add it with xcatha-setup`),
 };
 
 export function unitOptionProblem(text: string, problem: string | undefined): string[] {

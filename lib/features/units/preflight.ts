@@ -55,3 +55,12 @@ async function givenUnits(
   });
   return { units: given.map((unit, at) => ({ ...unit, name: local[at]?.realName ?? unit.name })), problems };
 }
+
+/** Those values of --unit whose service is installed on this node. */
+export async function installedAmong(texts: readonly string[], deadline: Deadline): Promise<string[]> {
+  const local = await localUnits(
+    texts.map((text) => readUnit(text).name),
+    deadline,
+  );
+  return texts.filter((_text, at) => local[at]?.installed);
+}

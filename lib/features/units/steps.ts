@@ -9,8 +9,17 @@ import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { findingText, listText } from '../../site/finding';
 import { Journal } from '../../site/journal';
+import { savedProgress } from '../../site/removal-progress';
 import { foreignStarters } from '../../site/rules/unit-starters';
-import { isActiveHere, isSuperseded, type RemovalStep, type SetupContext, type Step, StepPlan } from '../../steps/step';
+import {
+  isActiveHere,
+  isSuperseded,
+  type RemovalContext,
+  type RemovalStep,
+  type SetupContext,
+  type Step,
+  StepPlan,
+} from '../../steps/step';
 
 const lookMs = 60_000;
 /** systemd's own default limit for a start or stop is 90 s. */
@@ -188,6 +197,18 @@ export const restoreUnitLinks: RemovalStep = {
     await startUnits(sockets, warn);
   },
 };
+
+/** The units that a removal enables and starts. On the node that gets the data, they keep running as they did in the cluster. */
+export function siteUnitsToRestore({
+  journal,
+  set,
+  takesData,
+}: RemovalContext): Pick<UnitsMemo, 'enabled' | 'running'> {
+  const kept = takesData ? (savedProgress(set)?.units ?? []) : [];
+  const atBoot = kept.filter((unit) => !wasSocketActivated(unit, journal));
+  const { enabled, running } = pastChanges(journal);
+  return { enabled: [...atBoot, ...enabled], running: [...kept, ...running] };
+}
 
 /** Whether one of a service's sockets was enabled before the set-up. The service then needs no enabling of its own. */
 export function wasSocketActivated(name: string, journal: Journal): boolean {

@@ -1,6 +1,5 @@
-import { drbdadm } from '../../features/drbd/control';
-import { resourceFile, withPeer } from '../../features/drbd/resource-file';
-import { replaceFile } from '../../host/files/atomic-file';
+import { resourceFile } from '../../features/drbd/resource-file';
+import { acceptHost } from '../../features/drbd/steps';
 import { readLocalFile } from '../../host/files/local-file';
 import { anything, fields, matching, requireShape } from '../../host/files/shape';
 import { sharedStorage } from '../../host/storage/storage';
@@ -57,12 +56,7 @@ const handlers: {
     const deadline = Deadline.in(limitMs);
     await adoptInterfaces(roleStateIn(directory, deadline), false, { node: await thisNode(), deadline, log: noLog });
   },
-  async replicate({ node }, { survivor, peer }) {
-    if (peer.node !== node || survivor === node || survivor !== (await thisNode()))
-      throw new Error(`${node} can only make itself the DRBD peer of the active node`);
-    await replaceFile(resourceFile, withPeer(readLocalFile(resourceFile) ?? '', survivor, peer));
-    await drbdadm('adjust');
-  },
+  replicate: ({ node }, details) => acceptHost(node, details),
 };
 
 /** Validates and performs a request. @throws any error, for the requesting node to report. */

@@ -39,12 +39,7 @@ import {
 import { attachedSet } from '../../xcat/attached';
 import { cfglocFile } from '../../xcat/cfgloc';
 import { readTable, siteOf } from '../../xcat/client';
-import {
-  type Addressing,
-  formerReplacements,
-  type PairNetwork,
-  singleHostAddressing,
-} from '../../xcat/references/addressing';
+import { type Addressing, formerReplacements, singleHostAddressing } from '../../xcat/references/addressing';
 import { bootFilePaths, findBootFiles, wordsToReplace } from '../../xcat/references/boot-files';
 import { corrections, readServerTables, type TableReader, uncorrectable } from '../../xcat/references/corrections';
 import { missingNetworks } from '../../xcat/references/extra-networks';
@@ -230,26 +225,16 @@ async function virtualReferences(context: RemovalContext): Promise<References> {
   const addressing = await ownAddressing(context, tables);
   if (addressing === undefined) throw new Error(noOwnAddress(context));
   const host = { node: context.node, addresses: await heldAddresses(Deadline.in(unitMs)) };
-  const ofDhcp = withoutVirtualAddresses(
-    tables,
-    virtualAddresses(context),
-    host,
-    forwardsPackets(),
-    addressing.resolved,
-  );
+  const ofDhcp = withoutVirtualAddresses(tables, context.virtual, host, forwardsPackets(), addressing.resolved);
   return referencesIn(tables, addressing, ofDhcp, context);
 }
 
 export async function ownAddressing(context: RemovalContext, tables: TableRows): Promise<Addressing | undefined> {
-  return singleHostAddressing(await pairHere(virtualAddresses(context), tables, Deadline.in(lookMs)));
-}
-
-function virtualAddresses({ ip, extraVips, journal }: RemovalContext): PairNetwork['virtual'] {
-  return [{ ip, hostname: journal.options.hostname }, ...extraVips];
+  return singleHostAddressing(await pairHere(context.virtual, tables, Deadline.in(lookMs)));
 }
 
 function abandonedWarning(context: RemovalContext): string {
-  const gone = virtualAddresses(context).map(({ ip, hostname }) => (hostname ? `${ip} (${hostname})` : ip));
+  const gone = context.virtual.map(({ ip, hostname }) => (hostname ? `${ip} (${hostname})` : ip));
   return `afterwards no host answers at ${gone.join(', ')}: point your own DNS records, scripts and other hosts to ${context.node}`;
 }
 

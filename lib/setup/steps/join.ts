@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { dropPropertySet } from '../../cluster/property-set';
+import { extraVipsToRecord } from '../../features/extra-vips/steps';
 import { discardOriginalFiles } from '../../host/files/original-files';
 import { isTriggerActive, startTrigger, stopTrigger } from '../../host/programs/units';
 import { Deadline } from '../../ocf/deadline';
@@ -94,8 +95,6 @@ async function stopTimers(): Promise<void> {
 
 function recordOf(context: SetupContext): NodeRecord {
   const { node, set, versions, address, filesystem } = context;
-  const further = context.extraVips.map(({ label: _label, registeredAs: _id, ...address }) => address);
-  const extraVips = further.length > 0 ? further : undefined;
   const tuneCluster = context.options.tuneCluster ?? context.records.find((one) => one.node === node)?.tuneCluster;
   return {
     node,
@@ -105,7 +104,7 @@ function recordOf(context: SetupContext): NodeRecord {
     prefix: address.prefix,
     nic: address.nic,
     filesystem,
-    extraVips,
+    extraVips: extraVipsToRecord(context),
     tuneCluster,
     units: context.units,
     accounts: context.accounts,

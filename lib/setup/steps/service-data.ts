@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import { hasUnrecordedAddress } from '../../features/extra-vips/steps';
 import { resolveLinks } from '../../host/files/atomic-file';
 import { changedStatements } from '../../host/files/changed-statements';
 import { type ConfigFiles, writeConfigFiles } from '../../host/files/config-files';
@@ -241,13 +242,9 @@ async function checkRunning(context: SetupContext): Promise<StepPlan> {
     const changes = readdressPlan(one, exchange);
     return changes.length > 0 ? [...changes, `restart ${one.service.units[0]}`] : [];
   });
-  const recorded = context.records.find(({ node }) => node === context.node)?.extraVips ?? [];
-  const hasNewAddress = context.extraVips.some(
-    ({ ip, hostname }) => !recorded.some((one) => one.ip === ip && one.hostname === hostname),
-  );
   if (
     running.some(({ service }) => service.name === 'named') &&
-    (hasNewAddress || (await dnsCorrections(site, deadline)).size > 0)
+    (hasUnrecordedAddress(context) || (await dnsCorrections(site, deadline)).size > 0)
   )
     plan.push('have named listen on the virtual addresses, send from them, and know their names');
   return plan.length > 0 ? StepPlan.todo(...plan) : StepPlan.done('it names no single host');

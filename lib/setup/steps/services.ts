@@ -1,5 +1,5 @@
 import { databaseFor } from '../../database/engines';
-import { type UnitsMemo, wasSocketActivated } from '../../features/units/steps';
+import { pastChanges, siteUnitsToRestore } from '../../features/units/steps';
 import {
   changedSinceSaved,
   discardOriginalFiles,
@@ -347,8 +347,8 @@ function unitsToRestore(
   context: RemovalContext,
 ): Record<'enabled' | 'running' | 'idle' | 'withheld', readonly string[]> {
   const { enabled, running, idle } = unitsBefore(context);
-  const siteUnits = context.journal.pastMemos<UnitsMemo>('units').flatMap((site) => [...site.enabled, ...site.running]);
-  const competing = isSuperseded(context) ? [...unitsOf('dhcpd'), ...siteUnits] : [];
+  const site = pastChanges(context.journal);
+  const competing = isSuperseded(context) ? [...unitsOf('dhcpd'), ...site.enabled, ...site.running] : [];
   const withheld = [...new Set([...enabled, ...running])].filter((unit) => competing.includes(unit));
   const restored = (units: readonly string[]) => units.filter((unit) => !withheld.includes(unit));
   return { enabled: restored(enabled), running: restored(running), idle, withheld };
@@ -370,13 +370,10 @@ export function unitsBefore(context: RemovalContext): Required<Omit<ServicesMemo
     // If several versions are installed, enable only the running one, which xCAT uses.
     for (const unit of [...(servers.length > 1 ? servers.filter(runs) : servers), xcatdUnit]) enabled.add(unit);
   }
-  // The site's own units start last. On the node that gets the data, they keep running as they did in the cluster.
-  const kept = takesData ? (savedProgress(set)?.units ?? []) : [];
-  const atBoot = kept.filter((unit) => !wasSocketActivated(unit, journal));
-  for (const site of [{ enabled: atBoot, running: kept }, ...journal.pastMemos<UnitsMemo>('units')]) {
-    for (const unit of site.enabled) enabled.add(unit);
-    for (const unit of site.running) running.add(unit);
-  }
+  // The site's own units start last.
+  const site = siteUnitsToRestore(context);
+  for (const unit of site.enabled) enabled.add(unit);
+  for (const unit of site.running) running.add(unit);
   return { enabled: [...enabled], running: [...running], idle: takesData ? [] : (services?.idle ?? []) };
 }
 

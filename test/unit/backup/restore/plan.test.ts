@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { test } from 'tap';
 import { optionsOfPair } from '../../../../lib/backup/backup';
-import { restorePlan } from '../../../../lib/backup/restore/plan';
+import { restorePlan, restoreWarnings } from '../../../../lib/backup/restore/plan';
 import { type RestoreTarget, restoreProblem } from '../../../../lib/backup/restore/rules';
 import type { DrbdContext } from '../../../../lib/features/drbd/preflight';
 import { optionsKey, readOptions } from '../../../../lib/setup/read-options';
@@ -102,4 +102,21 @@ test("a backup's options are valid ones of the set-up", async (t) => {
     drbdAddresses,
   });
   t.notOk(saved.device, 'the DRBD device is no --device');
+});
+
+test('a restore names the units, paths and addresses of the backup that the pair will not have', async (t) => {
+  const { versions, address } = sampleContext(join(t.testdirName, 'journal'));
+  const saved = { units: ['munge', 'slurmctld:critical'], extraVips: ['10.1.0.100/24,eth1', '10.2.0.100,eth2'] };
+  const backup = { options: saved, shares: ['/srv/a', '/srv/b'], versions, trees: { 'shares.tar': ['/srv/a'] } };
+  const context = sampleContext(join(t.testdirName, 'journal'), {
+    options: { ...options, restore: { ...restore, backup } },
+    attachments: [{ path: '/srv/a', source: '/shared/srv/a' }],
+    units: [{ name: 'munge', critical: false }],
+    extraVips: [{ ...address, ip: '10.1.0.100' }],
+  });
+  t.strictSame(restoreWarnings(context), [
+    'not restored: --unit slurmctld:critical; install it on both nodes, then add it with xcatha-setup',
+    'the pair no longer shares /srv/b: its saved data goes to /shared/srv/b, unused',
+    'the backup names 10.2.0.100, which the pair no longer has: afterwards run xcatha-setup retire --extra-vip 10.2.0.100',
+  ]);
 });
