@@ -50,19 +50,13 @@ export async function updateOwnRecords(
   const found = await ask([...apexQuestions(xcatZone), ...virtual.flatMap(({ ip, name }) => [name, addressType(ip)])]);
   const updates = virtual.filter(({ name }) => !found.some((record) => record.name === name)).flatMap(hostUpdates);
   const isStale = serverUpdates(xcatZone, found, own, former).length > 0;
-  if (updates.length === 0 && !isStale) return [];
+  if (!isStale) return updates.length > 0 ? send(updates, site, deadline) : [];
 
-  const zones = zonesWithKeys(site);
-  if (isStale) {
-    // xCAT's own zone comes last: until it is updated, each start goes through all zones again.
-    const names = [...zones.flatMap(({ name, key }) => (key && name !== xcatZone ? name : [])), xcatZone];
-    const apexes = await ask(names.flatMap(apexQuestions));
-    const ip = addressesOfName(readHosts(), labelOf(own)).find((one) => isIPv4(one) && !one.startsWith('127.'));
-    // named refuses a name server without an address.
-    updates.push(...hostUpdates({ name: own, ip: ip ?? master }));
-    updates.push(...names.flatMap((name) => serverUpdates(name, apexes, own, former)));
-  }
-  return send(updates, site, deadline);
+  const ip = addressesOfName(readHosts(), labelOf(own)).find((one) => isIPv4(one) && !one.startsWith('127.'));
+  // named refuses a name server without an address.
+  const failures = await send([...updates, ...hostUpdates({ name: own, ip: ip ?? master })], site, deadline);
+  const replace = (zone: string, apex: readonly DnsRecord[]) => serverUpdates(zone, apex, own, former);
+  return [...failures, ...(await updateApexes(site, replace, deadline))];
 }
 
 /** Deletes the records that updateOwnRecords has added for these addresses. Returns a message for each failed update. */
@@ -90,17 +84,29 @@ export async function moveOwnRecords(site: SiteTable, from: Host, to: Host, dead
   const add = (owner: string, record: string) => ({ name: owner, commands: [`update add ${owner} ${ttl} ${record}`] });
   failures.push(...(await send([add(name, `A ${to.ip}`), add(reverseName(to.ip), `PTR ${name}`)], site, deadline)));
   if (labelOf(from.hostname) !== labelOf(name))
-    failures.push(...(await renameServer(site, from.hostname, name, deadline)));
+    failures.push(
+      ...(await updateApexes(site, (zone, apex) => renameUpdates(zone, apex, from.hostname, name), deadline)),
+    );
   return [...failures, ...(await removeOwnRecords(site, [from], deadline))];
 }
 
-/** Reads the zones anew: every update raises a zone's serial, and named silently ignores an SOA record whose serial is not higher. */
-async function renameServer(site: SiteTable, from: string, to: string, deadline: Deadline): Promise<string[]> {
+/**
+ * Updates the SOA and NS records of all dynamic zones. It reads them anew: every update raises a zone's serial, and named silently ignores
+ * an SOA record whose serial is not higher.
+ */
+async function updateApexes(
+  site: SiteTable,
+  updatesOf: (zone: string, records: readonly DnsRecord[]) => Update[],
+  deadline: Deadline,
+): Promise<string[]> {
   const zones = zonesWithKeys(site).flatMap(({ name, key }) => (key ? name : []));
   if (zones.length === 0) return [];
+  // xCAT's own zone comes last: until it is updated, each start goes through all zones again.
+  const isXcats = (zone: string) => Number(zone === absoluteName(site.domain ?? ''));
+  zones.sort((one, other) => isXcats(one) - isXcats(other));
   const apexes = await askNamed(site, zones.flatMap(apexQuestions), deadline);
   return send(
-    zones.flatMap((zone) => renameUpdates(zone, apexes, from, to)),
+    zones.flatMap((zone) => updatesOf(zone, apexes)),
     site,
     deadline,
   );
@@ -169,12 +175,12 @@ export function serverUpdates(
   const isFormer = (name: string) =>
     labelOf(name) !== labelOf(own) && (former.includes(labelOf(name)) || (isByXcat && name === primary));
   const stale = dataOf(records, zone, 'NS').filter(isFormer);
-  if (stale.length === 0) return [];
+  // Earlier releases could leave a node in the SOA record alone.
+  if (stale.length === 0 && !(isFormer(primary) && former.includes(labelOf(primary)))) return [];
   const soa = [own, isByXcat ? `root.${own}` : contact, (Number(serial) + 1) % 2 ** 32, ...times].join(' ');
   const commands = [
     ...(isFormer(primary) ? [`update add ${zone} ${ttl} SOA ${soa}`] : []),
-    `update add ${zone} ${ttl} NS ${own}`,
-    ...stale.map((name) => `update delete ${zone} NS ${name}`),
+    ...stale.flatMap((name) => [`update add ${zone} ${ttl} NS ${own}`, `update delete ${zone} NS ${name}`]),
   ];
   return [{ name: zone, commands }];
 }

@@ -1,5 +1,8 @@
 import { test } from 'tap';
-import { recordsIn, renameUpdates, serverUpdates } from '../../../../lib/services/dns/own-records';
+import { Deadline } from '../../../../lib/ocf/deadline';
+import { recordsIn, renameUpdates, serverUpdates, updateOwnRecords } from '../../../../lib/services/dns/own-records';
+import { unknownSite } from '../../../../lib/xcat/client';
+import { machine, type Program } from '../../agents/machine';
 
 function commands(soa: string, servers: readonly string[]): readonly string[] {
   const answer = [`XL.test.\t86400\tIN\tSOA\t${soa} 7 1 2 3 4`, ...servers.map((name) => `xl.test. 60 IN NS ${name}`)];
@@ -20,6 +23,41 @@ test("in a zone with the site's own primary, only the cluster nodes are replaced
     'update delete xl.test. NS mn2.xl.test.',
   ]);
   t.same(commands('ns.xl.test. admin.xl.test.', ['ns.xl.test.']), []);
+});
+
+test('a cluster node that is left in the SOA record alone is replaced, but not a hidden primary', async (t) => {
+  t.same(commands('mn1.xl.test. root.mn1.xl.test.', ['xcatmn.xl.test.']), [
+    'update add xl.test. 86400 SOA xcatmn.xl.test. root.xcatmn.xl.test. 8 1 2 3 4',
+  ]);
+  t.same(commands('hidden.xl.test. root.hidden.xl.test.', ['xcatmn.xl.test.']), []);
+});
+
+test("the SOA records change although the node's own records raise the serials first", async (t) => {
+  const zones = ['xl.test.', '0.0.10.in-addr.arpa.'].map((name) => ({ name, primary: 'old.xl.test.', serial: 7 }));
+  const dig = () =>
+    zones
+      .map(
+        ({ name, primary, serial }) =>
+          `${name} 60 IN SOA ${primary} root.${primary} ${serial} 1 2 3 4\n${name} 60 IN NS ${primary}\n`,
+      )
+      .join('');
+  // As RFC 2136 says: every update raises the serial, and an SOA record counts only if its serial is higher.
+  const nsupdate: Program = (_args, input) => {
+    const [, primary, serial] = / SOA (\S+) \S+ (\d+)/.exec(input) ?? [];
+    for (const zone of zones.filter(({ name }) => input.includes(`\nzone ${name}\n`))) {
+      if (primary && Number(serial) > zone.serial) zone.primary = primary;
+      zone.serial++;
+    }
+    return undefined;
+  };
+  const declared = zones.map(({ name }) => `zone "${name}" { type master; allow-update { key xcat_key; }; };\n`);
+  const key = 'key xcat_key { algorithm hmac-md5; secret "c2FtcGxl"; };\n';
+  machine(t, { files: { '/etc/named.conf': key + declared.join(''), '/etc/hosts': '' }, programs: { dig, nsupdate } });
+  t.same(await updateOwnRecords({ ...unknownSite, master: '10.0.0.100', domain: 'xl.test' }, Deadline.in(60_000)), []);
+  t.same(
+    zones.map(({ primary }) => primary),
+    ['mn1.xl.test.', 'mn1.xl.test.'],
+  );
 });
 
 test('a zone that names this node needs nothing, in whatever domain', async (t) => {
