@@ -21,6 +21,9 @@ export const configurationDirectory = '/etc/xcat';
 /** What belongs on the shared directory whatever the database. */
 const commonPaths = ['/install', configurationDirectory, '/root/.xcat', '/tftpboot'];
 
+/** Those from which compute nodes load files, and to which packages and the site's jobs write. */
+export const servedPaths: readonly string[] = ['/install', '/tftpboot'];
+
 /** The local paths of xCAT that belong on the shared directory (docs/xcat.md, sections 6 and 10). */
 export function standardPaths(engine: DatabaseEngine, distribution?: Distribution): readonly string[] {
   if (engine === 'sqlite') return commonPaths;

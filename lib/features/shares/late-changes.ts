@@ -1,7 +1,7 @@
-import { closeSync, lstatSync, openSync, readdirSync, statSync } from 'node:fs';
+import { closeSync, constants, lstatSync, openSync, readdirSync, type Stats, statSync, unlinkSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { findPaths } from '../../host/files/find';
-import { isThere } from '../../host/files/paths';
+import { isBelow, linkTarget } from '../../host/files/paths';
 import { run, runOk } from '../../host/programs/run';
 import type { Attachment } from '../../host/storage/attachment';
 import { recordsDirectory } from '../../xcat/layout';
@@ -54,7 +54,7 @@ export async function mergeLateChanges(
 
 /**
  * Copies what has changed in `original` since `copiedAt` (ms). Returns its files that are left out because `target` has a later change. An
- * `outdated` original only adds files. @throws Failure as runOk; system errors.
+ * `outdated` original only adds files. Nothing is ever removed. @throws Failure as runOk; system errors.
  */
 export async function copyLateChanges(
   original: string,
@@ -64,12 +64,20 @@ export async function copyLateChanges(
 ): Promise<string[]> {
   const conflicts: string[] = [];
   for (const from of await changedPaths(original, copiedAt)) {
+    if (isBelow(from, conflicts)) continue;
     const name = relative(original, from);
     const to = join(target, name);
-    if (!isThere(to)) await copy(from, to, name === '');
-    else if ((name !== '' && !lstatSync(from).isFile()) || (await isContained(from, to))) continue;
-    else if (state === 'current' && statSync(from).mtimeMs >= statSync(to).mtimeMs) await copy(from, to, name === '');
-    else conflicts.push(from);
+    const [before, after] = [from, to].map((path) =>
+      (name === '' ? statSync : lstatSync)(path, { throwIfNoEntry: false }),
+    );
+    if (!before) continue;
+    if (!after) await copy(from, to, name === '');
+    else if (await isContained(from, before, to, after)) continue;
+    else if (state === 'current' && supersedes(before, after, copiedAt)) {
+      // cp would write through the link.
+      if (after.isSymbolicLink()) unlinkSync(to);
+      await copy(from, to, name === '');
+    } else conflicts.push(from);
   }
   return conflicts;
 }
@@ -94,9 +102,18 @@ function copy(from: string, to: string, isTop: boolean): Promise<unknown> {
   return runOk('cp', ['--archive', ...(isTop ? ['-H'] : []), '--no-target-directory', from, to], limits);
 }
 
-/** Whether the copy contains the whole original: it is identical, or has since been appended to. */
-async function isContained(original: string, copy: string): Promise<boolean> {
-  const [before, after] = [statSync(original), statSync(copy)];
+/** Whether the original may replace the copy. A file that was moved into place has an old modification time. */
+function supersedes(before: Stats, after: Stats, copiedAt: number): boolean {
+  if (before.isDirectory() || after.isDirectory()) return false;
+  return before.mtimeMs >= after.mtimeMs || (after.mtimeMs < copiedAt && before.ctimeMs > after.ctimeMs);
+}
+
+/** Whether the copy contains the whole original: it is identical, or has since been appended to. Directories' entries do not count. */
+async function isContained(original: string, before: Stats, copy: string, after: Stats): Promise<boolean> {
+  if (((before.mode ^ after.mode) & constants.S_IFMT) !== 0) return false;
+  if (!before.isFile()) return linkTarget(original) === linkTarget(copy);
   if (after.size > before.size && after.mtimeMs <= before.mtimeMs) return false;
+  const hasOtherAccess = (['mode', 'uid', 'gid'] as const).some((key) => before[key] !== after[key]);
+  if (hasOtherAccess && after.size === before.size && before.ctimeMs > after.ctimeMs) return false;
   return (await run('cmp', ['--quiet', `--bytes=${before.size}`, original, copy], limits)).code === 0;
 }

@@ -123,6 +123,10 @@ export function trialSetting(context: SetupContext): AgentEnvironment {
   };
 }
 
+function lastPassAt({ journal }: SetupContext): number | undefined {
+  return (journal.entry('data')?.memo as DataMemo | undefined)?.copiedAt;
+}
+
 /** Starts xCAT on the copy. All later changes go there, so this node's local data stays unchanged. */
 export const links: Step<{ readonly database: DatabaseEngine; readonly setting: AgentEnvironment }> = {
   id: 'links',
@@ -135,13 +139,12 @@ export const links: Step<{ readonly database: DatabaseEngine; readonly setting: 
   },
 
   async run({ context, note, progress, warn }) {
-    const { database, journal } = context;
+    const { database } = context;
     const setting = trialSetting(context);
     await note({ database, setting });
     // A killed run may have left xcatd running.
     await stopServices(database, progress, context.options.restore ? [] : networkServices());
-    const copiedAt = (journal.entry('data')?.memo as DataMemo | undefined)?.copiedAt;
-    await attachFollowing({ context, warn }, copiedAt, () => runAgent(shareddata, 'start', setting));
+    await attachFollowing({ context, warn }, lastPassAt(context), () => runAgent(shareddata, 'start', setting));
     await restartTftp();
     progress('starting xcatd');
     // If a migration to another engine was killed, cfgloc in the copy shows which engine has the tables.
@@ -179,7 +182,7 @@ export const deactivate: Step = {
     if (!manifest) await manifestFile(directory).write(manifestOf(context), Deadline.in(limitMs));
     // The agent releases the directory.
     await hold.pause();
-    await detachFollowing(context, () => runAgent(shareddata, 'stop', setting));
+    await detachFollowing(context, lastPassAt(context), () => runAgent(shareddata, 'stop', setting));
     await stopExtraVips(context.node);
     await runAgent(xcatVip, 'stop', setting);
   },

@@ -3,11 +3,11 @@ import { debFiles, type PackagedFile, rpmFiles } from '../../host/packages';
 import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { type Distribution, thisDistribution } from '../../xcat/distribution';
+import { servedPaths } from '../../xcat/layout';
 import { NotApplicable } from '../fact';
 
 /** xCAT's own packages, and those of its boot loaders, such as grub2-xcat and xnba-undi. */
 const xcatPackages = /xcat|^xnba/i;
-const sharedPaths = ['/install', '/tftpboot'];
 const limitMs = 20_000;
 
 /** How the shared files compare with the xCAT packages of this node. */
@@ -28,8 +28,8 @@ export async function packagedFileFacts(
   family = thisDistribution().family,
 ): Promise<PackagedFileFacts> {
   const all = [...debFiles(xcatPackages), ...(family === 'debian' ? [] : await rpmFiles(xcatPackages, deadline))];
-  const files = all.filter(({ path }) => isBelow(path, sharedPaths));
-  if (files.length === 0) throw new NotApplicable(`no xCAT package has files in ${sharedPaths.join(' or ')}`);
+  const files = all.filter(({ path }) => isBelow(path, servedPaths));
+  if (files.length === 0) throw new NotApplicable(`no xCAT package has files in ${servedPaths.join(' or ')}`);
 
   /** The first word of the line that a program prints for each file, by path. It prints none for a missing file. */
   const ask = async (command: readonly string[], about: readonly PackagedFile[]): Promise<[string, string][]> => {

@@ -19,7 +19,7 @@ import { type HostMentions, hostMentions } from '../../xcat/files/host-mentions'
 import { namedFiles } from '../../xcat/files/includes';
 import { foreignMounts } from '../../xcat/files/table-files';
 import { credentialHomes, policyUsers } from '../../xcat/files/users';
-import { configurationDirectory } from '../../xcat/layout';
+import { configurationDirectory, servedPaths } from '../../xcat/layout';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
 import { enabledRows, type TableRows } from '../../xcat/references/rows';
 import { localPath } from './local-path';
@@ -171,7 +171,7 @@ function hostPathFinder(shared: SharedData): (path: string) => string | undefine
 /** The directories from which nodes boot and install. */
 function servedTrees(places: readonly NamedPlace[], { paths }: SharedData): string[] {
   const named = places.filter(({ namedBy, path }) => /^site\.(install|tftp)dir$/.test(namedBy) && paths.includes(path));
-  return [...new Set(['/install', '/tftpboot', ...named.map(({ path }) => path)])];
+  return [...new Set([...servedPaths, ...named.map(({ path }) => path)])];
 }
 
 function isOnOtherStorage(path: string, { directory, cib }: SharedData, mounts: readonly Mount[]): boolean {

@@ -1,7 +1,7 @@
 import { statSync } from 'node:fs';
 import { isBelow } from '../../host/files/paths';
 import { attempt } from '../../ocf/failure';
-import { databaseEngines, standardPaths } from '../layout';
+import { databaseEngines, servedPaths, standardPaths } from '../layout';
 import { groupedBy } from './change';
 import type { ServerReplacements } from './replace-servers';
 
@@ -48,9 +48,7 @@ export function runningNodeCommands(
 
 /** No node mounts a single file, the management node's configuration, or its database. */
 function isMountable(path: string): boolean {
-  const own = databaseEngines
-    .flatMap((engine) => standardPaths(engine))
-    .filter((one) => !['/install', '/tftpboot'].includes(one));
+  const own = databaseEngines.flatMap((engine) => standardPaths(engine)).filter((one) => !servedPaths.includes(one));
   return !isBelow(path, ['/etc', ...own]) && !attempt(() => statSync(path).isFile());
 }
 
