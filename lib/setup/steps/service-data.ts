@@ -19,6 +19,7 @@ import { dnsCorrections } from '../../services/dns/addresses';
 import { recordsNamingHosts } from '../../services/dns/host-records';
 import type { ServiceInstance } from '../../services/selection';
 import { addressingHere } from '../../site/facts/host-addresses';
+import { loopWarnings } from '../../site/facts/resolving';
 import { ownSite } from '../../site/facts/site-table';
 import { sampleText } from '../../site/finding';
 import { stopServices } from '../../site/local-services';
@@ -121,7 +122,8 @@ async function copyWarnings(
     return why ? [`${file} is not taken over, because ${why}; a copy goes to ${directory}/.xcatha/kept`] : [];
   });
   const dns = configurations.find((one) => one.service.name === 'named' && isKept(one, site));
-  return [...notKept, ...(dns ? await recordWarnings(dns.files, hosts) : [])];
+  const loops = await loopWarnings(site, dns !== undefined, Deadline.in(limitMs));
+  return [...notKept, ...loops, ...(dns ? await recordWarnings(dns.files, hosts) : [])];
 }
 
 async function recordWarnings(configuration: ConfigFiles, hosts: ServerReplacements): Promise<string[]> {

@@ -1,12 +1,19 @@
 import { randomUUID } from 'node:crypto';
+import { join } from 'node:path';
 import { statementsOf } from '../../host/files/config-files';
-import { isGivenToResolved } from '../../host/names/resolver';
+import { namesIn, readLocalFile } from '../../host/files/local-file';
+import { isGivenToResolved, nameserversOf, resolvFile } from '../../host/names/resolver';
 import type { HeldAddress } from '../../host/network/addresses';
 import { sameIp } from '../../host/network/ip-address';
 import { askNameServer, primaryServerOf } from '../../host/network/service-requests';
+import { listeningSockets } from '../../host/network/sockets';
+import { commandLine, programName } from '../../host/programs/processes';
 import type { Deadline } from '../../ocf/deadline';
+import { attempt } from '../../ocf/failure';
+import { wordsOf } from '../../ocf/parameters';
 import { blocksIn, readNamedConf } from '../../services/dns/named-conf';
-import type { SiteTable } from '../../xcat/client';
+import { isEnabled, type SiteTable } from '../../xcat/client';
+import { readOwnTable } from './site-table';
 
 /** What queries on the active node show. */
 export interface ResolvingFacts {
@@ -18,6 +25,9 @@ export interface ResolvingFacts {
   /** systemd-resolved has the virtual address, as earlier releases arranged. */
   readonly isGivenToResolved: boolean;
 }
+
+export const loopAdvice =
+  "put your site's name servers in its place, in site.forwarders and in named.conf, and run rndc reconfig; or for a dnsmasq, put no-resolv and server= lines into /etc/dnsmasq.conf on both hosts, and restart it";
 
 /** Undefined if no name server at `ip` serves xCAT's domain. Throws system errors. */
 export async function resolvingFacts(
@@ -31,13 +41,53 @@ export async function resolvingFacts(
   if (!primary) return undefined;
   const reachesNamed = async (server?: string) => (await primaryServerOf(domain, server, deadline)) === primary;
   const isHere = (address: string) => /^(127\.|::1$)/.test(address) || held.some((one) => sameIp(one.ip, address));
-  const loops: string[] = [];
-  for (const forwarder of forwardersOf(site).filter(isHere)) {
+  const forwarders = forwardersOf(site).filter(isHere);
+  // dnsmasq prefers whichever of its servers has been the fastest, so a query shows this loop only now and then.
+  const isListed = nameserversOf(readLocalFile(resolvFile) ?? '').includes(ip);
+  const loops = isListed ? await resolvConfReaders(forwarders, deadline) : [];
+  for (const forwarder of forwarders.filter((one) => !loops.includes(one))) {
     // A forwarder may send only the cluster's names back. Then it still answers for a name outside, which is new so that no cache has it.
     const outside = `xcatha-${randomUUID().slice(0, 8)}.test`;
     if ((await reachesNamed(forwarder)) && !(await askNameServer(forwarder, outside, deadline))) loops.push(forwarder);
   }
   return { domain, reachesNamed: await reachesNamed(), loops, isGivenToResolved: isGivenToResolved(ip) };
+}
+
+/**
+ * Warns of the loops that will begin once /etc/resolv.conf lists the virtual address. If named's configuration is not kept, makedns will
+ * take the forwarders from the site table. @throws Failure as runOk.
+ */
+export async function loopWarnings(site: SiteTable, keepsNamedConf: boolean, deadline: Deadline): Promise<string[]> {
+  if (site.externalDns) return [];
+  const rows = keepsNamedConf ? [] : await readOwnTable('site', deadline).catch(() => []);
+  const ofTable = wordsOf(rows.filter(isEnabled).find(({ key }) => key === 'forwarders')?.value);
+  return (await resolvConfReaders(keepsNamedConf ? forwardersOf(site) : ofTable, deadline)).map(
+    (forwarder) =>
+      `named forwards to the dnsmasq at ${forwarder}, which will find the virtual address in ${resolvFile} and forward back, so queries for outside names can time out; ${loopAdvice}`,
+  );
+}
+
+/** The loopback addresses among `forwarders` at which a dnsmasq takes its servers from /etc/resolv.conf. @throws Failure as runOk. */
+async function resolvConfReaders(forwarders: readonly string[], deadline: Deadline): Promise<string[]> {
+  const local = forwarders.filter((address) => /^(127\.|::1$)/.test(address));
+  if (local.length === 0) return [];
+  const sockets = (await listeningSockets(deadline)).filter(({ protocol, port }) => protocol === 'udp' && port === 53);
+  return local.filter((forwarder) => {
+    const exact = sockets.filter(({ address }) => [forwarder, `[${forwarder}]`].includes(address));
+    const pids = (exact.length > 0 ? exact : sockets.filter(({ address }) => address === '*')).flatMap(
+      ({ pids }) => pids,
+    );
+    return pids.some((pid) => programName(pid) === 'dnsmasq' && readsResolvConf(pid));
+  });
+}
+
+/** dnsmasq cannot print its settings. NetworkManager starts it with --no-resolv, and Debian's resolvconf with a file of its own. */
+function readsResolvConf(pid: number): boolean {
+  const files = ['/etc/dnsmasq.conf', ...namesIn('/etc/dnsmasq.d').map((name) => join('/etc/dnsmasq.d', name))];
+  const options = commandLine(pid).replaceAll(' -R', ' --no-resolv').replace(/ -r ?/g, ' --resolv-file=').split(' --');
+  const settings = [...options, ...files.map((file) => attempt(() => readLocalFile(file), 'EISDIR'))].join('\n');
+  const named = [...settings.matchAll(/^\s*resolv-file\s*[= ]\s*(\S+)/gm)].map(([, file]) => file);
+  return !/^\s*no-resolv\b/m.test(settings) && (named.length === 0 || named.includes(resolvFile));
 }
 
 /** named's general forwarders, except those on another port. */

@@ -2,7 +2,7 @@ import { remedy } from '../../cluster/remedy';
 import { addressesOfName, namesOfAddress } from '../../host/names/name-service';
 import { sameIp } from '../../host/network/ip-address';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
-import type { ResolvingFacts } from '../facts/resolving';
+import { loopAdvice, type ResolvingFacts } from '../facts/resolving';
 import { type Finding, listText, ok, problem, warning } from '../finding';
 import { type Check, check, requireActive, settingsOrSkip } from '../site';
 import { hostnameProblem } from './agreement';
@@ -59,10 +59,8 @@ function resolvingFinding(ip: string, setNameserver: boolean, facts: ResolvingFa
   const { domain, loops, reachesNamed, isGivenToResolved } = facts;
   if (loops.length > 0) {
     return warning(
-      `named forwards to ${listText(loops)}, which leads back to named, so queries for outside names time out`,
-      isGivenToResolved
-        ? restart
-        : "put your site's name servers in its place, in site.forwarders and in named.conf; then run rndc reconfig",
+      `named forwards to ${listText(loops)}, which leads back to named, so queries for outside names can time out`,
+      isGivenToResolved ? restart : loopAdvice,
     );
   }
   if (reachesNamed || !setNameserver) return undefined;
