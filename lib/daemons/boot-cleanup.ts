@@ -1,5 +1,6 @@
 import { undoNameEdits } from '../host/names/name-service';
 import { takeOverUnits } from '../host/programs/owned-units';
+import { disableAtBoot, stopUnit } from '../host/programs/units';
 import { remembersWithPrefix } from '../host/run-state';
 import { detach } from '../host/storage/attaching';
 import type { Attachment } from '../host/storage/attachment';
@@ -7,11 +8,13 @@ import { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
 import { type Log, noLog } from '../ocf/log';
 import { savedCib } from '../pacemaker/access';
+import { unitsOf } from '../services/catalogue';
 import { roleFiles } from '../services/data/role-files';
 import { cleanUpNfsAtBoot } from '../services/nfs/stop';
-import { roleOwnedUnits } from '../services/selection';
+import { ownedUnitNames, roleOwnedUnits } from '../services/selection';
 import { configuredSettings } from '../site/facts/settings';
 import { Journal } from '../site/journal';
+import { servicesLeftToActiveNode } from './passive-node';
 
 /** The boot cleanup that xcatha-tidy.service runs before anything can use xCAT's data. Returns the exit code. */
 export async function runBootCleanup(say: (line: string) => void): Promise<number> {
@@ -51,8 +54,19 @@ export async function cleanUpAfterCrash(attachments: readonly Attachment[], log:
       ),
     // Do this now: during a takeover it is too late to reload systemd.
     () => takeOverUnits(roleOwnedUnits(), deadline),
+    () => cancelStarts(deadline, log),
   ];
   const problems: string[] = [];
   for (const work of works) await work().catch((error: unknown) => problems.push(messageOf(error)));
   return problems;
+}
+
+/** Disables the units that an xCAT command enabled just before a crash, or an upgrade at any time. */
+async function cancelStarts(deadline: Deadline, log: Log): Promise<void> {
+  const services = (await servicesLeftToActiveNode()).map((name) => ({ name, units: unitsOf(name) }));
+  for (const unit of await disableAtBoot(ownedUnitNames(services), deadline)) {
+    // systemd has already queued its start.
+    await stopUnit(unit, deadline, 5000);
+    log.warning(`${unit}: not started, and disabled at boot; the cluster manages it`);
+  }
 }

@@ -15,6 +15,7 @@ setFileTimeout(900_000);
 
 /** Where Debian's name server keeps zones that change. */
 const zones = '/var/lib/bind';
+const keaUnits = ['kea-dhcp4-server', 'kea-dhcp-ddns-server'];
 
 let site: Site;
 let active: LabNode;
@@ -115,6 +116,8 @@ test('after a power cut, DNS and DHCP answer while the database recovers', async
   // Holds the server's recovery.
   const hold = "until pkill -STOP -f '^postgres: .*startup'; do :; done";
   const held = next.run(['timeout', '240', 'bash', '-c', hold], { timeoutMs: 250_000 });
+  // As makedhcp -n leaves them, unless the deep monitor has run since.
+  await dead.run(['systemctl', 'enable', ...keaUnits]);
   await dead.powerCut();
   await held;
   await site.lab.cluster.waitActive('xcat-network', { node: next.name, timeoutMs: 120_000 });
@@ -144,6 +147,8 @@ test('after a power cut, DNS and DHCP answer while the database recovers', async
   await dead.boot();
   await site.lab.cluster.waitQuorate();
   t.equal((await dead.run(['readlink', zones])).trim(), '/srv/zones', 'the link is still there');
+  const states = await dead.run(['systemctl', 'show', '--value', '--property=ActiveState,UnitFileState', ...keaUnits]);
+  t.match(states, /^(inactive\s+disabled\s+){2}$/, 'Kea has not started, and is disabled again');
 });
 
 test("the upgraded node reports xCAT's old files until its package is reinstalled", async (t) => {

@@ -29,6 +29,7 @@ import {
 } from '../selection';
 import { requestsText, runningRequests } from '../xcatd/requests';
 import { restartedMeanwhile, stopService } from './stop-service';
+import { keepDisabled } from './unit-maintenance';
 import { runWithRetries, type ServiceContext, serviceContext } from './with-retries';
 
 // The steps of a stop of xcat-services. stop-service.ts has the stop of a single service.
@@ -140,6 +141,8 @@ export async function finishStop(shutdown: Shutdown): Promise<void> {
   }
   if (!running.all().some(servesTime)) await restoreOwnFiles('ntp');
   await detachServiceData(others, attached, attachedSet()?.directory, deadline, log);
+  // Disabling reloads systemd, which can hang on dead storage (see releaseUnits).
+  if (state && storageAnswers) await keepDisabled(state.services, deadline.within(15_000), log);
   // Where xcatha-setup has run, the cluster keeps the units: a reload of systemd would slow down each takeover.
   if (!isSetUp()) {
     const services = [...xcatd, ...others];

@@ -24,6 +24,7 @@ import { serviceProblem } from '../../services/actions/health';
 import { catalogue } from '../../services/catalogue';
 import { roleIsExported } from '../../services/nfs/service';
 import { running } from '../../services/running';
+import { ownedUnitNames } from '../../services/selection';
 import { currentAttachments } from '../../xcat/attached';
 import type { DatabaseEngine } from '../../xcat/layout';
 import { bootUnits } from '../local-services';
@@ -41,10 +42,13 @@ export async function unitFacts(database: DatabaseEngine, deadline: Deadline) {
   const atBoot = bootUnits(database);
   // On Debian an umbrella unit starts the database servers. Only that unit is enabled by hand; a generator enables the others.
   const names = [...new Set([...atBoot, ...databaseFor(database).runningUnits()])];
+  const maintained = ownedUnitNames(running.all().flatMap(({ services }) => services));
   return Promise.all(
     names.map(async (unit) => ({
       unit,
       enabled: atBoot.includes(unit) && (await isEnabledAtBoot(unit, deadline)),
+      /** A resource that runs here disables it again. */
+      ...(maintained.includes(unit) && { isMaintained: true }),
       running: unitProcesses(unit).length > 0,
     })),
   );

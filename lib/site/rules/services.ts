@@ -1,7 +1,7 @@
 import { packagesText } from '../../services/required/required-services';
 import { flushHookFile } from '../../services/xcatd/flush-hook';
 import { flushUnit } from '../../shared-data/flush';
-import { NotApplicable, valueOrSkip } from '../fact';
+import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import { type Finding, listText, mergeFindings, ok, problem, warning } from '../finding';
 import { type Check, check, isActive, settingsOrSkip, storageOrSkip } from '../site';
 import { dhcpFinding, keaDdnsFinding } from './dhcp';
@@ -13,7 +13,10 @@ export const serviceChecks: readonly Check[] = [
   check('services-at-boot', 'no managed service starts at boot', (look) => {
     if (look.role === 'plain') throw new NotApplicable('this node is not set up');
     const units = valueOrSkip(look.units);
-    const enabled = units.filter((unit) => unit.enabled).map(({ unit }) => unit);
+    // makedhcp -n and makegocons enable their units. The monitor and the stop undo that, and after a crash the boot cleanup does, if the
+    // node rejoins the cluster.
+    const rejoins = () => valueIfKnown(look.clusterUnits)?.some((one) => one.unit === 'pacemaker' && one.enabled);
+    const enabled = units.filter((one) => one.enabled && !(one.isMaintained && rejoins())).map(({ unit }) => unit);
     return mergeFindings(
       enabled.length === 0
         ? ok(units.map(({ unit }) => unit).join(', '))

@@ -34,7 +34,9 @@ export class Systemd {
   readonly systemctl: Program = (args) => {
     const [verb = '', ...names] = args.filter((word) => !word.startsWith('-'));
     const units = names.map((name) => name.replace(/\.service$/, ''));
-    if (verb === 'is-enabled') return { code: 1, stdout: 'disabled' };
+    if (verb === 'is-enabled') return existsSync(this.bootLink(units[0])) ? 'enabled' : { code: 1, stdout: 'disabled' };
+    if (verb === 'enable') for (const unit of units) outputFileSync(this.bootLink(unit), '');
+    if (verb === 'disable') for (const unit of units) removeSync(this.bootLink(unit));
     if (verb === 'is-active') {
       return units.map((unit) => (this.pidsOf(unit).length > 0 ? 'active' : 'inactive')).join('\n');
     }
@@ -81,6 +83,10 @@ export class Systemd {
   private pidsOf(unit: string): number[] {
     const file = this.groupFile(unit);
     return existsSync(file) ? readFileSync(file, 'utf8').split('\n').map(Number) : [];
+  }
+
+  private bootLink(unit = ''): string {
+    return join(this.root, 'etc/systemd/system/multi-user.target.wants', `${unit}.service`);
   }
 
   private groupFile(unit: string): string {

@@ -4,9 +4,12 @@ import { agent as database } from '../../../agents/xcat-db';
 import { agent } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
 import { agent as vip } from '../../../agents/xcat-vip';
+import { Deadline } from '../../../lib/ocf/deadline';
 import { saveCommandResult } from '../../../lib/services/data/save-state';
 import { running } from '../../../lib/services/running';
 import { flushHookFile } from '../../../lib/services/xcatd/flush-hook';
+import { unitFacts } from '../../../lib/site/facts/host';
+import { checked, goodLook } from '../check/samples';
 import { type Machine, machine } from './machine';
 
 const titles = [
@@ -145,6 +148,32 @@ test('the deep monitor gives a running web server the settings of this release',
   writeFileSync(file, current.replace('ExecStop=\nKillSignal=SIGTERM\n', ''));
   t.strictSame(await mn1.run(agent, 'monitor', {}, 10), well);
   t.equal(readFileSync(file, 'utf8'), current);
+});
+
+test('a unit that an xCAT command has enabled is disabled by the deep monitor, or by a stop that comes first', async (t) => {
+  const mn1 = await node(t);
+  await mn1.run(agent, 'start');
+  for (const action of ['monitor', 'stop'] as const) {
+    mn1.systemd.systemctl(['enable', 'conserver'], '');
+    t.strictSame(await mn1.run(agent, action, {}, 10), well);
+    t.match(mn1.systemd.systemctl(['is-enabled', 'conserver'], ''), { stdout: 'disabled' }, action);
+  }
+});
+
+test('until then check reports it only if nothing would disable it after a crash', async (t) => {
+  const good = await goodLook();
+  const mn1 = await node(t);
+  const state = async (enabled: boolean) => {
+    const units = { known: await unitFacts('sqlite', Deadline.in(60_000)) };
+    const clusterUnits = { known: [{ unit: 'pacemaker', enabled, running: true }] };
+    return checked({ ...good, units, clusterUnits }).find(({ id }) => id === 'services-at-boot')?.state;
+  };
+  await mn1.run(agent, 'start', { except: 'http' });
+  mn1.systemd.systemctl(['enable', 'conserver'], '');
+  t.equal(await state(true), 'ok');
+  t.equal(await state(false), 'problem', 'Pacemaker does not start at boot');
+  mn1.systemd.systemctl(['enable', 'apache2'], '');
+  t.equal(await state(true), 'problem', 'no resource runs this unit');
 });
 
 test('a service that is lost: a failure where it is critical, else only a note', async (t) => {

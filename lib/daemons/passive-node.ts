@@ -1,0 +1,26 @@
+import { registeredParameters } from '../cluster/state/group';
+import { lockHolder } from '../host/lock';
+import { isEnabledAtBoot } from '../host/programs/units';
+import { attachmentState } from '../host/storage/attachment';
+import { Deadline } from '../ocf/deadline';
+import { savedCib } from '../pacemaker/access';
+import { pacemakerRuns } from '../pacemaker/installation';
+import type { ServiceName } from '../services/catalogue';
+import { requestedByParameters, serviceResources } from '../services/required/role-services';
+import { configuredSettings } from '../site/facts/settings';
+import { lockFile } from '../site/journal';
+import { attachedSet } from '../xcat/attached';
+import { isSetUp } from '../xcat/records/local-set';
+
+/** The services that the cluster runs elsewhere, if this is a passive node. Works before Pacemaker has started. Throws system errors. */
+export async function servicesLeftToActiveNode(): Promise<ServiceName[]> {
+  if (attachedSet() !== undefined || !isSetUp()) return [];
+  // A rollback or removal restarts the node's own services.
+  if (lockHolder(lockFile) !== undefined) return [];
+  if (!pacemakerRuns() && !(await isEnabledAtBoot('pacemaker', Deadline.in(10_000)))) return [];
+  const cib = await savedCib();
+  // Check the mounts and links too, because the agents' run state is in another directory if Pacemaker sets HA_RSCTMP.
+  if (configuredSettings(cib)?.attachments.some((one) => attachmentState(one) === 'attached')) return [];
+  const parameters = (cib && registeredParameters(cib)) ?? {};
+  return serviceResources.flatMap((id) => (id in parameters ? requestedByParameters(parameters[id]) : []));
+}
