@@ -32,9 +32,11 @@ export async function startTrigger(unit: Trigger, deadline: Deadline): Promise<v
   await systemctl(['start', unit], deadline);
 }
 
-/** Stops a path or timer unit and its service. */
+/** Stops a path or timer unit and its service. Tries twice, because no caller can do anything about a failure. */
 export async function stopTrigger(unit: Trigger, deadline: Deadline): Promise<void> {
-  await systemctl(['stop', ...(await jobMode(deadline)), unit, unit.replace(/\w+$/, 'service')], deadline);
+  const words = ['stop', ...(await jobMode(deadline)), unit, unit.replace(/\w+$/, 'service')];
+  const { code, timedOut } = await systemctl(words, deadline);
+  if (code !== 0 && !timedOut) await systemctl(words, deadline);
 }
 
 export async function isTriggerActive(unit: Trigger, deadline: Deadline): Promise<boolean> {

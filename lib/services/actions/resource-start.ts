@@ -277,12 +277,14 @@ async function startOne(
   const { options, context, retry, roleState, state, site, failures } = startup;
   const { instance, log } = context;
   const canRegenerate = catalogue[service.name].generator !== undefined && options.regenerate !== 'never';
+  // Without a test of its configuration, only a repeated failure points to that.
+  const firstTries = catalogue[service.name].generator?.test ? 1 : Math.min(2, retry.retries);
   let isRejected = false;
   const startOrGiveUp = () =>
-    startService(service, site, 'asItIs', { ...retry, retries: 1 }).catch(async (error: unknown) => {
+    startService(service, site, 'asItIs', { ...retry, retries: firstTries }).catch(async (error: unknown) => {
       isRejected = await isConfigurationAtFault(service, site, error, context.deadline);
-      if (isRejected || retry.retries <= 1) throw error;
-      return startService(service, site, 'asItIs', { ...retry, retries: retry.retries - 1 });
+      if (isRejected || retry.retries <= firstTries) throw error;
+      return startService(service, site, 'asItIs', { ...retry, retries: retry.retries - firstTries });
     });
   try {
     const start = canRegenerate ? startOrGiveUp : () => startService(service, site, 'asItIs', retry);

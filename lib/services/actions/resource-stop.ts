@@ -17,7 +17,7 @@ import { roleFiles, saveRoleFiles } from '../data/role-files';
 import { saveTrigger } from '../data/save-state';
 import { handOverNfs, saveExportsBeforeStop } from '../nfs/stop';
 import { lastRecorded } from '../required/reports';
-import { forgetSite, type Running, recallRunning, running } from '../running';
+import { forgetSite, type Running, recallRunning, running, updateState } from '../running';
 import {
   ownedUnitNames,
   type RequestedServices,
@@ -153,9 +153,16 @@ export async function finishStop(shutdown: Shutdown): Promise<void> {
     await releaseUnits([...units], deadline, storageAnswers).catch(warn);
   }
   if (xcatd.length > 0) {
+    if (state?.hostsRestored) await endSaving(instance).catch(warn);
     forgetSite();
     await restoreOwnFiles('xcatd', savedLines ?? undefined);
   }
   lastRecorded.forget(instance);
   running.forget(instance);
+}
+
+/** A stop that is repeated must not save the node's own names and keys, which are about to return. Throws system errors. */
+async function endSaving(instance: string): Promise<void> {
+  updateState(instance, () => ({ hostsRestored: false }));
+  running.leave(instance);
 }

@@ -281,6 +281,38 @@ test('an /etc/hosts that makehosts has just emptied replaces neither the saved n
   t.equal(mn1.files()['/etc/hosts'], files['/etc/hosts']);
 });
 
+test("a stop that is repeated after a kill does not save the node's own names", async (t) => {
+  const mn1 = await node(t);
+  await mn1.run(agent, 'start');
+  // The stop ends just before its last step.
+  const restore = t.capture(running, 'forget').restore;
+  await mn1.run(agent, 'stop');
+  restore();
+  t.equal(mn1.files()['/etc/hosts'], files['/etc/hosts']);
+  t.strictSame(await mn1.run(agent, 'stop'), well);
+  t.match(savedHosts(mn1), nodeLine.trim());
+});
+
+test('a stop asks twice for the end of the path unit', async (t) => {
+  const mn1 = await node(t);
+  await mn1.run(agent, 'start');
+  const stop = `systemctl stop ${trigger} xcatha-carry.service`;
+  mn1.refuse(stop);
+  t.strictSame(await mn1.run(agent, 'stop'), well);
+  t.equal(mn1.changes().filter((change) => change === stop).length, 2);
+});
+
+test("one failed start does not cost the console server's configuration", async (t) => {
+  const mn1 = await node(t);
+  for (const action of ['start', 'stop'] as const) await mn1.run(agent, action);
+  mn1.changes();
+  const start = 'systemctl start conserver.service';
+  mn1.refuse(start);
+  await mn1.run(agent, 'start');
+  const attempts = mn1.changes().filter((change) => [start, 'makeconservercf'].includes(change));
+  t.strictSame(attempts.slice(0, 3), [start, start, 'makeconservercf']);
+});
+
 test('a makehosts that ends while xcatd is stopping is saved', async (t) => {
   const mn1 = await node(t);
   await mn1.run(agent, 'start');
