@@ -184,6 +184,12 @@ test('a planned move is simulated as that move', async (t) => {
   t.equal(await verdict(preferred, 'mn2', { ...there, isHeld: true }), 'ready', 'a drill holds it there');
 });
 
+test('a promotion score that is still low after a synchronisation is named', async (t) => {
+  const cib = replace(/(id="score-mn2"[^>]*value=)"10000"/, '$1"10"')(pair);
+  t.match(await verdict(cib, 'mn2', { from: 'mn1' }), /drbd-xcat-clone has a lower promotion score on mn2 \(10\)/);
+  t.equal(await verdict(cib), 'ready', 'it does not matter after a failure');
+});
+
 test('of three nodes, each passive one has its own verdict', async (t) => {
   const cib = ban('xcat-db')(
     runningCluster(['mn1', 'mn2', 'mn3']).replace('name="clone-max" value="2"', 'name="clone-max" value="3"'),

@@ -35,6 +35,13 @@ export async function waitReplicated(node: LabNode): Promise<void> {
   await waitUntil(isReplicated, 240_000, 'both disks are up to date');
 }
 
+/** Waits until DRBD's agent has seen that a node's copy is up to date. Before that, a planned move to the node is refused. */
+export async function waitPromotable(node: LabNode): Promise<void> {
+  const query = ['crm_attribute', '--query', '--quiet', '--lifetime', 'reboot', '--name', 'master-drbd-xcat'];
+  const hasFullScore = async () => (await node.exec(query)).stdout.trim() === '10000';
+  await waitUntil(hasFullScore, 240_000, `${node.name} has the full promotion score`);
+}
+
 /** Boots a node that is off, and waits until it could take over. */
 export async function rejoin(site: Site, node: LabNode): Promise<void> {
   await node.boot();

@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import { newcomer } from '../cluster/replacement';
 import { assertRestored, guideCommands, runNightlyJob, type, workOn } from '../cluster/restore';
-import { blankPair, rejoin, setUpReplicated, waitReplicated } from './drbd-pair';
+import { blankPair, rejoin, setUpReplicated, waitPromotable, waitReplicated } from './drbd-pair';
 import { replaceHost } from './replacement';
 
 test('a pair on DRBD loses both hosts in turn, and then its file system', async (t) => {
@@ -19,6 +19,7 @@ test('a pair on DRBD loses both hosts in turn, and then its file system', async 
     await second.boot();
     await site.lab.cluster.waitQuorate({ nodes: [second.name, newcomer.name] });
     await waitReplicated(second);
+    await waitPromotable(second);
     await type(first, 'xcatha-failover --deactivate');
     await site.waitActive(second.name);
     const before = await workOn(site, second);

@@ -52,12 +52,12 @@ export function fenceConstraint(cib: Cib, { id, resource }: DrbdClone, node: str
   return exceptions.length > 0 && exceptions.every(bans) ? constraint?.attributes.id : undefined;
 }
 
-/** Whether the agent has declared a node's copy fit for promotion. */
-export function hasPromotionScore({ configuration }: Cib, { primitive }: DrbdClone, node: string): boolean {
+/** The node attribute by which the agent has declared a node's copy fit for promotion, if it has. */
+export function promotionScore({ configuration }: Cib, { primitive }: DrbdClone, node: string): XmlElement | undefined {
   return descendants(configuration.parent ?? configuration, 'node_state')
     .filter(({ attributes }) => attributes.uname === node)
     .flatMap((state) => descendants(state, 'nvpair'))
-    .some(
+    .find(
       ({ attributes }) => attributes.name === `master-${primitive.attributes.id}` && !attributes.value?.startsWith('-'),
     );
 }

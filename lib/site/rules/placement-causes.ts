@@ -1,6 +1,7 @@
 import { cleanupOf, groupId, locationPrefix } from '../../cluster/configuration/model';
 import { joinRemedies, type Remedy, remedy } from '../../cluster/remedy';
 import { storageAndParents, storageIds } from '../../cluster/state/dependencies';
+import { drbdClones, promotionScore } from '../../cluster/state/drbd';
 import { moveConstraints } from '../../cluster/state/group';
 import { failCounts } from '../../cluster/state/history';
 import { bannedByProbe, essentialIds } from '../../cluster/state/probes';
@@ -39,6 +40,7 @@ export function suspects(cluster: Cluster, node: string): Suspect[] {
     ...properties(cib, node),
     ...locations(cib, node),
     ...ties(cib, node),
+    ...promotionScores(cluster, node),
   ];
 }
 
@@ -207,6 +209,21 @@ function ties(cib: Cib, node: string): Suspect[] {
       remedy`crm_mon -1rf shows their state; unless that is intended, ${{ deleteConstraint: id }}`,
     );
     return { elements: [constraint], finding };
+  });
+}
+
+/** DRBD's agent raises a node's score only at its first monitor after a synchronisation. */
+function promotionScores({ cib, clusterNodes }: Cluster, node: string): Suspect[] {
+  return drbdClones(cib).flatMap((clone) => {
+    const own = promotionScore(cib, clone, node)?.attributes.value;
+    const higher = clusterNodes
+      .flatMap((other) => promotionScore(cib, clone, other) ?? [])
+      .filter(({ attributes }) => Number(attributes.value) > Number(own));
+    const finding = problem(
+      `${clone.id} has a lower promotion score on ${node} (${own}) than on another node`,
+      'once the copy is up to date, its next monitor there raises the score',
+    );
+    return higher.length > 0 ? [{ elements: higher, finding }] : [];
   });
 }
 

@@ -1,5 +1,5 @@
 import { remedy } from '../../cluster/remedy';
-import { type DrbdClone, fenceConstraint, hasPromotionScore, isPromoted } from '../../cluster/state/drbd';
+import { type DrbdClone, fenceConstraint, isPromoted, promotionScore } from '../../cluster/state/drbd';
 import { bans } from '../../cluster/state/group';
 import type { ResourceStatus } from '../../cluster/state/situation';
 import { type DrbdPeer, isInSync } from '../../host/storage/drbd';
@@ -187,7 +187,7 @@ function promotionFinding(cluster: Cluster, clone: DrbdClone, { node, fencedBy }
       remedy`when the work is done, ${{ manage: clone.id }}, ${{ endMaintenance: clone.id }}`,
     );
   }
-  if (hasPromotionScore(cluster.cib, clone, node)) return undefined;
+  if (promotionScore(cluster.cib, clone, node)) return undefined;
   return problem(`${clone.id} has no promotion score on ${node} yet`, 'its next monitor there sets one');
 }
 

@@ -9,7 +9,7 @@ import type { Cluster } from '../facts/cluster';
 import type { Forecast, Outcome } from '../facts/forecast';
 import { type Finding, listText, mergeFindings, problem, warning } from '../finding';
 import { promotionObstacles } from './fence-peer';
-import { notSetUpFinding } from './placement-causes';
+import { notSetUpFinding, probeFinding } from './placement-causes';
 import { copyFinding } from './replication';
 import { fencingFindings, ignoresQuorum, votesFinding } from './survival';
 
@@ -38,7 +38,7 @@ export function takeoverObstacles(cluster: Cluster, forecast: Forecast, node: st
   ];
   if (state || notSetUp) return general;
   // The scheduler does not know the state of a copy. What it makes of these causes would only repeat them.
-  const known = [...general, ...reportedBy('drbd-replication', [copyFinding(cluster, node)])];
+  const known = [...general, ...copyObstacles(cluster, node)];
   const outcome = forecast.outcomeOn(node);
   const placement = known.length > 0 ? known : placementObstacles(outcome, node);
   const { loss } = forecast;
@@ -50,6 +50,13 @@ export function takeoverObstacles(cluster: Cluster, forecast: Forecast, node: st
     ...reportedBy('drbd-settings', promotionObstacles(cluster, node)),
     ...fencingFindings(cluster, loss, after).map((finding) => ({ id: 'fencing-devices', ...finding })),
   ];
+}
+
+/** A host that joined the cluster without its packages has no copy either, but the repair begins with the packages. */
+function copyObstacles(cluster: Cluster, node: string): Obstacle[] {
+  const copy = copyFinding(cluster, node);
+  const probe = copy && probeFinding(cluster.cib, node);
+  return probe ? reportedBy('cluster-nodes', [probe]) : reportedBy('drbd-replication', [copy]);
 }
 
 function reportedBy(id: string, findings: readonly (Finding | undefined)[]): Obstacle[] {

@@ -97,6 +97,15 @@ test('status and check say "cannot fail over", and a move is refused', async (t)
   }
 });
 
+test('a host that joined without the agents is told that, and not only that DRBD is stopped', async (t) => {
+  const probe = `<lrm><lrm_resources><lrm_resource id="xcat-vip">
+    <lrm_rsc_op id="xcat-vip_last_0" operation="monitor" interval="0" call-id="900" rc-code="5" op-status="0"/>
+  </lrm_resource></lrm_resources></lrm>`;
+  const cib = (text: string) => text.replace(/<node_state [^>]*uname="mn1"[^>]*>/, `$&${probe}`);
+  const { json, move } = await answers({ drbd: `Primary ${disconnected}`, roles: { mn2: 'Promoted' }, cib });
+  for (const text of [json.notes[0], move]) t.match(text, /the last probe there found xcat-vip "not installed"/);
+});
+
 test('a state that cannot be read is not taken for a good one', async (t) => {
   const { code, result, move, text } = await answers({ drbd: 'hangs' });
   t.equal(code, 1);
