@@ -43,7 +43,7 @@ export const groupChecks: readonly Check[] = [
     if (isCopiedBack(look)) throw new NotApplicable('a removal has copied the data back to another node');
     return problem(
       `this node is set up, and the cluster has no group ${groupId}`,
-      'run xcatha-setup on the nodes that have not joined; the last one registers the group',
+      'run xcatha-setup, which registers it, unless a removal has begun on another node',
     );
   }),
   check('group-order', 'the members of the group are in the right order', (look) => {
