@@ -33,7 +33,9 @@ test('the passive node has a fail count and no record of the failure: it takes o
 test('a failover ends although the first result of a monitor is "degraded"', async (t) => {
   const here = await site.waitActive();
   const there = site.other(here);
-  const reaches = async () => /value="[1-9]/.test(await there.run(['attrd_updater', '--query', '--name', 'xcat-ping']));
+  // The move is judged by the CIB, which gets the attribute later than attrd has it.
+  const query = ['crm_attribute', '--query', '--quiet', '--lifetime', 'reboot', '--name', 'xcat-ping'];
+  const reaches = async () => Number((await there.exec(query)).stdout) > 0;
   await waitUntil(reaches, 60_000, `${there.name} reaches the network`);
   await there.writeFile('/etc/apache2/apache2.conf', 'mistyped\n');
   // A monitor that cannot publish its reason returns 190 at once, as those of earlier releases always do.
