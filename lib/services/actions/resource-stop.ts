@@ -12,7 +12,7 @@ import { attachedSet, sharedStorageAnswers } from '../../xcat/attached';
 import { isSetUp } from '../../xcat/records/local-set';
 import type { ServiceName } from '../catalogue';
 import { stopClientTracking } from '../clients/client-tracker-unit';
-import { detachServiceData, saveServiceDirectories } from '../data/directories';
+import { detachServiceData, notUsedBy, saveServiceDirectories } from '../data/directories';
 import { roleFiles, saveRoleFiles } from '../data/role-files';
 import { saveTrigger } from '../data/save-state';
 import { handOverNfs, saveExportsBeforeStop } from '../nfs/stop';
@@ -140,7 +140,9 @@ export async function finishStop(shutdown: Shutdown): Promise<void> {
     await saveServiceDirectories(active, attached, roleState).catch(warn);
   }
   if (!running.all().some(servesTime)) await restoreOwnFiles('ntp');
-  await detachServiceData(others, attached, attachedSet()?.directory, deadline, log);
+  // xcat-network may have taken over services that this resource started.
+  const staying = running.all().flatMap(({ services }) => services);
+  await detachServiceData(others, notUsedBy(staying, attached), attachedSet()?.directory, deadline, log);
   // Disabling reloads systemd, which can hang on dead storage (see releaseUnits).
   if (state && storageAnswers) await keepDisabled(state.services, deadline.within(15_000), log);
   // Where xcatha-setup has run, the cluster keeps the units: a reload of systemd would slow down each takeover.

@@ -4,7 +4,7 @@ import { resolveLinks } from '../../host/files/atomic-file';
 import { isBelow } from '../../host/files/paths';
 import { errorLine } from '../../host/programs/error-line';
 import { detach, withMountDetails } from '../../host/storage/attaching';
-import { type Attachment, attachmentState } from '../../host/storage/attachment';
+import { type Attachment, attachmentState, notAttached } from '../../host/storage/attachment';
 import { copyIn } from '../../host/storage/copy-in';
 import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
@@ -80,7 +80,7 @@ export async function filterBySharedKind(
 
 /**
  * Copies the data of stopped services to the shared directory if they ran on the local disk, as under an earlier release. Directories in
- * `attached` are already there. @throws Failure `storage-*`; system errors.
+ * `attached`, or attached by another resource, are already there. @throws Failure `storage-*`; system errors.
  */
 export async function saveServiceDirectories(
   services: readonly ServiceInstance[],
@@ -89,10 +89,16 @@ export async function saveServiceDirectories(
 ): Promise<void> {
   const { directory, deadline } = roleState;
   for (const service of services) {
-    const left = serviceAttachments([service], directory, attached);
+    const left = notAttached(serviceAttachments([service], directory, attached));
     for (const place of left) await copyIn(place, directory, deadline);
     if (left.length > 0 && service.outdated === undefined) await recordGenerated(service, roleState);
   }
+}
+
+/** Returns the attachments that are not directories of these services. */
+export function notUsedBy(services: readonly ServiceInstance[], attached: readonly Attachment[]): Attachment[] {
+  const paths = services.flatMap(({ name }) => catalogue[name].data?.directories ?? []);
+  return attached.filter(({ source }) => !paths.some((path) => source.endsWith(path)));
 }
 
 /** Detaches the directories of services from the shared data. @throws Failure `path-busy`. */

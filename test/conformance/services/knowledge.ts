@@ -9,6 +9,7 @@ export const knowledge: Cases = {
   'edits by hand go only on request, and leave a copy': keptEdits,
   'a site without consoles is asked once; its first one is there on the next node': laterConsoles,
   'DNS that does not run on what it knew, while xcatd is away': unmadeWithoutXcatd,
+  'DNS that xcat-network has taken over outlasts a stop of xcat-services': takenOver,
 };
 
 const few = { services: 'xcatd,named,dhcpd' };
@@ -154,4 +155,19 @@ async function unmadeWithoutXcatd(t: Test, agents: AgentNode): Promise<void> {
   const [kept = ''] = /\/shared\/xcat\/\.xcatha\/kept\/named-\S+/.exec(replaced.reason ?? '') ?? [];
   t.equal(await node.readFile(`${kept.replace(/:$/, '')}/etc/bind/named.conf`), 'not a configuration\n');
   succeeds(t, await agents.call(agent, 'stop', network, beside));
+}
+
+/** As when xcatha-setup adds xcat-network to a running group of an earlier release. */
+async function takenOver(t: Test, agents: AgentNode): Promise<void> {
+  const { node } = agents;
+  const beside = { env: { OCF_RESOURCE_INSTANCE: 'xcat-network' }, timeoutMs: 300_000 };
+  const network = (action: string) => agents.call(agent, action, { ...few, except: 'xcatd,consoles' }, beside);
+  const isAttached = async () => (await node.exec(['mountpoint', '/var/lib/bind'])).code === 0;
+  succeeds(t, await act(agents, 'start', few));
+  succeeds(t, await network('start'));
+  succeeds(t, await act(agents, 'stop', { ...few, except: 'network' }));
+  t.ok(await isAttached(), 'the zones stay attached');
+  t.match(await node.run(['dig', '+short', '@10.88.0.100', 'cn1.xl.test']), '10.88.0.11');
+  succeeds(t, await network('stop'));
+  t.notOk(await isAttached(), 'until xcat-network stops');
 }
