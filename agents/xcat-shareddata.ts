@@ -2,8 +2,9 @@ import { absolutePathListProblem, absolutePathProblem, trimSlash } from '../lib/
 import { waitingForLeases } from '../lib/host/storage/storage';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
 import type { Deadline } from '../lib/ocf/deadline';
+import { durationMs } from '../lib/ocf/duration';
 import { Failure } from '../lib/ocf/failure';
-import { type KnownValues, type ParameterTable, type ParameterValues, parseDuration } from '../lib/ocf/parameters';
+import type { KnownValues, ParameterTable, ParameterValues } from '../lib/ocf/parameters';
 import { ReturnCode } from '../lib/ocf/return-codes';
 import { pacemakerRuns } from '../lib/pacemaker/installation';
 import { fullOutcome, keepReserve, leftOutOutcome, pathsOutcome, probeWrite } from '../lib/shared-data/monitor';
@@ -98,7 +99,7 @@ function validate({ directory, links }: Values): string | undefined {
 const shortOwnerTimeoutMs = 30_000;
 
 function ownerTimeoutProblem(text: string): string | undefined {
-  if ((parseDuration(text) ?? 0) >= 1000) return undefined;
+  if ((durationMs(text) ?? 0) >= 1000) return undefined;
   return 'must be 1s or more, or start could take the data from a running owner';
 }
 

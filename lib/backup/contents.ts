@@ -3,6 +3,7 @@ import { ensureDirSync, removeSync } from 'fs-extra';
 import { serverDumps } from '../database/server-dumps';
 import { snapshotTables } from '../database/sqlite/snapshot';
 import { pack } from '../host/files/archive';
+import { outermostPaths } from '../host/files/paths';
 import { run } from '../host/programs/run';
 import { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
@@ -36,8 +37,7 @@ export function pathsByArchive(
   services: readonly string[],
   { installDirectory, tftpDirectory, zoneDirectories = [] }: Partial<SiteTable>,
 ): Record<Exclude<TreeArchive, 'sqlite.tar'>, string[]> {
-  const all = [...new Set([...paths, ...services])];
-  const outermost = all.filter((path) => !all.some((other) => path.startsWith(`${other}/`)));
+  const outermost = outermostPaths([...paths, ...services]);
   const large = ['/install', '/tftpboot', installDirectory, tftpDirectory];
   const zones = [...(named.data?.directories ?? []), ...zoneDirectories];
   const install = outermost.filter((path) => large.includes(path));

@@ -1,10 +1,9 @@
 import { realpathSync } from 'node:fs';
 import { findPaths } from '../host/files/find';
 import { isSkipped, realPath } from '../host/files/path-lookup';
-import { isBelow, isThere, linkTarget } from '../host/files/paths';
+import { isBelow, isThere, linkTarget, outermostPaths } from '../host/files/paths';
 import { attempt } from '../ocf/failure';
 import { hostPaths } from '../site/rules/shareable-paths';
-import { parentsOf } from '../steps/copy';
 import { reproducibleFiles } from '../xcat/files/images';
 import { namedFiles } from '../xcat/files/includes';
 import type { TableRows } from '../xcat/references/rows';
@@ -74,7 +73,7 @@ export async function selectFiles(
     const real = resolved(path);
     if (real !== undefined && !shared.some((top) => isBelow(top, [real]))) made.set(real, reason);
   }
-  const leftOut = outermost(made.keys());
+  const leftOut = outermostPaths(made.keys()).sort();
   const [local, exceptions] = [new Set<string>(), new Set<string>()];
   const unsaved = new Map(
     foreign.filter((top) => isBelow(asSeen(top), install)).map((top) => [asSeen(top), elsewhere]),
@@ -122,12 +121,16 @@ export async function selectFiles(
   // A path of --share is saved whole.
   const inShare = (path: string) => isBelow(path, shared) && !isBelow(path, install);
   return {
-    local: outermost(local),
-    exceptions: outermost(exceptions).filter((path) => !inShare(path)),
+    local: outermostPaths(local).sort(),
+    exceptions: outermostPaths(exceptions)
+      .sort()
+      .filter((path) => !inShare(path)),
     reproducible: leftOut
       .filter((path) => !inShare(path))
       .map((path) => ({ path, reason: made.get(path) ?? '', isReproducible: true })),
-    unsaved: outermost(unsaved.keys()).map((path) => ({ path, reason: unsaved.get(path) ?? '' })),
+    unsaved: outermostPaths(unsaved.keys())
+      .sort()
+      .map((path) => ({ path, reason: unsaved.get(path) ?? '' })),
     unread,
   };
 }
@@ -141,10 +144,4 @@ function isSystemLink(link: string | undefined): boolean {
 function isGeneral(path: string, directory: string): boolean {
   const isAboveSystem = systemPaths.some((one) => one.startsWith(`${path}/`));
   return generalDirectories.includes(path) || isAboveSystem || isBelow(directory, [path]);
-}
-
-/** The paths that are not inside another one, sorted. */
-function outermost(paths: Iterable<string>): string[] {
-  const all = new Set(paths);
-  return [...all].filter((path) => !parentsOf(path).some((parent) => all.has(parent))).sort();
 }

@@ -1,6 +1,6 @@
+import { xmlAttribute } from '../ocf/xml';
 import { type ClusterAccess, queryCib, runToolOk } from '../pacemaker/access';
 import { type Cib, childrenOf, elementById } from '../pacemaker/cib';
-import { xmlText } from './configuration/quoting';
 
 // Nodes that do not see the same storage pass information to each other through dedicated property sets in the CIB.
 
@@ -18,7 +18,7 @@ export function readPropertySet(cib: Cib, id: string): Record<string, string> | 
 /** Returns the XML of a property set, in the form that readPropertySet reads. */
 export function propertySetXml(id: string, values: Readonly<Record<string, string>>): string {
   const pairs = Object.entries(values).map(
-    ([name, value]) => `<nvpair id="${id}-${name}" name="${id}-${name}" value="${xmlText(value)}"/>`,
+    ([name, value]) => `<nvpair id="${id}-${name}" name="${id}-${name}" value="${xmlAttribute(value)}"/>`,
   );
   return `<cluster_property_set id="${id}">${pairs.join('')}</cluster_property_set>`;
 }

@@ -1,7 +1,7 @@
 import { statSync } from 'node:fs';
 import { join, normalize } from 'node:path';
 import { namesIn } from './files/local-file';
-import { trimSlash } from './files/paths';
+import { decodeOctalEscapes, trimSlash } from './files/paths';
 import { readTextFile, textLines } from './files/text-file';
 
 /** The export of one path to one client (exports(5)). */
@@ -50,7 +50,7 @@ export function parseExports(text: string): NfsExport[] {
   const lines: string[][] = [[]];
   for (const [word] of textLines(text).join('\n').matchAll(token)) {
     if (word === '\n') lines.push([]);
-    else if (word !== '\\\n' && !word.startsWith('#')) lines.at(-1)?.push(unescaped(word));
+    else if (word !== '\\\n' && !word.startsWith('#')) lines.at(-1)?.push(decodeOctalEscapes(word.replaceAll('"', '')));
   }
   return lines.flatMap(exportsOfLine);
 }
@@ -66,11 +66,4 @@ function exportsOfLine([written, ...words]: readonly string[]): NfsExport[] {
     else found.push({ path, client, options: [...defaults, ...own.split(',').filter(Boolean)] });
   }
   return found.length > 0 ? found : [{ path, client: '', options: defaults }];
-}
-
-/** Decodes special characters, which are written in double quotes or as a backslash and three octal digits. */
-function unescaped(word: string): string {
-  return word
-    .replaceAll('"', '')
-    .replace(/\\([0-7]{3})/g, (_whole, digits: string) => String.fromCharCode(Number.parseInt(digits, 8)));
 }

@@ -1,6 +1,7 @@
 import { messageOf } from './failure';
 import { type Log, openLog } from './log';
 import { type Parameter, type ParameterTable, type ParameterValues, parseParameters } from './parameters';
+import { xmlAttribute, xmlContent } from './xml';
 
 /** The description of a fence agent, from which its meta-data and manual page are generated. */
 export interface FenceAgentDefinition<T extends ParameterTable = ParameterTable> {
@@ -122,8 +123,8 @@ export function fenceMetadata({ name, shortdesc, longdesc, parameters }: FenceAg
   };
   const rows = Object.entries({ ...common, ...parameters }).map(parameterElement);
   return `<?xml version="1.0" ?>
-<resource-agent name="${name}" shortdesc="${escaped(shortdesc)}">
-  <longdesc>${escaped(longdesc)}</longdesc>
+<resource-agent name="${name}" shortdesc="${xmlAttribute(shortdesc)}">
+  <longdesc>${xmlContent(longdesc)}</longdesc>
   <vendor-url>https://xcat.org</vendor-url>
   <parameters>
 ${rows.join('\n')}
@@ -140,11 +141,7 @@ function parameterElement([name, { required, default: value, shortdesc }]: [stri
   const flag = `${letter ? `-${letter}, ` : ''}--${name.replaceAll('_', '-')}=[${name}]`;
   return `    <parameter name="${name}" unique="0" required="${required ? 1 : 0}">
       <getopt mixed="${flag}"/>
-      <content type="string"${value === undefined ? '' : ` default="${escaped(value)}"`}/>
-      <shortdesc lang="en">${escaped(shortdesc)}</shortdesc>
+      <content type="string"${value === undefined ? '' : ` default="${xmlAttribute(value)}"`}/>
+      <shortdesc lang="en">${xmlContent(shortdesc)}</shortdesc>
     </parameter>`;
-}
-
-function escaped(text: string): string {
-  return text.replace(/[&<>"]/g, (sign) => `&#${sign.charCodeAt(0)};`);
 }

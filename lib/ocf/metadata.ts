@@ -1,5 +1,6 @@
 import type { AdvertisedAction, AgentDefinition } from './agent';
 import type { Parameter, ParameterType } from './parameters';
+import { xmlAttribute, xmlContent } from './xml';
 
 /**
  * ocf-tester 4.12 validates against the OCF 1.0 DTD, which knows neither `unique-group` nor `reloadable` nor the action
@@ -44,7 +45,7 @@ ${actions.map(actionElement).join('\n')}
 }
 
 function descriptionElement(element: string, text: string): string {
-  return `<${element} lang="en">${escaped(text)}</${element}>`;
+  return `<${element} lang="en">${xmlContent(text)}</${element}>`;
 }
 
 function parameterElement([name, parameter]: [string, Parameter]): string {
@@ -72,9 +73,5 @@ function attributes(values: Readonly<Record<string, string | undefined>>): strin
   const given = Object.entries(values).flatMap(([name, value]) =>
     value === undefined ? [] : [[name, value] as const],
   );
-  return given.map(([name, value]) => ` ${name}="${escaped(value).replaceAll('"', '&quot;')}"`).join('');
-}
-
-function escaped(text: string): string {
-  return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
+  return given.map(([name, value]) => ` ${name}="${xmlAttribute(value)}"`).join('');
 }

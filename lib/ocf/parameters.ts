@@ -1,3 +1,4 @@
+import { durationMs } from './duration';
 import { Failure } from './failure';
 import { ReturnCode } from './return-codes';
 
@@ -130,15 +131,6 @@ export function parseBoolean(text: string): boolean | undefined {
   return undefined;
 }
 
-/** Parses a time with a unit (ms, s, m, h; the default is seconds) to milliseconds. Returns undefined if it is invalid. */
-export function parseDuration(text: string): number | undefined {
-  const match = /^(\d{1,9})\s*(ms|msec|s|sec|m|min|h|hr)?$/i.exec(text.trim());
-  if (!match?.[1]) return undefined;
-  const unit = (match[2] ?? 's').toLowerCase();
-  const factor = unit.startsWith('ms') ? 1 : unit.startsWith('m') ? 60_000 : unit.startsWith('h') ? 3_600_000 : 1000;
-  return Number(match[1]) * factor;
-}
-
 function parseValue(type: ParameterType, text: string): unknown {
   switch (type) {
     case 'string':
@@ -148,7 +140,7 @@ function parseValue(type: ParameterType, text: string): unknown {
     case 'integer':
       return /^\d{1,9}$/.test(text) ? Number(text) : undefined;
     case 'duration':
-      return parseDuration(text);
+      return durationMs(text);
     case 'list':
       return wordsOf(text);
   }

@@ -184,7 +184,7 @@ function failedAction({ attributes }: XmlElement): FailedAction {
     interval: Number(interval),
     code: Number(attributes.exitcode),
     meaning: attributes.exitstatus ?? '',
-    reason: unescaped(attributes.exitreason ?? ''),
+    reason: decodeEntities(attributes.exitreason ?? ''),
     at: attributes['last-rc-change'] ?? '',
     call: attributes.call ?? '',
   };
@@ -193,7 +193,7 @@ function failedAction({ attributes }: XmlElement): FailedAction {
 const characters: Readonly<Record<string, string>> = { quot: '"', apos: "'", lt: '<', gt: '>', amp: '&' };
 
 /** Pacemaker 2.1 escapes exit reasons for XML twice. */
-function unescaped(text: string): string {
+function decodeEntities(text: string): string {
   return text.replace(/&(quot|apos|lt|gt|amp);/g, (whole, name: string) => characters[name] ?? whole);
 }
 

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { failureText, run } from '../host/programs/run';
 import { withPrivateDirectory } from '../host/run-state';
 import type { Deadline } from '../ocf/deadline';
+import { xmlAttribute } from '../ocf/xml';
 import { type Cib, descendants, parseCib, parseXml, type XmlElement } from './cib';
 import { type ResourceStatus, resourcesIn } from './crm-mon';
 
@@ -89,7 +90,6 @@ function scenarioText({ configuration }: Cib, { added = [], removed = [] }: Scen
 }
 
 function tag(name: string, attributes: XmlElement['attributes'], content: string): string {
-  const escaped = (value: string) => value.replace(/[<>&"\t\n\r]/g, (character) => `&#${character.charCodeAt(0)};`);
-  const pairs = Object.entries(attributes).map(([key, value]) => ` ${key}="${escaped(value)}"`);
+  const pairs = Object.entries(attributes).map(([key, value]) => ` ${key}="${xmlAttribute(value)}"`);
   return `<${name}${pairs.join('')}>${content}</${name}>`;
 }

@@ -1,7 +1,8 @@
-import { hostname, networkInterfaces } from 'node:os';
+import { hostname } from 'node:os';
 import { withFields } from '../host/files/json';
 import { familyOfEntry, type HostsLine, parseHostsLine } from '../host/names/hosts-file';
 import { staticHostname } from '../host/names/static-hostname';
+import { ownAddresses } from '../host/network/own-addresses';
 import { definedNodes, type SiteTable } from '../xcat/client';
 import { looksGenerated, mayBeGenerated, nodeLineMatcher } from './makehosts-lines';
 import type { RoleState } from './role-state';
@@ -146,7 +147,7 @@ export interface OwnNames {
 
 /** The addresses on this node's interfaces, its own name, and the management node's, with the domain and without. */
 export function ownNames({ master, domain }: SiteTable): OwnNames {
-  const addresses = Object.values(networkInterfaces()).flatMap((nic) => nic?.map(({ address }) => address) ?? []);
+  const addresses = ownAddresses();
   const hostNames = [hostname(), staticHostname() ?? ''].filter(Boolean);
   const names = hostNames.flatMap((name) => {
     const short = name.split('.')[0] ?? name;

@@ -3,7 +3,7 @@ import { registeredExtraVips } from '../cluster/state/followers';
 import { registeredParameters } from '../cluster/state/group';
 import { outdatedPaths, retireCommand } from '../cluster/state/retired';
 import { recordedExtraVips } from '../features/extra-vips/preflight';
-import { isBelow, trimSlash } from '../host/files/paths';
+import { isBelow, outermostPaths, trimSlash } from '../host/files/paths';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import type { Log } from '../ocf/log';
@@ -88,7 +88,7 @@ async function contextOf(log: Log, withoutStorage: boolean): Promise<RemovalCont
       ...common,
       ...{ manifest: undefined, isElsewhere: false, replacedBy: undefined, claim: undefined, linked: [] },
       virtual: [main, ...registeredExtraVips(cib)],
-      attachments: attachmentsOf(directory, outermost(attachments)),
+      attachments: attachmentsOf(directory, outermostPaths(attachments)),
       takesData: false,
       withoutStorage,
     };
@@ -138,7 +138,7 @@ async function contextOf(log: Log, withoutStorage: boolean): Promise<RemovalCont
     isUnused: owner?.bySetup,
     // Once everything has been copied, the shared directory is no longer needed.
     takesData: own === undefined ? manifest === undefined && progress?.claim !== undefined : holder === node,
-    attachments: attachmentsOf(directory, outermost([...(own ? paths : standardPaths(database)), ...services])),
+    attachments: attachmentsOf(directory, outermostPaths([...(own ? paths : standardPaths(database)), ...services])),
     linked: own ? paths.filter((path) => !own.paths.includes(path)) : [],
   };
 }
@@ -158,9 +158,4 @@ async function pathsOf(manifest: Manifest, directory: string, cib: Cib): Promise
     if (standard.includes(path) || (await existsOnStorage(directory, `${directory}${path}`))) paths.push(path);
   }
   return paths;
-}
-
-/** Each path once, and none that is inside another one. */
-function outermost(paths: readonly string[]): string[] {
-  return [...new Set(paths)].filter((path) => !paths.some((other) => path.startsWith(`${other}/`)));
 }

@@ -8,7 +8,8 @@ import { interfaceProblem } from '../host/network/interfaces';
 import { familyOf, ipProblem, netmaskProblem } from '../host/network/ip-address';
 import { virtualAddressForm } from '../host/network/virtual-address';
 import type { AttachMode } from '../host/storage/attachment';
-import { parseDuration, wordsOf } from '../ocf/parameters';
+import { durationMs } from '../ocf/duration';
+import { wordsOf } from '../ocf/parameters';
 import { engineOf } from '../xcat/cfgloc';
 import { installProblem } from '../xcat/installation';
 import { type DatabaseEngine, databaseEngines, standardPaths } from '../xcat/layout';
@@ -334,8 +335,8 @@ export const optionTable = {
     flags: '--wait-for-requests <time>',
     failover:
       'wait up to this long (such as 90s or 10min) for running xCAT requests to end; refuse the move if some still run',
-    problem: (text) => (parseDuration(text) === undefined ? 'must be a time such as 90s or 10min' : undefined),
-    read: parseDuration,
+    problem: (text) => (durationMs(text) === undefined ? 'must be a time such as 90s or 10min' : undefined),
+    read: durationMs,
   },
   force: {
     flags: '--force',

@@ -1,3 +1,4 @@
+import { shortName } from '../host/names/hosts-file';
 import { type NameSetting, nameSettings } from '../host/names/name-service';
 import { resolvFile } from '../host/names/resolver';
 import type { HeldAddress } from '../host/network/addresses';
@@ -39,10 +40,6 @@ export function nameSettingsOf({ address, hostname, entry, nameserver = true }: 
 /** Whether /etc/resolv.conf is to list the address. */
 export function isNameserver(state: VipState): boolean {
   return nameSettingsOf(state).some(({ where }) => where === resolvFile);
-}
-
-function shortName(name: string): string {
-  return name.toLowerCase().replace(/\..*/, '');
 }
 
 export function hostnamesOf(states: readonly VipState[]): string[] {

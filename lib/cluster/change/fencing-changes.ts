@@ -1,7 +1,7 @@
+import { xmlAttribute } from '../../ocf/xml';
 import { type Cib, findResource, nvpairsOf, primitives, unconditionalSets, type XmlElement } from '../../pacemaker/cib';
 import { type Device, isArbiterId } from '../../pacemaker/fencing/devices';
 import { type Level, levelElements, readFencing } from '../../pacemaker/fencing/topology';
-import { xmlText } from '../configuration/quoting';
 
 // Changes to existing fencing levels and devices. These cannot be loaded from a template, which would replace the whole object.
 
@@ -37,7 +37,7 @@ export function editLevels(wanted: readonly Level[], cib: Cib, edits: Edits): Le
 }
 
 export function levelXml({ id, devices }: Level): string {
-  return `<fencing-level id="${id}" devices="${xmlText(devices.join(','))}"/>`;
+  return `<fencing-level id="${id}" devices="${xmlAttribute(devices.join(','))}"/>`;
 }
 
 /** Adds to `edits` the settings that the cluster's devices need in order to work behind the arbiter. Existing settings are not changed. */
@@ -79,6 +79,6 @@ function addedId(device: string, name: string): string {
 
 function pairXml(device: XmlElement, setName: string, id: string, name: string, value: string): string {
   const setId = unconditionalSets(device, setName)[0]?.attributes.id ?? `${device.attributes.id}-${setName}`;
-  const pair = `<nvpair id="${id}" name="${name}" value="${xmlText(value)}"/>`;
+  const pair = `<nvpair id="${id}" name="${name}" value="${xmlAttribute(value)}"/>`;
   return `<primitive id="${device.attributes.id}"><${setName} id="${setId}">${pair}</${setName}></primitive>`;
 }

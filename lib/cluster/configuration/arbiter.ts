@@ -1,5 +1,5 @@
 import { definition as fenceAgent } from '../../../agents/fence_xcatha';
-import { parseDuration } from '../../ocf/parameters';
+import { durationMs } from '../../ocf/duration';
 import { arbiterId, type Device, everyNode, fenceId, isArbiterId, newDevice } from '../../pacemaker/fencing/devices';
 import {
   longestDelayMs,
@@ -79,8 +79,8 @@ const leastMarginMs = 5000;
  * waits longer than any fencing delay, and the other node can fence only if Pacemaker lets the arbiter wait that long.
  */
 export function missingHeadStart(fencing: Fencing, arbiter: Device): Record<string, string> {
-  const usualMs = parseDuration(fenceAgent.parameters.tie_delay.default) ?? 0;
-  const presentMs = parseDuration(arbiter.params.tie_delay ?? '') ?? usualMs;
+  const usualMs = durationMs(fenceAgent.parameters.tie_delay.default) ?? 0;
+  const presentMs = durationMs(arbiter.params.tie_delay ?? '') ?? usualMs;
   const delayMs = longestDelayMs(fencing);
   const isShort = delayMs > 0 && presentMs < delayMs + leastMarginMs;
   const tieMs = isShort ? delayMs + usualMs : presentMs;

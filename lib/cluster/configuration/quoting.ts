@@ -1,10 +1,11 @@
+import { xmlAttribute } from '../../ocf/xml';
 // How a value is written in each format, and which values do not arrive in the CIB unchanged.
 
 /** For each format, the function that quotes a value. */
 export const quoting = {
   crm: (value: string): string => (isPlain(value) ? value : `"${value.replace(/[\\"]/g, '\\$&')}"`),
   pcs: (value: string): string => (isPlain(value) ? value : `'${value.replace(/'/g, "'\\''")}'`),
-  cib: xmlText,
+  cib: xmlAttribute,
 } as const;
 
 /**
@@ -26,10 +27,6 @@ export function whyUnstorable(value: string): string | undefined {
 export function whyCrmAlters(value: string): string | undefined {
   if (/[^\0-\x7f]/.test(value)) return 'has a character that is not ASCII';
   return /\\("|$)/.test(value) ? 'has a backslash at its end or before a double quote' : undefined;
-}
-
-export function xmlText(value: string): string {
-  return value.replace(/[&<>"']/g, (sign) => `&#${sign.charCodeAt(0)};`);
 }
 
 function isPlain(value: string): boolean {

@@ -4,6 +4,7 @@ import { decodeText, readSmallFile, textLines } from '../../host/files/text-file
 import { programFile } from '../../host/programs/self';
 import { Failure, messageOf } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/return-codes';
+import { xmlAttribute } from '../../ocf/xml';
 import { upgradeTemplate } from './compat';
 import {
   buildModel,
@@ -14,7 +15,7 @@ import {
   provider,
   type Resource,
 } from './model';
-import { quoting, whyCrmAlters, whyUnstorable, xmlText } from './quoting';
+import { quoting, whyCrmAlters, whyUnstorable } from './quoting';
 
 // The template engine is our own, because Handlebars would change or reject shell text that sites have in their copies, such as
 // `${X:-{{group}}}`.
@@ -178,7 +179,7 @@ export function scopeOf(model: ClusterModel, format: Format): Scope {
     ],
     secrets: model.fences
       .flatMap(({ secrets }) => secrets)
-      .map(({ id, name, value }) => ({ xml: `<nvpair id="${id}" name="${name}" value="${xmlText(value)}"/>` })),
+      .map(({ id, name, value }) => ({ xml: `<nvpair id="${id}" name="${name}" value="${xmlAttribute(value)}"/>` })),
     levels: (arbiter?.levels ?? []).map((level) => ({
       ...level,
       index: String(level.index),

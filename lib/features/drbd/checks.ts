@@ -10,8 +10,8 @@ import {
 } from '../../host/storage/drbd-configuration';
 import { isClusterFileSystem } from '../../host/storage/mounts';
 import type { Deadline } from '../../ocf/deadline';
+import { durationMs } from '../../ocf/duration';
 import { type Cib, constraints, descendants, valuesOf, type XmlElement } from '../../pacemaker/cib';
-import { durationMs } from '../../pacemaker/time';
 import { type Answers, fact, NotApplicable, valueIfKnown, valueOrSkip } from '../../site/fact';
 import type { Cluster } from '../../site/facts/cluster';
 import type { Replication } from '../../site/facts/replication';

@@ -6,7 +6,7 @@ import { registeredShares } from '../../cluster/state/retired';
 import { localUnits } from '../../host/programs/local-units';
 import { reloadUnits } from '../../host/programs/owned-units';
 import { untieSocket } from '../../host/programs/tied-sockets';
-import { shortName, unitName } from '../../host/programs/unit-files';
+import { serviceName, unitName } from '../../host/programs/unit-files';
 import { restoreLinks, type Symlink } from '../../host/programs/unit-links';
 import { enableAtBoot } from '../../host/programs/units';
 import { writersOf } from '../../host/programs/writers';
@@ -109,7 +109,7 @@ function writerProblems({ request }: Retirement, kept: readonly string[]): strin
 /** What the set-ups of this host have changed for these units. */
 function changesOf(names: readonly string[], journal: Journal) {
   const past = pastChanges(journal);
-  const ties = past.ties.filter(({ service }) => names.includes(shortName(service)));
+  const ties = past.ties.filter(({ service }) => names.includes(serviceName(service)));
   const files = [...names.map(unitName), ...ties.map(({ socket }) => socket)];
   const isOwnLink = ({ path, target }: Symlink) => files.includes(basename(path)) || files.includes(basename(target));
   return { ties, links: past.links.filter(isOwnLink), files };

@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
 import { reloadUnits } from '../../host/programs/owned-units';
 import { isTied, type SocketTie, tieSocket, untieSocket } from '../../host/programs/tied-sockets';
-import { isTrigger, shortName, unitName } from '../../host/programs/unit-files';
+import { isTrigger, serviceName, unitName } from '../../host/programs/unit-files';
 import { restoreLinks, type Symlink } from '../../host/programs/unit-links';
 import { readLocalUnits, type Starters, startersOf } from '../../host/programs/unit-starters';
 import { disableUnits, enableAtBoot, startUnit, stopUnit } from '../../host/programs/units';
@@ -78,7 +78,7 @@ export const units: Step<UnitsMemo> = {
       starters.flatMap(tiesOf).filter((tie) => !isTied(tie)),
     );
     await note({
-      enabled: union(memo?.enabled, starters.flatMap(({ enabled }) => enabled).map(shortName)),
+      enabled: union(memo?.enabled, starters.flatMap(({ enabled }) => enabled).map(serviceName)),
       running: union(memo?.running, [...stoppedForCopy(context), ...toStop]),
       stoppedForCopy: stoppedForCopy(context),
       links: union(memo?.links, links),
@@ -123,7 +123,7 @@ function tiesOf({ name, sockets }: Starters): SocketTie[] {
 function disablingPlan(starters: Starters): string[] {
   const { name, enabled, links } = starters;
   const removal = links.length > 0 ? ` (removes only ${listText(links.map(({ path }) => path))})` : '';
-  const disabled = enabled.map(shortName).join(' ') || name;
+  const disabled = enabled.map(serviceName).join(' ') || name;
   return [
     ...(enabled.length + links.length > 0 ? [`systemctl disable ${disabled}${removal}`] : []),
     ...tiesOf(starters).map(({ socket }) => `add drop-ins that start and stop ${socket} with ${name}`),

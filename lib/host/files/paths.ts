@@ -60,3 +60,16 @@ export function freeName(path: string): string {
 export function successorPath(source: string): string {
   return `${source}.xcatha-next`;
 }
+
+/** The paths that are not inside another one, each once and in their order. */
+export function outermostPaths(paths: Iterable<string>): string[] {
+  const all = new Set(paths);
+  const isInside = (path: string) => [...path.matchAll(/\//g)].some(({ index }) => all.has(path.slice(0, index)));
+  return [...all].filter((path) => !isInside(path));
+}
+
+/** Decodes a path from mountinfo or an exports file, where a special character is a backslash and three octal digits. */
+export function decodeOctalEscapes(text: string): string {
+  if (!text.includes('\\')) return text; // the common case, which matters because a monitor parses all mounts
+  return text.replace(/\\([0-7]{3})/g, (_whole, octal: string) => String.fromCharCode(Number.parseInt(octal, 8)));
+}

@@ -44,3 +44,8 @@ export function withHostRenamed(text: string, from: Host, to: Host): string {
     parseHostsLine(entry)?.address === from.ip ? entry.replace(/\S+/g, renamed) : entry,
   );
 }
+
+/** A host name in lower case and without its domain. An address stays whole. */
+export function shortName(name: string): string {
+  return /^[\d.]+$/.test(name) ? name : name.toLowerCase().replace(/\.[\w.-]*$/, '');
+}

@@ -1,8 +1,8 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { networkInterfaces } from 'node:os';
 import { attempt } from '../../ocf/failure';
 import { failureText, run } from '../programs/run';
 import { canonicalIp, familyOf } from './ip-address';
+import { ownAddresses } from './own-addresses';
 
 /** A TCP connection as tickle_tcp reads it: `LOCAL:PORT REMOTE:PORT`, IPv6 without brackets. */
 export type TcpConnection = string;
@@ -17,10 +17,6 @@ export function openConnections(): TcpConnection[] {
   return ['tcp', 'tcp6']
     .flatMap((table) => parseConnections(attempt(() => readFileSync(`/proc/net/${table}`, 'utf8')) ?? ''))
     .filter((connection) => !own.includes(/ (\S+):\d+$/.exec(connection)?.[1] ?? ''));
-}
-
-function ownAddresses(): string[] {
-  return Object.values(networkInterfaces()).flatMap((nic) => nic?.map(({ address }) => address) ?? []);
 }
 
 /** Parses the open connections from the text of /proc/net/tcp or tcp6. */

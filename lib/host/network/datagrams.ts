@@ -1,9 +1,9 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { networkInterfaces } from 'node:os';
 import { Deadline, raceTimeout } from '../../ocf/deadline';
 import { sameNetwork } from './ip-address';
 import { removeTable, replaceTable } from './nftables';
+import { ownAddressDetails, ownAddresses } from './own-addresses';
 
 // One request each to servers that speak UDP, over IPv4. None of them changes anything on the server.
 
@@ -36,7 +36,7 @@ export function askTimeServer(server: Endpoint, limitMs: number): Promise<boolea
 
 /** Whether a DHCP server on another host answers a DHCPINFORM (RFC 2131), which asks for no lease. Throws if the client port is taken. */
 export function askDhcpServer(server: Endpoint, limitMs: number): Promise<boolean> {
-  const own = ownAddresses().find(({ family, address, cidr }) => {
+  const own = ownAddressDetails().find(({ family, address, cidr }) => {
     return family === 'IPv4' && sameNetwork(address, server.address, Number(cidr?.split('/')[1]));
   });
   const { address = '0.0.0.0', mac = '' } = own ?? {};
@@ -55,10 +55,6 @@ export function askDhcpServer(server: Endpoint, limitMs: number): Promise<boolea
   });
 }
 
-function ownAddresses() {
-  return Object.values(networkInterfaces()).flatMap((nic) => nic ?? []);
-}
-
 interface ExchangeOptions {
   readonly from?: Endpoint;
   /** TFTP answers from a new port, and DHCP from its host's own address. */
@@ -73,7 +69,7 @@ async function exchange(
   { from = { address: '0.0.0.0', port: 0 }, repliesFromElsewhere }: ExchangeOptions = {},
 ): Promise<boolean> {
   const socket = createSocket({ type: 'udp4', reuseAddr: from.port !== 0 });
-  const needsRule = repliesFromElsewhere && !ownAddresses().some(({ address }) => address === server.address);
+  const needsRule = repliesFromElsewhere && !ownAddresses().includes(server.address);
   const table = `ip xcatha_reply_${server.port}`;
   try {
     await once(socket.bind(from.port, from.address), 'listening');

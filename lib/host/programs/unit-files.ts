@@ -26,7 +26,7 @@ export function unitName(unit: string): string {
 }
 
 /** The reverse of unitName. */
-export function shortName(unit: string): string {
+export function serviceName(unit: string): string {
   return unit.replace(/\.service$/, '');
 }
 

@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { decodeOctalEscapes } from '../files/paths';
 
 /** One line of /proc/self/mountinfo (proc(5)). */
 export interface Mount {
@@ -41,7 +42,14 @@ export function parseMounts(text: string): Mount[] {
       const [type = '', source = ''] = fields.slice(fields.indexOf('-', 6) + 1);
       // NFS always gives / as the root, and the directory as part of the source.
       const directory = isNfs(type) ? source.replace(/^.*?:(?=\/)/, '').replace(/(.)\/+$/, '$1') : root;
-      return { id, device, root: unescaped(directory), mountPoint: unescaped(mountPoint), type, source };
+      return {
+        id,
+        device,
+        root: decodeOctalEscapes(directory),
+        mountPoint: decodeOctalEscapes(mountPoint),
+        type,
+        source,
+      };
     });
 }
 
@@ -88,12 +96,6 @@ export function isBindOf(mounts: readonly Mount[], path: string, source: string)
   const below = from.mountPoint === '/' ? source : source.slice(from.mountPoint.length);
   const root = `${from.root === '/' ? '' : from.root}${below}` || '/';
   return there.device === from.device && there.root === root;
-}
-
-/** mountinfo writes blanks, tabs, newlines and backslashes as octal escapes. */
-export function unescaped(text: string): string {
-  if (!text.includes('\\')) return text; // the common case, which matters because a monitor parses all mounts
-  return text.replace(/\\([0-7]{3})/g, (_whole, octal: string) => String.fromCharCode(Number.parseInt(octal, 8)));
 }
 
 /** File systems that keep no owners, modes or hard links, or no locks: xCAT and a database cannot live there. */

@@ -1,5 +1,6 @@
 import { readLocalFile } from '../files/local-file';
-import { type Mount, unescaped } from './mounts';
+import { decodeOctalEscapes } from '../files/paths';
+import type { Mount } from './mounts';
 
 // What the kernel's NFS client knows of a mount. Reading it sends nothing to the server.
 
@@ -23,5 +24,7 @@ export function nfsVersion(mount: Mount): string | undefined {
 
 function statisticsOf({ mountPoint }: Mount): string {
   const sections = (readLocalFile('/proc/self/mountstats') ?? '').split(/^device /m);
-  return sections.findLast((text) => unescaped(/ mounted on (\S+) /.exec(text)?.[1] ?? '') === mountPoint) ?? '';
+  return (
+    sections.findLast((text) => decodeOctalEscapes(/ mounted on (\S+) /.exec(text)?.[1] ?? '') === mountPoint) ?? ''
+  );
 }

@@ -1,4 +1,4 @@
-import { durationMs } from '../time';
+import { durationMs } from '../../ocf/duration';
 import { type Device, isSbd } from './devices';
 import { deviceOf, type Fencing, levelsFor } from './topology';
 

@@ -1,3 +1,4 @@
+import { durationMs } from '../../ocf/duration';
 import {
   allNodes,
   type Cib,
@@ -9,7 +10,6 @@ import {
   valuesOf,
   type XmlElement,
 } from '../cib';
-import { durationMs } from '../time';
 import { actsOnTarget, type Device, fencingProperty, isSameNode, type KnownTraits, readDevices } from './devices';
 
 /** A fencing level: it succeeds when all its devices have succeeded, one after the other. If it fails, Pacemaker tries the next index. */

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { isBelow } from '../../host/files/paths';
+import { sortedUnique } from '../../host/lists';
 import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { followingPaths } from '../../site/facts/unshared-paths';
@@ -34,7 +35,7 @@ export async function readScope(tables: TableRows, directory: string, deadline: 
   }
   const following = followingPaths();
   const local = sources.filter((path) => !isBelow(path, following));
-  return { sources: sorted(local), users: sorted(policyUsers(tables)), following };
+  return { sources: sortedUnique(local), users: sortedUnique(policyUsers(tables)), following };
 }
 
 /** The synclists of the enabled images, each with the variables of its image. */
@@ -56,8 +57,4 @@ async function defaultSynclists(installdir: string, directory: string, deadline:
 /** Returns an empty text if the synclist is missing or not a file, although xCAT would fail on it. */
 async function readSynclist(path: string, directory: string, deadline: Deadline): Promise<string> {
   return (await sharedStorage(directory, deadline).run(['/bin/cat', '--', path])).stdout;
-}
-
-function sorted(words: readonly string[]): string[] {
-  return [...new Set(words)].sort();
 }

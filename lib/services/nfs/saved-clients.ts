@@ -1,6 +1,7 @@
 import { statSync } from 'node:fs';
 import { exportFiles, exportsDirectory } from '../../host/exports';
 import { withFields } from '../../host/files/json';
+import { sortedUnique } from '../../host/lists';
 import { withLockOrTimeout } from '../../host/lock';
 import { type ClientRecord, clientRecordsFile, readClientRecords } from '../../host/nfs/client-records';
 import { isInGracePeriod, lockHolders, lockHoldersDirectory } from '../../host/nfs/lock-holders';
@@ -34,13 +35,9 @@ export async function saveClients(roleState: RoleState): Promise<void> {
   if (roleExportsNow().length === 0) return;
   // statd lists a client of the previous node only after it has reclaimed its locks.
   const expected = isInGracePeriod() ? ((await readSavedClients(roleState))?.v3 ?? []) : [];
-  const v3 = sorted([...expected, ...lockHolders()]);
-  const v4 = sorted(await readClientRecords(roleState.deadline));
+  const v3 = sortedUnique([...expected, ...lockHolders()]);
+  const v4 = sortedUnique(await readClientRecords(roleState.deadline));
   await roleState.write(recordName, { v4, v3 } satisfies NfsClients);
-}
-
-function sorted(list: readonly string[]): string[] {
-  return [...new Set(list)].sort();
 }
 
 /** Keeps the stop and xcatha-clients.service from saving at the same time. */

@@ -1,5 +1,6 @@
 import { resourceDefinitions, shareddata } from '../../cluster/configuration/resources';
 import type { AdvertisedAction } from '../../ocf/agent';
+import { durationMs } from '../../ocf/duration';
 import {
   type Cib,
   childrenOf,
@@ -10,7 +11,6 @@ import {
   nvpairsOf,
   type XmlElement,
 } from '../../pacemaker/cib';
-import { durationMs } from '../../pacemaker/time';
 
 // Rules about the registered resources: their operation timeouts and their constraints.
 

@@ -1,3 +1,4 @@
+import { shortName } from '../../host/names/hosts-file';
 import type { HeldAddress } from '../../host/network/addresses';
 import type { VirtualAddress } from '../../host/network/virtual-address';
 import type { OwnAddress } from '../records/node-record';
@@ -50,9 +51,4 @@ export function hostNaming(tables: TableRows, virtual: readonly VirtualAddress[]
     return known;
   };
   return { isVirtual, isHost, includesHost: (host, name) => isHost(host, name) || groupsOf(host).includes(name) };
-}
-
-/** A host name in lower case and without its domain. An address stays whole. */
-export function shortName(name: string): string {
-  return /^[\d.]+$/.test(name) ? name : name.toLowerCase().replace(/\.[\w.-]*$/, '');
 }

@@ -1,9 +1,9 @@
+import { shortName } from '../../host/names/hosts-file';
 import { isIPv4 } from '../../host/network/ip-address';
 import { run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
 import type { Addressing } from './addressing';
 import { nodesOf } from './defaults';
-import { shortName } from './host-naming';
 import { enabledRows, type TableRows } from './rows';
 
 // Finds the addresses that stand for the management node. Name servers, time servers and gateways prove nothing: they are often other hosts.

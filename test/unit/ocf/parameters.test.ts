@@ -1,9 +1,9 @@
 import { test } from 'tap';
+import { durationMs } from '../../../lib/ocf/duration';
 import {
   type ParameterTable,
   parameterProblems,
   parameterTexts,
-  parseDuration,
   parseParameters,
   parseValidParameters,
 } from '../../../lib/ocf/parameters';
@@ -65,8 +65,8 @@ test('truth in every spelling that resource agents accept', async (t) => {
 
 test('times have a unit or are seconds', async (t) => {
   const cases = { '30s': 30_000, '30': 30_000, '200ms': 200, '2m': 120_000, '2 min': 120_000, '1h': 3_600_000, '0': 0 };
-  for (const [text, ms] of Object.entries(cases)) t.equal(parseDuration(text), ms, text);
-  for (const text of ['', 's', '-1s', '1.5s', '1d', '1s2', '9999999999']) t.equal(parseDuration(text), undefined, text);
+  for (const [text, ms] of Object.entries(cases)) t.equal(durationMs(text), ms, text);
+  for (const text of ['', 's', '-1s', '1.5s', '1d', '1s2', '9999999999']) t.equal(durationMs(text), undefined, text);
 });
 
 test('each bad text is named, with what was expected', async (t) => {
@@ -76,6 +76,7 @@ test('each bad text is named, with what was expected', async (t) => {
   t.strictSame(problem({ kind: 'Tall' }), ['parameter kind="Tall": must be one of tall, small']);
   t.strictSame(problem({ eager: 'maybe' }), ['parameter eager="maybe": must be true or false']);
   t.strictSame(problem({ tries: '-1' }), ['parameter tries="-1": must be a whole number, 0 or more']);
+  t.strictSame(problem({ pause: 'PT20S' }), []);
   t.strictSame(problem({ pause: 'soon' }), ['parameter pause="soon": must be a time such as 30s, 200ms or 2m']);
   t.strictSame(problem({ name: 'a\nb' }), ['parameter name="a?b": must be one line']);
   t.strictSame(parameterProblems(table, {}), ['parameter name is required and not set']);

@@ -1,7 +1,6 @@
 import { test } from 'tap';
 import { failCounts, operations } from '../../../../lib/cluster/state/history';
 import { parseCib } from '../../../../lib/pacemaker/cib';
-import { durationMs } from '../../../../lib/pacemaker/time';
 import { recorded } from '../../check/samples';
 import { parseSituation } from '../../crm-mon';
 import { cib, failureOf } from '../sources';
@@ -86,19 +85,4 @@ test('fail counts', async (t) => {
   const more = count('fail-count-xcat-db#start_0', 'INFINITY') + count('fail-count-xcat-vip#monitor_10000', '0');
   const text = recorded('cib-fenced.xml').replace('<nvpair id="status-1-.feature-set"', `${more}$&`);
   t.same(failCounts(await parseCib(text)), [{ node: 'mn1', resource: 'xcat-db', count: 'INFINITY' }]);
-});
-
-test('times as the configuration writes them', async (t) => {
-  const times: readonly (readonly [string, number | undefined])[] = [
-    ['20s', 20_000],
-    ['20', 20_000],
-    ['1min', 60_000],
-    ['2h', 7_200_000],
-    ['500ms', 500],
-    [' 30 sec ', 30_000],
-    ['PT1M30S', 90_000],
-    ['soon', undefined],
-    ['', undefined],
-  ];
-  for (const [text, ms] of times) t.equal(durationMs(text), ms, text);
 });

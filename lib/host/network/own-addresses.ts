@@ -1,0 +1,10 @@
+import { type NetworkInterfaceInfo, networkInterfaces } from 'node:os';
+
+/** The addresses of this node's interfaces that have a link. Unlike heldAddresses, this runs no program. */
+export function ownAddressDetails(): NetworkInterfaceInfo[] {
+  return Object.values(networkInterfaces()).flatMap((nic) => nic ?? []);
+}
+
+export function ownAddresses(): string[] {
+  return ownAddressDetails().map(({ address }) => address);
+}

@@ -1,0 +1,9 @@
+/** Escapes the text between two tags. */
+export function xmlContent(text: string): string {
+  return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
+}
+
+/** Escapes the value of an attribute, in which a parser would turn tabs and line breaks into spaces. */
+export function xmlAttribute(value: string): string {
+  return value.replace(/[&<>"'\t\n\r]/g, (character) => `&#${character.charCodeAt(0)};`);
+}
