@@ -37,9 +37,9 @@ const shortPassMs = 5000;
 const rsyncFlags = ['-aHS', '--numeric-ids'];
 /**
  * Preserves ACLs and extended attributes, except the SELinux label: that depends on a file's location, and shared storage may not support
- * it.
+ * it. Any -x rule replaces rsync's own rule for system.*, where NFSv4 shows an ACL that no other file system accepts.
  */
-const attributeFlags = ['-AX', '--filter=-x security.selinux'];
+const attributeFlags = ['-AX', '--filter=-x security.selinux', '--filter=-x system.*'];
 
 /**
  * Returns the rsync flags for copying to or from `place` in the shared directory. Extended attributes are skipped where the file system

@@ -1,4 +1,4 @@
-import { Deadline } from '../ocf/deadline';
+import { Deadline, waitUntil } from '../ocf/deadline';
 import { Failure, messageOf } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 import { takeOwnership } from '../shared-data/claim';
@@ -6,6 +6,8 @@ import { type Claimant, claimant, releaseOwnership, renewOwnership, requireOwner
 
 const renewEveryMs = 3000;
 const ownerTimeoutMs = 30_000;
+/** How long storage that is busy with a copy may take to accept a heartbeat again. */
+const recoveryMs = 120_000;
 /**
  * Nothing serializes set-ups, so two that begin together may both find no owner and both write the record. After this delay the later write
  * has replaced the earlier one, and both read the same owner.
@@ -18,7 +20,8 @@ const settleMs = 2000;
  */
 export class OwnerLease {
   private timer: NodeJS.Timeout | undefined;
-  private lost: unknown;
+  /** Why the last renewal failed. */
+  private failure: unknown;
   private renewal: Promise<void> | undefined;
   private readonly me: Claimant;
 
@@ -37,21 +40,20 @@ export class OwnerLease {
     await takeOwnership(this.directory, this.me, ownerTimeoutMs, deadline, this.log);
     await deadline.sleep(settleMs);
     await requireOwnership(this.directory, this.me, deadline).catch((error: unknown) => {
-      if (!(error instanceof Failure) || error.id !== 'owner-lost') throw error;
+      if (!isLoss(error)) throw error;
       const why = 'a set-up on another node started at the same time and took the shared directory first';
       throw new Failure('owned', `${why}: ${error.message}`);
     });
-    this.timer = setInterval(() => {
-      // The copy may slow the storage so much that a renewal outlasts the interval.
-      this.renewal ??= this.renew().finally(() => {
-        this.renewal = undefined;
-      });
-    }, renewEveryMs);
+    this.failure = undefined;
+    this.timer = setInterval(() => this.renew(), renewEveryMs);
   }
 
-  /** Checks that the lease is still held. @throws the Failure with which it was lost. */
-  require(): void {
-    if (this.lost !== undefined) throw this.lost;
+  /** Checks that the lease is still held. After a missed heartbeat the owner record decides. @throws Failure `owner-lost`, `storage-*`. */
+  async require(): Promise<void> {
+    await this.renewal;
+    const isDecided = () => this.failure === undefined || isLoss(this.failure);
+    await waitUntil(() => isDecided() || this.renew().then(isDecided), Deadline.in(recoveryMs), renewEveryMs);
+    if (this.failure !== undefined) throw this.failure;
   }
 
   /** Releases the directory. @throws Failure `storage-*`. */
@@ -67,14 +69,28 @@ export class OwnerLease {
     await this.renewal;
   }
 
-  private async renew(): Promise<void> {
+  /** The copy may slow the storage so much that a renewal outlasts the interval. */
+  private renew(): Promise<void> {
+    this.renewal ??= this.writeHeartbeat().finally(() => {
+      this.renewal = undefined;
+    });
+    return this.renewal;
+  }
+
+  private async writeHeartbeat(): Promise<void> {
+    if (isLoss(this.failure)) return;
     try {
       const deadline = Deadline.in(20_000);
       await renewOwnership(this.directory, this.me, deadline);
       await requireOwnership(this.directory, this.me, deadline);
+      this.failure = undefined;
     } catch (error) {
-      this.lost ??= error;
-      this.log.error(messageOf(error));
+      this.failure = error;
+      this.log.warning(`no heartbeat was written: ${messageOf(error)}`);
     }
   }
+}
+
+function isLoss(error: unknown): error is Failure {
+  return error instanceof Failure && error.id === 'owner-lost';
 }

@@ -128,7 +128,7 @@ export const restoreFiles: Step<FilesMemo> = {
       if (!(memo.placed.includes(path) && (await existsOnStorage(directory, directory + path)))) missing.push(path);
     await extract(missing, staging, work);
     for (const path of missing) {
-      hold.require();
+      await hold.require();
       if (await existsOnStorage(directory, directory + path)) throw new Error(inTheWay(directory + path));
       memo = { ...memo, placed: [...new Set([...memo.placed, path])] };
       await note(memo);

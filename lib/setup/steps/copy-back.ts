@@ -116,7 +116,7 @@ export const copyBack: RemovalStep = {
     await removeRecord(reserveDirectory(directory));
     for (const { path, source } of attachments) {
       if (copied.paths.includes(path)) continue;
-      hold.require();
+      await hold.require();
       if (hasOwnFileSystem({ path, source })) {
         const copying = { progress: (text: string) => progress(`${path}: ${text}`), stop };
         // A mount point cannot be renamed, so update it in place. It still has the data as the set-up copied it.
@@ -128,7 +128,7 @@ export const copyBack: RemovalStep = {
       if (copied.placing !== path) {
         await finishCopy(stagedCopy({ path, source }), { progress, stop });
         await flushStorage(stagingPath(path));
-        hold.require();
+        await hold.require();
         copied = await writeCopyProgress({ ...copied, placing: path });
       }
       swapIntoPlace(path);

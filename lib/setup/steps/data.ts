@@ -193,14 +193,14 @@ export const data: Step<DataMemo> = {
     const origin = await originOf(work);
     const site = await ownSite();
     if (memo.moved.length === 0) await preCopyAll(work);
-    hold.require();
+    await hold.require();
     await stopWriters(site, work);
     // A path that a killed run has moved is not copied again.
     const copiedAt = memo.copiedAt ?? Date.now();
     await finishAll(work, memo).finally(() => resumeLoggers(Deadline.in(smallMs)));
     const moved: string[] = [...memo.moved];
     for (const { path, source } of attachments) {
-      hold.require();
+      await hold.require();
       if (await existsOnStorage(directory, source)) continue;
       moved.push(path);
       await note({ ...memo, moved, copiedAt });
@@ -211,7 +211,7 @@ export const data: Step<DataMemo> = {
     await removeIncoming(paths, incoming);
     await originFile(directory).write(origin, Deadline.in(smallMs));
     await flushStorage(directory);
-    hold.require();
+    await hold.require();
     // Remove the role state of a former data set that was copied back from this directory.
     await removeRecord(roleStateDirectory(directory));
     await manifestFile(directory).write({ ...manifestOf(context), unfinishedOn: node }, Deadline.in(smallMs));
@@ -327,7 +327,7 @@ async function finishAll(work: StepRun<DataMemo>, { moved }: DataMemo): Promise<
   const { directory, node, attachments, hold, options } = work.context;
   for (const { path, source } of attachments) {
     if (moved.includes(path) && (await existsOnStorage(directory, source))) continue;
-    hold.require();
+    await hold.require();
     const copy = incomingCopy(path, directory, node);
     const mayChange = await mayChangeLate(path, work.context);
     if (existsSync(path)) await finishCopy(copy, work, { checksum: options.checksum, mayChange });
