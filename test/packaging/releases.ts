@@ -5,7 +5,7 @@ import { projectRoot } from '../lab/paths';
 import { run } from './made';
 
 /** The commits that sites may run, and must be able to upgrade from. */
-export type Release = '3e3a6b7' | '4ca9e03' | 'e528c78';
+export type Release = '3e3a6b7' | '4ca9e03' | 'e528c78' | '9aee62a7';
 
 /** Builds the Debian package of a release from git, with that release's own Makefile and tools. Kept in build/releases. */
 export async function releasePackage(release: Release): Promise<string> {

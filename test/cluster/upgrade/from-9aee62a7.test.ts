@@ -1,0 +1,3 @@
+import { upgradeFrom } from './scenario';
+
+upgradeFrom('9aee62a7', { engine: 'mariadb' });
