@@ -43,7 +43,7 @@ OR_EXPLAIN := || { $(CHECK_CPU); exit 1; }
 
 .DEFAULT_GOAL := build
 .DELETE_ON_ERROR:
-.PHONY: help build runnable install uninstall deb rpm npm-tree lint format unit test test-all test-kernel sweep demo bench campaign campaign-report clean xcat-double
+.PHONY: help build runnable install uninstall deb rpm npm-tree lint format unit test test-ci test-all test-kernel sweep demo bench campaign campaign-report clean xcat-double
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -172,11 +172,16 @@ format: node_modules ## rewrite the sources in the project's format
 unit: build/js/.stamp ## run the unit tests (no root, no network)
 	node build/js/test/run.js unit
 
-# Every file of tests brings up what it needs; `make test PHASE=unit` runs one phase, FILES='cluster/tie unit/ocf' these.
-test: lint build/js/.stamp trees build/node.stamp ## run the tests that CI runs (as root; brings up real clusters): lint, unit, conformance, cluster
+# Without root no lab can start, so its trees are not built.
+LAB_TREES := $(if $(filter 0,$(shell id -u)),trees build/node.stamp)
+
+test: lint build/js/.stamp $(LAB_TREES) ## run lint, the unit tests and, as root, one real pair (FILES='cluster/tie unit/ocf' or PHASE= selects others)
 	node build/js/test/run.js $(PHASE)
 
-test-all: ## the same and every other container test: other distributions, upgrades from each release, npm
+test-ci: build/js/.stamp $(LAB_TREES) ## run the container tests that CI runs after make test (as root)
+	node build/js/test/run.js ci
+
+test-all: ## run both, and every other container test; resumes at the same commit (as root)
 	ALL=1 $(MAKE) --no-print-directory test
 
 test-kernel: build/js/.stamp trees ## run the tests on nodes with their own kernels: DRBD, NFS, power cuts, SBD, AppArmor (as root; FILES=)

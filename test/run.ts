@@ -1,20 +1,21 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
 import { natural } from './bench/settings';
-import { checkFaults, forgetFaults, writeFaults } from './faults/document';
+import { checkFaults } from './faults/document';
 import { ensureGuestImage } from './lab/guest/image';
 import { ensureImage } from './lab/image';
 import { projectRoot } from './lab/paths';
 import { ensurePrerequisites } from './lab/prerequisites';
 import { profiles } from './lab/profiles';
-import { findFiles, guestFileSeconds, isUnit, otherDistributions, selectFiles, usesGuests } from './suite';
+import { hasRelease, lastRelease } from './packaging/releases';
+import { isRoot, ownAccount, unprivilegedAccount } from './runner/account';
+import { type Result, runFile, secondsSince } from './runner/file';
+import { Progress } from './runner/progress';
+import { findFiles, isUnit, otherDistributions, selectFiles, usesGuests } from './suite';
 
 // Runs test files and adds up their results. The last line is `N passed, N failed`.
-// Usage: [ALL=1] [JOBS=N] [FILES='NAME...'] node build/js/test/run.js [NAME...]
+// Usage: [ALL=1] [JOBS=N] [UNIT_USER=nobody] [FILES='NAME...'] node build/js/test/run.js [NAME...]
 //
 // tap's own runner is not used: it sorts the files by name, holds back each result until all earlier files have ended, and adds loaders
 // to every Node process.
@@ -25,36 +26,44 @@ const jobs = { containers: 4, guests: 2 };
 /** The length of the table of the slowest files. */
 const slowestShown = 10;
 
-interface Result {
-  readonly name: string;
-  readonly passed: number;
-  readonly failed: number;
-  readonly seconds: number;
-}
-
 const log = (line: string) => void process.stdout.write(`${line}\n`);
 
 async function main(names: readonly string[]): Promise<number> {
   const began = performance.now();
   const all = Boolean(process.env.ALL);
   // By the sources: build/ keeps the output of files that were deleted or renamed.
-  const { files, leftOut } = selectFiles(findFiles(join(projectRoot(), 'test')), names, all);
-  if (leftOut.length > 0) log(`== only in make test-all: ${leftOut.join(', ')}`);
+  const selection = selectFiles(findFiles(join(projectRoot(), 'test')), names, all);
+  if (selection.leftOut.length > 0) log(`== only in make test-all: ${selection.leftOut.join(', ')}`);
+  const impossible = all ? [] : selection.files.filter((file) => missingFor(file, names));
+  const files = selection.files.filter((file) => !impossible.includes(file));
   if (!files.every(isUnit)) await makeImages(files);
-  const recordsFaults = files.some((file) => file.startsWith('conformance/'));
-  if (recordsFaults) forgetFaults();
-  const results = await runFiles(files);
+
+  const progress = all ? Progress.open<Result>(projectRoot(), log) : undefined;
+  const faultRecords = join(progress?.directory ?? scratchDirectory(), 'faults');
+  const results = await runFiles(files, faultRecords, progress);
   if (files.length > slowestShown) logSlowest(results);
-  if (recordsFaults && results.every(({ failed }) => failed === 0)) {
-    const problem = all && names.length === 0 ? writeFaults() : checkFaults();
+  if (files.some((file) => file.startsWith('conformance/')) && results.every(({ failed }) => failed === 0)) {
+    const problem = checkFaults(projectRoot(), faultRecords, all && names.length === 0 ? 'all' : 'some');
     log(problem === undefined ? 'ok - docs/faults.md' : `not ok - ${problem}`);
-    results.push({ name: 'docs/faults.md', passed: problem ? 0 : 1, failed: problem ? 1 : 0, seconds: 0 });
+    const failed = problem ? 1 : 0;
+    results.push({ name: 'docs/faults.md', passed: 1 - failed, failed, skipped: 0, seconds: 0, lines: [] });
   }
+
   log(`== ${files.length} files in ${secondsSince(began)} s`);
+  for (const file of impossible) log(`== left out (needs ${missingFor(file, names)}): ${file}`);
+  for (const { name, skipped } of results)
+    if (skipped > 0) log(`== left out (needs root): ${skipped} of the tests in ${name}`);
   for (const { name, failed } of results) if (failed > 0) log(`== FAILED: ${name}`);
   const sum = (key: 'passed' | 'failed') => results.reduce((total, result) => total + result[key], 0);
   log(`${sum('passed')} passed, ${sum('failed')} failed`);
   return sum('failed') === 0 && sum('passed') > 0 ? 0 : 1;
+}
+
+/** What a file of `make test` or `make test-ci` needs and does not have here. Files that the user has asked for fail instead. */
+function missingFor(file: string, names: readonly string[]): string | undefined {
+  if (names.length === 0 && !isRoot && !isUnit(file)) return 'root';
+  const needsHistory = names.includes('ci') && file === `cluster/upgrade/from-${lastRelease}`;
+  return needsHistory && !hasRelease(lastRelease) ? 'the git history' : undefined;
 }
 
 /** On a new machine this takes longer than a test may wait for a lab. */
@@ -66,67 +75,56 @@ async function makeImages(files: readonly string[]): Promise<void> {
   if (files.some(usesGuests)) await ensureGuestImage({ log });
 }
 
-async function runFiles(files: readonly string[]): Promise<Result[]> {
-  // The disks that many labs start from are prepared once for each run.
-  const disks = mkdtempSync(join(tmpdir(), 'xcatha-disks-'));
+/** Runs several files at a time, and prints each result as soon as its file has ended. */
+async function runFiles(
+  files: readonly string[],
+  faultRecords: string,
+  progress: Progress<Result> | undefined,
+): Promise<Result[]> {
+  const run = fileRunner(files, faultRecords);
   const results: Result[] = [];
   const queue = files.values();
   const worker = async () => {
-    for (const file of queue) results.push(await runFile(file, disks));
+    for (const file of queue) {
+      const earlier = progress?.passed(file);
+      const result = earlier ?? (await run(file));
+      const title = `${file} (${result.seconds} s)${result.failed > 0 ? ' FAILED' : ''}`;
+      log(earlier ? `${title} passed earlier` : [title, ...result.lines].join('\n    '));
+      if (result.failed + result.skipped === 0) progress?.savePassed(file, result);
+      results.push(result);
+    }
   };
   const usual = files.some(usesGuests) ? jobs.guests : jobs.containers;
-  const length = natural('JOBS', process.env.JOBS || String(usual));
-  await Promise.all(Array.from({ length }, worker)).finally(() => rmSync(disks, { recursive: true }));
+  await Promise.all(Array.from({ length: natural('JOBS', process.env.JOBS || String(usual)) }, worker));
   return results;
 }
 
-/** Runs one file, and prints the names of its tests and the details of each failure. */
-async function runFile(name: string, disks: string): Promise<Result> {
-  const began = performance.now();
-  const timeoutSeconds = limitSeconds(name);
-  const child = spawn(process.execPath, [join(__dirname, `${name}.test.js`)], {
-    cwd: projectRoot(),
-    stdio: ['ignore', 'pipe', 'inherit'],
-    env: { ...process.env, LAB_DISKS: disks, TAP_TIMEOUT: String(timeoutSeconds) },
-    timeout: (timeoutSeconds + 30) * 1000,
-  });
-  const [output, [code, signal]] = await Promise.all([text(child.stdout), once(child, 'close')]);
-  const totals = output.match(/^# \{ total: .*/gm)?.at(-1) ?? '';
-  const count = (key: string) => Number(new RegExp(`${key}: (\\d+)`).exec(totals)?.[1] ?? 0);
-  const passed = count('pass');
-  // Only tests that need root may be skipped.
-  let failed = count('fail') + count('todo') + (process.getuid?.() === 0 ? count('skip') : 0);
-  const lines = shownLines(output);
-  if (failed === 0 && (code !== 0 || passed === 0)) {
-    failed = 1;
-    lines.push(`not ok - the file ended with ${signal ?? `exit code ${code}`} after ${passed} assertions`);
-  }
-  const seconds = secondsSince(began);
-  log([`${name} (${seconds} s)${failed > 0 ? ' FAILED' : ''}`, ...lines].join('\n    '));
-  return { name, passed, failed, seconds };
+/** Unit tests run as UNIT_USER, if that is set. A file in which that user had to skip a test then runs again as root. */
+function fileRunner(files: readonly string[], faultRecords: string): (file: string) => Promise<Result> {
+  // The disks that many labs start from are prepared once for each run.
+  const own = ownAccount({ LAB_DISKS: scratchDirectory(), FAULT_RECORDS: faultRecords });
+  const user = process.env.UNIT_USER;
+  if (!user || !isRoot || !files.some(isUnit)) return (file) => runFile(file, own);
+  log(`== the unit tests run as ${user}`);
+  // Root's TMPDIR may be private.
+  const unprivileged = unprivilegedAccount(user, scratchDirectory('/var/tmp'));
+  return async (file) => {
+    const result = await runFile(file, isUnit(file) ? unprivileged : own);
+    return result.failed === 0 && result.skipped > 0 ? runFile(file, own) : result;
+  };
+}
+
+/** A new directory that is deleted at the end of the run. */
+function scratchDirectory(parent = tmpdir()): string {
+  const directory = mkdtempSync(join(parent, 'xcatha-test-'));
+  process.once('exit', () => rmSync(directory, { recursive: true, force: true }));
+  return directory;
 }
 
 function logSlowest(results: readonly Result[]): void {
   const slowest = results.toSorted((one, other) => other.seconds - one.seconds).slice(0, slowestShown);
   log('== slowest files');
   for (const { name, seconds } of slowest) log(`${String(seconds).padStart(7)} s  ${name}`);
-}
-
-function limitSeconds(file: string): number {
-  if (usesGuests(file)) return guestFileSeconds;
-  return isUnit(file) ? 600 : 1800;
-}
-
-function shownLines(output: string): string[] {
-  let inFailure = false;
-  return output.split('\n').filter((line) => {
-    if (/^\s*(not )?ok /.test(line)) inFailure = /^\s*not ok/.test(line);
-    return inFailure || /^ok |^\s*Bail out!| # (SKIP|TODO)/.test(line);
-  });
-}
-
-function secondsSince(began: number): number {
-  return Math.round((performance.now() - began) / 1000);
 }
 
 main([...process.argv.slice(2), ...(process.env.FILES?.match(/\S+/g) ?? [])]).then(

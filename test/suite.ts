@@ -1,6 +1,6 @@
 import { readdirSync } from 'node:fs';
 
-// Which test files exist, which of them `make test` runs, and in what order. A file is named like `cluster/failover`.
+// Which test files exist, which target runs them, and in what order. A file is named like `cluster/failover`.
 
 /** The directories of each phase. */
 const phases: Readonly<Record<string, readonly string[]>> = {
@@ -9,6 +9,9 @@ const phases: Readonly<Record<string, readonly string[]>> = {
   conformance: ['conformance', 'sweep'],
   cluster: ['cluster'],
 };
+
+/** The only file of `make test` that needs the lab. */
+const smokeTest = 'cluster/smoke';
 
 /** Files that need another distribution than Debian 12. A new machine takes minutes to build the image of each. */
 export const otherDistributions: readonly string[] = [
@@ -36,9 +39,7 @@ export const extended: readonly string[] = [
   'cluster/size',
   'cluster/places',
   'cluster/extra-vips',
-  'cluster/address-change',
   'cluster/own-services',
-  'cluster/retire',
   'cluster/drill-failures',
   'cluster/replacement-renamed',
   'cluster/life-sqlite',
@@ -46,10 +47,25 @@ export const extended: readonly string[] = [
   'cluster/readiness-postgresql',
   'cluster/readiness-mariadb',
   ...['postgresql', 'mariadb', 'new-hosts'].map((name) => `cluster/restore-${name}`),
+  // Further sites to adopt and remove, beside that of cluster/adoption.
+  'cluster/after-fence',
+  'cluster/database-files',
+  'cluster/dhcp',
+  'cluster/local-state',
+  'cluster/nodes',
+  'cluster/old-address',
+  'cluster/production',
+  'cluster/references',
+  'cluster/remove',
+  // Further faults and maintenance on a pair, beside those of cluster/life-postgresql, cluster/comeback and the conformance tests.
+  'cluster/network',
+  'cluster/outages',
+  'cluster/shared-storage',
+  'cluster/week',
   // The lab and the stand-in for xCAT themselves, except for the comparison with recordings of the real xCAT.
   'lab/lab',
   ...['daemon', 'faults', 'move', 'kea', 'mariadb', 'postgresql'].map((name) => `cluster/xcat-double/${name}`),
-  // These need the git history and the npm registry.
+  // Upgrades other than that from the last release, and the installation with npm.
   'cluster/upgrade/from-3e3a6b7',
   'cluster/upgrade/from-4ca9e03',
   'cluster/upgrade/from-e528c78',
@@ -61,6 +77,7 @@ export const extended: readonly string[] = [
 const longestFirst: readonly string[] = [
   'conformance/services',
   'conformance/services-data',
+  'cluster/upgrade/from-9aee62a7',
   'cluster/upgrade/from-3e3a6b7',
   'cluster/upgrade/from-4ca9e03',
   'cluster/upgrade/from-e528c78',
@@ -77,6 +94,8 @@ const longestFirst: readonly string[] = [
   'cluster/life-sqlite',
   'cluster/failover',
   'cluster/adoption',
+  'cluster/retire',
+  'cluster/address-change',
   'conformance/db-postgresql',
   'conformance/db-mariadb',
   'sweep/bounded',
@@ -112,7 +131,8 @@ export function findFiles(root: string): string[] {
 }
 
 /**
- * The files to run, in order, and those left out. Each of `names` is a phase, a directory or a file; none means all files without guests. Extended
+ * The files to run, in order, and the extended files that were left out. Each of `names` is a phase, a directory, a file, or `ci` for the
+ * container tests that `make test` does not run. No name means the files of `make test`, or with `all` every file without guests. Extended
  * files run only with `all`, or when they are named. Throws for a name that matches nothing.
  */
 export function selectFiles(
@@ -120,16 +140,20 @@ export function selectFiles(
   names: readonly string[],
   all: boolean,
 ): { files: string[]; leftOut: string[] } {
+  const isQuick = (file: string) => isUnit(file) || file === smokeTest;
+  const withoutGuests = existing.filter((file) => !usesGuests(file));
   const matching = (name: string) => {
+    if (name === 'ci') return withoutGuests.filter((file) => !isQuick(file));
     const paths = phases[name] ?? [name];
     const found = existing.filter((file) => paths.some((path) => file === path || file.startsWith(`${path}/`)));
     if (found.length === 0) throw new Error(`"${name}" is no phase, directory or test file (such as cluster/tie)`);
     return found;
   };
   const chosen =
-    names.length === 0 ? existing.filter((file) => !usesGuests(file)) : [...new Set(names.flatMap(matching))];
+    names.length === 0 ? withoutGuests.filter((file) => all || isQuick(file)) : [...new Set(names.flatMap(matching))];
   const leftOut = all ? [] : chosen.filter((file) => extended.includes(file) && !names.includes(file));
   const rank = (file: string) => {
+    if (file === smokeTest) return -2;
     if (isUnit(file)) return -1;
     return longestFirst.includes(file) ? longestFirst.indexOf(file) : longestFirst.length;
   };

@@ -5,12 +5,12 @@ import type { Fault } from '../faults/table';
 import { projectRoot } from '../lab/paths';
 import { ends, type Outcome } from './agent-node';
 
-const directory = join(projectRoot(), 'build/faults');
+const directory = process.env.FAULT_RECORDS ?? join(projectRoot(), 'build/faults');
 let file: string | undefined;
 
 /**
  * Checks the return code and the exit reason of an action under a fault. An action that runs out of time has the reason `timeout`, so
- * any other result shows that it ended in time. Each check is a row of docs/faults.md, which `make test-all` regenerates.
+ * any other result shows that it ended in time. Each check is a row of docs/faults.md.
  */
 export function fault(t: Test, outcome: Outcome, row: Fault): void {
   const { agent, situation, action, code, id } = row;

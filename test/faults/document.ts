@@ -1,43 +1,30 @@
-import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { projectRoot } from '../lab/paths';
+import { existsSync, outputFileSync, readdirSync, readFileSync } from 'fs-extra';
 import { type Fault, faultsTable } from './table';
 
-const records = join(projectRoot(), 'build/faults');
-const document = join(projectRoot(), 'docs/faults.md');
-const reasons = join(projectRoot(), 'docs/exit-reasons.md');
-
-/** Forgets what earlier runs have recorded. */
-export function forgetFaults(): void {
-  rmSync(records, { recursive: true, force: true });
-}
-
-/** Writes docs/faults.md from what the tests have recorded. Returns what is wrong: that the one that was there said otherwise. */
-export function writeFaults(): string | undefined {
-  return compare((seen, said) => {
-    if (seen === said) return undefined;
-    writeFileSync(document, seen);
-    return 'docs/faults.md is not what the tests have seen; it is written anew: look at the difference and commit it';
-  });
-}
-
-/** For a part of the tests: returns what they have recorded and docs/faults.md does not say. */
-export function checkFaults(): string | undefined {
-  return compare((seen, said) => {
-    const known = said.split('\n');
-    const missing = seen.split('\n').find((line) => !known.includes(line));
-    return missing && `docs/faults.md does not have what the tests have seen (make test-all writes it): ${missing}`;
-  });
-}
-
-function compare(judge: (seen: string, said: string) => string | undefined): string | undefined {
+/**
+ * Compares docs/faults.md in `tree` with what the conformance tests have saved in the directory `records`, and returns the problem, if any.
+ * After all tests the page must be identical, and the correct one is left in build/. After some of them it must contain their rows.
+ */
+export function checkFaults(tree: string, records: string, ran: 'all' | 'some'): string | undefined {
+  const read = (...path: string[]) => readFileSync(join(...path), 'utf8');
   const files = existsSync(records) ? readdirSync(records).sort() : [];
-  const lines = files.flatMap((file) => readFileSync(join(records, file), 'utf8').split('\n').filter(Boolean));
+  const lines = files.flatMap((file) => read(records, file).split('\n').filter(Boolean));
+  let observed: string;
   try {
     const rows = lines.map((line) => JSON.parse(line) as Fault);
-    const said = existsSync(document) ? readFileSync(document, 'utf8') : '';
-    return judge(faultsTable(rows, readFileSync(reasons, 'utf8')), said);
+    observed = faultsTable(rows, read(tree, 'docs/exit-reasons.md'));
   } catch (error) {
-    return `docs/faults.md cannot be written: ${error instanceof Error ? error.message : String(error)}`;
+    return `docs/faults.md cannot be generated: ${error instanceof Error ? error.message : String(error)}`;
   }
+  const documented = read(tree, 'docs/faults.md');
+  if (ran === 'all') {
+    outputFileSync(join(tree, 'build/faults.md'), observed);
+    return observed === documented
+      ? undefined
+      : 'docs/faults.md is out of date: review build/faults.md and copy it there';
+  }
+  const known = documented.split('\n');
+  const missing = observed.split('\n').find((line) => !known.includes(line));
+  return missing && `docs/faults.md lacks a result of the tests (make test-all generates build/faults.md): ${missing}`;
 }

@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { withLock } from '../lab/lock';
@@ -7,14 +8,20 @@ import { run } from './made';
 /** The commits that sites may run, and must be able to upgrade from. */
 export type Release = '3e3a6b7' | '4ca9e03' | 'e528c78' | '9aee62a7';
 
+/** CI tests the upgrade from this one. */
+export const lastRelease: Release = '9aee62a7';
+
+/** False in a shallow clone or an unpacked archive. */
+export function hasRelease(release: Release): boolean {
+  return spawnSync('git', ['cat-file', '-e', `${release}^{commit}`], { cwd: projectRoot() }).status === 0;
+}
+
 /** Builds the Debian package of a release from git, with that release's own Makefile and tools. Kept in build/releases. */
 export async function releasePackage(release: Release): Promise<string> {
   const packages = join(projectRoot(), 'build/releases', release);
   await withLock(packages, async () => {
     if (existsSync(packages)) return;
-    await run('git', ['cat-file', '-e', `${release}^{commit}`]).catch(() => {
-      throw new Error(`this clone lacks the release ${release}: run git fetch --unshallow`);
-    });
+    if (!hasRelease(release)) throw new Error(`this clone lacks the release ${release}: run git fetch --unshallow`);
     const sources = `${packages}.sources`;
     rmSync(sources, { recursive: true, force: true });
     mkdirSync(sources, { recursive: true });

@@ -1,4 +1,7 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'tap';
+import { checkFaults } from '../faults/document';
 import { type Fault, faultsTable } from '../faults/table';
 
 const reasons =
@@ -52,4 +55,16 @@ test('the same seen twice is one cell; a contradiction is an error', (t) => {
 test('every reason has to be explained', (t) => {
   t.throws(() => tableOf({ id: 'no-such-reason' }), /no-such-reason is not in docs\/exit-reasons.md/);
   t.end();
+});
+
+test('an outdated docs/faults.md is reported and left unchanged, and the correct page is written to build/', async (t) => {
+  const page = faultsTable([fault, { ...fault, situation: 'it snows' }], reasons);
+  const tree = t.testdir({
+    docs: { 'faults.md': page, 'exit-reasons.md': reasons },
+    records: { db: JSON.stringify(fault) },
+  });
+  t.equal(checkFaults(tree, join(tree, 'records'), 'some'), undefined);
+  t.match(checkFaults(tree, join(tree, 'records'), 'all'), /out of date/);
+  t.equal(readFileSync(join(tree, 'docs/faults.md'), 'utf8'), page);
+  t.equal(readFileSync(join(tree, 'build/faults.md'), 'utf8'), faultsTable([fault], reasons));
 });

@@ -95,7 +95,8 @@ test('an interpreter that Pacemaker could not run is refused', async (t) => {
 
 test('a global installation from a git URL outlives the clone, the first time and as an upgrade', async (t) => {
   const top = t.testdir();
-  const { NODE_OPTIONS: _tap, MAKEFLAGS: _flags, ...env } = process.env;
+  const { NODE_OPTIONS: _tap, MAKEFLAGS: _flags, ...inherited } = process.env;
+  const env = { ...inherited, npm_config_update_notifier: 'false', npm_config_audit: 'false' };
   const run = (program: string, ...args: string[]) =>
     execFileSync(program, args, { cwd: join(top, 'sources'), env, encoding: 'utf8', stdio: 'pipe' });
   const put = (file: string, text: string) => outputFileSync(join(top, 'sources', file), text);

@@ -6,7 +6,7 @@ import { discardUnfinished, removeFile, replaceFile, writeDurably } from '../../
 test('the content changes, mode and owner stay', async (t) => {
   const directory = t.testdir({ file: 'old' });
   const file = join(directory, 'file');
-  for (const mode of [0o600, 0o644, 0o664, 0o4755]) {
+  for (const mode of [0o600, 0o644, 0o664, 0o755]) {
     chmodSync(file, mode);
     const before = statSync(file);
     await replaceFile(file, `new ${mode}`);
@@ -16,6 +16,14 @@ test('the content changes, mode and owner stay', async (t) => {
     t.not(after.ino, before.ino, 'a reader that has the old one open keeps the whole of it');
   }
   t.strictSame(readdirSync(directory), ['file']);
+});
+
+// The kernel clears the bit when another user than root writes.
+test('a replaced file keeps its setuid bit', { skip: process.getuid?.() !== 0 && 'needs root' }, async (t) => {
+  const file = join(t.testdir({ file: 'old' }), 'file');
+  chmodSync(file, 0o4755);
+  await replaceFile(file, 'new');
+  t.equal(statSync(file).mode & 0o7777, 0o4755);
 });
 
 test('a new file gets the mode that was asked for, whatever the umask', async (t) => {
