@@ -136,9 +136,9 @@ node_modules: package-lock.json
 	@touch $@
 
 # What Node runs (tests, lab, demo): the sources compiled file by file. `make lint` checks the types.
-build/js/.stamp: node_modules tsconfig.json package.json $(SOURCES) $(TESTS)
+build/js/.stamp: node_modules tsconfig.json tsconfig.build.json package.json $(SOURCES) $(TESTS)
 	@$(CHECK_NODE)
-	$(BIN)/tsc -p . --noCheck
+	$(BIN)/tsc -p tsconfig.build.json
 	@touch $@
 
 XCAT_DOUBLE := build/xcat-double-root
@@ -164,7 +164,7 @@ build/xcat-double.stamp: node_modules $(shell find test/xcat-double -type f 2>/d
 
 lint: node_modules ## check formatting and lint rules of all code, and the types of the shipped source
 	$(BIN)/biome check --error-on-warnings .
-	$(BIN)/tsc -p tsconfig.shipped.json
+	$(BIN)/tsc -p .
 
 format: node_modules ## rewrite the sources in the project's format
 	$(BIN)/biome check --write .

@@ -10,7 +10,7 @@ function make(t: Test, node: string, target: string) {
   const bin = { node: `#!/bin/sh\n${node}\n`, npm: '#!/bin/sh\necho npm was run; exit 1\n' };
   const top = t.testdir({ bin, 'package-lock.json': '', docs: { 'exit-reasons.md': '' } });
   for (const name of Object.keys(bin)) chmodSync(join(top, 'bin', name), 0o755);
-  for (const name of ['Makefile', 'package.json', 'tsconfig.json'])
+  for (const name of ['Makefile', 'package.json', 'tsconfig.json', 'tsconfig.build.json'])
     copyFileSync(join(sourceTree, name), join(top, name));
   cpSync(join(sourceTree, 'packaging/packages'), join(top, 'packaging/packages'), { recursive: true });
   const before = readdirSync(top);
