@@ -11,6 +11,7 @@ BIN       := node_modules/.bin
 SOURCES   := $(shell find xcatha.ts agents lib packaging -name '*.ts')
 TESTS     := $(shell find test -name '*.ts')
 PROGRAM   := build/$(RUNTIME)/xcatha
+NOTICES   := build/$(RUNTIME)/THIRD-PARTY-NOTICES
 # What is made from the program's own tables: manual pages, completion, the crm shell's wizard.
 DOCUMENTS := build/share/.stamp
 
@@ -48,7 +49,7 @@ OR_EXPLAIN := || { $(CHECK_CPU); exit 1; }
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
-build: $(PROGRAM) $(DOCUMENTS) ## compile the executable (RUNTIME=bun or RUNTIME=node)
+build: $(PROGRAM) $(NOTICES) $(DOCUMENTS) ## compile the executable (RUNTIME=bun or RUNTIME=node)
 
 # In pieces that are loaded when they are asked for, each agent with what it alone needs: one whole bundle costs a monitor a
 # sixth more. Machine code is made only for what runs very often, since making it costs a short life more than it saves. The
@@ -91,7 +92,7 @@ install: build $(if $(DESTDIR),,runnable) ## install below DESTDIR and PREFIX
 	install -m 755 packaging/monitoring/mail-alert $(datadir)
 	install -m 644 packaging/monitoring/xcatha.rules.yml packaging/monitoring/rsyslog.conf $(datadir)
 	install -D -m 644 packaging/firewalld/xcatha.xml $(firewall)
-	install -m 644 $(PAGES) $(docdir)
+	install -m 644 $(PAGES) $(NOTICES) $(docdir)
 	install -m 644 docs/*.md docs/*.svg $(docdir)/docs
 	cd docs && find ansible guide -type f -exec install -D -m 644 {} $(abspath $(docdir))/docs/{} \;
 	cd build/share && find * -type f -exec install -D -m 644 {} $(abspath $(sharedir))/{} \;
@@ -129,6 +130,11 @@ $(DOCUMENTS): build/js/.stamp docs/exit-reasons.md $(wildcard crm-templates/*)
 	rm -rf $(@D)
 	node build/js/packaging/documents/main.js . $(@D)
 	@touch $@
+
+build/%/THIRD-PARTY-NOTICES: build/js/.stamp
+	@$(CHECK_NODE)
+	@mkdir -p $(@D)
+	node build/js/packaging/notices/main.js $* > $@
 
 node_modules: package-lock.json
 	@$(CHECK_NODE)

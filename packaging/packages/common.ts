@@ -2,6 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { lstatSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
+import { type Component, embeddedComponents } from '../notices/components';
 import { packageRelease } from './package-release';
 
 export interface PackageMetadata {
@@ -13,6 +14,7 @@ export interface PackageMetadata {
   readonly license: string;
   /** The full text of the licence. */
   readonly licenseText: string;
+  readonly components: readonly Component[];
   readonly changelog: string;
   /** The shell script that refuses a processor on which the self-contained executable cannot run. */
   readonly cpuCheck: string;
@@ -23,7 +25,7 @@ database, xcatd, DNS, DHCP and consoles. The package contains the Pacemaker reso
 registers the resources, and xcatha-failover. Installing it starts no services, and upgrading it does not interrupt them.`;
 
 /** Reads the metadata from package.json and the documents. Throws if the changelog does not begin with this version. */
-export function readPackageMetadata(top: string): PackageMetadata {
+export function readPackageMetadata(top: string, runtime: Runtime): PackageMetadata {
   const read = (name: string) => readFileSync(join(top, name), 'utf8');
   const { version, description: summary, license } = JSON.parse(read('package.json')) as Record<string, string>;
   const changelog = read('CHANGELOG.md');
@@ -34,7 +36,13 @@ export function readPackageMetadata(top: string): PackageMetadata {
   const cpuCheck = read('packaging/packages/check-cpu.sh');
   const release = packageRelease(top, (text) => process.stderr.write(`packages: warning: ${text}\n`));
   const licenseText = read('LICENSE');
-  return { version, release, summary, description: flowing, license, licenseText, changelog, cpuCheck };
+  const components = embeddedComponents(top, runtime);
+  return { version, release, summary, description: flowing, license, licenseText, components, changelog, cpuCheck };
+}
+
+/** The licences that apply to the program: xcatha's own, then those of the software in it. */
+export function programLicenses({ license, components }: PackageMetadata): string[] {
+  return [...new Set([license, ...components.flatMap(({ licenses }) => licenses).sort()])];
 }
 
 /** A way to run the program: the self-contained executable, or the script for Node. */

@@ -2,11 +2,13 @@ import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { chmodSync, lstatSync, outputFileSync, readFileSync, writeFileSync } from 'fs-extra';
 import { wrapped } from '../documents/roff';
+import { noticesText } from '../notices/components';
 import {
   dependencies,
   filesBelow,
   gzipped,
   type PackageMetadata,
+  programLicenses,
   type Runtime,
   recommended,
   removalGuard,
@@ -76,16 +78,25 @@ function debianVersion({ version, release }: PackageMetadata): string {
 }
 
 /** Returns the copyright file in Debian's machine-readable format. */
-function copyrightFile({ license, licenseText }: PackageMetadata): string {
-  const text = licenseText.trimEnd().split('\n');
-  const body = text.map((line) => (line.trim() === '' ? ' .' : ` ${line}`)).join('\n');
+function copyrightFile(facts: PackageMetadata): string {
+  const indented = (text: string) =>
+    text
+      .trimEnd()
+      .split('\n')
+      .map((line) => (line.trim() === '' ? ' .' : ` ${line}`))
+      .join('\n');
   return `Format: https://www.debian.org/doc/packaging-manuals/copyright-format/1.0/
 Upstream-Name: xcatha
 
 Files: *
 Copyright: the xcatha authors
-License: ${license}
-${body}
+License: ${facts.license}
+${indented(facts.licenseText)}
+
+Files: usr/lib/xcatha/xcatha
+Copyright: the xcatha authors, and the authors named below
+License: ${programLicenses(facts).join(' and ')}
+${indented(noticesText(facts.components))}
 `;
 }
 

@@ -12,7 +12,7 @@ function main([kind, runtime, stage = '', target = '']: readonly string[]): void
   if ((kind !== 'deb' && kind !== 'rpm') || (runtime !== 'bun' && runtime !== 'node')) {
     throw new Error('usage: deb|rpm bun|node STAGE TARGET');
   }
-  const facts = readPackageMetadata('.');
+  const facts = readPackageMetadata('.', runtime);
   packManuals(stage);
   mkdirSync(target, { recursive: true });
   const file = kind === 'deb' ? makeDeb(facts, runtime, stage, target) : makeRpm(facts, runtime, stage, target);

@@ -5,6 +5,7 @@ import {
   allBelow,
   dependencies,
   type PackageMetadata,
+  programLicenses,
   type Runtime,
   recommended,
   removalGuard,
@@ -71,7 +72,7 @@ function specFile(facts: PackageMetadata, runtime: Runtime, stage: string, files
     `Version: ${facts.version}`,
     `Release: ${facts.release}`,
     `Summary: ${facts.summary}`,
-    `License: ${facts.license}`,
+    `License: ${programLicenses(facts).join(' AND ')}`,
     'URL: https://xcat.org',
     ...(runtime === 'node' ? ['BuildArch: noarch', 'AutoReqProv: no'] : []),
     ...dependencies(runtime, 'rpm').map((name) => `Requires: ${name}`),
@@ -100,5 +101,7 @@ function specFile(facts: PackageMetadata, runtime: Runtime, stage: string, files
 
 function fileLine({ path, kind }: PackagedFile): string[] {
   if (kind === 'directory') return isOwn(path) ? [`%dir ${path}`] : [];
+  // rpm installs these even with --excludedocs.
+  if (['LICENSE', 'THIRD-PARTY-NOTICES'].includes(basename(path))) return [`%license ${path}`];
   return [kind === 'document' ? `%doc ${path}` : path];
 }

@@ -22,6 +22,7 @@ const wanted = [
   '/usr/lib/systemd/system/pacemaker.service.wants/xcatha-retry.timer',
   '/usr/lib/firewalld/services/xcatha.xml',
   '/usr/share/doc/xcatha/README.md',
+  '/usr/share/doc/xcatha/THIRD-PARTY-NOTICES',
   '/usr/share/doc/xcatha/docs/guide/setting-up.md',
   '/usr/share/doc/xcatha/xcatha.conf.example',
   '/usr/share/crmsh/scripts/xcat-mn/main.yml',
@@ -61,6 +62,7 @@ test('the packages for Node are for all architectures, and the same each time th
   t.match(basename(noarch), /^xcatha-[\d.]+-\d{14}\.\d+\.noarch\.rpm$/);
   const listed = (await run('rpm', ['-qpl', noarch])).split('\n');
   for (const path of [...wanted, '/etc/rsyslog.d/00-xcatha.conf']) t.ok(listed.includes(path), `the rpm has ${path}`);
+  t.match(await run('rpm', ['-qp', '--queryformat=%{LICENSE}', noarch]), /^EPL-2\.0 AND .*MIT/);
   const needs = (await run('rpm', ['-qpR', noarch])).split('\n');
   for (const need of ['pacemaker', 'corosync', 'resource-agents', '(iproute or iproute2)', 'iputils', 'rsync'])
     t.ok(needs.includes(need), `it needs ${need}`);
