@@ -200,7 +200,7 @@ build/node.stamp: build/node/xcatha $(DOCUMENTS) $(wildcard crm-templates/* docs
 	@touch $@
 
 # Whatever RUNTIME says, both builds are there for the tests.
-sweep: ## kill every agent at every step of start and stop, the set-up and a restore, on every database: hours (AGENT=, DATABASE=, RUNTIME=, ACTION=start|stop, MODE=kill|fail, AFTER=, POINT=pattern, PART=2/4)
+sweep: ## kill the agents, the set-up and a restore at a sample of their steps (FULL=1: at all of them, for hours; see docs/lab.md)
 	$(MAKE) --no-print-directory RUNTIME=bun build/js/.stamp trees build/node.stamp
 	RUNTIME=$(RUNTIME) AGENT=$(AGENT) DATABASE=$(DATABASE) ACTION=$(ACTION) MODE=$(MODE) AFTER='$(AFTER)' POINT='$(POINT)' PART=$(PART) node --enable-source-maps build/js/test/sweep/main.js
 

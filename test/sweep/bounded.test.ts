@@ -7,7 +7,7 @@ import { type Extent, modes } from './strikes';
 import type { Subject } from './subjects';
 import type { Result } from './sweep';
 
-// The sweep in minutes. The whole of it is `make sweep`.
+// The sweep in minutes. `make sweep` covers more points.
 setFileTimeout(1_800_000);
 
 /** A part of the points of each kind, spread over the whole length of each action; of xcat-services, whose start takes seconds, a few. */
@@ -22,8 +22,9 @@ test('killed, or failing, at any step of start and stop, an agent can be stopped
   const results: Result[] = [];
   await sweepAll(agents, { runtime: 'bun', database, modes, extentOf, once: true }, (result) => {
     results.push(result);
-    t.ok(result.reached, `reached: ${resultLine(result)}`);
+    t.ok(result.reached || result.absent, `reached: ${resultLine(result)}`);
     t.strictSame(result.complaints, [], resultLine(result));
   });
+  t.ok(results.filter(({ absent }) => absent).length < results.length / 10, 'few points were skipped');
   for (const line of summary(results)) t.comment(line);
 });

@@ -1,92 +1,103 @@
 import { setTimeout as setFileTimeout } from 'tap';
 import { Site } from '../cluster/site';
-import { agentNode, runtimes } from '../conformance/agent-node';
+import { type AgentNode, agentNode, runtimes } from '../conformance/agent-node';
 import { databaseNames, sweptDatabase } from './databases';
 import { FirstNode, type Ground } from './ground';
-import { isClean, resultLine, summary } from './report';
+import { isClean, summary } from './report';
 import { RestoringNode } from './restoring-node';
 import { sweepAll } from './run';
 import { SecondNode, staysOnFirst } from './second-node';
 import { type Aftermath, aftermaths, restoreAftermaths, SetupSweep } from './setup-sweep';
+import { Stages } from './stages';
 import { type Extent, modes, whole } from './strikes';
-import type { Subject } from './subjects';
-import type { Result } from './sweep';
-
-/**
- * The whole sweep, hours long: every agent on every database, killed and failing at every point of start and stop, and the
- * set-up of both nodes and a restore at every point unlike the others. AGENT (`setup`, `setup-second` and `restore` for these),
- * DATABASE, RUNTIME, ACTION, MODE and AFTER choose from it; POINT is a pattern of the strikes' names, as they
- * are told; PART (`2/4`) is one of so many parts, in a lab of its own. Exit code 1 unless every point was hit and ended clean.
- */
-async function main(): Promise<number> {
-  const engines = chosen('DATABASE', databaseNames);
-  const agent = process.env.AGENT ?? '';
-  const results: Result[] = [];
-  const tellOf = (engine: DatabaseName) => (result: Result) => {
-    const named = { ...result, subject: `${result.subject} on ${engine}` };
-    results.push(named);
-    say(resultLine(named));
-  };
-  const isSetup = ['setup', 'setup-second', 'restore'].includes(agent);
-  if (!isSetup) await sweepAgents(agent, engines, tellOf);
-  if (isSetup || agent === '') await sweepSetup(agent, engines, tellOf);
-  for (const line of summary(results)) say(line);
-  return results.length > 0 && results.every(isClean) ? 0 : 1;
-}
+import { type Subject, subjectsOn } from './subjects';
 
 type DatabaseName = (typeof databaseNames)[number];
-type Teller = (engine: DatabaseName) => (result: Result) => void;
 
-/** The set-up of the first node, then, with that one set up, of the second, then a restore: struck and run again, and struck and removed. */
-async function sweepSetup(which: string, engines: readonly DatabaseName[], tellOf: Teller): Promise<void> {
+/** POINT and PART select from all points, not from the sample. */
+const isFull = Boolean(process.env.FULL || process.env.POINT || process.env.PART);
+
+/** The number of points for each action and mode in the default sweep, which has to end within an hour. */
+const sampleSizes = { agent: 20, services: 12, setup: 4 };
+
+/** Kills the agents, the set-up and a restore at their steps, or makes those fail. docs/lab.md describes the variables. */
+async function main(): Promise<number> {
+  const { AGENT: agent = '', DATABASE, ACTION, POINT, PART } = process.env;
+  const engines = isFull || DATABASE ? chosen('DATABASE', databaseNames) : (['sqlite'] as const);
+  const stages = new Stages([isFull, ACTION, POINT, PART].join(), say);
+  const isSetup = ['setup', 'setup-second', 'restore'].includes(agent);
   for (const engine of engines) {
-    const choices = engine === 'sqlite' ? {} : ({ engine, movedBy: 'setup' } as const);
-    const site = await Site.fresh(labOf(`sweep-${which.replace('setup-', '') || 'setup'}`), say, {
-      ...choices,
-      words: staysOnFirst,
-    });
-    const sweepOn = async (ground: Ground, ways: readonly Aftermath[] = aftermaths) => {
-      const sweep = new SetupSweep(site, ground);
-      for (const after of chosen('AFTER', restoreAftermaths).filter((one) => ways.includes(one))) {
-        await sweep.run(chosen('MODE', modes), { ...extentAsked(), points: 'each' }, after, tellOf(engine));
+    // xcat-vip does not depend on the database.
+    const isChosen = ({ agent: name }: Subject) =>
+      agent === '' ? name !== 'xcat-vip' || engine === engines[0] : name === agent;
+    await sweepAgents(isChosen, engine, stages);
+    if (isSetup || agent === '') await sweepSetup(agent, engine, stages);
+  }
+  const { results } = stages;
+  for (const line of summary(results)) say(line);
+  return results.some(({ reached }) => reached) && results.every(isClean) ? 0 : 1;
+}
+
+/** Sweeps the set-up of the first node, then that of the second node, then a restore. */
+async function sweepSetup(which: string, engine: DatabaseName, stages: Stages): Promise<void> {
+  const choices = engine === 'sqlite' ? {} : ({ engine, movedBy: 'setup' } as const);
+  const site = await Site.fresh(labOf(`sweep-${which.replace('setup-', '') || 'setup'}`), say, {
+    ...choices,
+    words: staysOnFirst,
+  });
+  const extent: Extent = { ...sampled(sampleSizes.setup), points: 'each' };
+  const sweepOn = async (name: string, ground: Ground, ways: readonly Aftermath[] = aftermaths) => {
+    const sweep = new SetupSweep(site, ground);
+    const asked = chosen('AFTER', restoreAftermaths).filter((one) => ways.includes(one));
+    // In the sample, the recoveries alternate from point to point.
+    for (const after of isFull || process.env.AFTER ? asked : [undefined]) {
+      for (const mode of chosen('MODE', modes)) {
+        const stage = [name, mode, after].filter(Boolean).join(', ');
+        await stages.run(stage, engine, (report) => sweep.run([mode], extent, after, report));
       }
-    };
-    try {
-      await site.setStandby(site.lab.node('mn1'), 'on');
-      if (which === '' || which === 'setup') await sweepOn(new FirstNode(site));
-      if (which === 'setup') continue;
-      await site.setStandby(site.lab.node('mn1'), 'off');
-      await site.setUp('mn1');
-      if (which !== 'restore') await sweepOn(new SecondNode(site));
-      if (which === 'setup-second') continue;
-      await site.setUp('mn2');
-      await sweepOn(new RestoringNode(site), restoreAftermaths);
-    } finally {
-      await site.lab.down();
     }
+  };
+  try {
+    await site.setStandby(site.lab.node('mn1'), 'on');
+    if (which === '' || which === 'setup') await sweepOn('setup', new FirstNode(site));
+    if (which === 'setup') return;
+    await site.setStandby(site.lab.node('mn1'), 'off');
+    await site.setUp('mn1');
+    if (which !== 'restore') await sweepOn('setup-second', new SecondNode(site));
+    if (which === 'setup-second') return;
+    await site.setUp('mn2');
+    await sweepOn('restore', new RestoringNode(site), restoreAftermaths);
+  } finally {
+    await site.lab.down();
   }
 }
 
-async function sweepAgents(agent: string, engines: readonly DatabaseName[], tellOf: Teller): Promise<void> {
+async function sweepAgents(
+  isChosen: (subject: Subject) => boolean,
+  engine: DatabaseName,
+  stages: Stages,
+): Promise<void> {
   const [runtime = 'bun'] = chosen('RUNTIME', runtimes);
-  for (const engine of engines) {
-    const database = sweptDatabase(engine);
-    const agents = await agentNode(labOf('sweep'), {
-      setUp: true,
-      log: say,
-      ...(engine === 'sqlite' ? {} : { engine }),
-    });
-    // The address knows nothing of the database.
-    const isToBeSwept = ({ agent: name }: Subject) =>
-      agent === '' ? name !== 'xcat-vip' || engine === engines[0] : name === agent;
-    const extentOf = (subject: Subject) => (isToBeSwept(subject) ? extentAsked() : undefined);
-    try {
-      const choice = { runtime, database, modes: chosen('MODE', modes), extentOf, once: false };
-      await sweepAll(agents, choice, tellOf(engine));
-    } finally {
-      if (!process.env.CONFORMANCE_LAB) await agents.lab.down();
+  const database = sweptDatabase(engine);
+  let agents: AgentNode | undefined;
+  try {
+    for (const { name, agent } of subjectsOn(database).filter(isChosen)) {
+      const extent = sampled(agent === 'xcat-services' ? sampleSizes.services : sampleSizes.agent);
+      const extentOf = (subject: Subject) => (subject.name === name ? extent : undefined);
+      for (const mode of chosen('MODE', modes)) {
+        await stages.run(`${name}, ${mode}`, engine, async (report) => {
+          agents ??= await agentNode(labOf('sweep'), { setUp: true, log: say, ...(engine !== 'sqlite' && { engine }) });
+          await sweepAll(agents, { runtime, database, modes: [mode], extentOf, once: false }, report);
+        });
+      }
     }
+  } finally {
+    if (!process.env.CONFORMANCE_LAB) await agents?.lab.down();
   }
+}
+
+function sampled(size: number): Extent {
+  return isFull ? extentAsked() : { ...extentAsked(), points: 'each', atMost: size };
 }
 
 /** All of it, or the part, the action and the points that are asked for. */

@@ -15,17 +15,20 @@ export function summary(results: readonly Result[]): string[] {
 
 function counts(results: readonly Result[]): string {
   const hit = results.filter(({ reached }) => reached).length;
-  const clean = results.filter(isClean).length;
-  return `${results.length} points, ${hit} hit, ${clean} ended clean`;
+  const clean = results.filter((result) => result.reached && isClean(result)).length;
+  const absent = results.filter((result) => result.absent).length;
+  const skipped = absent > 0 ? `, ${absent} skipped` : '';
+  return `${results.length} points, ${hit} hit, ${clean} ended clean${skipped}`;
 }
 
-/** Whether a point was reached, and all was well after it. */
-export function isClean({ reached, complaints }: Result): boolean {
-  return reached && complaints.length === 0;
+/** False if a point was missed although the action makes that call, or if something was wrong afterwards. */
+export function isClean({ reached, absent = false, complaints }: Result): boolean {
+  return (reached || absent) && complaints.length === 0;
 }
 
 /** A result in words: where it was struck, what the action answered, what was wrong. */
-export function resultLine({ subject, action, strike, reached, complaints, answer }: Result): string {
+export function resultLine({ subject, action, strike, reached, absent, complaints, answer }: Result): string {
+  if (absent) return `skipped ${subject} ${action}: ${strike} (only some runs make this call)`;
   const wrong = [...(reached ? [] : ['this point was not reached']), ...complaints];
   const said = answer === undefined || answer === '0' ? '' : ` (${answer})`;
   return `${wrong.length === 0 ? 'ok' : 'NOT OK'} ${subject} ${action}: ${strike}${said}${wrong.map((each) => `\n    ${each}`).join('')}`;

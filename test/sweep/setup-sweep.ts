@@ -2,9 +2,10 @@ import type { Site } from '../cluster/site';
 import type { Outcome } from '../conformance/agent-node';
 import { type Ground, limit } from './ground';
 import type { Point } from './points';
+import { strikeWithRetries } from './retry';
 import { type Extent, type Mode, type Strike, strikeName, strikesAt } from './strikes';
-import type { Result } from './sweep';
-import { prepareTracer, recordPoints, type Struck, strike } from './tracer';
+import { absentCall, type Result, type Verdict } from './sweep';
+import { prepareTracer, recordPoints, type Swept, strike } from './tracer';
 
 /** What an administrator does after a set-up that was struck. */
 export const aftermaths = ['run again', 'removed'] as const;
@@ -12,8 +13,6 @@ export const aftermaths = ['run again', 'removed'] as const;
 export const restoreAftermaths = [...aftermaths, 'started'] as const;
 export type Aftermath = (typeof restoreAftermaths)[number];
 
-/** How often the set-up is run anew for a point that it did not reach. */
-const tries = 2;
 /** Where a whole tree differs, its first lines say it. */
 const mostComplaints = 8;
 
@@ -61,12 +60,15 @@ export class SetupSweep {
     this.#after = await ground.picture();
   }
 
-  async #strike(blow: Strike, then: Aftermath): Promise<Pick<Result, 'reached' | 'complaints' | 'answer'>> {
-    let struck: Struck = { reached: false, outcome: undefined };
-    for (let turn = 0; !struck.reached && turn < tries; turn++) {
-      await this.#restore();
-      struck = await strike(this.ground.node, (through) => this.#setUp(through), blow);
-    }
+  async #strike(blow: Strike, then: Aftermath): Promise<Verdict> {
+    const { node } = this.ground;
+    const setUp: Swept = (through) => this.#setUp(through);
+    const repeatable = {
+      record: () => this.#restore().then(() => recordPoints(node, setUp)),
+      strike: (aimed: Strike) => this.#restore().then(() => strike(node, setUp, aimed)),
+    };
+    const struck = await strikeWithRetries(repeatable, this.#points, blow);
+    if (!struck) return absentCall;
     const { reached, outcome } = struck;
     const answer = outcome && `${outcome.code} ${outcome.stderr}`.trim();
     // A step that fails has been taken back when the run ends; what is done but not noted has not, nor a registration.

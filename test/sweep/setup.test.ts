@@ -9,7 +9,7 @@ import { type Aftermath, SetupSweep } from './setup-sweep';
 import type { Extent } from './strikes';
 import type { Result } from './sweep';
 
-// The sweep of the set-up in minutes: a few points, spread over its whole length. The whole of it is `make sweep AGENT=setup`.
+// The sweep of the set-up in minutes: a few points, spread over its whole length. The whole of it is `make sweep FULL=1 AGENT=setup`.
 setFileTimeout(2_400_000);
 
 const some: Extent = { points: 'each', atMost: 2, restartEvery: 1 };

@@ -2,9 +2,11 @@ import type { AgentNode, Outcome, Parameters } from '../conformance/agent-node';
 import { waitUntil } from '../lab/processes';
 import { rowsOf, type SweptDatabase } from './databases';
 import { differences, type NodePicture, nodePicture, settledPicture } from './node-picture';
+import type { Point } from './points';
+import { strikeWithRetries } from './retry';
 import { type Extent, type Mode, pointName, type Strike, strikeName, strikesAt } from './strikes';
 import type { Subject, SweptAction } from './subjects';
-import { recordPoints, type Struck, type Swept, strike } from './tracer';
+import { recordPoints, type Swept, strike } from './tracer';
 import { misstatements } from './truth';
 
 /** What came of one strike. */
@@ -15,17 +17,21 @@ export interface Result {
   readonly mode: Mode;
   readonly strike: string;
   readonly reached: boolean;
+  /** The call depends on timing: neither this run nor a new recording made it, so there was nothing to test. */
+  readonly absent?: true;
   /** What was not as it has to be afterwards; empty when all ended well. */
   readonly complaints: readonly string[];
   /** What a struck action answered, when it lived. */
   readonly answer: string | undefined;
 }
 
+export type Verdict = Pick<Result, 'reached' | 'absent' | 'complaints' | 'answer'>;
+
+export const absentCall: Verdict = { reached: false, absent: true, complaints: [], answer: undefined };
+
 const actions = ['start', 'stop'] as const;
 /** How long what an action left running may take to end, ms. */
 const settleMs = 8000;
-/** How often an action is run anew for a point that it did not reach. */
-const tries = 3;
 
 /**
  * Sweeps one agent: its start, on a node where it is stopped, and its stop, where it runs, struck at one point after another;
@@ -70,7 +76,7 @@ export class Sweep {
       for (const action of actions.filter((one) => one === (extent.only ?? one))) {
         for (const [index, blow] of strikesAt(points[action], mode, extent, seen).entries()) {
           const whole = action === 'stop' || index % extent.restartEvery === 0;
-          const result = await this.#strike(action, blow, whole);
+          const result = await this.#strike(action, points[action], blow, whole);
           tell({ subject: this.subject.name, action, mode, strike: strikeName(blow), ...result });
         }
       }
@@ -84,17 +90,18 @@ export class Sweep {
     return (through) => this.agents.call(agent, action, parameters, { timeoutMs: timeoutMs[action], through });
   }
 
-  async #strike(
-    action: SweptAction,
-    blow: Strike,
-    whole: boolean,
-  ): Promise<Pick<Result, 'reached' | 'complaints' | 'answer'>> {
-    let struck: Struck = { reached: false, outcome: undefined };
-    for (let turn = 0; !struck.reached && turn < tries; turn++) {
+  async #strike(action: SweptAction, points: readonly Point[], blow: Strike, whole: boolean): Promise<Verdict> {
+    const { node } = this.agents;
+    const prepare = async () => {
       await this.#ready(action);
       this.#running = action === 'start'; // or nearly so
-      struck = await strike(this.agents.node, this.#swept(action), blow);
-    }
+    };
+    const repeatable = {
+      record: () => prepare().then(() => recordPoints(node, this.#swept(action))),
+      strike: (aimed: Strike) => prepare().then(() => strike(node, this.#swept(action), aimed)),
+    };
+    const struck = await strikeWithRetries(repeatable, points, blow);
+    if (!struck) return absentCall;
     const { reached, outcome } = struck;
     const complaints = outcome ? await misstatements(this.agents, this.subject, action, outcome) : [];
     complaints.push(...(await this.#sequence(whole)));

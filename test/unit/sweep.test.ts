@@ -1,5 +1,6 @@
 import { test } from 'tap';
 import { pointsOf } from '../sweep/points';
+import { strikeWithRetries } from '../sweep/retry';
 import { strikeName, strikesAt, whole } from '../sweep/strikes';
 import { parseTrace } from '../sweep/trace';
 
@@ -130,4 +131,20 @@ test('the polls of a slow start are no points, and shift no ordinal', async (t) 
     pointsOf(trace).map(({ name, ordinal }) => `${ordinal} ${name}`),
     ['1 mount --bind'],
   );
+});
+
+test('a missed point is looked up in a new recording, and left out only if that lacks the call', async (t) => {
+  const [blow] = strikesAt(points, 'kill', { ...whole, matching: /unlink 2, unlink \/run/ }, new Set());
+  const retry = (again: typeof points) =>
+    strikeWithRetries(
+      {
+        record: async () => again,
+        strike: async ({ point }) => ({ reached: point.ordinal === 1, outcome: undefined }),
+      },
+      points,
+      blow,
+    );
+  t.match(await retry(points.map((point) => ({ ...point, ordinal: 1 }))), { reached: true });
+  t.equal(await retry(points.filter((point) => point !== blow.point)), undefined);
+  t.match(await retry(points), { reached: false });
 });
