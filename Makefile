@@ -204,8 +204,11 @@ sweep: ## kill the agents, the set-up and a restore at a sample of their steps (
 	$(MAKE) --no-print-directory RUNTIME=bun build/js/.stamp trees build/node.stamp
 	RUNTIME=$(RUNTIME) AGENT=$(AGENT) DATABASE=$(DATABASE) ACTION=$(ACTION) MODE=$(MODE) AFTER='$(AFTER)' POINT='$(POINT)' PART=$(PART) node --enable-source-maps build/js/test/sweep/main.js
 
-demo: build/js/.stamp trees ## set up a real cluster, move the management node and cut its power (RECORD=docs/demo.svg also records it)
-	RECORD=$(RECORD) node build/js/test/demo/demo.js
+demo: ## set up a real cluster, move the management node and cut its power (RECORD=docs/demo.svg also records it)
+	@echo 'Building; the log is build/demo.log'
+	@mkdir -p build
+	@$(MAKE) --no-print-directory build/js/.stamp trees > build/demo.log 2>&1 || { cat build/demo.log >&2; exit 1; }
+	@RECORD=$(RECORD) node build/js/test/demo/demo.js
 
 bench: build/js/.stamp trees ## compare monitors, takeovers and a boot storm with the stock agents (PART=monitors|takeover|hosts|storm|flush|adoption, NODES=1,10000, ROUNDS=3, TIMINGS=lab|site, DATABASE=, LAB_XCAT=)
 	PART=$(PART) NODES=$(NODES) ROUNDS=$(ROUNDS) TIMINGS=$(TIMINGS) node build/js/test/bench/bench.js

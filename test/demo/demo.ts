@@ -1,6 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { Observer } from '../cluster/observer';
 import { Site } from '../cluster/site';
+import { withLock } from '../lab/lock';
+import { reapOrphans } from '../lab/teardown';
 import { recording } from './recording';
 import { Stage } from './stage';
 
@@ -9,6 +11,8 @@ import { Stage } from './stage';
  * node, its return. Shows what happens while it happens, and ends with the times. Exit code 0 only when all of it worked.
  */
 async function demo(): Promise<void> {
+  // Labs that killed tests have left are removed before the recording starts. Without root, Site.fresh reports the error.
+  if (process.getuid?.() === 0) await withLock('claim', () => reapOrphans((line) => process.stderr.write(`${line}\n`)));
   const stage = new Stage();
   stage.title('Two fresh hosts with xCAT, corosync and Pacemaker');
   const site = await Site.fresh('demo', (line) => stage.say(line));
