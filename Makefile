@@ -4,7 +4,7 @@ PREFIX      ?= /usr
 DESTDIR     ?=
 # bun: one self-contained executable (x86-64, aarch64). node: a single-file script for Node >= 20, for the other architectures.
 RUNTIME     ?= bun
-# The interpreter that a RUNTIME=node build names: absolute, since Pacemaker's PATH is the plain system one.
+# The path of Node in a RUNTIME=node build. It must be absolute, because Pacemaker runs agents with a minimal PATH.
 INTERPRETER ?= /usr/bin/node
 
 BIN       := node_modules/.bin
@@ -12,10 +12,10 @@ SOURCES   := $(shell find xcatha.ts agents lib packaging -name '*.ts')
 TESTS     := $(shell find test -name '*.ts')
 PROGRAM   := build/$(RUNTIME)/xcatha
 NOTICES   := build/$(RUNTIME)/THIRD-PARTY-NOTICES
-# What is made from the program's own tables: manual pages, completion, the crm shell's wizard.
+# The generated manual pages, bash completion and crmsh wizard.
 DOCUMENTS := build/share/.stamp
 
-# The day of the sources, for manual pages and packages: made twice from the same sources they are the same.
+# Manual pages and packages carry the date of the last commit, so that builds are reproducible.
 SOURCE_DATE_EPOCH ?= $(shell git log -1 --format=%ct 2>/dev/null || stat -c %Y CHANGELOG.md)
 export SOURCE_DATE_EPOCH
 
@@ -36,10 +36,10 @@ UNITS    := xcatha-tidy.service xcatha-carry.path xcatha-carry.service xcatha-re
             xcatha-tftp.service xcatha-clients.service xcatha-flush.service
 PAGES    := README.md CONTRIBUTING.md LICENSE CHANGELOG.md
 
-# Begins every recipe that runs Node. Installing what is already built needs none: root's PATH may lack it.
+# Only recipes that run Node check its version, so that installing a finished build works without Node in root's PATH.
 CHECK_NODE := sh packaging/packages/check-node.sh
 CHECK_CPU := sh packaging/packages/check-cpu.sh
-# Follows a command that runs Bun: where the processor is the cause of its failure, that is said.
+# Append this to a command that runs Bun. If the command fails on an unsupported processor, it says so.
 OR_EXPLAIN := || { $(CHECK_CPU); exit 1; }
 
 .DEFAULT_GOAL := build
@@ -51,22 +51,22 @@ help: ## list the targets
 
 build: $(PROGRAM) $(NOTICES) $(DOCUMENTS) ## compile the executable (RUNTIME=bun or RUNTIME=node)
 
-# In pieces that are loaded when they are asked for, each agent with what it alone needs: one whole bundle costs a monitor a
-# sixth more. Machine code is made only for what runs very often, since making it costs a short life more than it saves. The
-# executable reads no .env and no bunfig.toml from the directory it is started in.
+# --splitting lets each agent load only the code that it uses; a single bundle makes a monitor a sixth slower.
+# --compile-jit-policy delays JIT compilation, which does not pay off in a short-lived process.
+# --no-compile-autoload-* keeps the executable from reading .env and bunfig.toml in the current directory.
 build/bun/xcatha: build/js/.stamp
 	@mkdir -p $(@D)
 	$(BIN)/bun build --compile --bytecode --format=esm --splitting --compile-jit-policy=100 \
 	    --no-compile-autoload-dotenv --no-compile-autoload-bunfig xcatha.ts --outfile $@ $(OR_EXPLAIN)
 
-# The marker beside it keeps Node from taking the script for a module of some package above it.
+# The script gets its own package.json. Otherwise one in a parent directory could make Node load it as an ES module.
 build/node/xcatha: build/js/.stamp
 	@mkdir -p $(@D)
 	$(BIN)/bun build --target=node --format=cjs --banner='#!$(INTERPRETER)' build/js/xcatha.js --outfile $@ $(OR_EXPLAIN)
 	printf '{ "type": "commonjs" }\n' > $(@D)/package.json
 	chmod 755 $@
 
-# A program that cannot run here must not replace one that can: every monitor would fail, and then every stop.
+# Verifies before an installation that the program runs on this machine. If it did not, every monitor and stop would fail.
 runnable: build
 ifeq ($(RUNTIME),node)
 	@node=$$(sed -n '1s/^#!//p' $(PROGRAM)); "$$node" -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)' || { \
@@ -77,7 +77,7 @@ endif
 	@$(PROGRAM) --version >/dev/null || { \
 	    echo "xcatha: $(PROGRAM) does not run on this machine, so nothing was installed; see RUNTIME=node in docs/packaging.md" >&2; exit 1; }
 
-# The program is replaced in one step: a monitor that found half of it would move the management node.
+# The program is replaced atomically, because a monitor that ran a half-written file would cause a failover.
 install: build $(if $(DESTDIR),,runnable) ## install below DESTDIR and PREFIX
 	install -d $(libexec) $(agentsdir) $(sbindir) $(datadir)/crm-templates $(docdir)/docs
 	install -m 755 $(PROGRAM) $(libexec)/xcatha.new
@@ -97,7 +97,7 @@ install: build $(if $(DESTDIR),,runnable) ## install below DESTDIR and PREFIX
 	cd docs && find ansible guide -type f -exec install -D -m 644 {} $(abspath $(docdir))/docs/{} \;
 	cd build/share && find * -type f -exec install -D -m 644 {} $(abspath $(sharedir))/{} \;
 
-uninstall: ## take away what install put there
+uninstall: ## remove the installed files
 	@if [ -z "$(DESTDIR)" ] && [ -e /var/lib/xcatha/set.json ]; then \
 	    echo "this node is set up: run xcatha-setup remove first (or move /var/lib/xcatha/set.json away)" >&2; exit 1; fi
 	rm -f $(AGENTS:%=$(agentsdir)/%) $(addprefix $(sbindir)/,$(COMMANDS) $(FENCING))
@@ -115,7 +115,7 @@ deb rpm:
 	$(MAKE) --no-print-directory install DESTDIR=build/$@/root PREFIX=/usr
 	node build/js/packaging/packages/main.js $@ $(RUNTIME) build/$@/root build/packages
 
-# What `npm pack` packs (packaging/npm/prepare.sh): the installed tree for Node, with all libraries bundled, and npm's commands.
+# The contents of the npm package: a RUNTIME=node installation and the launcher of its commands. packaging/npm/prepare.sh calls this.
 npm-tree:
 	@$(CHECK_NODE)
 	rm -rf build/npm
@@ -141,19 +141,19 @@ node_modules: package-lock.json
 	npm ci --no-fund --no-audit $(OR_EXPLAIN)
 	@touch $@
 
-# What Node runs (tests, lab, demo): the sources compiled file by file. `make lint` checks the types.
+# Compiles the sources and tests for Node, without checking types. `make lint` checks them.
 build/js/.stamp: node_modules tsconfig.json tsconfig.build.json package.json $(SOURCES) $(TESTS)
 	@$(CHECK_NODE)
 	$(BIN)/tsc -p tsconfig.build.json
 	@touch $@
 
 XCAT_DOUBLE := build/xcat-double-root
-# Names of the double's one executable, as xCAT lays its commands out.
+# The stand-in for xCAT is one executable, with a link for each of these commands.
 XCAT_BIN := chdef lsdef mkdef rmdef lsxcatd mysqlsetup nodech nodels pgsqlsetup rpower tabrestore
 XCAT_SBIN := xcatd xcatconfig tabdump chtab dumpxCATdb restorexCATdb makeconservercf makedhcp makedns makegocons makehosts makenetworks \
   nodeset upgrade-xcat-double
 
-xcat-double: build/xcat-double.stamp ## build the stand-in for xCAT: a file tree that the lab lays over a node's root
+xcat-double: build/xcat-double.stamp ## build the stand-in for xCAT, which the lab installs on its nodes
 
 build/xcat-double.stamp: node_modules $(shell find test/xcat-double -type f 2>/dev/null)
 	rm -rf $(XCAT_DOUBLE)
@@ -193,13 +193,13 @@ test-all: ## run both, and every other container test; resumes at the same commi
 test-kernel: build/js/.stamp trees ## run the tests on nodes with their own kernels: DRBD, NFS, power cuts, SBD, AppArmor (as root; FILES=)
 	node build/js/test/run.js $(if $(FILES),,kernel)
 
-# The same installed from the build for Node, for the conformance tests.
+# A staged RUNTIME=node installation, for the conformance tests.
 build/node.stamp: build/node/xcatha $(DOCUMENTS) $(wildcard crm-templates/* docs/* docs/guide/* packaging/firewalld/* packaging/monitoring/* packaging/units/*) $(PAGES)
 	rm -rf build/root-node
 	$(MAKE) --no-print-directory install RUNTIME=node DESTDIR=build/root-node
 	@touch $@
 
-# Whatever RUNTIME says, both builds are there for the tests.
+# The lab needs both builds. RUNTIME only selects the one that is tested.
 sweep: ## kill the agents, the set-up and a restore at a sample of their steps (FULL=1: at all of them, for hours; see docs/lab.md)
 	$(MAKE) --no-print-directory RUNTIME=bun build/js/.stamp trees build/node.stamp
 	RUNTIME=$(RUNTIME) AGENT=$(AGENT) DATABASE=$(DATABASE) ACTION=$(ACTION) MODE=$(MODE) AFTER='$(AFTER)' POINT='$(POINT)' PART=$(PART) node --enable-source-maps build/js/test/sweep/main.js
@@ -219,11 +219,11 @@ campaign: build/js/.stamp trees ## inject random faults into a live pair (COUNT=
 campaign-report: build/js/.stamp ## write the latest campaign, finished or not, into docs/campaign.md (RUN=directory)
 	RUN=$(RUN) node build/js/test/campaign/publish.js
 
-clean: ## remove what make made in this tree
+clean: ## remove the build directory
 	rm -rf build
 
-# The lab: real cluster nodes on this machine (test/lab). LAB names one of several; LAB_XCAT=<directory> gives its nodes a real xCAT.
-# PROFILE says what the nodes are made of (test/lab/profiles.ts).
+# The lab runs cluster nodes on this machine (docs/lab.md). LAB is its name, PROFILE selects the nodes' distribution, and
+# LAB_XCAT=<directory> installs a real xCAT on them.
 LAB ?= lab
 PROFILE ?= debian12
 export DATABASE
@@ -233,7 +233,7 @@ export LAB_XCAT
 
 .PHONY: lab-up lab-shell lab-status lab-down
 
-# What the lab lays over its nodes: xcatha as installed, and the double where LAB_XCAT names no real xCAT.
+# The file trees that the lab installs on its nodes: xcatha and, unless LAB_XCAT is set, the stand-in for xCAT.
 .PHONY: trees
 trees: build/root.stamp $(if $(LAB_XCAT),,xcat-double)
 
