@@ -72,7 +72,7 @@ async function makeConfiguration(
     timezone: site.get('timezone') || 'Universal',
     subnets,
   };
-  await server.configure(setup, output);
+  await server.configure(setup, output, named);
 }
 
 async function manageHosts({ args, database, output }: Context, server: DhcpServer): Promise<void> {

@@ -65,7 +65,7 @@ async function chosenHosts({ args, database, output }: Context): Promise<HostEnt
   }
 }
 
-/** Brings named up with all zones. False when it does not start: nothing more is said about it then. */
+/** Brings named up with all zones. False when it does not start, or this host's name has no address. */
 async function serveZones(
   { args, database, output }: Context,
   site: ReadonlyMap<string, string>,
@@ -79,14 +79,20 @@ async function serveZones(
     removeConfiguration(paths);
   }
   output.data('Updating zones.');
+  const host = shortHostname();
+  const serverAddress = (await database.rows('hosts')).find(({ node }) => node === host)?.ip || (await resolve(host));
+  if (!serverAddress) {
+    output.error(`Unable to find an IP for ${host} in hosts table or via system lookup (i.e. /etc/hosts`);
+    return false;
+  }
   const setup = {
     zones,
     secret: await sharedSecret(database),
     forwarders: (site.get('forwarders') ?? '').split(',').filter(Boolean),
     secondaries: await secondaries(database),
     listenOn: await listenAddresses(site.get('dnsinterfaces') ?? ''),
-    server: `${shortHostname()}.${domain}`,
-    serverAddress: (await resolve(shortHostname())) ?? site.get('master') ?? '127.0.0.1',
+    server: `${host}.${domain}`,
+    serverAddress,
   };
   const isNew = completeConfiguration(setup, paths);
   output.data('Completed updating zones.');

@@ -21,12 +21,13 @@ const REST_OF_NEW = 1200;
 export function iscServer(secret: string): DhcpServer {
   const unit = unitOf('dhcp');
   return {
-    async configure(setup, output) {
+    async configure(setup, output, named) {
       setAside(CONFIGURATION, output);
       writeFileSync(CONFIGURATION, dhcpdConf(setup, secret), { mode: 0o644 });
-      setInterfaces([...new Set(setup.subnets.map((subnet) => subnet.interface))]);
+      setInterfaces([...new Set([...named, ...setup.subnets.map((subnet) => subnet.interface)])]);
       await pause(REST_OF_NEW);
-      if (!(await systemctl('restart', unit))) throw new Error('Failed to start dhcpd.');
+      // The real one does not look at the result.
+      await systemctl('restart', unit);
     },
     async mustRun() {
       if (!(await isActive(unit))) throw new Error('dhcp server is not running.  please start the dhcp server.');

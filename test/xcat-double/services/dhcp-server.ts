@@ -21,8 +21,8 @@ export interface KnownHost {
 
 /** A DHCP server as makedhcp handles it. What goes wrong is thrown. */
 export interface DhcpServer {
-  /** Makes its configuration from nothing and brings it up with it; tells what became of the old one. */
-  configure(setup: DhcpSetup, output: Output): Promise<void>;
+  /** Makes its configuration from nothing and brings it up with it; tells what became of the old one. `named`: site.dhcpinterfaces. */
+  configure(setup: DhcpSetup, output: Output, named: readonly string[]): Promise<void>;
   /** Throws what xCAT says when the server does not run. */
   mustRun(): Promise<void>;
   /** Makes hosts known, each in place of what was known under its name. */

@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 
 const HOSTS = '/etc/hosts';
 
@@ -19,8 +19,9 @@ export function readHostsLines(): string[] {
   return readFileSync(HOSTS, 'utf8').replace(/\n$/, '').split('\n');
 }
 
-/** Writes in place, as xCAT does, so owner and mode stay. */
+/** Saves the previous file and writes in place, as xCAT does, so owner and mode stay. */
 export function writeHostsLines(lines: readonly string[]): void {
+  copyFileSync(HOSTS, `${HOSTS}.xcatbak`);
   writeFileSync(HOSTS, `${lines.join('\n')}\n`);
 }
 
