@@ -43,9 +43,9 @@ const roles: Readonly<Record<string, Role>> = {
     const { refreshReport } = await import('../readiness/comparison/refresh.js');
     write(JSON.stringify((await refreshReport(JSON.parse(readFileSync(0, 'utf8')))) ?? null));
   },
-  /** With `--once`, an xCAT command saves its result before it returns. */
+  /** With `--once COMMAND`, an xCAT command saves its result before it returns. */
   async flush({ args, say }) {
-    if (args[0] === '--once') return (await import('../services/data/save-state.js')).saveCommandResult(say);
+    if (args[0] === '--once') return (await import('../services/data/save-state.js')).saveCommandResult(say, args[1]);
     await (await import('../shared-data/flush.js')).keepFlushing(say);
     return 0;
   },

@@ -146,6 +146,11 @@ async function applyOnly(settings: readonly NameSetting[], path: string): Promis
   await editNameFile(path, (text) => edits.reduce((made, edit) => edit.edited(made), withoutBlock(text, owner)));
 }
 
+/** The text of a name service file without the edits. */
+export function withoutNameEdits(text: string): string {
+  return withoutBlock(text, owner) ?? '';
+}
+
 /** Undoes all edits except `kept`, whichever resource made them. @throws Error that names the files that could not be changed. */
 export async function undoNameEdits(kept: readonly NameSetting[] = []): Promise<void> {
   const problems: string[] = [];

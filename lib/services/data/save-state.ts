@@ -2,7 +2,7 @@ import { hostsFile } from '../../host/names/hosts-file';
 import { run, runOk } from '../../host/programs/run';
 import { startTrigger } from '../../host/programs/units';
 import { Deadline } from '../../ocf/deadline';
-import { messageOf } from '../../ocf/failure';
+import { messageOf, succeeds } from '../../ocf/failure';
 import { openRoleState } from '../../role-state/role-state';
 import { flushSharedData } from '../../shared-data/flush';
 import type { SiteTable } from '../../xcat/client';
@@ -10,11 +10,14 @@ import type { ServiceName } from '../catalogue';
 import { unsharedBindConfig } from '../dns/named';
 import { type Running, recallRunning, running } from '../running';
 import { serviceNamesOf } from '../selection';
+import { keepClusterLines, keepVirtualNames } from './cluster-names';
 import { saveRoleFiles } from './role-files';
 
 /** Calls `saveChanges` whenever a file has changed that belongs to the role state. */
 export const saveTrigger = 'xcatha-carry.path';
 const saveLimitMs = 100_000;
+/** After this long without a change, a script has probably finished writing /etc/hosts, ms. */
+const quietMs = 1000;
 
 /** Starts the trigger. A file that site.bindconf names gets a transient one: a drop-in would need a reload of systemd. Never throws. */
 export async function watchForChanges(site: SiteTable, deadline: Deadline): Promise<void> {
@@ -35,15 +38,17 @@ export async function saveChanges(): Promise<number> {
   const known = restoredResource();
   const roleState = known && (await openRoleState(known.node, deadline));
   if (!known || !roleState) return 0;
+  // The monitor of xcat-vip reports a name that stays missing.
+  await succeeds(keepVirtualNames(quietMs, deadline.within(saveLimitMs / 2)));
   await saveRoleFiles('changed', { site: known.site, services: serviceNamesHere(), roleState });
   return 0;
 }
 
 /**
  * Flushes everything that an xCAT command has written, so that it survives a power cut. The command waits for this (flush-hook.ts). Reports
- * a failure through `say`, and returns the exit code.
+ * a failure through `say`, and returns the exit code. An xcatd that was started under an earlier release names no `command`.
  */
-export async function saveCommandResult(say: (line: string) => void): Promise<number> {
+export async function saveCommandResult(say: (line: string) => void, command?: string): Promise<number> {
   try {
     await flushSharedData();
     // During a start or stop, the agent saves the local files.
@@ -51,6 +56,8 @@ export async function saveCommandResult(say: (line: string) => void): Promise<nu
     if (!known) return 0;
     const roleState = await openRoleState(known.node, Deadline.in(saveLimitMs));
     if (!roleState) throw new Error('this node no longer owns the shared data');
+    if (command === 'makehosts') await keepClusterLines(roleState.deadline);
+    await succeeds(keepVirtualNames(0, roleState.deadline));
     await saveRoleFiles('command', { site: known.site, services: serviceNamesHere(), roleState });
     // This node needs its own entries when it boots again.
     await runOk('sync', [hostsFile], { deadline: roleState.deadline, timeoutMs: saveLimitMs });

@@ -18,7 +18,7 @@ export const flushedCommands = [
   'saveimgdata',
 ];
 
-/** `flush`: the program to run after one of `flushedCommands`. `tables`: the directory of the SQLite files. */
+/** `flush`: the program to run after one of `flushedCommands`, with its name. `tables`: the directory of the SQLite files. */
 export function flushHookText(flush: readonly string[], tables = configurationDirectory): string {
   return `# Written by xcatha while this host is the active management node. It defines no table: it makes xCAT's commands wait until their
 # results would survive a power cut. See ocf_xcat_xcat-services(7).
@@ -44,7 +44,7 @@ sub flush_result {
     if ($writes_files{$command}) {
         # This file may outlive xcatha, or a downgrade to a release that lacks the flush and exits with 2.
         return if grep { m{^/} && !-e } @flush;
-        open(my $child, '-|', @flush) or return "$failed: $flush[0]: $!";
+        open(my $child, '-|', @flush, $command) or return "$failed: $flush[0]: $!";
         my $cause = join(' ', split(' ', <$child>));
         return close($child) || $? >> 8 == 2 ? () : "$failed: " . ($cause || "wait status $?");
     }

@@ -72,3 +72,7 @@ test('programs that bypass xcatd flush when they exit, and keep their exit code'
   t.match(perl(t, 'nodeset', 'exit 0', { env, flush: 'exit 1' }), { status: 1, lines: ['flushed', /^Error: xcatha/] });
   t.strictSame(perl(t, 'nodeset', 'exit 0'), { status: 0, lines: [] }, 'a client leaves it to xcatd');
 });
+
+test('the flush is told which command has run', async (t) => {
+  t.match(perl(t, 'makehosts', xcatd, { flush: 'echo after $0 >&2' }).lines.join(), 'after makehosts');
+});

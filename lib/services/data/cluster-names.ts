@@ -1,0 +1,83 @@
+import { readLocalFile } from '../../host/files/local-file';
+import { withNamesLock } from '../../host/names/hostname';
+import { hostsFile, namesInLine, parseHostsLine } from '../../host/names/hosts-file';
+import { withLinesAppended } from '../../host/names/line-edits';
+import { isInPlace, makeEdit, type NameSetting, withoutNameEdits } from '../../host/names/name-service';
+import { editNameFile, readNameFile } from '../../host/names/text-block';
+import { isNetworkMount, readMounts } from '../../host/storage/mounts';
+import type { Deadline } from '../../ocf/deadline';
+import { queryCib } from '../../pacemaker/access';
+import { primitives, valuesOf } from '../../pacemaker/cib';
+import { corosyncConf } from '../../pacemaker/corosync';
+import { finishedHostsText, wholeHostsText } from '../../role-state/hosts-entries';
+import { nameSettingsOf, vipState, virtualAddressesHere } from '../../vip/state';
+
+// A pair needs entries in /etc/hosts that a single host does not, so whatever regenerates the file does not know them. makedns, for one,
+// stops the name server and then fails if the virtual host name does not resolve. Both functions throw system errors.
+
+/** Where makehosts saves the previous file. */
+const backupFile = `${hostsFile}.xcatbak`;
+
+/**
+ * Enters the virtual host names again, if /etc/hosts has lost them. First waits until the file has not changed for `quietMs`, because
+ * replacing it could lose a line that a script is appending.
+ */
+export async function keepVirtualNames(quietMs: number, deadline: Deadline): Promise<void> {
+  if (virtualEntries().every(isInPlace)) return;
+  let text: string;
+  do {
+    text = await finishedHostsText(deadline);
+    await deadline.sleep(quietMs);
+  } while (text !== wholeHostsText() && !deadline.passed());
+  // A makehosts that was killed has emptied the file. It stays empty, so that it does not replace the saved entries.
+  if (text === '') return;
+  await withNamesLock(deadline, async () => {
+    const entries = virtualEntries();
+    const last = entries.pop();
+    if (last) await makeEdit(last, entries);
+  });
+}
+
+function virtualEntries(): NameSetting[] {
+  return vipState
+    .all()
+    .flatMap(nameSettingsOf)
+    .filter(({ where }) => where === hostsFile);
+}
+
+/** After makehosts, puts back the lines that it has dropped although the cluster uses them. */
+export async function keepClusterLines(deadline: Deadline): Promise<void> {
+  const text = await finishedHostsText(deadline);
+  if (text === '') return;
+  const remaining = new Set(ownLines(text).flatMap(namesInLine));
+  const dropped = ownLines(readNameFile(backupFile) ?? '').filter((line) =>
+    namesInLine(line).every((name) => !remaining.has(name)),
+  );
+  if (dropped.length === 0) return;
+  const used = await wordsOfCluster(deadline);
+  const virtual = virtualAddressesHere().map(({ ip }) => ip);
+  const needed = dropped.filter(
+    (line) => virtual.includes(parseHostsLine(line)?.address ?? '') || namesInLine(line).some((name) => used.has(name)),
+  );
+  await withNamesLock(deadline, () => editNameFile(hostsFile, (now = '') => withLinesAppended(now, needed)));
+}
+
+/** The entries of a hosts text, except those that xcat-vip has added. */
+function ownLines(text: string): string[] {
+  return withoutNameEdits(text).split('\n').filter(parseHostsLine);
+}
+
+/** Includes the names of the cluster's nodes, quorum device, fencing devices and file servers. */
+async function wordsOfCluster(deadline: Deadline): Promise<Set<string>> {
+  // xcatha-failover also runs the management node without Pacemaker.
+  const resources = await queryCib({ deadline }).then(primitives, () => []);
+  const texts = [
+    readLocalFile(corosyncConf)?.replace(/#.*/g, '') ?? '',
+    ...resources.flatMap((resource) => Object.values(valuesOf(resource, 'instance_attributes'))),
+    ...readMounts()
+      .filter(isNetworkMount)
+      .map(({ source }) => source),
+  ];
+  // A word after a single slash is part of a path.
+  return new Set(texts.flatMap((one) => one.toLowerCase().match(/(?<=^|\/\/|[^\w./-])[\w.-]+/g) ?? []));
+}
