@@ -46,6 +46,8 @@ export interface Verdict {
   readonly remarks: readonly string[];
   /** The ports that the firewall blocked when it could last be tested. */
   readonly blocked: readonly ServicePort[];
+  /** The web server's ports that the firewalls of both nodes block, which is no fault. */
+  readonly closedPorts?: readonly number[] | undefined;
 }
 
 export const portFields = { protocol: oneOf(['tcp', 'udp']), port: number };
@@ -67,6 +69,7 @@ const verdictShape = fields<Verdict>({
   ),
   remarks: listOf(anyText),
   blocked: listOf(fields({ ...portFields, service: word })),
+  closedPorts: optional(listOf(number)),
 });
 
 export function readVerdicts(deadline: Deadline): Promise<Map<string, Verdict>> {

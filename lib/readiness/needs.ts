@@ -180,6 +180,14 @@ export function publicPorts(needs: Needs): ServicePort[] {
   return portsOf(needs).filter(({ service }) => service !== needs.localService);
 }
 
+/** The ports at which the readiness test probes the firewall. */
+export function probedPorts(needs: Needs): ServicePort[] {
+  const others = (needs.web?.otherPorts ?? []).map(
+    ({ port }): ServicePort => ({ protocol: 'tcp', port, service: 'http' }),
+  );
+  return [...publicPorts(needs), ...others];
+}
+
 /** Debian installs PostgreSQL's versions side by side. There the server's program, whose path has the version, is compared instead. */
 export async function comparedVersions(
   database: DatabaseEngine,

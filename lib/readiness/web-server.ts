@@ -6,6 +6,8 @@ import { anyText, fields, line, listOf, matching, number, optional } from '../ho
 import { readHosts } from '../host/names/hosts-file';
 import { addressesOfName } from '../host/names/name-service';
 import { familyOf, sameIp } from '../host/network/ip-address';
+import { acceptsConnections } from '../host/network/service-requests';
+import type { Port } from '../host/network/sockets';
 import { type ApacheConfiguration, apacheConfiguration, type Directive } from '../host/programs/apache';
 import type { Deadline } from '../ocf/deadline';
 import { attempt } from '../ocf/failure';
@@ -17,23 +19,31 @@ import { namedPlaces } from '../xcat/data-paths';
 // The web server's configuration stays on each host, and its server does not run on a passive node. So both nodes work out from Apache's
 // own listing where it would find the URLs that compute nodes are given. Equal configurations therefore never differ.
 
-/** What the active node's web server provides. */
-export interface WebNeeds {
+interface WebPort {
   readonly port: number;
-  /** The virtual addresses at which it listens. */
+  /** The virtual addresses at which a passive node must be configured to listen. */
   readonly addresses: readonly string[];
+}
+
+/** What the active node's web server provides. */
+export interface WebNeeds extends WebPort {
+  /** Its ports besides site.httpport, such as 443 for xCAT's REST API. Earlier releases do not report them. */
+  readonly otherPorts?: readonly WebPort[] | undefined;
   /** `place` is the file, directory or other server that provides the path; undefined if that is unknown. */
   readonly urls: readonly { readonly path: string; readonly place?: string | undefined }[];
 }
 
+const webPortFields = { port: number, addresses: listOf(line) };
+
 export const webShape = fields<WebNeeds>({
-  port: number,
-  addresses: listOf(line),
+  ...webPortFields,
+  otherPorts: optional(listOf(fields(webPortFields))),
   urls: listOf(fields({ path: matching(/^\/\P{Cc}*$/u), place: optional(anyText) })),
 });
 
 const mostUrls = 200;
 const mostLinks = 40;
+const connectMs = 3000;
 
 /** On the active node. `program` is Apache's control program. @throws Failure as readTable and apacheConfiguration. */
 export async function webNeeds(
@@ -54,9 +64,27 @@ export async function webNeeds(
   }
   const urls = [...byMapping.values()].slice(0, mostUrls);
   // A passive node does not see the part of the configuration that moves with the management node.
-  if (configuration.files.some((file) => server.isShared(server.followLinks(file))))
-    return { port, addresses: [], urls: urls.map(({ path }) => ({ path })) };
-  return { port, addresses: server.virtual.filter((ip) => server.listensAt(ip)), urls };
+  const isComparable = !configuration.files.some((file) => server.isShared(server.followLinks(file)));
+  const needed = (one: number): WebPort => ({ port: one, addresses: isComparable ? server.addressesAt(one) : [] });
+  return {
+    ...needed(port),
+    otherPorts: server.otherPorts().map(needed),
+    urls: isComparable ? urls : urls.map(({ path }) => ({ path })),
+  };
+}
+
+/**
+ * Of the web server's other ports, those that this passive node blocks and cannot reach on the active node either. Many hosts listen at 443
+ * only because mod_ssl is installed, and their sites need not open it.
+ */
+export async function portsClosedOnBoth(
+  web: WebNeeds | undefined,
+  blockedHere: readonly Port[],
+  ip: string,
+): Promise<number[]> {
+  const blocked = (web?.otherPorts ?? []).filter(({ port }) => blockedHere.some((one) => one.port === port));
+  const isOpen = await Promise.all(blocked.map(({ port }) => acceptsConnections(ip, port, connectMs)));
+  return blocked.filter((_port, index) => !isOpen[index]).map(({ port }) => port);
 }
 
 /** What the web server of this passive node would not provide. */
@@ -67,16 +95,19 @@ export function webFindings(
   activeNode: string,
 ): Finding[] {
   const server = new WebServer(configuration, needs.port, settings);
-  const deaf = needs.addresses.filter((ip) => !server.listensAt(ip));
   const lacking = needs.urls.flatMap(({ path, place }) => {
     const own = server.placeOf(path);
     const isServed = place === undefined || (server.isShared(place) ? own === place : own !== undefined);
     return isServed ? [] : [`${path} from ${place}`];
   });
   const findings: Finding[] = [];
-  if (deaf.length > 0) {
-    const evidence = `the web server would not listen at ${listText(deaf)}, port ${needs.port}`;
-    findings.push(problem(evidence, `give its Listen directive no address: Listen ${needs.port}`));
+  for (const { port, addresses } of [needs, ...(needs.otherPorts ?? [])]) {
+    const deaf = addresses.filter((ip) => !server.addressesAt(port).includes(ip));
+    if (deaf.length === 0) continue;
+    const advice = server.ports().includes(port)
+      ? `give its Listen directive no address: Listen ${port}`
+      : `add the Listen directive, modules and virtual host that ${activeNode} has for this port`;
+    findings.push(problem(`the web server would not listen at ${listText(deaf)}, port ${port}`, advice));
   }
   if (lacking.length > 0) {
     const named = lacking.length > 5 ? [...lacking.slice(0, 4), `${lacking.length - 4} more`] : lacking;
@@ -110,7 +141,7 @@ async function givenPaths(port: number, settings: Settings, deadline: Deadline):
 
 /** This host's web server, as it would answer at the virtual address. */
 class WebServer {
-  readonly virtual: readonly string[];
+  private readonly virtual: readonly string[];
   private readonly shared: readonly string[];
   /** Those of the default virtual host, then those of the main server. */
   private readonly directives: readonly Directive[];
@@ -123,7 +154,7 @@ class WebServer {
     const { ip, directory, attachments } = settings;
     this.virtual = virtualAddressesOf(settings).map((one) => one.ip);
     this.shared = [directory, ...attachments.map(({ path }) => path)];
-    const matching = virtualHosts.filter(({ addresses }) => addresses.some((one) => this.covers(one, ip)));
+    const matching = virtualHosts.filter(({ addresses }) => addresses.some((one) => this.covers(one, ip, port)));
     const host = matching.find(({ addresses }) => addresses.some((one) => one.startsWith(ip))) ?? matching[0];
     this.directives = [...(host?.directives ?? []), ...main];
   }
@@ -132,8 +163,19 @@ class WebServer {
     return isBelow(path, this.shared);
   }
 
-  listensAt(ip: string): boolean {
-    return this.named('listen').some(([address = '']) => this.covers(address.replace(/^\d+$/, '*:$&'), ip));
+  ports(): number[] {
+    return [...new Set(this.named('listen').map(([address = '']) => Number(address.split(':').at(-1))))];
+  }
+
+  /** The further ports at which it listens on a virtual address. */
+  otherPorts(): number[] {
+    return this.ports().filter((port) => port !== this.port && this.addressesAt(port).length > 0);
+  }
+
+  /** The virtual addresses at which it listens on a port. */
+  addressesAt(port: number): string[] {
+    const listeners = this.named('listen').map(([address = '']) => address.replace(/^\d+$/, '*:$&'));
+    return this.virtual.filter((ip) => listeners.some((listener) => this.covers(listener, ip, port)));
   }
 
   /** Where a URL's path leads: to another server, into a shared path, or to a local file that exists. */
@@ -176,9 +218,9 @@ class WebServer {
   }
 
   /** Whether the HOST[:PORT] of a Listen or VirtualHost includes an address. A name that is not in /etc/hosts may be any. */
-  private covers(text: string, ip: string): boolean {
-    const [, host = '', port = '*'] = /^\[?(.*?)\]?(?::(\d+|\*))?$/.exec(text) ?? [];
-    if (port !== '*' && Number(port) !== this.port) return false;
+  private covers(text: string, ip: string, port: number): boolean {
+    const [, host = '', given = '*'] = /^\[?(.*?)\]?(?::(\d+|\*))?$/.exec(text) ?? [];
+    if (given !== '*' && Number(given) !== port) return false;
     if (['*', '_default_', '::'].includes(host)) return true;
     if (host === '0.0.0.0') return familyOf(ip) === 4;
     const addresses = familyOf(host) ? [host] : addressesOfName(readHosts(), host);

@@ -30,6 +30,14 @@ function firewall(table: string, rule: string): Pick<Damage, 'make' | 'undo'> {
   };
 }
 
+function listening(port: number): Pick<Damage, 'make' | 'undo'> {
+  const file = `/etc/apache2/conf-enabled/port-${port}.conf`;
+  return {
+    make: `echo Listen ${port} > ${file}; systemctl reload apache2`,
+    undo: `rm ${file}; systemctl reload apache2`,
+  };
+}
+
 const alias = '/etc/apache2/conf-enabled/repos.conf';
 const addAlias = `echo Alias /repos /install/postscripts > ${alias}`;
 const forward = 'echo 1 > /proc/sys/net/ipv4/conf/eth0/forwarding';
@@ -101,6 +109,18 @@ export function damagesFor(engine: EngineName): Record<string, readonly Damage[]
         what: 'a rule names the virtual address',
         ...firewall('c', 'ip daddr 10.88.0.100 tcp dport 80 drop'),
         reason: /^standby-firewall: (?!.*tcp port 53).*tcp port 80 \(http\)/m,
+      },
+      {
+        what: 'only the active node has a second web server port',
+        onActive: listening(8443),
+        make: '',
+        undo: '',
+        reason: /^standby-web-server: the web server would not listen at 10\.88\.0\.100, port 8443/m,
+      },
+      {
+        what: 'only the active node lets that port in',
+        ...firewall('web', 'tcp dport 8443 drop'),
+        reason: /^standby-firewall: .*tcp port 8443 \(http\)/m,
       },
       {
         what: 'an alias is missing',

@@ -6,7 +6,7 @@ import { nodeAttributes, setAttribute } from '../../pacemaker/node-attributes';
 import { saveState } from '../../readiness/cache';
 import { readReadiness } from '../../readiness/exchange';
 import { publishAnswer, type TestRequest, withdrawReadiness } from '../../readiness/messages';
-import { publicPorts, publishNeeds } from '../../readiness/needs';
+import { probedPorts, publishNeeds } from '../../readiness/needs';
 import { isVerdictNotDue } from '../../readiness/verdict';
 import { valueIfKnown } from '../../site/fact';
 import { siteQuestions } from '../../site/site';
@@ -48,7 +48,7 @@ export async function answerRequests({ activeSince, last, fresh, silent }: Work,
   if (requests.length === 0) return;
   const needs = await publishNeeds(settings, deadline);
   for (const [, { address }] of requests) {
-    if (address) await sendProbes(address, publicPorts(needs), deadline);
+    if (address) await sendProbes(address, probedPorts(needs), deadline);
   }
   await publishAnswer(
     Object.values(nodes).map(({ id }) => id),

@@ -12,7 +12,8 @@ import { attributeOf, nodeAttributes, setAttribute } from '../../pacemaker/node-
 import { publishedComparison } from '../../readiness/comparison/facts';
 import { type ExchangeResult, readinessQuestions } from '../../readiness/facts';
 import { publishRequest, publishVerdict, readAnswer, type Verdict } from '../../readiness/messages';
-import { publicPorts, readNeeds, unknownNeeds } from '../../readiness/needs';
+import { probedPorts, readNeeds, unknownNeeds } from '../../readiness/needs';
+import { portsClosedOnBoth } from '../../readiness/web-server';
 import { fact, valueIfKnown } from '../../site/fact';
 import { type Finding, findingText, listText } from '../../site/finding';
 import { attachedSet } from '../../xcat/attached';
@@ -40,7 +41,7 @@ export async function testReadiness(
   if (!cluster || !settings || activeNode === undefined || activeNode === cluster.node) return;
   const own = ownAddressBeside({ ...settings, nic: undefined }, valueIfKnown(await site.addresses()) ?? [])?.ip;
   const parties = { activeNode, canAnswer: await hasTest(activeNode, deadline), own, virtual: settings.ip };
-  const { remarks, activeAt, ...found } = await exchange(parties, last, deadline);
+  const { remarks, activeAt, closedPorts, ...found } = await exchange(parties, last, deadline);
   const unansweredSince = parties.canAnswer && activeAt === undefined ? (last?.unansweredSince ?? uptime) : undefined;
   const exchanged = { ...found, unansweredSeconds: uptime - (unansweredSince ?? uptime) };
   if (attachedSet() || (await site.atWork()) !== undefined) return;
@@ -52,7 +53,18 @@ export async function testReadiness(
   });
   if ((await clusterSituation({ deadline })).activeNode !== activeNode) return;
   const { blocked } = exchanged;
-  const verdict = { boot: bootId(), uptime, at, activeAt, unansweredSince, demands, reasons, remarks, blocked };
+  const verdict = {
+    boot: bootId(),
+    uptime,
+    at,
+    activeAt,
+    unansweredSince,
+    demands,
+    reasons,
+    remarks,
+    blocked,
+    closedPorts,
+  };
   await publishVerdict(verdict, deadline);
   await succeeds(setAttribute(nodeAttributes.ready, summary(reasons)));
   if (summary(reasons) === summary(last?.reasons ?? [])) return;
@@ -84,7 +96,7 @@ async function exchange(
   { activeNode, canAnswer, own, virtual }: Parties,
   last: Verdict | undefined,
   deadline: Deadline,
-): Promise<ExchangeResult & Pick<Verdict, 'activeAt' | 'remarks'>> {
+): Promise<ExchangeResult & Pick<Verdict, 'activeAt' | 'remarks' | 'closedPorts'>> {
   const hasNft = isInstalled('nft');
   const address = hasNft && own !== undefined && isIPv4(own) ? own : undefined;
   const id = randomUUID().slice(0, 8);
@@ -112,15 +124,17 @@ async function exchange(
     }
     const clockAhead = minimumClockOffset(asked, Date.now() / 1000, activeAt);
     try {
-      if (!obstacle) blocked = await blockedPorts(publicPorts(needs), deadline);
+      if (!obstacle) blocked = await blockedPorts(probedPorts(needs), deadline);
     } catch (error) {
       obstacle = messageOf(error);
     }
+    const closedPorts = await portsClosedOnBoth(needs.web, blocked, virtual);
     const unknown = unknownNeeds(needs);
     return {
       activeNode,
       needs,
-      blocked,
+      blocked: blocked.filter(({ port }) => !closedPorts.includes(port)),
+      closedPorts,
       clockAhead,
       activeAt,
       remarks: [

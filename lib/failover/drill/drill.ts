@@ -154,7 +154,14 @@ export class Drill {
   private async proveOn(node: string): Promise<void> {
     const { found, ip, extraIps, services, units } = this.plan;
     await this.readSite();
-    const target = { ip, extraIps, site: this.site, urls: this.urls, isHere: node === found.node };
+    const target = {
+      ip,
+      extraIps,
+      site: this.site,
+      urls: this.urls,
+      webPorts: this.plan.webPorts,
+      isHere: node === found.node,
+    };
     const answers = await Promise.all(services.map((service) => prove(service, target, this.work.stop)));
     const now = await clusterSituation();
     // Otherwise the answers may be another node's.

@@ -6,6 +6,7 @@ import { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { pacemakerRuns } from '../../pacemaker/installation';
 import { freshReadiness, readReadiness } from '../../readiness/exchange';
+import { readVerdicts } from '../../readiness/messages';
 import { readNeeds } from '../../readiness/needs';
 import { readinessText, withoutFailedDrill } from '../../readiness/verdict';
 import type { WebNeeds } from '../../readiness/web-server';
@@ -18,7 +19,7 @@ import type { Waiting } from '../../site/reporter';
 import { destinations, type FailoverState, readFailoverState } from '../failover-state';
 import { requireRoomForTakeover } from '../free-space';
 import type { FailoverOptions, FailoverPlan } from '../plan';
-import { servesTime } from './proofs';
+import { servedPorts, servesTime } from './proofs';
 
 /** A drill that has passed its preconditions. Nothing has been changed yet. */
 export interface DrillPlan extends Pick<FailoverPlan, 'parameters' | 'stops'> {
@@ -34,6 +35,8 @@ export interface DrillPlan extends Pick<FailoverPlan, 'parameters' | 'stops'> {
   readonly services: readonly ServiceName[];
   /** The URLs that compute nodes are given, if the active node has reported them. */
   readonly web: WebNeeds | undefined;
+  /** The web server's other ports that clients reach now. */
+  readonly webPorts: readonly number[];
   /** The ids of the running resources of the site's units. */
   readonly units: readonly string[];
 }
@@ -72,12 +75,15 @@ export async function planDrill(
   const { node, cib, parameters, situation } = found;
   if (!force) await requireRoomForTakeover(found, parameters, deadline);
   const { ip, extraVips, directory } = configuredSettings(cib) as Settings;
+  const web = (await readNeeds(home, deadline))?.web;
+  const closedPorts = (await readVerdicts(deadline)).get(standby)?.closedPorts;
   return {
     ...{ found, parameters, home, standby, readiness, ip, directory },
     stops: { node: home, isHere: home === node },
     extraIps: extraVips.map((extra) => extra.ip).filter(isIPv4),
     services: await servicesInUse(found, ip, directory, deadline),
-    web: (await readNeeds(home, deadline))?.web,
+    web,
+    webPorts: await servedPorts(ip, web, closedPorts),
     units: situation.units.filter(isStarted).map(({ id }) => id),
   };
 }

@@ -1,5 +1,5 @@
 import { askDhcpServer, askTftpServer, askTimeServer } from '../../host/network/datagrams';
-import { askNameServer, askWebServer, probeSocket } from '../../host/network/service-requests';
+import { acceptsConnections, askNameServer, askWebServer, probeSocket } from '../../host/network/service-requests';
 import { run } from '../../host/programs/run';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
@@ -19,6 +19,7 @@ export interface ProofTarget {
   readonly site: SiteTable;
   /** What the web server provided before the drill. */
   readonly urls: readonly ServedUrl[];
+  readonly webPorts: readonly number[];
   /** Whether the addresses are on this node. */
   readonly isHere: boolean;
 }
@@ -105,7 +106,10 @@ async function askXcatd({ ip, site }: ProofTarget, deadline: Deadline): Promise<
   return answer('lsxcatd -d', engine !== undefined, engine ? `database ${engine}` : error && printable(error));
 }
 
-async function askHttp({ ip, site: { httpPort = 80 }, urls }: ProofTarget, deadline: Deadline): Promise<Answer> {
+async function askHttp(
+  { ip, site: { httpPort = 80 }, urls, webPorts }: ProofTarget,
+  deadline: Deadline,
+): Promise<Answer> {
   const ask = async (path: string) => ({ path, status: await askWebServer(ip, httpPort, path, deadline) });
   const listing = await ask('/install/');
   // Directory listings may be turned off. Then ask for a file that every compute node needs.
@@ -115,7 +119,22 @@ async function askHttp({ ip, site: { httpPort = 80 }, urls }: ProofTarget, deadl
   const now = await Promise.all(urls.map(async (url) => ({ ...(await ask(url.path)), before: url.status })));
   const lost = now.find((url) => url.status === undefined || (url.status >= 400 && url.status !== url.before));
   if (lost) return answer(`HEAD ${lost.path}`, false, lost.status ? `status ${lost.status}` : undefined);
+  for (const port of webPorts) {
+    if (!(await acceptsConnections(ip, port, replyMs))) return answer(`connection to port ${port}`, false);
+  }
   return answer(`HEAD ${path}`, true, `status ${status}`);
+}
+
+/** Those of the web server's other ports that accept connections now. From the active node itself, the `closed` ones would too. */
+export async function servedPorts(
+  ip: string,
+  web: WebNeeds | undefined,
+  closed: readonly number[] = [],
+): Promise<number[]> {
+  const asked = (web?.otherPorts ?? []).map(async ({ port }) =>
+    !closed.includes(port) && (await acceptsConnections(ip, port, replyMs)) ? [port] : [],
+  );
+  return (await Promise.all(asked)).flat();
 }
 
 /** Those of the URLs that the web server has now. A directory that may not be listed answers with 403, and a missing one with 404. */

@@ -50,3 +50,19 @@ test('the web server has to listen at the virtual address', async (t) => {
   for (const address of ['10.88.0.2:80', '8080', '[::1]:80'])
     t.same(await listening(address), ['the web server would not listen at 10.88.0.100, port 80'], address);
 });
+
+test('a port that only the active node listens on is reported, unless it is not at a virtual address', async (t) => {
+  const restApi = `${xcat}Listen 443 https\n`;
+  t.same(await faults(t, '', restApi, xcat), ['the web server would not listen at 10.88.0.100, port 443']);
+  t.match(await faults(t, '', restApi, `${xcat}Listen 10.88.0.2:443\n`), [/port 443$/]);
+  t.same(await faults(t, '', restApi, `${xcat}Listen [::]:443\n`), []);
+  t.same(await faults(t, '', `${xcat}Listen 127.0.0.1:8080\n`, xcat), []);
+});
+
+test('a blocked port is excused only if it is a further one, and closed on the active node too', async (t) => {
+  const { portsClosedOnBoth } = t.mockRequire(`${lib}/readiness/web-server`, {
+    [`${lib}/host/network/service-requests`]: { acceptsConnections: async (_ip: string, port: number) => port === 443 },
+  });
+  const ports = (...numbers: number[]) => numbers.map((port) => ({ port }));
+  t.same(await portsClosedOnBoth({ otherPorts: ports(443, 8443, 9443) }, ports(80, 443, 8443), settings.ip), [8443]);
+});

@@ -5,7 +5,7 @@ import { createServer as createHttpServer } from 'node:http';
 import type { AddressInfo, Server } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
 import { type Test, test } from 'tap';
-import { prove, type ServedUrl, servedUrls } from '../../../../lib/failover/drill/proofs';
+import { prove, type ServedUrl, servedPorts, servedUrls } from '../../../../lib/failover/drill/proofs';
 import { askTftpServer, askTimeServer } from '../../../../lib/host/network/datagrams';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { type SiteTable, unknownSite } from '../../../../lib/xcat/client';
@@ -19,8 +19,8 @@ async function portOf(t: Test, server: Server): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-function askOnce(service: 'xcatd' | 'http', site: Partial<SiteTable>, urls: ServedUrl[] = []) {
-  const target = { ip, extraIps: [], site: { ...unknownSite, ...site }, urls, isHere: true };
+function askOnce(service: 'xcatd' | 'http', site: Partial<SiteTable>, urls: ServedUrl[] = [], webPorts: number[] = []) {
+  const target = { ip, extraIps: [], site: { ...unknownSite, ...site }, urls, webPorts, isHere: true };
   return prove(service, target, new AbortController().signal, Deadline.in(0));
 }
 
@@ -108,4 +108,19 @@ test('the web server has to provide the URLs that it provided before the move', 
   t.match(await askOnce('http', { httpPort }, urls), { result: 'passed' });
   delete statuses['/my%20repos/'];
   t.match(await askOnce('http', { httpPort }, urls), { result: 'failed', detail: 'HEAD /my%20repos/: status 404' });
+});
+
+test('the web server fails the drill if it has lost one of its other ports', async (t) => {
+  const httpPort = await portOf(
+    t,
+    createHttpServer((_request, response) => response.end()),
+  );
+  const restApi = createHttpServer();
+  const port = await portOf(t, restApi);
+  const web = { port: httpPort, addresses: [], urls: [], otherPorts: [{ port, addresses: [] }] };
+  t.strictSame(await servedPorts(ip, web, [port]), [], 'a port that both firewalls block is left out');
+  const ports = await servedPorts(ip, web);
+  t.match(await askOnce('http', { httpPort }, [], ports), { result: 'passed' });
+  restApi.close();
+  t.match(await askOnce('http', { httpPort }, [], ports), { result: 'failed', detail: `connection to port ${port}` });
 });
