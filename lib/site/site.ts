@@ -26,6 +26,7 @@ import { attachedSet } from '../xcat/attached';
 import { cfglocFile, parseCfgloc } from '../xcat/cfgloc';
 import { databaseInUse, type Row, readTable } from '../xcat/client';
 import { serverPathsOf } from '../xcat/database-servers';
+import { unfinishedImages } from '../xcat/files/images';
 import { missingFiles } from '../xcat/files/missing';
 import { readFileTables } from '../xcat/files/table-files';
 import { xcatInstallationProblems } from '../xcat/installation';
@@ -286,6 +287,9 @@ export function siteQuestions(deadline: Deadline, request?: SetupOptions) {
       if ((await role()) !== 'active') return [];
       return missingFiles(await fileTables(), directory, deadline);
     }),
+    unfinishedImages: ofSetup(async ({ directory }) =>
+      (await role()) === 'active' ? unfinishedImages(await fileTables(), directory) : [],
+    ),
     certificates: ofData(async (_, directory) =>
       certificateFacts(directory, deadline, directory && valueIfKnown(await siteTable())?.configDirectory),
     ),

@@ -1,6 +1,7 @@
 import { dirname } from 'node:path';
 import { outdatedPaths, retireCommand } from '../../cluster/state/retired';
 import { isBelow } from '../../host/files/paths';
+import { shellWord } from '../../host/programs/shell-word';
 import type { HostMentions } from '../../xcat/files/host-mentions';
 import { missingAdvice, missingLines } from '../../xcat/files/missing';
 import type { Manifest } from '../../xcat/records/manifest';
@@ -115,7 +116,15 @@ export const dataChecks: readonly Check[] = [
     requireActive(look);
     if (!valueIfKnown(look.tables)) throw new NotApplicable('the tables cannot be read, see xcatd-answers');
     const lines = missingLines(valueOrSkip(look.missingFiles));
-    return lines.length === 0 ? ok('none is missing') : warning(lines.join('; '), missingAdvice);
+    return mergeFindings(
+      lines.length === 0 ? ok('none is missing') : warning(lines.join('; '), missingAdvice),
+      ...valueOrSkip(look.unfinishedImages).map(({ name, path }) =>
+        warning(
+          `nodes cannot boot the image ${name}, because packimage has not finished ${path}`,
+          `unless it is still running, repeat it: packimage ${shellWord(name)}`,
+        ),
+      ),
+    );
   }),
 ];
 

@@ -1,8 +1,11 @@
+import { closeSync, openSync, readSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { isSkipped } from '../../host/files/path-lookup';
+import { attempt } from '../../ocf/failure';
 import type { Row } from '../client';
 import { pathsIn } from '../data-paths';
 import { enabledRows, type TableRows } from '../references/rows';
-import { siteDirectories } from './table-files';
+import { foreignMounts, siteDirectories } from './table-files';
 
 // The large files that xCAT's commands can regenerate.
 
@@ -12,11 +15,10 @@ export interface Reproducible {
   readonly reason: string;
 }
 
+const packed = ['gz', 'sfs', 'cpio.gz', 'cpio.xz', 'tar.gz', 'tar.xz'].map((suffix) => `rootimg.${suffix}`);
+
 /** In an image's rootimgdir: the output of genimage and packimage. */
-const generated = [
-  ...['rootimg', 'kernel', 'initrd.gz', 'initrd-stateless.gz', 'initrd-statelite.gz'],
-  ...['gz', 'sfs', 'cpio.gz', 'cpio.xz', 'tar.gz', 'tar.xz'].map((suffix) => `rootimg.${suffix}`),
-];
+const generated = ['rootimg', 'kernel', 'initrd.gz', 'initrd-stateless.gz', 'initrd-statelite.gz', ...packed];
 
 /** The enabled images, each with the columns of osimage and linuximage. */
 function linuxImages(tables: TableRows): Row[] {
@@ -68,4 +70,35 @@ export function kernelsInUse(tables: TableRows): { readonly path: string; readon
   return linuxImages(tables)
     .filter((image) => isDiskless(image) && used.has(image.imagename))
     .map((image) => ({ path: join(imageDirectory(image, install), 'kernel'), namedBy: `image ${image.imagename}` }));
+}
+
+export interface UnfinishedImage {
+  readonly name: string;
+  readonly path: string;
+}
+
+/** The images whose packimage was cut off, or is still running. Network storage other than the shared `directory` is skipped. */
+export function unfinishedImages(tables: TableRows, directory: string): UnfinishedImage[] {
+  const { install } = siteDirectories(tables);
+  const skipped = foreignMounts(directory);
+  return linuxImages(tables)
+    .filter(isDiskless)
+    .flatMap((image) =>
+      packed.map((file) => ({ name: image.imagename ?? '', path: join(imageDirectory(image, install), file) })),
+    )
+    .filter(({ path }) => !isSkipped(path, skipped) && attempt(() => isUnfinished(path)));
+}
+
+/** packimage makes an archive readable only when it is complete, and mksquashfs writes its superblock last. */
+function isUnfinished(path: string): boolean {
+  if ((statSync(path).mode & 0o077) === 0) return true;
+  if (!path.endsWith('.sfs')) return false;
+  const magic = Buffer.alloc(4);
+  const file = openSync(path, 'r');
+  try {
+    readSync(file, magic);
+  } finally {
+    closeSync(file);
+  }
+  return magic.toString() !== 'hsqs';
 }

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
 import type { BackupIndex } from '../../../lib/backup/format';
@@ -8,6 +8,7 @@ import { renewBootFiles } from '../../../lib/backup/restore/boot-files';
 import { saveSiteFiles } from '../../../lib/backup/site-files';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { roleStateDirectory } from '../../../lib/role-state/role-state';
+import { unfinishedImages } from '../../../lib/xcat/files/images';
 import { missingFiles, missingLines } from '../../../lib/xcat/files/missing';
 import { livedInFiles, writeFiles } from './lived-in-files';
 
@@ -150,4 +151,18 @@ test('missing files are listed with what names them', async (t) => {
     '/tftp/xcat/osimage/gpu/kernel (/tftp/pxelinux.cfg/cn2 and 1 more) is missing',
   ]);
   t.equal((await missing()).length, 9);
+});
+
+test('an image whose packimage was cut off is listed as unfinished', async (t) => {
+  const { install, directory, tables } = livedInFiles(t);
+  const image = join(install, 'images/g[p]u');
+  const after = (file: string, content: string, mode: number) => {
+    writeFiles(image, { [file]: content });
+    chmodSync(join(image, file), mode);
+    return unfinishedImages(tables, directory);
+  };
+  t.same(after('rootimg.cpio.gz', 'half', 0o600), [{ name: 'gpu', path: `${image}/rootimg.cpio.gz` }]);
+  t.same(after('rootimg.cpio.gz', 'whole', 0o644), []);
+  t.same(after('rootimg.sfs', '\0\0\0\0half', 0o644), [{ name: 'gpu', path: `${image}/rootimg.sfs` }]);
+  t.same(after('rootimg.sfs', 'hsqs whole', 0o644), []);
 });

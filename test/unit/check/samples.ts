@@ -140,6 +140,7 @@ export async function goodLook(changes: Partial<CheckFacts> = {}, edits: Edits =
     delegations: { why: 'the shared directory is not on NFSv4', applies: false },
     outside: { known: [] },
     missingFiles: { known: [] },
+    unfinishedImages: { known: [] },
     extraVips: { known: [] },
     atWork: undefined,
     unfinished: { known: false },

@@ -121,6 +121,12 @@ export const dataDefects: readonly Defect[] = [
   {
     id: 'data-missing',
     state: 'warning',
+    evidence: /cannot boot the image gpu, because packimage has not finished/,
+    look: () => ({ unfinishedImages: { known: [{ name: 'gpu', path: '/install/gpu/rootimg.cpio.gz' }] } }),
+  },
+  {
+    id: 'data-missing',
+    state: 'warning',
     evidence: /\/root\/gpu\.tmpl \(linuximage\.template of gpu\)/,
     look: () => ({
       missingFiles: { known: [{ path: '/root/gpu.tmpl', namedBy: 'linuximage.template of gpu', count: 1 }] },
