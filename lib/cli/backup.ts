@@ -8,7 +8,7 @@ import { messageOf } from '../ocf/failure';
 import { type OptionTexts, optionTable } from '../site/options';
 import { Refusal } from '../site/refusal';
 import { addSubcommand } from './command';
-import { abortOnSignals, reportingErrors } from './interaction';
+import { describeError } from './errors';
 import { print } from './terminal';
 
 const help = `
@@ -26,7 +26,7 @@ export function addBackupCommand(program: Command): void {
   addSubcommand(program, 'backup', 'save what is needed to rebuild the management node, while it runs')
     .argument('<directory>', 'where the backups are kept, away from the shared storage')
     .addHelpText('after', help)
-    .action((directory: string, texts: OptionTexts) => reportingErrors(() => run(directory, texts)));
+    .action((directory: string, texts: OptionTexts) => run(directory, texts).catch(reportError));
 }
 
 async function run(directory: string, { withInstall = false, keep }: OptionTexts): Promise<void> {
@@ -35,7 +35,6 @@ async function run(directory: string, { withInstall = false, keep }: OptionTexts
   if (directory === '') throw new Refusal(['the directory for the backups must not be empty']);
   if (process.getuid?.() !== 0) throw new Refusal(["a backup has xCAT's keys and passwords: run this as root"]);
   const log = openSyslog('xcatha-setup');
-  const tell = (text: string) => process.stderr.write(`xcatha-setup: ${text}\n`);
   // Print progress only to a terminal, because cron mails any output.
   const tellPerson = (text: string) => process.stderr.isTTY && tell(text);
   const running = {
@@ -62,6 +61,28 @@ async function run(directory: string, { withInstall = false, keep }: OptionTexts
   }
   log(`backup complete: ${result.path}`);
   print(`${result.path}\n`);
+}
+
+function tell(text: string): void {
+  process.stderr.write(`xcatha-setup: ${text}\n`);
+}
+
+function reportError(error: unknown): void {
+  const { exitCode, lines } = describeError(error);
+  process.exitCode = exitCode;
+  for (const line of lines) tell(line);
+}
+
+/** A backup interrupts no service, so it also ends with its session. */
+function abortOnSignals(): AbortSignal {
+  const controller = new AbortController();
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
+    process.on(signal, () => {
+      if (!controller.signal.aborted) tell(`${signal}: stopping the backup`);
+      controller.abort();
+    });
+  }
+  return controller.signal;
 }
 
 /** A nightly job that sends its output to /dev/null wants mail only for warnings and errors. */

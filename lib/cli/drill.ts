@@ -1,36 +1,31 @@
 import { Drill, type DrillReport, stepTitles } from '../failover/drill/drill';
 import type { DrillPlan } from '../failover/drill/plan';
-import { openSyslog } from '../host/syslog';
-import { attempt } from '../ocf/failure';
 import type { Options } from '../site/options';
+import { pathsDetachedBy } from './callers';
 import { exit } from './command';
-import { abortOnSignals, newReporter } from './interaction';
-import { print } from './terminal';
+import type { Driver } from './driver';
+import { jsonText } from './json';
 
-const program = 'xcatha-failover';
-
-/** Runs the planned `xcatha-failover --drill`, and returns its exit code. @throws Failure as Drill.run. */
-export async function performDrill(plan: DrillPlan, { dryRun, json, waitForRequests }: Options): Promise<number> {
-  if (dryRun) {
-    print(json ? jsonText(planAsJson(plan)) : describeDrillPlan(plan));
-    return exit.done;
-  }
-  // The move ends an ssh session to the virtual address, and may end processes whose working directory is on the shared storage.
-  process.on('SIGHUP', () => {});
-  process.stderr.on('error', () => {});
-  process.chdir('/');
-  const show = newReporter(program, json ? process.stderr : process.stdout);
-  show.line(plan.readiness);
-  show.line(
-    `the drill goes on if this session ends; its report is also in journalctl -t ${program} on ${plan.found.node}`,
-  );
-  const stop = abortOnSignals(program, ['SIGINT', 'SIGTERM']);
-  const report = await new Drill(plan, { show, stop }, waitForRequests).run();
-  const text = describeDrill(report);
-  openSyslog(program)(text.trimEnd());
-  // The terminal may be gone.
-  attempt(() => print(json ? jsonText(report) : `\n${text}`));
-  return report.result === 'passed' ? exit.done : exit.failed;
+/** Runs the planned `xcatha-failover --drill`, and sets the exit code. @throws Failure as Drill.run. */
+export function performDrill(
+  driver: Driver,
+  plan: DrillPlan & { readonly warnings: readonly string[] },
+  { json, waitForRequests }: Options,
+): Promise<void> {
+  return driver.carryOut({
+    name: 'the drill',
+    plan: describeDrillPlan(plan),
+    warnings: plan.warnings,
+    switches: pathsDetachedBy('pacemaker'),
+    opening: plan.readiness,
+    async run(show, stop) {
+      const report = await new Drill(plan, { show, stop }, waitForRequests).run();
+      driver.conclude(`\n${describeDrill(report)}`);
+      if (json) driver.printLast(jsonText(report));
+      if (report.result !== 'passed') process.exitCode = exit.failed;
+    },
+    planAsJson: () => jsonText(planAsJson(plan)),
+  });
 }
 
 function planAsJson(plan: DrillPlan): object {
@@ -58,8 +53,4 @@ export function describeDrill({ result, from, to, activeNode, steps, services }:
     activeNode === null ? 'no node is known to be active: see xcatha-setup status' : `${activeNode} is the active node`;
   const wayBack = activeNode === to ? `; xcatha-failover --activate on ${from} moves the management node back` : '';
   return `${[...lines, `drill ${result}: ${standing}${wayBack}`].join('\n')}\n`;
-}
-
-function jsonText(document: object): string {
-  return `${JSON.stringify(document, null, 2)}\n`;
 }

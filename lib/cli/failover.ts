@@ -14,12 +14,13 @@ import { Failure, messageOf } from '../ocf/failure';
 import { pacemakerRuns } from '../pacemaker/installation';
 import { flagsOf, optionValues } from '../setup/read-options';
 import { type Options, type OptionTexts, optionTable } from '../site/options';
-import { warn } from './arguments';
+import { pathsDetachedBy } from './callers';
 import { addOptions, exit, newProgram, runProgram } from './command';
 import { performDrill } from './drill';
-import { abortOnSignals, newReporter, whilePlanning } from './interaction';
+import { Driver } from './driver';
+import type { ErrorReport } from './errors';
+import type { Session } from './session';
 import { moveLines } from './status';
-import { print } from './terminal';
 
 const program = 'xcatha-failover';
 
@@ -55,39 +56,28 @@ export function runFailover(args: readonly string[]): Promise<number> {
 export function failoverCommand(): Command {
   const description = 'Moves the xCAT management node to this node, or away from it.';
   const command = newProgram(program, '-a|-d|--drill [options]', description, examples);
-  return addOptions(command, 'failover').action(async (texts: OptionTexts) => {
-    process.exitCode = await failOver(texts);
+  return addOptions(command, 'failover').action((texts: OptionTexts) =>
+    Driver.run(program, texts, (driver) => failOver(driver, texts), describeFailure),
+  );
+}
+
+async function failOver(driver: Driver, texts: OptionTexts): Promise<void> {
+  const options = optionValues(texts);
+  requireValid(texts, options);
+  const drill = (isRepeated: boolean) => driver.whilePlanning((waiting) => planDrill(options, isRepeated, waiting));
+  const move = () => planFailover(options.activate ? 'activate' : 'deactivate', options);
+  await withFailoverLock(async () => {
+    if (options.drill) await performDrill(driver, await preparePlan(drill, options, driver.session), options);
+    else await performMove(driver, await preparePlan(move, options, driver.session));
   });
 }
 
-async function failOver(texts: OptionTexts): Promise<number> {
-  const options = optionValues(texts);
-  let begun = false;
-  try {
-    requireValid(texts, options);
-    return await withFailoverLock(async () => {
-      if (options.drill) {
-        const drill = await preparePlan(
-          (isRepeated) => whilePlanning((waiting) => planDrill(options, isRepeated, waiting)),
-          options,
-        );
-        begun = !options.dryRun;
-        return performDrill(drill, options);
-      }
-      const way = await preparePlan(() => planFailover(options.activate ? 'activate' : 'deactivate', options), options);
-      if (options.dryRun || way.plan.length === 0) {
-        print(`${[...way.plan, ...(way.plan.length > 0 ? [] : [`nothing to do: ${way.currentState}`])].join('\n')}\n`);
-      } else {
-        begun = true;
-        await perform(way);
-      }
-      return exit.done;
-    });
-  } catch (error) {
-    const id = error instanceof Failure ? error.id : '';
-    process.stderr.write(`${program}: ${messageOf(error)}${id && ` [${id}]`}\n`);
-    return begun && !changedNothing.includes(id) ? exit.failed : exit.refused;
-  }
+function describeFailure(error: unknown, hasBegun: boolean): ErrorReport {
+  const id = error instanceof Failure ? error.id : '';
+  return {
+    exitCode: hasBegun && !changedNothing.includes(id) ? exit.failed : exit.refused,
+    lines: [`${messageOf(error)}${id && ` [${id}]`}`],
+  };
 }
 
 function requireValid(texts: OptionTexts, options: Options): void {
@@ -109,34 +99,44 @@ function requireValid(texts: OptionTexts, options: Options): void {
 async function preparePlan<Plan extends Pick<FailoverPlan, 'parameters' | 'stops' | 'warnings'>>(
   makePlan: (isRepeated: boolean) => Promise<Plan>,
   options: Options,
-): Promise<Plan> {
+  { log, stdout }: Session,
+): Promise<Plan & { readonly warnings: readonly string[] }> {
   let plan = await makePlan(false);
   for (const problem of conflictingOptions(options, plan.parameters))
     throw refusal(`${problem}: omit the option, or correct it`);
   if (options.ownerIsOff !== undefined && pacemakerRuns()) {
-    warn(program, '--owner-is-off has no effect while Pacemaker runs: the cluster relies on fencing');
+    log.warning('--owner-is-off has no effect while Pacemaker runs: the cluster relies on fencing');
   }
   if (options.waitForRequests !== undefined && !options.dryRun && plan.stops) {
-    const say = (line: string) => (options.json ? warn(program, line) : print(`${line}\n`));
+    const say = (line: string) => (options.json ? log.warning(line) : stdout.write(`${line}\n`));
     await waitForRequests(plan, options.waitForRequests, options.force ?? false, say);
     // The cluster may have changed meanwhile.
     plan = await makePlan(true);
   }
   const cutOff = await requestsWarning(plan);
-  if (cutOff) warn(program, cutOff);
-  for (const line of plan.warnings ?? []) warn(program, line);
-  return plan;
+  return { ...plan, warnings: [...(cutOff ? [cutOff] : []), ...(plan.warnings ?? [])] };
 }
 
-async function perform(way: FailoverPlan): Promise<void> {
-  const show = newReporter(program);
-  show.line(`done: ${await way.execute({ show, stop: abortOnSignals(program) })}`);
-  // The move has succeeded, so a failure to read the status is ignored.
-  const report = await statusFacts()
-    .then(buildStatusReport)
-    .catch(() => undefined);
-  if (report?.lastMove) process.stdout.write(`last move: ${moveLines(report.lastMove).join('\n')}\n`);
-  for (const line of report?.degraded ?? []) process.stdout.write(`degraded: ${line}\n`);
+function performMove(driver: Driver, move: FailoverPlan): Promise<void> {
+  const { plan, stops, warnings = [] } = move;
+  const nothingToDo = plan.length === 0 ? `nothing to do: ${move.currentState}\n` : undefined;
+  return driver.carryOut({
+    name: 'the move',
+    plan: nothingToDo ?? `${plan.join('\n')}\n`,
+    warnings,
+    switches: stops?.isHere ? pathsDetachedBy(pacemakerRuns() ? 'pacemaker' : 'command') : [],
+    nothingToDo,
+    async run(show, stop) {
+      if (nothingToDo) return;
+      driver.progress.line(`done: ${await move.execute({ show, stop })}`);
+      // The move has succeeded, so a failure to read the status is ignored.
+      const report = await statusFacts()
+        .then(buildStatusReport)
+        .catch(() => undefined);
+      if (report?.lastMove) driver.conclude(`last move: ${moveLines(report.lastMove).join('\n')}\n`);
+      for (const line of report?.degraded ?? []) driver.conclude(`degraded: ${line}\n`);
+    },
+  });
 }
 
 function refusal(text: string): Failure {

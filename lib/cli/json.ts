@@ -1,14 +1,12 @@
-import { openSyslog } from '../host/syslog';
 import { messageOf } from '../ocf/failure';
 import type { PreparedSetup } from '../setup/setup';
-import { Interrupted, SetupFailure } from '../site/refusal';
+import { SetupFailure } from '../site/refusal';
 import type { Reporter, StepResult } from '../site/reporter';
 import { notJoined, outdatedNodes } from '../steps/membership';
 import { hasWork } from '../steps/runner';
 import { detailOf, type SetupContext } from '../steps/step';
 import { withStepAliases } from './compat';
-import { type PlanLine, planLines } from './interaction';
-import { print } from './terminal';
+import { type PlanLine, planLines } from './plan';
 
 /**
  * The JSON output of the set-up and of `remove`: one document for a plan, and one for the result of a run. Existing keys and their order
@@ -29,6 +27,7 @@ export class JsonReporter implements Reporter {
   readonly steps: StepReport[] = [];
   readonly remarks: string[] = [];
   readonly takenBack: string[] = [];
+  readonly warnings = new Set<string>();
   private current = { id: '', title: '', begun: 0 };
 
   /** `ids` lists the ids of the steps, in order. */
@@ -70,33 +69,14 @@ export class JsonReporter implements Reporter {
   }
 
   warn(remark: string): void {
-    const line = `warning: ${remark}`;
-    if (!this.remarks.includes(line)) this.say(line);
+    if (!this.warnings.has(remark)) this.say(`warning: ${remark}`);
+    this.warnings.add(remark);
   }
-}
-
-/**
- * Runs `work`, whose steps have these `ids`, and prints the result as one JSON document. An error before the first step is only rethrown,
- * without a document.
- */
-export async function runWithJsonReport(
-  ids: readonly string[],
-  work: (reporter: JsonReporter) => Promise<unknown>,
-  document: (reporter: JsonReporter, error?: unknown) => string,
-): Promise<void> {
-  const reporter = new JsonReporter(ids, openSyslog('xcatha-setup'));
-  try {
-    await work(reporter);
-  } catch (error) {
-    if (reporter.begun || error instanceof Interrupted) print(document(reporter, error));
-    throw error;
-  }
-  print(document(reporter));
 }
 
 /** Formats the set-up's plan for --dry-run. */
 export function planAsJson({ context, checked, warnings }: PreparedSetup): string {
-  return text({
+  return jsonText({
     node: context.node,
     mode: context.mode,
     changes: hasWork(checked) || context.journal.unfinished,
@@ -110,7 +90,7 @@ export function planAsJson({ context, checked, warnings }: PreparedSetup): strin
 export function firstStepAsJson(line: PlanLine, rest: string, node: string | null = null): string {
   const changes = line.finding.state === 'todo';
   const warnings = [rest, ...(line.finding.warnings ?? [])];
-  return text({ node, mode: null, changes, warnings, steps: [planLineAsJson(line)], takes: null });
+  return jsonText({ node, mode: null, changes, warnings, steps: [planLineAsJson(line)], takes: null });
 }
 
 /** Formats the result of a set-up. `error` is the error that ended it early, if any. */
@@ -125,7 +105,7 @@ export function outcomeAsJson(
   reporter: JsonReporter,
   error?: unknown,
 ): string {
-  return text({
+  return jsonText({
     node: run.node,
     mode: run.mode,
     changed: reporter.changed,
@@ -151,12 +131,12 @@ export function removalPlanAsJson(
   warnings: readonly string[] = [],
 ): string {
   const changes = takesBack !== undefined || lines.some(({ finding }) => finding.state === 'todo');
-  return text({ node, changes, takesBack: takesBack ?? [], steps: lines.map(planLineAsJson), warnings });
+  return jsonText({ node, changes, takesBack: takesBack ?? [], steps: lines.map(planLineAsJson), warnings });
 }
 
 /** Formats the result of a removal. `error` is the error that ended it early, if any. */
 export function removalAsJson(node: string | null, reporter: JsonReporter, error?: unknown): string {
-  return text({
+  return jsonText({
     node,
     changed: reporter.changed || reporter.takenBack.length > 0,
     error: error === undefined ? null : messageOf(error),
@@ -164,6 +144,7 @@ export function removalAsJson(node: string | null, reporter: JsonReporter, error
     notTakenBack: leftoversOf(error),
     steps: reporter.steps,
     remarks: reporter.remarks,
+    warnings: [...reporter.warnings],
   });
 }
 
@@ -176,6 +157,6 @@ function leftoversOf(error: unknown): readonly string[] {
   return error instanceof SetupFailure ? error.leftovers : [];
 }
 
-function text(document: object): string {
+export function jsonText(document: object): string {
   return `${JSON.stringify(document, null, 2)}\n`;
 }

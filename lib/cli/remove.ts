@@ -3,126 +3,100 @@ import { planOf } from '../backup/restore/plan';
 import { removalSteps } from '../setup/plan';
 import { lossesOf, prepareRemoval } from '../setup/removal';
 import { closeFinishedRun, requireUndoable, rollBack, unfinishedSteps } from '../setup/setup';
+import { Journal } from '../site/journal';
 import type { Options } from '../site/options';
-import type { Reporter } from '../site/reporter';
 import { checkPlan, performRemoval, plannedWarnings } from '../steps/runner';
+import type { RemovalContext } from '../steps/step';
+import { attachedSet } from '../xcat/attached';
+import { pathsDetachedBy, type SwitchedPath, withEffect } from './callers';
 import { addSubcommand } from './command';
-import {
-  changeNode,
-  confirmPlan,
-  describePlan,
-  newReporter,
-  planLines,
-  reportingErrors,
-  warningLog,
-} from './interaction';
-import { removalAsJson, removalPlanAsJson, runWithJsonReport } from './json';
-import { print } from './terminal';
+import { type Change, Driver } from './driver';
+import { removalAsJson, removalPlanAsJson } from './json';
+import { describePlan, planLines, planQuestion } from './plan';
 
 /** Adds `xcatha-setup rollback` and `xcatha-setup remove`. */
 export function addRemoveCommands(program: Command): void {
-  const add = (
-    name: 'rollback' | 'remove',
-    about: string,
-    work: (flags: Options, stop: AbortSignal) => Promise<void>,
-  ) => {
-    const run = (flags: Options) =>
-      changeNode(async (stop) => {
-        await closeFinishedRun(planOf);
-        await requireUndoable(planOf);
-        await work({ ...program.opts<Options>(), ...flags }, stop);
-      });
-    addSubcommand(program, name, about).action((flags: Options) => reportingErrors(() => run(flags)));
-  };
+  const add = (name: 'rollback' | 'remove', about: string, work: typeof remove) =>
+    addSubcommand(program, name, about).action((flags: Options) => {
+      const options = { ...program.opts<Options>(), ...flags };
+      return Driver.run(program.name(), options, (driver) =>
+        driver.exclusively(async () => {
+          await closeFinishedRun(planOf);
+          await requireUndoable(planOf);
+          await work(driver, options);
+        }),
+      );
+    });
   add('rollback', 'roll back an interrupted run', undo);
   add('remove', 'remove the set-up: the data is copied back to the local disk of the active node', remove);
 }
 
-async function undo({ dryRun, yes, json }: Options, stop: AbortSignal): Promise<void> {
+function undo(driver: Driver): Promise<void> {
   const unfinished = unfinishedSteps(planOf);
-  const plan = unfinishedText(unfinished);
-  if (dryRun) return print(json ? removalPlanAsJson(null, [], unfinished) : plan);
-  const work = (reporter: Reporter) => rollBack(planOf, reporter);
-  // The JSON output is that of a removal without steps.
-  if (json) return runWithJsonReport([], work, (reporter, error) => removalAsJson(null, reporter, error));
-  if (!unfinished) return print(plan);
-  if (!yes) await confirmPlan(plan, 'Roll it back?', stop);
-  const reporter = newReporter();
-  await work(reporter);
-  reporter.line('the interrupted run has been rolled back');
+  return driver.carryOut(unfinished ? rollback(unfinished) : noChange('nothing to do: there is no interrupted run\n'));
 }
 
-/** The steps of an interrupted run that will be rolled back, as text. */
-function unfinishedText(steps: readonly string[] | undefined): string {
-  if (!steps) return 'nothing to do: there is no interrupted run\n';
-  return `a run of the set-up was interrupted, to be rolled back: ${steps.join(', ')}\n`;
-}
-
-async function remove(options: Options, stop: AbortSignal): Promise<void> {
-  if (options.dryRun) print(await dryRunPlan(options));
-  else if (options.json) await removeWithJson(options, stop);
-  else await removeWithProgress(options, stop);
-}
-
-/** Plans the removal, and shows its warnings before anything is confirmed or changed. Undefined if this node is not set up. */
-async function prepare({ withoutStorage }: Options) {
-  const context = await prepareRemoval(warningLog, withoutStorage);
-  if (!context) return undefined;
-  const checked = await checkPlan(removalSteps(), context);
-  const warnings = [...(withoutStorage ? lossesOf(context) : []), ...plannedWarnings(checked)];
-  for (const warning of warnings) warningLog.warning(warning);
-  return { context, checked, warnings };
-}
-
-/**
- * Returns the plan for --dry-run. After an interrupted set-up it shows only the rollback, because the rest cannot be planned before that.
- */
-async function dryRunPlan(options: Options): Promise<string> {
-  const { json } = options;
+async function remove(driver: Driver, { dryRun, withoutStorage }: Options): Promise<void> {
   const unfinished = unfinishedSteps(planOf);
-  if (unfinished) return json ? removalPlanAsJson(null, [], unfinished) : unfinishedText(unfinished);
-  const prepared = await prepare(options);
-  if (!prepared) return json ? removalPlanAsJson(null, []) : nothingToDo;
-  const { context, checked, warnings } = prepared;
-  const lines = planLines(checked, context);
-  return json ? removalPlanAsJson(context.node, lines, undefined, warnings) : describePlan(lines);
+  if (unfinished) await driver.carryOut(rollback(unfinished));
+  // The rest cannot be planned before the rollback.
+  if (unfinished && dryRun) return;
+  const context = await prepareRemoval(driver.session.log, withoutStorage);
+  if (context) await driver.carryOut(await removal(context));
+  else await driver.carryOut(noChange(`${unfinished ? 'done' : 'nothing to do'}: this node is not set up\n`));
 }
 
-async function removeWithProgress(options: Options, stop: AbortSignal): Promise<void> {
-  const { yes, withoutStorage } = options;
-  const unfinished = unfinishedSteps(planOf);
-  const reporter = newReporter();
-  if (unfinished) {
-    if (!yes) await confirmPlan(unfinishedText(unfinished), 'Roll it back?', stop);
-    await rollBack(planOf, reporter);
-  }
-  const prepared = await prepare(options);
-  if (!prepared) {
-    if (unfinished) reporter.line('done: this node is not set up');
-    else print(nothingToDo);
-    return;
-  }
-  const { context, checked, warnings } = prepared;
-  if (!yes) await confirmPlan(describePlan(planLines(checked, context)), 'Run the steps marked [to do]?', stop);
-  reporter.line(`removing the set-up from ${context.node}`);
-  reporter.expectWarnings(warnings);
-  await performRemoval(checked, context, reporter, stop);
-  reporter.repeatWarnings();
-  const command = `xcatha-setup remove${withoutStorage ? ' --without-storage' : ''}`;
-  reporter.line(`done; if the other node is still set up, run ${command} there too`);
-}
+/** The JSON output of a rollback is that of a removal without steps. */
+const resultWithoutSteps: Change['result'] = {
+  ids: [],
+  asJson: (reporter, error) => removalAsJson(null, reporter, error),
+};
 
-async function removeWithJson(options: Options, stop: AbortSignal): Promise<void> {
-  let node: string | null = null;
-  const work = async (reporter: Reporter) => {
-    await rollBack(planOf, reporter);
-    const prepared = await prepare(options);
-    if (!prepared) return;
-    node = prepared.context.node;
-    await performRemoval(prepared.checked, prepared.context, reporter, stop);
+function noChange(text: string): Change {
+  return {
+    name: 'the removal',
+    plan: text,
+    nothingToDo: text,
+    run: async () => {},
+    planAsJson: () => removalPlanAsJson(null, []),
+    result: resultWithoutSteps,
   };
-  const ids = removalSteps().map(({ id }) => id);
-  await runWithJsonReport(ids, work, (reporter, error) => removalAsJson(node, reporter, error));
 }
 
-const nothingToDo = 'nothing to do: this node is not set up\n';
+function rollback(steps: readonly string[]): Change {
+  return {
+    name: 'the rollback',
+    plan: `a run of the set-up was interrupted, to be rolled back: ${steps.join(', ')}\n`,
+    switches: switchedByRollback(Journal.read()),
+    question: 'Roll it back?',
+    run: (reporter) => rollBack(planOf, reporter),
+    closing: 'the interrupted run has been rolled back',
+    planAsJson: (warnings) => removalPlanAsJson(null, [], steps, warnings),
+    result: resultWithoutSteps,
+  };
+}
+
+function switchedByRollback(journal: Journal | undefined): SwitchedPath[] {
+  if (journal?.entry('main-address')) return pathsDetachedBy('pacemaker');
+  return journal?.entry('links') ? pathsDetachedBy('command') : [];
+}
+
+async function removal(context: RemovalContext): Promise<Change> {
+  const { node, withoutStorage, takesData, attachments } = context;
+  const checked = await checkPlan(removalSteps(), context);
+  const lines = planLines(checked, context);
+  const replaced = takesData ? attachments.map(({ path }) => path) : [];
+  const command = `xcatha-setup remove${withoutStorage ? ' --without-storage' : ''}`;
+  return {
+    name: 'the removal',
+    plan: describePlan(lines),
+    warnings: [...(withoutStorage ? lossesOf(context) : []), ...plannedWarnings(checked)],
+    switches: attachedSet() ? pathsDetachedBy('pacemaker') : withEffect('left-behind', replaced),
+    question: planQuestion,
+    opening: `removing the set-up from ${node}`,
+    run: (reporter, stop) => performRemoval(checked, context, reporter, stop),
+    closing: `done; if the other node is still set up, run ${command} there too`,
+    planAsJson: (warnings) => removalPlanAsJson(node, lines, undefined, warnings),
+    result: { ids: lines.map(({ id }) => id), asJson: (reporter, error) => removalAsJson(node, reporter, error) },
+  };
+}

@@ -6,7 +6,10 @@ import { awaitJoin } from '../cluster/state/joining';
 import { takenText } from '../setup/known-options';
 import type { OptionTexts, SetupOptions } from '../site/options';
 import { addOptions, addSubcommand, givenTexts } from './command';
-import { changeNode, reportingErrors } from './interaction';
+import { Driver } from './driver';
+import { groupSetupOptions } from './help-groups';
+import type { Session } from './session';
+import { performSetup } from './setup-changes';
 
 const help = `
 Examples:
@@ -19,25 +22,27 @@ storage that has changed. Then run xcatha-setup on the second host.
 
 Exit codes: 0 restored; 1 a step failed and the run was rolled back, or the run was interrupted; 2 refused, nothing was changed.`;
 
-/** Adds `xcatha-setup restore`, which derives the options from a backup and passes them to the set-up's `perform`. */
-export function addRestoreCommand(
-  program: Command,
-  perform: (options: SetupOptions, stop: AbortSignal) => Promise<void>,
-): void {
+/** Adds `xcatha-setup restore`, a set-up whose options and data come from a backup. */
+export function addRestoreCommand(program: Command): void {
   const command = addSubcommand(program, 'restore', 'bring the management node back on empty storage')
     .argument('<directory>', 'a backup, a directory of backups (the newest is used), or the output of dumpxCATdb')
     .addHelpText('after', help);
-  addOptions(command, 'setup').action((directory: string) =>
-    reportingErrors(() =>
-      changeNode(async (stop) => perform(await optionsFor(directory, givenTexts(command), stop), stop)),
-    ),
-  );
+  groupSetupOptions(addOptions(command, 'setup')).action((directory: string) => {
+    const [path, given] = [resolve(directory), givenTexts(command)];
+    return Driver.run(program.name(), given, (driver) =>
+      driver.exclusively(async (stop) => performSetup(driver, await optionsFor(path, given, driver.session, stop))),
+    );
+  });
 }
 
-async function optionsFor(directory: string, given: OptionTexts, stop: AbortSignal): Promise<SetupOptions> {
-  const say = (text: string) => process.stderr.write(`xcatha-setup: ${text}\n`);
-  if (process.stderr.isTTY) process.stderr.write(`verifying ${directory} ...\n`);
-  const source = await openSource(resolve(directory), stop);
+async function optionsFor(
+  directory: string,
+  given: OptionTexts,
+  { say, stderr }: Session,
+  stop: AbortSignal,
+): Promise<SetupOptions> {
+  if (stderr.interactive) stderr.write(`verifying ${directory} ...\n`);
+  const source = await openSource(directory, stop);
   const { path, backup } = source;
   if (backup) say(`the backup ${path} is intact; it was made on ${backup.node} at ${backup.created}`);
   await awaitJoin(say);

@@ -1,3 +1,4 @@
+import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import { type Retired, retireCommand } from '../cluster/state/retired';
 import type { Retirement } from '../features/feature';
@@ -5,21 +6,13 @@ import { retirables } from '../features/features';
 import { optionKey } from '../setup/read-options';
 import { performRetirement, prepareRetirement } from '../setup/retire/plan';
 import type { Options } from '../site/options';
-import type { Reporter } from '../site/reporter';
 import { hasWork, plannedWarnings } from '../steps/runner';
+import { withEffect } from './callers';
 import { addSubcommand } from './command';
 import { configuredValues } from './config-file';
-import {
-  changeNode,
-  confirmPlan,
-  describePlan,
-  newReporter,
-  planLines,
-  reportingErrors,
-  warningLog,
-} from './interaction';
-import { removalAsJson, removalPlanAsJson, runWithJsonReport } from './json';
-import { print } from './terminal';
+import { Driver } from './driver';
+import { removalAsJson, removalPlanAsJson } from './json';
+import { describePlan, planLines, planQuestion } from './plan';
 
 const help = `
 Examples:
@@ -40,34 +33,30 @@ type Flags = Options & { readonly config?: string };
 export function addRetireCommand(program: Command): void {
   addSubcommand(program, 'retire', 'take a --share, --unit or --extra-vip out of a running pair')
     .addHelpText('after', help)
-    .action((flags: Flags) => reportingErrors(() => changeNode((stop) => retire(flags, stop))));
+    .action((flags: Flags) => {
+      const configFile = flags.config && resolve(flags.config);
+      return Driver.run(program.name(), flags, (driver) => driver.exclusively(() => retire(driver, flags, configFile)));
+    });
 }
 
-async function retire(flags: Flags, stop: AbortSignal): Promise<void> {
-  const prepared = await prepareRetirement(flags, warningLog);
+async function retire(driver: Driver, options: Options, configFile: string | undefined): Promise<void> {
+  const prepared = await prepareRetirement(options, driver.session.log);
   const { context, checked } = prepared;
-  const { node, journal } = context;
-  const warnings = [...plannedWarnings(checked), ...configWarnings(context.request, flags.config)];
-  for (const warning of warnings) warningLog.warning(warning);
+  const { node, journal, registered, paths } = context;
   const lines = planLines(checked, context);
-  if (flags.dryRun)
-    return print(flags.json ? removalPlanAsJson(node, lines, undefined, warnings) : describePlan(lines));
   const isNeeded = hasWork(checked) || journal.unfinished;
-  if (flags.json) {
-    const ids = lines.map(({ id }) => id);
-    const work = async (reporter: Reporter) => {
-      for (const warning of warnings) reporter.warn(warning);
-      if (isNeeded) await performRetirement(prepared, reporter, stop);
-    };
-    return runWithJsonReport(ids, work, (reporter, error) => removalAsJson(node, reporter, error));
-  }
-  if (!isNeeded) return print(`nothing to do: neither the cluster nor ${node} has any of it\n`);
-  if (!flags.yes) await confirmPlan(describePlan(lines), 'Run the steps marked [to do]?', stop);
-  const reporter = newReporter();
-  reporter.expectWarnings(warnings);
-  await performRetirement(prepared, reporter, stop);
-  reporter.repeatWarnings();
-  reporter.line(closingText(context));
+  await driver.carryOut({
+    name: 'the retirement',
+    plan: describePlan(lines),
+    warnings: [...plannedWarnings(checked), ...configWarnings(context.request, configFile)],
+    switches: withEffect(registered.shares.length > 0 ? 'obstacle' : 'left-behind', paths),
+    question: planQuestion,
+    nothingToDo: isNeeded ? undefined : `nothing to do: neither the cluster nor ${node} has any of it\n`,
+    run: async (reporter, stop) => isNeeded && performRetirement(prepared, reporter, stop),
+    closing: closingText(context),
+    planAsJson: (warnings) => removalPlanAsJson(node, lines, undefined, warnings),
+    result: { ids: lines.map(({ id }) => id), asJson: (reporter, error) => removalAsJson(node, reporter, error) },
+  });
 }
 
 /** The lines of the configuration file with which the next set-up would add something again. */

@@ -1,47 +1,22 @@
 import type { Command } from 'commander';
-import { planOf } from '../backup/restore/plan';
-import { groupId } from '../cluster/configuration/model';
-import { type Remedy, remedyText } from '../cluster/remedy';
 import { awaitJoin } from '../cluster/state/joining';
 import { completeOptions, takenText } from '../setup/known-options';
 import { lacksRequired, readOptions } from '../setup/read-options';
 import { withFormerAddress } from '../setup/resolve-options';
-import {
-  installMissingXcat,
-  installTitle,
-  installWords,
-  type PreparedSetup,
-  prepare,
-  takesEmptyXcat,
-} from '../setup/setup';
 import type { OptionTexts, SetupOptions } from '../site/options';
-import { Refusal, XcatMissing } from '../site/refusal';
-import type { Reporter } from '../site/reporter';
-import { remountAdvice } from '../site/rules/mounts';
-import { notJoined, outdatedText, staysStopped } from '../steps/membership';
-import { hasWork, performPlan } from '../steps/runner';
-import { type Preliminary, StepPlan } from '../steps/step';
+import { Refusal } from '../site/refusal';
 import { addBackupCommand } from './backup';
 import { addCheckCommand } from './check';
 import { addOptions, givenTexts, newProgram, runProgram, usageError } from './command';
 import { addConfigFile } from './config-file';
+import { Driver } from './driver';
 import { addGenerateCommand } from './generate';
-import {
-  changeNode,
-  confirmPlan,
-  describePlan,
-  newReporter,
-  planLines,
-  reportingErrors,
-  warningLog,
-  whilePlanning,
-} from './interaction';
-import { firstStepAsJson, outcomeAsJson, planAsJson, runAsJson, runWithJsonReport } from './json';
+import { groupSetupOptions } from './help-groups';
 import { addRemoveCommands } from './remove';
 import { addRestoreCommand } from './restore';
 import { addRetireCommand } from './retire';
+import { performSetup } from './setup-changes';
 import { addStatusCommand } from './status';
-import { print } from './terminal';
 
 const examples = `
 Examples:
@@ -95,16 +70,19 @@ export function setupCommand(): Command {
       write(usageError(isNoCommand ? `there is no command "${program.args[0]}"` : text, program.name()));
     },
   });
-  addOptions(program, 'setup');
+  groupSetupOptions(addOptions(program, 'setup'));
   addRetireCommand(program);
   addRemoveCommands(program);
   addBackupCommand(program);
-  addRestoreCommand(program, perform);
+  addRestoreCommand(program);
   addGenerateCommand(program);
   addCheckCommand(program);
   addStatusCommand(program);
   const placed = addConfigFile(program);
-  return program.action(() => reportingErrors(() => withConfigLocations(placed, () => setUp(givenTexts(program)))));
+  return program.action(() => {
+    const given = givenTexts(program);
+    return Driver.run(program.name(), given, (driver) => withConfigLocations(placed, () => setUp(driver, given)));
+  });
 }
 
 /** Runs `work`, and adds the configuration file's name and line to each refusal of an option that was set there. */
@@ -117,8 +95,7 @@ async function withConfigLocations(placed: (problem: string) => string, work: ()
 }
 
 /** Returns the given options, completed with those that the pair already has. @throws Refusal. */
-async function allOptions(given: OptionTexts): Promise<SetupOptions> {
-  const say = (text: string) => process.stderr.write(`xcatha-setup: ${text}\n`);
+async function allOptions(given: OptionTexts, say: (text: string) => void): Promise<SetupOptions> {
   await awaitJoin(say);
   const { texts, taken } = await completeOptions(given);
   for (const one of taken) say(takenText(one));
@@ -127,147 +104,7 @@ async function allOptions(given: OptionTexts): Promise<SetupOptions> {
   return readOptions(texts);
 }
 
-async function setUp(given: OptionTexts): Promise<void> {
-  const options = await allOptions(given);
-  await changeNode(async (stop) => perform(await withFormerAddress(options), stop));
-}
-
-async function perform(options: SetupOptions, stop: AbortSignal): Promise<void> {
-  const found = await prepareOrInstall(options, stop);
-  if (!found) return;
-  if ('perform' in found) await runPreliminaryStep(found, options, stop);
-  else await carryOut(found, options, stop);
-}
-
-function prepareWithProgress(options: SetupOptions): Promise<PreparedSetup | Preliminary> {
-  return whilePlanning((waiting) => prepare(options, planOf, warningLog, waiting));
-}
-
-async function carryOut(prepared: PreparedSetup, options: SetupOptions, stop: AbortSignal): Promise<void> {
-  const { checked, context } = prepared;
-  for (const warning of prepared.warnings) process.stderr.write(`xcatha-setup: warning: ${warning}\n`);
-  if (options.dryRun) {
-    print(options.json ? planAsJson(prepared) : describePlan(planLines(checked, context)));
-  } else if (options.json) {
-    const ids = checked.map(({ step }) => step.id);
-    const work = (reporter: Reporter) => performPlan(checked, context, reporter, stop);
-    await runWithJsonReport(ids, work, (reporter, error) => runAsJson(prepared, reporter, error));
-  } else if (hasWork(checked)) {
-    // The plan includes the changes to the cluster configuration.
-    if (!options.yes) await confirmPlan(describePlan(planLines(checked, context)), questionOf(prepared), stop);
-    await performWithProgress(prepared, stop);
-  } else {
-    // An earlier run may have been killed before it marked the journal as complete.
-    await context.journal.complete();
-    print(`nothing to do: ${context.node} is set up\n${nextSteps(prepared)}`);
-  }
-}
-
-/** Makes the shared directory visible, then plans and runs the other steps. */
-async function runPreliminaryStep(first: Preliminary, options: SetupOptions, stop: AbortSignal): Promise<void> {
-  const { dryRun, yes, json } = options;
-  const { node, conclusion } = first;
-  const rest = conclusion ?? `the remaining steps are planned after ${options.directory} is mounted`;
-  const plan = `${describePlan([first])}${rest}\n`;
-  for (const warning of first.finding.warnings ?? []) warningLog.warning(warning);
-  if (dryRun) return print(json ? firstStepAsJson(first, rest, node) : plan);
-  if (json && conclusion !== undefined) {
-    const run = { node, mode: 'join', warnings: [conclusion], waitingFor: [], inventory: undefined } as const;
-    const work = (reporter: Reporter) => first.perform(reporter, stop);
-    return runWithJsonReport([first.id], work, (reporter, error) => outcomeAsJson(run, reporter, error));
-  }
-  if (!yes && !json && first.finding.state === 'todo') await confirmPlan(plan, 'Run this step?', stop);
-  const reporter = newReporter('xcatha-setup', json ? process.stderr : process.stdout);
-  await first.perform(reporter, stop);
-  if (conclusion !== undefined) return print(`${conclusion}\n`);
-  try {
-    const prepared = await prepareWithProgress(options);
-    if ('perform' in prepared) throw new Refusal([`${options.directory} is still not mounted: see findmnt`]);
-    await carryOut(prepared, options, stop);
-  } catch (error) {
-    throw error instanceof Refusal ? await first.abandon(error, reporter) : error;
-  }
-}
-
-function questionOf({ context }: PreparedSetup): string {
-  const usual = 'Run the steps marked [to do]?';
-  if (!takesEmptyXcat(context)) return usual;
-  return `xCAT on ${context.node} has no nodes defined. Use its data for the management node anyway? ${usual}`;
-}
-
-/**
- * Prepares the set-up, after installing xCAT if it is missing and --xcat-install allows that. Returns undefined if a dry run would install
- * it, because nothing else can be planned yet.
- */
-async function prepareOrInstall(
-  options: SetupOptions,
-  stop: AbortSignal,
-): Promise<PreparedSetup | Preliminary | undefined> {
-  const { dryRun, yes, json } = options;
-  try {
-    return await prepareWithProgress(options);
-  } catch (error) {
-    if (!(error instanceof XcatMissing) || options.xcatInstall === undefined) throw error;
-  }
-  const words = installWords(options.xcatInstall);
-  const line = { id: 'xcat-install', title: installTitle, finding: StepPlan.todo(words.join(' ')) };
-  const plan = describePlan([line]);
-  const rest = 'the remaining steps are planned after xCAT is installed';
-  if (dryRun) {
-    print(json ? firstStepAsJson(line, rest) : `${plan}${rest}\n`);
-    return undefined;
-  }
-  if (!yes && !json) await confirmPlan(`${plan}${rest}\n`, 'Install it?', stop);
-  await installMissingXcat(words, newReporter('xcatha-setup', json ? process.stderr : process.stdout), stop);
-  return prepareWithProgress(options);
-}
-
-async function performWithProgress(prepared: PreparedSetup, stop: AbortSignal): Promise<void> {
-  const { checked, context } = prepared;
-  const reporter = newReporter();
-  reporter.line(`${nodeRoleText(context)} of the management node ${context.hostname} (${context.address.ip})`);
-  reporter.expectWarnings(prepared.warnings);
-  await performPlan(checked, context, reporter, stop);
-  reporter.repeatWarnings();
-  process.stdout.write(nextSteps(prepared));
-}
-
-function nodeRoleText({ node, mode, records, options, isNew }: PreparedSetup['context']): string {
-  if (options.restore) return `${node} restores the data`;
-  if (records.some((record) => record.node === node))
-    return `${node} ${isNew ? 'replaces the former host as' : 'is'} a node`;
-  return `${node} becomes ${mode === 'create' ? 'the first node' : 'an additional node'}`;
-}
-
-/** What the administrator does next. */
-function nextSteps({ context }: PreparedSetup): string {
-  const waiting = notJoined(context);
-  if (context.options.restore && context.registered) {
-    const others = waiting.length > 0 ? `; then run xcatha-setup on ${waiting.join(', ')}` : '';
-    return `\nthe cluster starts the management node: watch it with xcatha-setup status${others}\n`;
-  }
-  const names = waiting.join(', ');
-  if (staysStopped(context)) {
-    const remount = context.filesystem && remountAdvice(context.filesystem, context.directory);
-    const lines = [
-      `xCAT, DNS and DHCP are off until ${names} has been set up too: run xcatha-setup there`,
-      ...(remount ? [remount] : []),
-      'to start them now, and leave the storage to the cluster: xcatha-setup --serve-at-once',
-    ];
-    return `${lines.join('\n')}\n`;
-  }
-  if (waiting.length > 0) return `\n${names} cannot take over until it has been set up: run xcatha-setup there\n`;
-  const outdated = outdatedText(context);
-  if (outdated !== undefined) return `\n${outdated}\n`;
-  const next: [Remedy, string][] = [
-    [{ status: true }, 'show the active node'],
-    ['lsxcatd -a', 'on the active node: check that xCAT responds'],
-    ['xcatha-setup check', 'on each node: list what still needs attention'],
-    ['xcatha-failover --deactivate', 'on the active node: move the management node to the other node'],
-    [{ move: groupId }, 'the same, without a warning about running xCAT commands'],
-    // From 0.11 on, pcs clears the constraint itself.
-    [{ clear: groupId }, 'after that command: allow failover again'],
-  ];
-  const lines = next.map(([command, what]) => `  ${remedyText(command).padEnd(36)}${what}\n`);
-  return `\nNext:\n${lines.join('')}`;
+async function setUp(driver: Driver, given: OptionTexts): Promise<void> {
+  const options = await allOptions(given, driver.session.say);
+  await driver.exclusively(async () => performSetup(driver, await withFormerAddress(options)));
 }

@@ -34,13 +34,14 @@ export function coloured(terminal: Terminal, colour: keyof typeof codes, text: s
 }
 
 /**
- * Writes a result to standard output synchronously, so that a redirected file is complete on return. Ignores a closed pipe. @throws Error
- * for any other write error, so that output truncated by a full disk is not taken for a result.
+ * Writes a result to standard output synchronously, so that a redirected file is complete on return. Ignores a closed pipe or terminal.
+ * @throws Error for any other write error, so that output truncated by a full disk is not taken for a result.
  */
 export function print(text: string): void {
   try {
     writeOut(1, text);
   } catch (error) {
-    if (errnoOf(error) !== 'EPIPE') throw new Error(`cannot write the result: ${messageOf(error)}`);
+    const hasHungUp = errnoOf(error) === 'EIO' && process.stdout.isTTY;
+    if (errnoOf(error) !== 'EPIPE' && !hasHungUp) throw new Error(`cannot write the result: ${messageOf(error)}`);
   }
 }

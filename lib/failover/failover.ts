@@ -8,7 +8,6 @@ import {
 import { trimSlash } from '../host/files/paths';
 import { takeLock } from '../host/lock';
 import { prefixLength } from '../host/network/ip-address';
-import { useSeparateProcessGroups } from '../host/programs/run';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { ReturnCode } from '../ocf/return-codes';
@@ -40,7 +39,6 @@ export async function withFailoverLock<T>(work: () => Promise<T>): Promise<T> {
     throw new Failure('not-root', 'this command moves the management node: run it as root', ReturnCode.permission);
   }
   const release = takeLock(lockFile);
-  useSeparateProcessGroups();
   try {
     return await work();
   } finally {

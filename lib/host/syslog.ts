@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process';
  * Returns a function that writes a line to the system log under a tag. It never throws or blocks, so a hung logger cannot hang the program.
  */
 export function openSyslog(tag: string): (line: string) => void {
-  const child = spawn('logger', ['-t', tag], { stdio: ['pipe', 'ignore', 'ignore'], detached: true });
+  const child = spawn('logger', ['-t', tag], { cwd: '/', stdio: ['pipe', 'ignore', 'ignore'], detached: true });
   child.on('error', ignoreLostLine);
   child.stdin.on('error', ignoreLostLine);
   child.unref();

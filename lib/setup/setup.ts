@@ -3,7 +3,6 @@ import { notInTablesWarning } from '../features/extra-vips/steps';
 import { takeLock } from '../host/lock';
 import { readHosts } from '../host/names/hosts-file';
 import { addressesOfName, namesOfAddress } from '../host/names/name-service';
-import { useSeparateProcessGroups } from '../host/programs/run';
 import { fileSystemAdvice, fileSystemProblem, lacksAttributes } from '../host/storage/mounts';
 import { Failure, messageOf } from '../ocf/failure';
 import type { Log } from '../ocf/log';
@@ -48,7 +47,6 @@ export async function withExclusiveLock<T>(work: () => Promise<T>): Promise<T> {
     if (runs) throw new Refusal([`another xcatha-setup is running: ${error.message}; wait for it to finish`]);
     throw new Refusal([`cannot write ${lockFile}: ${messageOf(error)}; free some space there or make it writable`]);
   }
-  useSeparateProcessGroups();
   try {
     return await work();
   } finally {

@@ -173,7 +173,7 @@ interface Plan {
   readonly steps: readonly { readonly id: string; readonly state: string; readonly plan: readonly string[] }[];
 }
 
-const nothingDone = { takenBack: [], notTakenBack: [], steps: [], remarks: [] };
+const nothingDone = { takenBack: [], notTakenBack: [], steps: [], remarks: [], warnings: [] };
 
 /** It serves as before, under its own address: another node than the first, to which nothing of that was given at its installation. */
 async function goesOn(t: Test, node: LabNode): Promise<void> {

@@ -1,6 +1,7 @@
 import { closeSync } from 'node:fs';
 import { raceTimeout } from '../../ocf/deadline';
 import { contentOf, scratchFile } from '../files/scratch-file';
+import { usesSeparateProcessGroups } from './run';
 
 /** The exit code and output of a child that ended in time. */
 export interface ChildResult {
@@ -16,7 +17,7 @@ type Files = readonly [number | 'ignore', number, number];
 interface BunRuntime {
   spawn(
     words: readonly string[],
-    options: { cwd: string; env: Readonly<Record<string, string>>; stdio: Files },
+    options: { cwd: string; detached: boolean; env: Readonly<Record<string, string>>; stdio: Files },
   ): { pid: number; exited: Promise<number>; exitCode: number | null; unref(): void };
 }
 
@@ -29,7 +30,11 @@ async function startChild(
   words: readonly string[],
   stdio: Files,
 ): Promise<{ pid: number | undefined; exited: Promise<number | null> }> {
-  const options = { cwd: '/', env: { LC_ALL: 'C', PATH: '/usr/sbin:/usr/bin:/sbin:/bin' } };
+  const options = {
+    cwd: '/',
+    detached: usesSeparateProcessGroups(),
+    env: { LC_ALL: 'C', PATH: '/usr/sbin:/usr/bin:/sbin:/bin' },
+  };
   const bun = (globalThis as { Bun?: BunRuntime }).Bun;
   if (bun) {
     const child = bun.spawn(words, { ...options, stdio });

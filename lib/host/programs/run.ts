@@ -48,11 +48,15 @@ const keptCharacters = 65_536;
 let shielded = false;
 
 /**
- * Runs all later commands in their own process groups, so that Ctrl-C reaches only this program, which can then stop cleanly. Agents must
+ * Runs all later commands in their own process groups, so that Ctrl-C and a hangup reach only this program. Agents must
  * not call it: Pacemaker kills a timed-out agent by its process group.
  */
 export function useSeparateProcessGroups(): void {
   shielded = true;
+}
+
+export function usesSeparateProcessGroups(): boolean {
+  return shielded;
 }
 
 /** The PATH for commands: the system's directories, then xCAT's, which Pacemaker's PATH lacks. */

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { describePlan } from '../../../lib/cli/interaction';
+import { describePlan } from '../../../lib/cli/plan';
 import { ProgressReporter, withWaitingLine } from '../../../lib/cli/progress';
 import type { Terminal } from '../../../lib/cli/terminal';
 import { StepPlan } from '../../../lib/steps/step';

@@ -97,6 +97,13 @@ function withWords(words: readonly string[]): string[] {
   return flag.startsWith('-') ? [...rightWords, ...words] : [...words];
 }
 
+test('the help begins with the four options that every pair needs, and only general ones have no group', async (t) => {
+  const sections = runSetup('--help').stdout.split('\n\n');
+  const groups = sections.map((text) => text.match(/(?<=^ {2}(-\w, )?)--[\w-]+/gm)).filter((flags) => flags !== null);
+  t.same(groups[0], ['--shared-directory', '--nic', '--vip', '--hostname']);
+  t.same(groups.at(-1), ['--version', '--dry-run', '--yes', '--json', '--config', '--help']);
+});
+
 test("help shows every option of xCAT's own design and examples", async (t) => {
   const { status, stdout } = runSetup('--help');
   t.equal(status, 0);

@@ -1,0 +1,172 @@
+import { staticHostname } from '../host/names/static-hostname';
+import { withExclusiveLock } from '../setup/setup';
+import type { Options } from '../site/options';
+import { Interrupted, Refusal } from '../site/refusal';
+import type { Reporter, Waiting } from '../site/reporter';
+import { checkCallers, type SwitchedPath } from './callers';
+import { describeError, type ErrorReport } from './errors';
+import { JsonReporter } from './json';
+import { ProgressReporter, withWaitingLine } from './progress';
+import { Session } from './session';
+import { print } from './terminal';
+
+/** A change of this node that has been planned. A command carries out several if one can only be planned after another. */
+export interface Change {
+  /** What messages call it, such as "the removal". */
+  readonly name: string;
+  /** The plan as text, for --dry-run and the confirmation. */
+  readonly plan: string;
+  readonly warnings?: readonly string[];
+  readonly switches?: readonly SwitchedPath[];
+  /** Without a question, the change needs no confirmation. */
+  readonly question?: string | undefined;
+  /** Set if the node is in the wanted state: the text to print instead of any progress. `run` is still called. */
+  readonly nothingToDo?: string | undefined;
+  /** The first line of the progress. */
+  readonly opening?: string;
+  run(reporter: Reporter, stop: AbortSignal): Promise<unknown>;
+  /** The last line of the progress after a success. */
+  readonly closing?: string | undefined;
+  /** Formats the plan for --json. */
+  planAsJson?(warnings: readonly string[]): string;
+  /** The result for --json. A change that has none shows its progress on standard error. */
+  readonly result?: JsonResult | undefined;
+}
+
+interface JsonResult {
+  /** The ids of the steps, in order. */
+  readonly ids: readonly string[];
+  asJson(reporter: JsonReporter, error: unknown, warnings: readonly string[]): string;
+}
+
+type Flags = Pick<Options, 'dryRun' | 'yes' | 'json'>;
+
+/** The one way in which a command changes a node: warnings, plan, confirmation, run and result, as text or JSON. */
+export class Driver {
+  /** Shows progress as text, and keeps its lines in the system log. */
+  progress: ProgressReporter;
+  private readonly stepIds: string[] = [];
+  private readonly collected: JsonReporter;
+  private hasBegun = false;
+  /** Returns what is printed last, given the error that has ended the command, if any. */
+  private result: (error?: unknown) => string = () => '';
+
+  private constructor(
+    readonly session: Session,
+    private readonly flags: Flags,
+  ) {
+    this.progress = this.newProgress();
+    this.collected = new JsonReporter(this.stepIds, session.syslog);
+  }
+
+  /** Runs a command. If it throws, reports the error and sets the exit code. */
+  static async run(
+    program: string,
+    flags: Flags,
+    command: (driver: Driver) => Promise<unknown>,
+    describe: (error: unknown, hasBegun: boolean) => ErrorReport = describeError,
+  ): Promise<void> {
+    const session = new Session(program);
+    const driver = new Driver(session, flags);
+    const report = (error: unknown): unknown => {
+      const { exitCode, lines } = describe(error, driver.hasBegun);
+      process.exitCode = exitCode;
+      for (const line of lines) session.say(line);
+      if (driver.hasBegun) session.syslog(lines.join('\n'));
+      return error;
+    };
+    const error = await command(driver).then(() => undefined, report);
+    await session.close();
+    try {
+      print(driver.result(error));
+    } catch (unwritten) {
+      report(unwritten);
+      await session.close();
+    }
+  }
+
+  /** Runs `work` as root, and while no other xcatha-setup runs on this node. @throws Refusal. */
+  exclusively(work: (stop: AbortSignal) => Promise<unknown>): Promise<unknown> {
+    if (process.getuid?.() !== 0) throw new Refusal(['this command changes the host and the cluster: run it as root']);
+    const stop = this.session.catchInterruptions();
+    return withExclusiveLock(() => work(stop));
+  }
+
+  /** Runs the checks that precede a change. On a terminal, shows what they are waiting for. */
+  whilePlanning<T>(work: (waiting: Waiting) => Promise<T>): Promise<T> {
+    return withWaitingLine(this.session.stderr, work);
+  }
+
+  /** Shows a change, and makes it unless this is a dry run. @throws Refusal if it is not confirmed; what `change.run` throws. */
+  async carryOut(change: Change): Promise<void> {
+    const { session, flags } = this;
+    const { nothingToDo, result, switches = [] } = change;
+    const warnings = [...(change.warnings ?? []), ...(nothingToDo === undefined ? checkCallers(switches) : [])];
+    for (const warning of warnings) session.log.warning(warning);
+    if (flags.dryRun) {
+      this.printLast((flags.json && change.planAsJson?.(warnings)) || change.plan);
+    } else if (flags.json && result) {
+      await this.runForJson(change, result, warnings);
+    } else if (nothingToDo !== undefined) {
+      await change.run(new JsonReporter([], () => {}), session.catchInterruptions());
+      this.printLast(nothingToDo);
+    } else {
+      await this.confirm(change);
+      await this.runWithProgress(change, warnings);
+    }
+  }
+
+  /** Adds a text below the progress, such as what to do next. With --json it goes only to the system log. */
+  conclude(text: string): void {
+    if (this.flags.dryRun) return;
+    this.session.syslog(text.trim());
+    if (!this.flags.json) this.session.stdout.write(text);
+  }
+
+  /** Sets the command's result. Unlike the progress, it makes the command fail if it cannot be written. */
+  printLast(text: string): void {
+    this.result = () => text;
+  }
+
+  private async confirm({ plan, question }: Change): Promise<void> {
+    const { session, flags } = this;
+    if (question === undefined || flags.yes || flags.json || !session.hasTerminal) return;
+    if (!(await session.confirm(plan + question))) throw new Refusal(['not confirmed: nothing was changed']);
+  }
+
+  private async runWithProgress(change: Change, warnings: readonly string[]): Promise<void> {
+    const { session } = this;
+    const progress = this.newProgress();
+    this.progress = progress;
+    if (change.opening) progress.line(change.opening);
+    if (!this.hasBegun && (session.hasTerminal || process.env.SSH_CONNECTION)) {
+      const journal = `journalctl -t ${session.program} on ${staticHostname() ?? 'this host'}`;
+      progress.line(`${change.name} goes on if this session ends; its output is also in ${journal}`);
+    }
+    this.hasBegun = true;
+    progress.expectWarnings(warnings);
+    await change.run(progress, session.catchInterruptions());
+    // Only a change that is confirmed has a plan and steps that scroll its warnings away.
+    if (change.question !== undefined) progress.repeatWarnings();
+    if (change.closing) progress.line(change.closing);
+  }
+
+  /** The document covers the earlier changes of this command too. There is none after an error before the first step. */
+  private async runForJson(change: Change, result: JsonResult, warnings: readonly string[]): Promise<void> {
+    const { session } = this;
+    this.stepIds.push(...result.ids);
+    this.result = (error) =>
+      error === undefined || error instanceof Interrupted || this.collected.begun
+        ? result.asJson(this.collected, error, warnings)
+        : '';
+    this.hasBegun = true;
+    for (const warning of warnings) this.collected.warn(warning);
+    await change.run(this.collected, session.catchInterruptions());
+    if (change.closing && change.nothingToDo === undefined) session.syslog(change.closing);
+  }
+
+  private newProgress(): ProgressReporter {
+    const { stdout, stderr, syslog } = this.session;
+    return new ProgressReporter(this.flags.json ? stderr : stdout, syslog);
+  }
+}

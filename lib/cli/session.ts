@@ -1,0 +1,81 @@
+import { isatty } from 'node:tty';
+import { useSeparateProcessGroups } from '../host/programs/run';
+import { openSyslog } from '../host/syslog';
+import { type Log, noLog } from '../ocf/log';
+import { OutputQueue } from './output-queue';
+import { eraseLine, standardTerminal, type Terminal } from './terminal';
+
+const interruptions = ['SIGINT', 'SIGTERM'] as const;
+
+/**
+ * The administrator's session, for a command that has to outlive it. Stopping the management node cuts off ssh sessions to the virtual
+ * address, and may end the processes that work in the shared data. So the command and its children ignore a hangup, leave the working
+ * directory, and never wait for their output.
+ */
+export class Session {
+  readonly stdout: Terminal;
+  readonly stderr: Terminal;
+  readonly syslog: (line: string) => void;
+  /** Determined at the start: a terminal that has hung up looks like none, and the plan would then run unconfirmed. */
+  readonly hasTerminal = isatty(0) && isatty(1);
+  private readonly output = new OutputQueue();
+  private readonly hangup = new AbortController();
+  private interruption: AbortController | undefined;
+
+  /** Relative paths must have been resolved before. */
+  constructor(readonly program: string) {
+    process.on('SIGHUP', () => this.hangup.abort());
+    process.chdir('/');
+    useSeparateProcessGroups();
+    this.stdout = { ...standardTerminal(process.stdout, process.env), write: (text) => this.output.add(1, text) };
+    this.stderr = { ...standardTerminal(process.stderr, process.env), write: (text) => this.output.add(2, text) };
+    this.syslog = openSyslog(program);
+  }
+
+  /** Writes a message to standard error. It replaces a waiting line, which then reappears below. */
+  readonly say = (text: string): void => {
+    this.stderr.write(`${this.stderr.interactive ? eraseLine : ''}${this.program}: ${text}\n`);
+  };
+
+  /** Shows only warnings and errors, such as the rare but important ones about the owner record. */
+  readonly log: Log = { ...noLog, warning: (text) => this.say(`warning: ${text}`), error: this.say };
+
+  /** From the first call on, Ctrl-C and kill abort the returned signal instead of ending the program. */
+  catchInterruptions(): AbortSignal {
+    if (!this.interruption) for (const signal of interruptions) process.on(signal, this.interrupt);
+    this.interruption ??= new AbortController();
+    return this.interruption.signal;
+  }
+
+  /** Asks a question on the terminal. A hangup or an interruption, even an earlier one, counts as no. */
+  async confirm(question: string): Promise<boolean> {
+    const { createInterface } = await import('node:readline');
+    const signal = AbortSignal.any([this.hangup.signal, this.catchInterruptions()]);
+    if (signal.aborted) return false;
+    this.stdout.write(`${question} [y/N] `);
+    // Terminal mode is off, so that Ctrl-C still raises SIGINT.
+    const lines = createInterface({ input: process.stdin, terminal: false });
+    const answer = await new Promise<string>((resolve) => {
+      const unanswered = () => resolve('');
+      lines.once('line', resolve).once('close', unanswered).on('error', unanswered);
+      process.stdin.on('error', unanswered);
+      signal.addEventListener('abort', unanswered);
+    });
+    lines.close();
+    return !signal.aborted && /^y(es)?$/i.test(answer.trim());
+  }
+
+  /** Waits for a slow reader to take the rest of the output. The work is over, so Ctrl-C and kill end the program again. */
+  close(): Promise<void> {
+    for (const signal of interruptions) process.off(signal, this.interrupt);
+    return this.output.drained();
+  }
+
+  private readonly interrupt = (signal: NodeJS.Signals): void => {
+    if (this.interruption?.signal.aborted) return;
+    const text = `${signal}: stopping after the current step has finished or been undone`;
+    this.say(text);
+    this.syslog(text);
+    this.interruption?.abort();
+  };
+}

@@ -1,0 +1,155 @@
+import { planOf } from '../backup/restore/plan';
+import { groupId } from '../cluster/configuration/model';
+import { type Remedy, remedyText } from '../cluster/remedy';
+import {
+  installMissingXcat,
+  installTitle,
+  installWords,
+  type PreparedSetup,
+  prepare,
+  takesEmptyXcat,
+} from '../setup/setup';
+import type { SetupOptions } from '../site/options';
+import { Refusal, XcatMissing } from '../site/refusal';
+import { remountAdvice } from '../site/rules/mounts';
+import { notJoined, outdatedText, staysStopped } from '../steps/membership';
+import { hasWork, performPlan } from '../steps/runner';
+import { type Preliminary, StepPlan } from '../steps/step';
+import { attachedSet } from '../xcat/attached';
+import { pathsDetachedBy, type SwitchedPath, withEffect } from './callers';
+import type { Change, Driver } from './driver';
+import { firstStepAsJson, outcomeAsJson, planAsJson, runAsJson } from './json';
+import { describePlan, planLines, planQuestion } from './plan';
+
+/**
+ * Plans and runs a set-up or a restore. Its steps can only be planned once xCAT is installed and the shared directory is mounted, so each
+ * of those may come first as a change of its own. A dry run then shows only that.
+ */
+export async function performSetup(driver: Driver, options: SetupOptions): Promise<void> {
+  const makePlan = () => driver.whilePlanning((waiting) => prepare(options, planOf, driver.session.log, waiting));
+  const first = await makePlan().catch(async (error: unknown) => {
+    if (!(error instanceof XcatMissing) || options.xcatInstall === undefined) throw error;
+    await driver.carryOut(installation(installWords(options.xcatInstall)));
+    return options.dryRun ? undefined : makePlan();
+  });
+  if (!first) return;
+  if (!('perform' in first)) return runSteps(driver, first);
+  await driver.carryOut(preliminaryStep(first, options.directory));
+  if (options.dryRun) return;
+  if (first.conclusion !== undefined) return driver.conclude(`${first.conclusion}\n`);
+  try {
+    const prepared = await makePlan();
+    if ('perform' in prepared) throw new Refusal([`${options.directory} is still not mounted: see findmnt`]);
+    await runSteps(driver, prepared);
+  } catch (error) {
+    throw error instanceof Refusal ? await first.abandon(error, driver.progress) : error;
+  }
+}
+
+function installation(words: readonly string[]): Change {
+  const line = { id: 'xcat-install', title: installTitle, finding: StepPlan.todo(words.join(' ')) };
+  const rest = 'the remaining steps are planned after xCAT is installed';
+  return {
+    name: 'the installation',
+    plan: `${describePlan([line])}${rest}\n`,
+    question: 'Install it?',
+    run: (reporter, stop) => installMissingXcat(words, reporter, stop),
+    planAsJson: () => firstStepAsJson(line, rest),
+  };
+}
+
+function preliminaryStep(step: Preliminary, directory: string): Change {
+  const { id, node, conclusion, finding } = step;
+  const rest = conclusion ?? `the remaining steps are planned after ${directory} is mounted`;
+  const { warnings = [] } = finding;
+  const outcome = { node, mode: 'join', warnings: [rest, ...warnings], waitingFor: [], inventory: undefined } as const;
+  return {
+    name: 'the set-up',
+    plan: `${describePlan([step])}${rest}\n`,
+    warnings,
+    question: finding.state === 'todo' ? 'Run this step?' : undefined,
+    run: (reporter, stop) => step.perform(reporter, stop),
+    planAsJson: () => firstStepAsJson(step, rest, node),
+    result:
+      conclusion === undefined
+        ? undefined
+        : { ids: [id], asJson: (reporter, error) => outcomeAsJson(outcome, reporter, error) },
+  };
+}
+
+async function runSteps(driver: Driver, prepared: PreparedSetup): Promise<void> {
+  const { checked, context } = prepared;
+  await driver.carryOut({
+    name: context.options.restore ? 'the restore' : 'the set-up',
+    plan: describePlan(planLines(checked, context)),
+    warnings: prepared.warnings,
+    switches: switchedPaths(prepared),
+    question: questionOf(prepared),
+    nothingToDo: hasWork(checked) ? undefined : `nothing to do: ${context.node} is set up\n${nextSteps(prepared)}`,
+    opening: `${nodeRoleText(context)} of the management node ${context.hostname} (${context.address.ip})`,
+    // With nothing to do, this still completes the journal of a run that was killed after its last step.
+    run: (reporter, stop) => performPlan(checked, context, reporter, stop),
+    planAsJson: (warnings) => planAsJson({ ...prepared, warnings }),
+    result: {
+      ids: checked.map(({ step }) => step.id),
+      asJson: (reporter, error, warnings) => runAsJson({ ...prepared, warnings }, reporter, error),
+    },
+  });
+  if (hasWork(checked)) driver.conclude(nextSteps(prepared));
+}
+
+function switchedPaths({ context: { options, mode, attachments, newShares } }: PreparedSetup): SwitchedPath[] {
+  if (options.former) return pathsDetachedBy('pacemaker');
+  if (mode !== 'create') return withEffect('left-behind', newShares);
+  // An interrupted run may have left the data attached.
+  if (attachedSet()) return pathsDetachedBy('command');
+  return withEffect(
+    'left-behind',
+    attachments.map(({ path }) => path),
+  );
+}
+
+function questionOf({ context }: PreparedSetup): string {
+  if (!takesEmptyXcat(context)) return planQuestion;
+  return `xCAT on ${context.node} has no nodes defined. Use its data for the management node anyway? ${planQuestion}`;
+}
+
+function nodeRoleText({ node, mode, records, options, isNew }: PreparedSetup['context']): string {
+  if (options.restore) return `${node} restores the data`;
+  if (records.some((record) => record.node === node))
+    return `${node} ${isNew ? 'replaces the former host as' : 'is'} a node`;
+  return `${node} becomes ${mode === 'create' ? 'the first node' : 'an additional node'}`;
+}
+
+/** What the administrator does next. */
+function nextSteps({ context }: PreparedSetup): string {
+  const waiting = notJoined(context);
+  if (context.options.restore && context.registered) {
+    const others = waiting.length > 0 ? `; then run xcatha-setup on ${waiting.join(', ')}` : '';
+    return `\nthe cluster starts the management node: watch it with xcatha-setup status${others}\n`;
+  }
+  const names = waiting.join(', ');
+  if (staysStopped(context)) {
+    const remount = context.filesystem && remountAdvice(context.filesystem, context.directory);
+    const lines = [
+      `xCAT, DNS and DHCP are off until ${names} has been set up too: run xcatha-setup there`,
+      ...(remount ? [remount] : []),
+      'to start them now, and leave the storage to the cluster: xcatha-setup --serve-at-once',
+    ];
+    return `${lines.join('\n')}\n`;
+  }
+  if (waiting.length > 0) return `\n${names} cannot take over until it has been set up: run xcatha-setup there\n`;
+  const outdated = outdatedText(context);
+  if (outdated !== undefined) return `\n${outdated}\n`;
+  const next: [Remedy, string][] = [
+    [{ status: true }, 'show the active node'],
+    ['lsxcatd -a', 'on the active node: check that xCAT responds'],
+    ['xcatha-setup check', 'on each node: list what still needs attention'],
+    ['xcatha-failover --deactivate', 'on the active node: move the management node to the other node'],
+    [{ move: groupId }, 'the same, without a warning about running xCAT commands'],
+    // From 0.11 on, pcs clears the constraint itself.
+    [{ clear: groupId }, 'after that command: allow failover again'],
+  ];
+  const lines = next.map(([command, what]) => `  ${remedyText(command).padEnd(36)}${what}\n`);
+  return `\nNext:\n${lines.join('')}`;
+}
