@@ -56,7 +56,11 @@ async function serves(t: Test, ip: string, name: string, where = node): Promise<
 }
 
 test('without the request, and where it cannot work, another address is refused', async (t) => {
-  site = await Site.fresh('address-change', (line) => t.comment(line), { engine: 'postgresql', movedBy: 'setup' });
+  site = await Site.fresh('address-change', (line) => t.comment(line), {
+    engine: 'postgresql',
+    movedBy: 'setup',
+    fencedBy: 'setup',
+  });
   for (const { name } of site.lab.nodes) await site.setUp(name);
   node = await site.waitActive();
   await site.waitServed();

@@ -1,6 +1,7 @@
 import type { HeldAddress } from '../../host/network/addresses';
-import { queryCib, runToolOk } from '../../pacemaker/access';
+import { type ClusterAccess, queryCib, runToolOk } from '../../pacemaker/access';
 import { constraints, findResource } from '../../pacemaker/cib';
+import { readFencing } from '../../pacemaker/fencing/topology';
 import { addressResourceId } from '../configuration/followers';
 import { network, vip } from '../configuration/resources';
 import { registeredParameters } from '../state/group';
@@ -13,21 +14,27 @@ export interface MainAddress {
 }
 
 /**
- * Makes `main` the address of the group, in one atomic change. The other address of a change is registered as a further one if it is
- * `kept`, and is otherwise deleted. Pacemaker restarts the group if its parameters have changed. @throws Failure `cluster-*`, `cib-invalid`.
+ * Makes `main` the address of the group and its arbiters, in one atomic change. The other address of a change is registered as a further
+ * one if it is `kept`, and is otherwise deleted. Pacemaker restarts the group if its parameters have changed.
+ * @throws Failure `cluster-*`, `cib-invalid`.
  */
 export async function setMainAddress(
   main: MainAddress,
   other: Pick<HeldAddress, 'ip' | 'prefix'>,
   isKept: boolean,
+  access: ClusterAccess = {},
 ): Promise<void> {
-  const cib = await queryCib();
+  const cib = await queryCib(access);
   const id = addressResourceId(other.ip);
   const isWanted = isKept && other.ip !== main.ip;
   const unwanted = [addressResourceId(main.ip), ...(isWanted ? [] : [id])];
   const parameters = registeredParameters(cib)?.[vip.name] ?? {};
-  const patch = await draftPatch(cib.text, {}, async (draft) => {
+  const patch = await draftPatch(cib.text, access, async (draft) => {
     const cibadmin = (...words: string[]) => runToolOk('cibadmin', words, draft.access);
+    const setParameter = (resource: string, name: keyof MainAddress) => {
+      const words = ['--resource', resource, '--set-parameter', name, '--parameter-value', main[name]];
+      return runToolOk('crm_resource', words, draft.access);
+    };
     for (const { name, attributes } of constraints(cib)) {
       if (
         unwanted.includes(attributes.rsc ?? '') ||
@@ -39,17 +46,17 @@ export async function setMainAddress(
       if (findResource(cib, one)) await cibadmin('--delete', '--xml-text', `<primitive id="${one}"/>`);
     // Without the parameter hostname, the agent takes the name from /etc/hosts, which is corrected only afterwards.
     const isSame = parameters.ip === main.ip && (parameters.hostname ?? main.hostname) === main.hostname;
-    for (const name of isSame ? [] : (['ip', 'hostname'] as const)) {
-      const words = ['--resource', vip.name, '--set-parameter', name, '--parameter-value', main[name]];
-      await runToolOk('crm_resource', words, draft.access);
-    }
+    for (const name of isSame ? [] : (['ip', 'hostname'] as const)) await setParameter(vip.name, name);
+    // An arbiter recognises the active node by this address.
+    for (const device of readFencing(cib).devices)
+      if (device.kind === 'arbiter' && device.params.ip === other.ip) await setParameter(device.id, 'ip');
     if (isWanted && !findResource(cib, id))
       await cibadmin('--modify', '--allow-create', '--xml-text', besideXml(id, other));
     await verifyDraft(draft);
   });
   if (patch === '') return;
   backUpCib(cib.text, backupDirectory);
-  await applyPatch(patch, {});
+  await applyPatch(patch, access);
 }
 
 /** The parameters of the resource that holds the other address. */
