@@ -4,7 +4,7 @@ import { fencesOf } from '../cluster/configuration/fencing';
 import { checkTemplates } from '../cluster/configuration/render';
 import { network } from '../cluster/configuration/resources';
 import { bannedNodes, registeredParameters, waitsForLastNode } from '../cluster/state/group';
-import { resolveStorage } from '../cluster/state/storage';
+import { mountedElsewhere, resolveStorage } from '../cluster/state/storage';
 import {
   type DrbdContext,
   type DrbdSetup,
@@ -26,6 +26,7 @@ import type { HeldAddress } from '../host/network/addresses';
 import { addressPlacement } from '../host/network/claim';
 import { isIPv4, sameNetwork } from '../host/network/ip-address';
 import type { AttachMode } from '../host/storage/attachment';
+import { mountAt } from '../host/storage/mounts';
 import { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
 import type { Log } from '../ocf/log';
@@ -66,7 +67,7 @@ import { unsharedFindings } from '../site/rules/data';
 import { unsafeRepairProblem } from '../site/rules/device';
 import { keaDdnsFinding } from '../site/rules/dhcp';
 import { selinuxFinding, toolFinding } from '../site/rules/host';
-import { absentDeviceProblems, mountProblems, secondMountProblem } from '../site/rules/mounts';
+import { absentDeviceProblems, mountProblems, peerMountProblem, secondMountProblem } from '../site/rules/mounts';
 import { resolverFinding } from '../site/rules/network-managers';
 import { engineProblem, leftBehindProblem } from '../site/rules/own-xcat';
 import { exportsFinding, namedVariantFinding } from '../site/rules/services';
@@ -415,7 +416,11 @@ async function checkStorage(
   if (drbd) problems.add(emptyReplicaProblem(drbd, directory, manifest));
   else if (filesystem) {
     const mounts = await site.mounts();
-    if (!parameters || waitsForLastNode(cluster.cib)) problems.add(...mountProblems(filesystem, directory, mounts));
+    // A removal leaves fs-xcat in the cluster.
+    const peerMount = parameters || mountAt(mounts, directory) ? undefined : mountedElsewhere(cluster, directory);
+    if (peerMount) problems.add(peerMountProblem(directory, peerMount, cluster.node));
+    else if (!parameters || waitsForLastNode(cluster.cib))
+      problems.add(...mountProblems(filesystem, directory, mounts));
     else if (bannedNodes(cluster.cib).includes(cluster.node)) problems.add(secondMountProblem(directory, mounts));
     if (relayed) problems.add(...absentDeviceProblems(filesystem));
   }

@@ -2,6 +2,7 @@ import { shareddata } from '../cluster/configuration/resources';
 import { registeredExtraVips } from '../cluster/state/followers';
 import { registeredParameters } from '../cluster/state/group';
 import { outdatedPaths, retireCommand } from '../cluster/state/retired';
+import { mountedElsewhere } from '../cluster/state/storage';
 import { recordedExtraVips } from '../features/extra-vips/preflight';
 import { isBelow, outermostPaths, trimSlash } from '../host/files/paths';
 import { Deadline } from '../ocf/deadline';
@@ -104,6 +105,7 @@ async function contextOf(log: Log, withoutStorage: boolean): Promise<RemovalCont
   const progress = isElsewhere ? undefined : noted;
   const paths = manifest ? await pathsOf(manifest, directory, cib) : standardPaths(database);
   const copied = progress?.paths;
+  const peerMount = mountedElsewhere({ cib, situation, node }, directory);
   const place: RemovalState = {
     node,
     directory,
@@ -114,6 +116,7 @@ async function contextOf(log: Log, withoutStorage: boolean): Promise<RemovalCont
     copyingBack: copied !== undefined && paths.some((path) => !copied.includes(path)),
     active,
     lastOwner,
+    peerMount,
   };
   const problem = removalProblem(place);
   if (problem !== undefined) throw new Refusal([problem]);
@@ -134,6 +137,7 @@ async function contextOf(log: Log, withoutStorage: boolean): Promise<RemovalCont
     manifest: own,
     isElsewhere,
     replacedBy,
+    peerMount,
     claim: owner?.claim,
     isUnused: owner?.bySetup,
     // Once everything has been copied, the shared directory is no longer needed.

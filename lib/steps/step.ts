@@ -1,4 +1,5 @@
 import type { SiteUnit } from '../cluster/configuration/followers';
+import type { PeerMount } from '../cluster/state/storage';
 import type { Accounts } from '../host/accounts';
 import type { HeldAddress } from '../host/network/addresses';
 import type { VirtualAddress } from '../host/network/virtual-address';
@@ -165,6 +166,8 @@ export interface RemovalContext extends NodeContext {
   readonly isUnused?: boolean | undefined;
   /** Whether the data is copied back to this node: it was the last management node. */
   readonly takesData: boolean;
+  /** Set if the cluster has mounted the storage on another node. */
+  readonly peerMount?: PeerMount | undefined;
   /** The storage is lost: nothing is read from the shared directory, or written there. */
   readonly withoutStorage?: boolean;
 }

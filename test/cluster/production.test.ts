@@ -1,5 +1,6 @@
 import { setTimeout as setFileTimeout, test } from 'tap';
 import type { LabNode } from '../lab';
+import { runInLostSession } from './lost-session';
 import { Site } from './site';
 
 // A management node with years of data is set up, on a file system that the cluster is to mount: nothing is lost of the data, and
@@ -146,6 +147,17 @@ test('the file system moves with the group', async (t) => {
     (await site.lab.node(name).exec(['mountpoint', '--quiet', site.directory])).code === 0;
   t.same([await isMounted('mn1'), await isMounted('mn2')], [true, false]);
   t.match(await node.run(site.setupCommand), /^nothing to do: mn1 is set up\n/m);
+});
+
+test('a removal from a shell in /install outlives its terminal, and keeps the disk until it has finished', async (t) => {
+  // Weaker than the group's stickiness, so it takes effect only when the group stops.
+  const preference = '<rsc_location id="disk-preference" rsc="fs-xcat" node="mn2" score="50"/>';
+  await site.lab.cluster.load(`<configuration><constraints>${preference}</constraints></configuration>`);
+  const log = await runInLostSession(node, ['xcatha-setup', 'remove', '--yes']);
+  t.match(log, /^done; if the other node is still set up/m);
+  t.match(log, /^warning: \/install is the working directory of \w+ \(\d+\), which Pacemaker may end/m);
+  t.equal(await tablesOf(), tables);
+  t.notMatch(await node.run(['cibadmin', '--query', '--scope', 'constraints']), 'xcatha-remove');
   await site.lab.down();
 });
 

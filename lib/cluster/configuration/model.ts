@@ -397,7 +397,7 @@ function buildConnectivity(addresses: readonly string[]): Connectivity {
 function buildFilesystem(
   { device, type, options }: FileSystemRequest,
   directory: string,
-  isSticky: boolean,
+  isReplicated: boolean,
 ): Companion {
   const params = { device, directory, fstype: type, ...(options === undefined ? {} : { options }) };
   return {
@@ -408,8 +408,8 @@ function buildFilesystem(
     ]),
     meta: settingSet(`${filesystemId}-meta_attributes`, {
       'failure-timeout': failureMeta['failure-timeout'],
-      // Without stickiness, a node preference would move a replicated disk away once the group has stopped, while a removal reads it.
-      ...(isSticky && { 'resource-stickiness': groupMeta['resource-stickiness'] }),
+      // While the group is stopped, balancing must not move the disk. --prefer still may, unless the disk is replicated.
+      'resource-stickiness': isReplicated ? groupMeta['resource-stickiness'] : '1',
       [retryAttribute]: 'true',
     }),
     constraints: [],

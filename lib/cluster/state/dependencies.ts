@@ -2,7 +2,7 @@ import { type Cib, constraints, descendants, findResource, type XmlElement } fro
 import { groupId } from '../configuration/model';
 
 /** A resource, and every top-level resource that it needs, directly or through others, by a mandatory order or colocation. */
-function neededResources(cib: Cib, id: string): XmlElement[] {
+export function neededResources(cib: Cib, id: string): XmlElement[] {
   const edges = constraints(cib)
     .flatMap(edgesOf)
     .map((edge) => edge.map((end) => topLevel(findResource(cib, end ?? ''))));

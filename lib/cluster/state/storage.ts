@@ -1,6 +1,7 @@
 import { Failure } from '../../ocf/failure';
 import { type Cib, descendants, findResource, isTrue, nvpairsOf, valuesOf, type XmlElement } from '../../pacemaker/cib';
 import { readStorage, type Storage } from '../configuration/storage';
+import type { Situation } from './situation';
 
 /**
  * Parses `--after` and resolves it in the CIB. A promotable clone means its promoted instance, with or without `:promoted`. A primitive
@@ -56,7 +57,7 @@ function cloneAround(element: XmlElement): XmlElement | undefined {
 }
 
 /** `master` is how Pacemaker 1.1 wrote a promotable clone; 2.x still reads it. */
-function isPromotable(element: XmlElement): boolean {
+export function isPromotable(element: XmlElement): boolean {
   return (
     element.name === 'master' || (element.name === 'clone' && isTrue(valuesOf(element, 'meta_attributes').promotable))
   );
@@ -89,4 +90,32 @@ export function filesystemResources(cib: Cib, directory: string): XmlElement[] {
     const path = point?.attributes.value?.replace(/\/+$/, '');
     return path !== undefined && `${directory}/`.startsWith(`${path}/`);
   });
+}
+
+/** The nodes on which any part of a resource is active or, for a promotable clone, promoted. */
+export function nodesRunning(resource: XmlElement, { allResources }: Situation): string[] {
+  const ids = [resource, ...descendants(resource, 'primitive')].map(({ attributes }) => attributes.id);
+  const instances = allResources
+    .filter(({ id }) => ids.includes(id.replace(/:\d+$/, '')))
+    .filter(({ role }) => !isPromotable(resource) || role === 'Promoted' || role === 'Master');
+  return [...new Set(instances.flatMap(({ nodes }) => nodes))];
+}
+
+/** Storage that the cluster has mounted on another node. `resource` is the one to move: the file system, or its group. */
+export interface PeerMount {
+  readonly resource: string;
+  readonly node: string;
+}
+
+/** Finds the other node that has the directory, if the cluster mounts it on one node at a time. */
+export function mountedElsewhere(
+  { cib, situation, node: self }: { readonly cib: Cib; readonly situation: Situation; readonly node: string },
+  directory: string,
+): PeerMount | undefined {
+  for (const filesystem of filesystemResources(cib, directory).filter((one) => !cloneAround(one))) {
+    const node = nodesRunning(filesystem, situation).find((name) => name !== self);
+    const { attributes } = filesystem.parent?.name === 'group' ? filesystem.parent : filesystem;
+    if (node !== undefined) return { resource: attributes.id ?? '', node };
+  }
+  return undefined;
 }

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { unpinStorage } from '../../cluster/change/storage-pin';
 import { dropPropertySet } from '../../cluster/property-set';
 import { extraVipsToRecord } from '../../features/extra-vips/steps';
 import { discardOriginalFiles } from '../../host/files/original-files';
@@ -128,6 +129,7 @@ export const leave: RemovalStep = {
   async run({ context, say }) {
     const { directory, journal } = context;
     if (await leaveSharedDirectory(context)) say(copyNotice(directory));
+    await unpinStorage(context.node);
     await dropPropertySet(pendingSetupId, context.set);
     await stopTimers();
     await clearFailedDrill(context.node);

@@ -4,6 +4,7 @@ import {
   type RegistrationRequest,
   register as registerGroup,
 } from '../../cluster/change/register';
+import { movableStorage, pinStorage } from '../../cluster/change/storage-pin';
 import { foreignResourcesProblem, ownedObjects, unregister } from '../../cluster/change/unregister';
 import { fencesOf } from '../../cluster/configuration/fencing';
 import { network, services as xcatServices } from '../../cluster/configuration/resources';
@@ -132,14 +133,19 @@ export const removeGroup: RemovalStep = {
   id: 'unregister',
   title: () => 'the group g-xcat is stopped and removed from the cluster',
 
-  async check({ replacedBy }) {
+  async check({ replacedBy, takesData, node }) {
     if (replacedBy !== undefined) return StepPlan.unneeded(`the group, if it exists, uses data set ${replacedBy}`);
     const cib = await queryCib({ deadline: Deadline.in(lookMs) });
     const problem = foreignResourcesProblem(cib);
     if (problem !== undefined) return StepPlan.impossible(problem);
     const objects = ownedObjects(cib);
     if (objects.length === 0) return StepPlan.done('the cluster has no group g-xcat');
-    return StepPlan.todo('stop g-xcat', `delete ${objects.map(({ attributes }) => attributes.id).join(', ')}`);
+    const storage = takesData ? await movableStorage(cib, node) : [];
+    return StepPlan.todo(
+      ...storage.map(({ attributes }) => `keep ${attributes.id} on ${node} until the data is copied`),
+      'stop g-xcat',
+      `delete ${objects.map(({ attributes }) => attributes.id).join(', ')}`,
+    );
   },
 
   async run({ context, progress, say }) {
@@ -153,6 +159,7 @@ export const removeGroup: RemovalStep = {
       await addToManifest(directory, linked, Deadline.in(lookMs));
       await writeCopyProgress(savedProgress(set) ?? { set, paths: [], services, units });
     }
+    if (context.takesData) await pinStorage(context.node);
     progress('stopping g-xcat');
     const { removed, backup } = await unregister({ stopBy: Deadline.in(settleMs) });
     say(`removed from the cluster: ${removed.join(', ')}; backup of the previous CIB: ${backup ?? 'none needed'}`);

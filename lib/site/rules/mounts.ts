@@ -1,5 +1,7 @@
 import { existsSync } from 'node:fs';
 import { type FileSystemRequest, mountCommand } from '../../cluster/configuration/storage';
+import { remedy } from '../../cluster/remedy';
+import type { PeerMount } from '../../cluster/state/storage';
 import { blockNumbers } from '../../host/storage/block-device';
 import { isNfs, type Mount, mountAt } from '../../host/storage/mounts';
 import { type PackageNames, packageName } from '../../xcat/distribution';
@@ -55,6 +57,15 @@ export function secondMountProblem(directory: string, mounts: readonly Mount[]):
   return problem(
     `${directory} is mounted here, but the cluster mounts it on the active node`,
     'unmount it at once: this node joins without it',
+  );
+}
+
+/** A command needs the storage on `node`, and the cluster has it on the peer. Mounting it by hand would corrupt it. */
+export function peerMountProblem(directory: string, { resource, node: peer }: PeerMount, node: string): Finding {
+  const move = { command: `crm_resource --move --resource ${resource} --node ${node}` };
+  return problem(
+    `the cluster has mounted ${directory} on ${peer}`,
+    remedy`do not mount it here too; move it (${move}), run this again, and then clear that constraint (${{ clear: resource }})`,
   );
 }
 

@@ -1,6 +1,8 @@
 import { groupId } from '../../cluster/configuration/model';
 import { remedy } from '../../cluster/remedy';
+import type { PeerMount } from '../../cluster/state/storage';
 import { type Finding, problem } from '../finding';
+import { peerMountProblem } from './mounts';
 
 /** What decides whether a removal may begin on this node. */
 export interface RemovalState {
@@ -18,6 +20,7 @@ export interface RemovalState {
   /** The active node, and the last owner of the shared data. */
   readonly active: string | undefined;
   readonly lastOwner: string | undefined;
+  readonly peerMount?: PeerMount | undefined;
 }
 
 /**
@@ -53,7 +56,9 @@ export function removalProblem(place: RemovalState): Finding | undefined {
   }
   const isElsewhere = registered && active !== undefined && active !== node;
   if (found === undefined && (registered || copyingBack) && !isElsewhere) {
-    const advice = remedy`it is probably not mounted on ${node}; where the cluster mounts it, start the management node here (${{ start: groupId }}), else mount it (findmnt --target ${directory} shows what is there now), and run it again; ${lostStorageAdvice}`;
+    if (place.peerMount) return peerMountProblem(directory, place.peerMount, node);
+    const start = registered ? remedy`the management node here (${{ start: groupId }})` : 'its resource here';
+    const advice = remedy`it is probably not mounted on ${node}; where the cluster mounts it, start ${start}, else mount it (findmnt --target ${directory} shows what is there now), and run it again; ${lostStorageAdvice}`;
     return problem(`${directory} holds no data set, and that of this node, ${set}, should be there`, advice);
   }
   if (!registered) return undefined;

@@ -51,6 +51,15 @@ test('a removal that was killed after the cluster had forgotten the group needs 
   t.equal(printed(removalProblem)(killed), undefined);
 });
 
+test('storage that the cluster has mounted on the peer is to be moved, never mounted by hand', async (t) => {
+  const peerMount = { resource: 'fs-xcat', node: 'mn2' };
+  const stopped = { ...here, found: undefined, active: undefined, lastOwner: undefined, peerMount };
+  const advice = /on mn2: do not mount it here too; move it \(crm_resource --move --resource fs-xcat --node mn1\)/;
+  t.match(printed(removalProblem)(stopped), advice);
+  t.match(printed(removalProblem)({ ...stopped, registered: false, copyingBack: true }), advice);
+  t.equal(printed(removalProblem)({ ...stopped, registered: false }), undefined, 'the passive node needs no storage');
+});
+
 test('nobody was the management node yet', async (t) => {
   t.match(
     printed(removalProblem)({ ...here, active: undefined, lastOwner: undefined }),

@@ -98,3 +98,12 @@ test('each device has who decides before it, and a node with one of its own that
   const [sbd] = buildModel(usual, { fences: [fence('all', 'fence_sbd')] }).fences;
   t.match(sbd?.device.params.settings, [{ name: 'pcmk_off_action', value: 'reboot' }]);
 });
+
+test('the file system of --device is sticky, but less than --prefer', async (t) => {
+  const { filesystem, preference } = buildModel(usual, {
+    filesystem: { device: '/dev/sdb', type: 'xfs' },
+    prefer: 'mn2',
+  });
+  const stickiness = Number(filesystem?.meta.settings.find(({ name }) => name === 'resource-stickiness')?.value);
+  t.ok(stickiness > 0 && stickiness < Number(preference?.score), `${stickiness}`);
+});

@@ -1,0 +1,40 @@
+import { xmlAttribute } from '../../ocf/xml';
+import { type ClusterAccess, queryCib, runToolOk } from '../../pacemaker/access';
+import { type Cib, constraints, type XmlElement } from '../../pacemaker/cib';
+import { groupId } from '../configuration/model';
+import { neededResources } from '../state/dependencies';
+import { clusterSituation } from '../state/situation';
+import { hasOldRoles, isPromotable, nodesRunning } from '../state/storage';
+
+// The group's stickiness is what holds its storage on the active node. Once a removal has stopped the group, any preference, or just
+// balancing, would move the storage away from the copy. A location constraint keeps it there meanwhile, and still lets it fail over.
+
+const idPrefix = 'xcatha-remove-keeps-';
+
+/** The resources that the group needs, and that run, or are promoted, on this node only. @throws Failure `cluster-down`. */
+export async function movableStorage(cib: Cib, node: string, access: ClusterAccess = {}): Promise<XmlElement[]> {
+  const situation = await clusterSituation(access);
+  return neededResources(cib, groupId).filter(
+    (resource) => resource.attributes.id !== groupId && nodesRunning(resource, situation).join() === node,
+  );
+}
+
+/** Keeps the group's storage on this node, also after the group has been deleted. @throws Failure `cluster-*`. */
+export async function pinStorage(node: string, access: ClusterAccess = {}): Promise<void> {
+  const cib = await queryCib(access);
+  const pins = (await movableStorage(cib, node, access)).map((resource) => {
+    const { id } = resource.attributes;
+    const role = isPromotable(resource) ? ` role="${hasOldRoles(cib) ? 'Master' : 'Promoted'}"` : '';
+    return `<rsc_location id="${idPrefix}${id}" rsc="${id}"${role} node="${xmlAttribute(node)}" score="INFINITY"/>`;
+  });
+  if (pins.length === 0) return;
+  await runToolOk('cibadmin', ['--modify', '--xml-text', `<constraints>${pins.join('')}</constraints>`], access);
+}
+
+/** Deletes the constraints of pinStorage for this node. Those of another node stay: it may still be copying. @throws Failure `cluster-*`. */
+export async function unpinStorage(node: string, access: ClusterAccess = {}): Promise<void> {
+  for (const { attributes } of constraints(await queryCib(access))) {
+    if (attributes.id?.startsWith(idPrefix) && attributes.node === node)
+      await runToolOk('cibadmin', ['--delete', '--xml-text', `<rsc_location id="${attributes.id}"/>`], access);
+  }
+}

@@ -1,0 +1,90 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { setTimeout as setFileTimeout, test } from 'tap';
+import { setMainAddress } from '../../lib/cluster/change/main-address';
+import { pinStorage, unpinStorage } from '../../lib/cluster/change/storage-pin';
+import { unregister } from '../../lib/cluster/change/unregister';
+import { clusterSituation } from '../../lib/cluster/state/situation';
+import { mountedElsewhere } from '../../lib/cluster/state/storage';
+import { queryCib } from '../../lib/pacemaker/access';
+import { readFencing } from '../../lib/pacemaker/fencing/topology';
+import { usual } from '../unit/cluster/sources';
+import { all, cibFile, type Edit, location, placeOf, replace, runningCluster, setting, settled } from './takeover-cib';
+
+// What a removal and an address change do to the CIB, with Pacemaker's own tools. This runs inside a node's image: see in-image.ts.
+setFileTimeout(0);
+
+const access = { cibFile };
+const pair = runningCluster();
+const current = () => readFileSync(cibFile, 'utf8');
+
+const withoutDrbd = replace(/<rsc_\w+ id="fs-xcat-(after|with)-drbd"[^>]*>/g, '');
+const withoutStickiness = replace(/<nvpair id="fs-xcat-meta_attributes-resource-stickiness"[^>]*>/, '');
+const inOwnGroup = all(
+  replace(/<primitive id="fs-xcat".*?<\/primitive>/s, '<group id="disks">$&</group>'),
+  replace(/(first|with-rsc)="fs-xcat"/g, '$1="disks"'),
+);
+
+const storages: Readonly<Record<string, Edit>> = {
+  'the fs-xcat of an earlier release': all(withoutDrbd, location('own', 'fs-xcat', '1')),
+  "a site's group that prefers the peer": all(withoutDrbd, inOwnGroup, location('own', 'disks', '50')),
+  'a DRBD disk whose promoted role prefers the peer': location(
+    'own',
+    'drbd-xcat-clone',
+    '50',
+    'mn2',
+    'role="Promoted"',
+  ),
+};
+
+async function removeGroup(): Promise<string> {
+  settled(setting('g-xcat', 'target-role', 'Stopped')(current()));
+  await unregister({}, access);
+  return settled(current());
+}
+
+for (const [storage, edit] of Object.entries(storages)) {
+  test(`${storage} stays on the node that removes the group, until that node has finished`, async (t) => {
+    t.equal(placeOf(settled(all(withoutStickiness, edit)(pair))), 'mn1');
+    await pinStorage('mn1', access);
+    const pinned = current();
+    await pinStorage('mn1', access);
+    t.equal(current().split('<rsc_location').length, pinned.split('<rsc_location').length, 'a rerun adds nothing');
+    t.equal(placeOf(await removeGroup(), ['fs-xcat']), 'mn1');
+    await unpinStorage('mn2', access);
+    t.equal(placeOf(settled(current()), ['fs-xcat']), 'mn1', "the peer's removal does not release it");
+    await unpinStorage('mn1', access);
+    t.notMatch(current(), 'xcatha-remove');
+    t.equal(placeOf(settled(current()), ['fs-xcat']), 'mn2', 'only the constraint has held it');
+  });
+}
+
+test('a pair whose removal was killed before the stop still fails over', async (t) => {
+  writeFileSync(cibFile, pair);
+  await pinStorage('mn1', access);
+  t.equal(placeOf(settled(current(), '--node-fail=mn1')), 'mn2');
+});
+
+test('storage that the cluster has mounted on the peer is found, with the resource to move', async (t) => {
+  settled(all(withoutDrbd, inOwnGroup)(pair));
+  const cluster = { cib: await queryCib(access), situation: await clusterSituation(access) };
+  t.same(mountedElsewhere({ ...cluster, node: 'mn2' }, usual.directory), { resource: 'disks', node: 'mn1' });
+  t.equal(mountedElsewhere({ ...cluster, node: 'mn1' }, usual.directory), undefined);
+  t.equal(mountedElsewhere({ ...cluster, node: 'mn2' }, '/elsewhere'), undefined);
+});
+
+test('every arbiter changes its address with the group, also in a rollback', async (t) => {
+  const [from, to] = [
+    { ip: usual.ip, hostname: 'old', prefix: 24 },
+    { ip: '10.0.0.77', hostname: 'new', prefix: 24 },
+  ];
+  const ownArbiter = replace('</resources>', '<primitive id="judge" class="stonith" type="fence_xcatha"/>$&');
+  writeFileSync(cibFile, all(ownArbiter, setting('judge', 'ip', from.ip, 'instance_attributes'))(pair));
+  const watched = async () =>
+    readFencing(await queryCib(access)).devices.flatMap(({ kind, params }) => (kind === 'arbiter' ? params.ip : []));
+  await setMainAddress(from, to, true, access);
+  t.same(await watched(), [from.ip, from.ip], 'while the new address is only a further one');
+  await setMainAddress(to, from, false, access);
+  t.same(await watched(), [to.ip, to.ip]);
+  await setMainAddress(from, to, true, access);
+  t.same(await watched(), [from.ip, from.ip]);
+});
