@@ -38,16 +38,18 @@ export function parseApacheListing(text: string): ApacheConfiguration {
   const virtualHosts: { addresses: string[]; directives: Directive[] }[] = [];
   // For each open section, the list that takes its directives.
   const open = [main];
-  for (const line of text.split('\n').map((one) => one.trim())) {
+  for (const indented of text.split('\n')) {
+    const line = indented.trim();
+    if (/^(#|<\/|$)/.test(line)) continue;
+    // An empty section has no closing tag, so only the indentation shows where a section ends.
+    open.splice(1 + indented.search(/\S/) / 2);
     const [first = '', ...words] = wordsOf(line.startsWith('<') ? line.replace(/>$/, '') : line);
     const name = first.toLowerCase();
-    if (name.startsWith('</')) {
-      open.pop();
-    } else if (name.startsWith('<')) {
+    if (name.startsWith('<')) {
       const directives: Directive[] = [];
       if (name === '<virtualhost') virtualHosts.push({ addresses: words, directives });
       open.push(directives);
-    } else if (name !== '' && !name.startsWith('#')) {
+    } else {
       open.at(-1)?.push({ name, words });
     }
   }
