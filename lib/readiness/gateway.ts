@@ -36,7 +36,7 @@ export async function activeGateways(
 ): Promise<Gateway[]> {
   const routed = addresses.filter((network) => forwards(network, own));
   const rules = routed.length > 0 ? await sourceNatRules(deadline) : [];
-  return routed.map((network) => ({ ...network, masquerades: masquerades(rules, network) }));
+  return routed.map((network) => ({ ...network, masquerades: masquerades(rules, network) === true }));
 }
 
 /** What compute nodes would lose if this passive node became their gateway. @throws Failure as sourceNatRules. */
@@ -57,9 +57,12 @@ export async function gatewayFindings(
     ...needed
       .filter((gateway) => !forwards(gateway, own))
       .map((gateway) => problem(`${onlyThere(gateway)} forwards its packets`, forwardAdvice)),
-    ...translated
-      .filter((gateway) => !masquerades(rules, gateway))
-      .map((gateway) => problem(`${onlyThere(gateway)} masquerades for it`, ruleAdvice)),
+    ...translated.flatMap((gateway): Finding[] => {
+      const here = masquerades(rules, gateway);
+      if (here !== undefined) return here ? [] : [problem(`${onlyThere(gateway)} masquerades for it`, ruleAdvice)];
+      const evidence = `${onlyThere(gateway)} is known to masquerade for it: this node's rule has further conditions`;
+      return [{ severity: 'unknown', evidence, remedy: ruleAdvice }];
+    }),
   ];
 }
 

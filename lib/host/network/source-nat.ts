@@ -15,11 +15,13 @@ export interface Network {
 /** The first and the last address, as numbers. */
 type Range = readonly [number, number];
 
-/** A rule of nftables or iptables that depends on nothing but addresses and interfaces. */
+/** A rule of nftables or iptables. */
 export interface NatRule {
   /** The name of its chain, made unique; `entry` for a chain at the postrouting hook. */
   readonly chain: string;
   readonly source?: { readonly ranges: readonly Range[]; readonly isNegated: boolean } | undefined;
+  /** Whether it matches only on addresses, interfaces and new connections, which are the only ones that a NAT chain sees. */
+  readonly isUnderstood: boolean;
   readonly translates: boolean;
   readonly jumps: readonly string[];
 }
@@ -41,8 +43,14 @@ export async function sourceNatRules(deadline: Deadline): Promise<NatRule[]> {
   ];
 }
 
-/** Whether a rule that applies to hosts of the network translates their source address. */
-export function masquerades(rules: readonly NatRule[], network: Network): boolean {
+/** Whether a rule that applies to hosts of the network translates their source address. Undefined if that is unknown. */
+export function masquerades(rules: readonly NatRule[], network: Network): boolean | undefined {
+  const understood = rules.filter(({ isUnderstood }) => isUnderstood);
+  if (reachesTranslation(understood, network)) return true;
+  return reachesTranslation(rules, network) ? undefined : false;
+}
+
+function reachesTranslation(rules: readonly NatRule[], network: Network): boolean {
   const [first, last] = rangeOf(network.ip, network.prefix);
   const applies = ({ source }: NatRule) => {
     if (source?.isNegated) return !source.ranges.some(([from, to]) => from <= first && to >= last);
@@ -63,12 +71,13 @@ export function parseIptablesRules(text: string): NatRule[] {
   const lines = /^\*nat\n(.*?)^COMMIT/ms.exec(text)?.[1]?.split('\n') ?? [];
   return lines.flatMap((whole) => {
     const line = whole.replace(/ -m comment --comment ("(\\.|[^"\\])*"|\S+)/, '');
-    const [, chain, matches = '', target = ''] = /^-A (\S+)((?:(?: !)? -[sdio] \S+)*) -[jg] (\S+)/.exec(line) ?? [];
-    if (chain === undefined) return [];
+    const [, chain, matches = '', target = ''] = /^-A (\S+)(.*?) -[jg] (\S+)/.exec(line) ?? [];
+    if (chain === undefined || matches.includes('-m mark --mark ')) return [];
     const [, negation, ip, mask = '32'] = /( !)? -s ([\d.]+)(?:\/(\S+))?/.exec(matches) ?? [];
     return {
       chain: chain === 'POSTROUTING' ? entry : chain,
       source: ip ? { ranges: [rangeOf(ip, prefixLength(mask) ?? 0)], isNegated: negation !== undefined } : undefined,
+      isUnderstood: /^(( !)? -[sdio] \S+| -m (conntrack --ctstate|state --state) \S*NEW\S*)*$/.test(matches),
       translates: ['MASQUERADE', 'SNAT', 'NETMAP'].includes(target),
       jumps: [target],
     };
@@ -86,7 +95,17 @@ interface NftObject {
 }
 
 interface NftStatement {
-  readonly match?: { readonly op: string; readonly left: object; readonly right: NftAddress };
+  readonly match?: NftMatch;
+}
+
+interface NftMatch {
+  readonly op: string;
+  readonly left: {
+    readonly payload?: { readonly protocol: string; readonly field: string };
+    readonly meta?: { readonly key: string };
+    readonly ct?: { readonly key: string };
+  };
+  readonly right: NftAddress;
 }
 
 type NftAddress =
@@ -108,10 +127,8 @@ export function parseNftRules(json: string): NatRule[] {
   return all('rule').flatMap((rule) => {
     const { expr = [] } = rule;
     if (expr.some((one) => typeof one !== 'object' || 'xt' in one)) return [];
-    const matches = expr.flatMap(({ match }) => (match ? [{ ...match, left: JSON.stringify(match.left) }] : []));
-    const isPlain = ({ left }: { left: string }) =>
-      /"protocol":"ip","field":"[sd]addr"|"key":"([io]if(name)?|nfproto)"/.test(left);
-    if (!matches.every(isPlain) || matches.some(({ right }) => right === 'ipv6')) return [];
+    const matches = expr.flatMap(({ match }) => match ?? []);
+    if (matches.some(isForOtherTraffic)) return [];
     const rangesOf = (address: NftAddress): Range[] => {
       if (typeof address === 'string')
         return isIPv4(address) ? [rangeOf(address, 32)] : (sets.get(idOf(rule, address)) ?? []).flatMap(rangesOf);
@@ -119,15 +136,34 @@ export function parseNftRules(json: string): NatRule[] {
       if (address.range) return [[numberOf(address.range[0]), numberOf(address.range[1])]];
       return address.set?.flatMap(rangesOf) ?? [];
     };
-    const source = matches.find(({ left }) => left.includes('"saddr"'));
+    const source = matches.find((match) => subjectOf(match) === 'ip saddr');
     const jumps = [...JSON.stringify(expr).matchAll(/"(?:jump|goto)":\{"target":"([^"]+)"/g)];
     return {
       chain: hooked.includes(idOf(rule, rule.chain)) ? entry : idOf(rule, rule.chain),
       source: source && { ranges: rangesOf(source.right), isNegated: source.op === '!=' },
+      isUnderstood: matches.every(isUnderstoodMatch),
       translates: expr.some((one) => 'masquerade' in one || 'snat' in one),
       jumps: jumps.map(([, target]) => idOf(rule, target)),
     };
   });
+}
+
+/** What a match tests, as nft writes it. Empty for an expression. */
+function subjectOf({ left: { payload, meta, ct } }: NftMatch): string {
+  if (payload) return `${payload.protocol} ${payload.field}`;
+  return ct ? `ct ${ct.key}` : (meta?.key ?? '');
+}
+
+/** Whether a match requires IPv6 or a mark. */
+function isForOtherTraffic(match: NftMatch): boolean {
+  if (subjectOf(match).startsWith('ip6 ')) return true;
+  return match.op !== '!=' && (match.right === 'ipv6' || JSON.stringify(match.left).includes('"mark"'));
+}
+
+function isUnderstoodMatch(match: NftMatch): boolean {
+  const subject = subjectOf(match);
+  if (subject === 'ct state') return match.op.startsWith('!') !== JSON.stringify(match.right).includes('"new"');
+  return /^(ip [sd]addr|[io]if(name)?|nfproto)$/.test(subject);
 }
 
 function rangeOf(ip: string, prefix: number): Range {

@@ -36,3 +36,27 @@ test("the same for nft's rules", async (t) => {
   t.notOk(judged(rule('post', from({ prefix: { addr: '192.168.122.0', len: 24 } }), masquerade)));
   t.notOk(judged(rule('post', { match: { op: '==', left: { meta: { key: 'mark' } }, right: 1 } }, masquerade)));
 });
+
+test('a match on new connections counts, and a match that is not understood gives "unknown"', async (t) => {
+  const iptables = (match: string) =>
+    masquerades(parseIptablesRules(`*nat\n-A POSTROUTING ${match} -j MASQUERADE\nCOMMIT\n`), network);
+  t.equal(iptables('-o eth1 -m conntrack --ctstate NEW,RELATED'), true);
+  t.equal(iptables('-m state --state NEW'), true);
+  t.equal(iptables('-m conntrack ! --ctstate NEW'), undefined);
+  t.equal(iptables('-m set --match-set nodes src'), undefined);
+  t.equal(iptables('-s 172.17.0.2/32 -p tcp -m tcp --dport 80'), false);
+
+  const place = { family: 'ip', table: 'nat' };
+  const nft = (left: object, op: string, right: unknown) => {
+    const rule = { ...place, chain: 'post', expr: [{ match: { left, op, right } }, { masquerade: null }] };
+    const nftables = [{ chain: { ...place, name: 'post', hook: 'postrouting' } }, { rule }];
+    return masquerades(parseNftRules(JSON.stringify({ nftables })), network);
+  };
+  const state = { ct: { key: 'state' } };
+  t.equal(nft(state, 'in', 'new'), true);
+  t.equal(nft(state, '==', { set: ['related', 'new'] }), true);
+  t.equal(nft(state, '!=', 'new'), undefined);
+  t.equal(nft({ meta: { key: 'l4proto' } }, '==', 'tcp'), undefined);
+  t.equal(nft({ meta: { key: 'mark' } }, '==', 1), false);
+  t.equal(nft({ meta: { key: 'mark' } }, '!=', 1), undefined);
+});
