@@ -72,10 +72,11 @@ function resultLines(result: Row, terminal: Terminal, shown: Verbosity): string[
   const [word, colour] = marks[state];
   const line = `  ${coloured(terminal, colour, word.padEnd(8))} ${id.padEnd(idWidth)} ${title}`;
   if (!hasFound(result) && shown !== 'evidence') return [line];
+  const label = state === 'ok' ? 'note: ' : 'to do:';
   return [
     line,
     ...(evidence ? [`           found: ${evidence}`] : []),
-    ...adviceLines.map((text, at) => `           ${at === 0 ? 'to do:' : '      '} ${text}`),
+    ...adviceLines.map((text, at) => `           ${at === 0 ? label : '      '} ${text}`),
   ];
 }
 

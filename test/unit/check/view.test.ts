@@ -100,3 +100,16 @@ test('exit codes by the worst', async (t) => {
   t.equal(exitCodeOf(['warning', 'ok']), 1);
   t.equal(exitCodeOf(['warning', 'problem', 'ok']), 2);
 });
+
+test('advice for a check that passes is labelled as a note', async (t) => {
+  const row = {
+    id: 'x',
+    group: 'host',
+    title: 'x',
+    state: 'ok',
+    evidence: '',
+    advice: 'a',
+    adviceLines: ['a'],
+  } as const;
+  t.match(describeResults([row], plain, 'found'), /^ {11}note: {2}a$/m);
+});
