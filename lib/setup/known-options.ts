@@ -18,6 +18,7 @@ import { arbiterId, everyNode, fenceId } from '../pacemaker/fencing/devices';
 import { storageFacts } from '../site/facts/shared-directory';
 import { Journal } from '../site/journal';
 import type { OptionName, Options, OptionTexts } from '../site/options';
+import { cfglocFile, type DatabaseLocation, parseCfgloc, readCfgloc } from '../xcat/cfgloc';
 import { isSetUp } from '../xcat/records/local-set';
 import type { NodeRecord } from '../xcat/records/node-record';
 import { pendingTexts } from './compat/pending-options';
@@ -48,6 +49,8 @@ export interface OptionSources {
   /** The node records in the shared directory, if that directory was given. */
   readonly records?: readonly NodeRecord[] | undefined;
   readonly held: readonly HeldAddress[];
+  /** The database of this node's xCAT, before the set-up. */
+  readonly cfgloc?: DatabaseLocation | undefined;
 }
 
 const lookMs = 30_000;
@@ -68,6 +71,7 @@ export async function completeOptions(given: OptionTexts, fallback?: KnownOption
     drbdDisk: diskIn(attempt(() => readLocalFile(resourceFile))),
     records: storage?.records.filter(({ set }) => set === storage.manifest?.set),
     held: await heldAddresses(deadline).catch(() => []),
+    cfgloc: isSetUp() ? undefined : await readCfgloc(deadline).then(parseCfgloc, () => undefined),
   };
   return completeOptionsFrom(given, evidence, fallback);
 }
@@ -81,7 +85,9 @@ export function completeOptionsFrom(
   if (evidence.interrupted) return fillIn(given, [ofInterruptedRun(evidence.interrupted)]);
   const sources = [...sourcesOf(given, evidence), ...(fallback ? [fallback] : [])];
   const ip = given.ip ?? sources.find(({ texts }) => texts.ip !== undefined)?.texts.ip;
-  if (sources.length === 0 || ip === undefined) return fillIn(given, sources);
+  // A node that joins, or a restore, takes the engine of that data, whatever the local xCAT uses.
+  const local = sources.some(({ texts }) => texts.directory !== undefined) ? [] : ofCfgloc(evidence.cfgloc);
+  if (sources.length === 0 || ip === undefined) return fillIn(given, [...sources, ...local]);
   const beside = (nic?: string) => ownAddressBeside({ ip, nic: nic && splitAlias(nic).nic }, evidence.held);
   const own = beside(given.nic) ?? beside();
   // The interface may have another name on this host, and the netmask of its network is the default.
@@ -90,7 +96,15 @@ export function completeOptionsFrom(
     const isUsual = texts.netmask !== undefined && prefixLength(texts.netmask) === own?.prefix;
     return { source, texts: without(texts, ...(isForeign ? ['nic'] : []), ...(isUsual ? ['netmask'] : [])) };
   });
-  return fillIn(given, [...fitted, ...(own ? [{ source: "this node's addresses", texts: { nic: own.nic } }] : [])]);
+  return fillIn(given, [
+    ...fitted,
+    ...local,
+    ...(own ? [{ source: "this node's addresses", texts: { nic: own.nic } }] : []),
+  ]);
+}
+
+function ofCfgloc(location: DatabaseLocation | undefined): KnownOptions[] {
+  return location && location.engine !== 'other' ? [{ source: cfglocFile, texts: { database: location.engine } }] : [];
 }
 
 /** Returns the options of an interrupted run, which can only be resumed with the same ones. */

@@ -154,7 +154,7 @@ export const optionTable = {
   },
   database: {
     flags: '-t, --database <engine>',
-    setup: `xCAT's database: ${databaseEngines.join(', ')} (default: sqlite)`,
+    setup: `xCAT's database: ${databaseEngines.join(', ')} (default: the one that xCAT uses)`,
     generate: `xCAT's database: ${databaseEngines.join(', ')}`,
     failover: `xCAT's database, ${asInSetup}`,
     default: 'sqlite',

@@ -5,6 +5,7 @@ import { propertySetXml } from '../../../lib/cluster/property-set';
 import { parseCib } from '../../../lib/pacemaker/cib';
 import { completeOptionsFrom, takenText } from '../../../lib/setup/known-options';
 import { optionsKey, readOptions } from '../../../lib/setup/read-options';
+import { parseCfgloc } from '../../../lib/xcat/cfgloc';
 import { sourceTree } from '../support';
 import { record } from './samples';
 
@@ -41,6 +42,17 @@ test('without an earlier set-up nothing is taken, not even the interface', async
     texts: { ip: usual.ip },
     taken: [],
   });
+});
+
+test("a first set-up takes the engine from cfgloc, but a given engine and that of the pair's data win", async (t) => {
+  const first = { cib: await cibWith(), held, cfgloc: parseCfgloc('Pg:dbname=xcatdb;host=10.0.0.2|xcatadm|secret') };
+  t.same(completeOptionsFrom(usual, first).taken.map(takenText), [
+    'taken from /etc/xcat/cfgloc: --database postgresql',
+  ]);
+  t.equal(completeOptionsFrom({ ...usual, database: 'sqlite' }, first).texts.database, 'sqlite');
+  t.equal(completeOptionsFrom(usual, { ...first, cib: await cibWith(group()) }).texts.database, undefined);
+  t.equal(completeOptionsFrom(usual, first, { source: 'the backup', texts: usual }).texts.database, undefined);
+  t.same(completeOptionsFrom(usual, { ...first, cfgloc: parseCfgloc('DB2:xcatdb|a|b') }).taken, []);
 });
 
 test('a registered group gives its options, and given ones win', async (t) => {
