@@ -142,6 +142,7 @@ function validate({ ip, cidr_netmask: netmask }: Values): string | undefined {
 async function start(values: Values, context: ActionContext): Promise<void> {
   const { planAddress, bringUpAddress, applyNames } = await import('../lib/vip/start.js');
   const { holdClients } = await import('../lib/vip/drop-refusals.js');
+  const { correctUdpReplies } = await import('../lib/vip/udp-replies.js');
   const { holdUntilExported } = await import('../lib/services/nfs/block-clients.js');
   const { stopStrayXcatd } = await import('../lib/services/actions/stop-service.js');
   const ip = canonicalIp(values.ip);
@@ -149,7 +150,11 @@ async function start(values: Values, context: ActionContext): Promise<void> {
   if (earlier && earlier.address.ip !== ip) await stop(values, context);
   const plan = await planAddress(ip, values, context);
   await stopStrayXcatd(context);
-  await Promise.all([holdClients([plan.state], context), holdUntilExported(ip, context)]);
+  await Promise.all([
+    holdClients([plan.state], context),
+    holdUntilExported(ip, context),
+    correctUdpReplies(ip, context),
+  ]);
   await bringUpAddress(plan, values, context);
   await applyNames(plan.state, context);
 }
@@ -161,6 +166,7 @@ async function start(values: Values, context: ActionContext): Promise<void> {
 async function stop(values: KnownValues<typeof parameters>, context: ActionContext): Promise<void> {
   const { restoreNames, resetConnections, takeDownAddress } = await import('../lib/vip/stop.js');
   const { endHold } = await import('../lib/vip/drop-refusals.js');
+  const { releaseUdpReplies } = await import('../lib/vip/udp-replies.js');
   const { releaseNfsClients } = await import('../lib/services/nfs/block-clients.js');
   const state = vipState.recall(context.instance);
   // The parameter may have changed since the start.
@@ -178,7 +184,7 @@ async function stop(values: KnownValues<typeof parameters>, context: ActionConte
   if (values.cut_connections) await resetConnections(ip, early);
   await takeDownAddress(ip, context);
   await releaseNfsClients([ip], context);
-  await endHold(ip, context);
+  await Promise.all([endHold(ip, context), releaseUdpReplies(ip, context)]);
   vipState.forget(context.instance);
 }
 

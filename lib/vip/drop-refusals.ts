@@ -34,7 +34,7 @@ export async function endHold(ip: string, { deadline, log }: ActionContext): Pro
  * The kernel assigns ports from this number up, for example to lockd. They differ between nodes, and a client looks up the new port only
  * after a refusal.
  */
-const firstDynamicPort = 32_768;
+export const firstDynamicPort = 32_768;
 
 /** Drops the refusals that `ip` sends to other hosts, for `ms` from now. Does nothing without nft. @throws Failure as runOk. */
 export function suppressRefusals(ip: string, ms: number, deadline: Deadline): Promise<void> {

@@ -16,6 +16,7 @@ vipTests('vip', {
   'the network is told where the address is now (RA #977)': announced,
   'connections at the address hang after stop, or are cut if that is asked for': connections,
   'a client that comes before its service waits, until the hold time has passed': earlyClient,
+  'a UDP server that listens on all addresses replies from the one that was asked': udpReplies,
   'stop does what it can with bad parameters and without its memory': stopRegardless,
   'after a power cut nothing is active, and stop puts the names back': powerCut,
   'killed at any moment, it can be stopped and started again': killed,
@@ -373,4 +374,45 @@ async function killedAt(t: Test, agents: AgentNode, parameters: Parameters, mome
   }
   // The kernel may have been killed out of telling the network: that setting stays until the next boot, and does no harm.
   await agents.node.run(['sh', '-c', 'echo 0 >/proc/sys/net/ipv6/conf/eth0/ndisc_notify']);
+}
+
+const udpEcho = `
+import socket
+server = socket.socket(socket.AF_INET6, socket.SOCK_DGRAM)
+server.bind(('::', 7777))
+while True: server.sendto(*server.recvfrom(100))`;
+
+/** Asks each address from the same port, and prints the source of its reply. */
+const udpClient = `
+import select, socket, sys
+for address in sys.argv[1:]:
+  with socket.socket(socket.AF_INET6 if ':' in address else socket.AF_INET, socket.SOCK_DGRAM) as client:
+    client.bind(('', 7778))
+    reply = None
+    while reply != address.encode():
+      client.sendto(address.encode(), (address, 7777))
+      if select.select([client], [], [], 5)[0]: reply, source = client.recvfrom(100)
+    print(source[0])`;
+
+async function udpReplies(t: Test, agents: AgentNode): Promise<void> {
+  const { node, lab } = agents;
+  const own6 = 'fd00:88::77';
+  await node.run(['systemd-run', '--quiet', '--unit=echo', 'python3', '-c', udpEcho]);
+  await lab.outside.run(['ip', 'address', 'add', 'fd00:88::250/64', 'dev', 'eth0', 'nodad']);
+  for (const [parameters, own] of [
+    [vip, node.address],
+    [vip6, own6],
+  ] as const) {
+    succeeds(t, await agents.call('xcat-vip', 'start', parameters));
+    // The kernel prefers the newest IPv6 address as a source.
+    await node.run(['ip', 'address', 'add', `${own6}/64`, 'dev', 'eth0', 'nodad']);
+    const asked = [parameters.ip, own, parameters.ip];
+    const sources = await lab.outside.run(['python3', '-c', udpClient, ...asked], { timeoutMs: 240_000 });
+    t.strictSame(sources.trim().split('\n'), asked);
+    await node.run(['ip', 'address', 'delete', `${own6}/64`, 'dev', 'eth0']);
+    succeeds(t, await agents.call('xcat-vip', 'stop', parameters));
+    t.notMatch(await node.run(['nft', 'list', 'tables']), 'xcatha');
+  }
+  await lab.outside.run(['ip', 'address', 'delete', 'fd00:88::250/64', 'dev', 'eth0']);
+  await node.run(['systemctl', 'stop', 'echo']);
 }
