@@ -225,6 +225,10 @@
     <rsc_colocation id="{{withVip}}" score="INFINITY" rsc="{{id}}" with-rsc="{{vip}}"/>
     <rsc_order id="{{beforeNetwork}}" kind="Optional" first="{{id}}" first-action="start" then="{{services}}" then-action="start"/>
 {{/each}}
+{{#each databaseOrders}}
+{{! PostgreSQL listens only on the addresses that exist when it starts. }}
+    <rsc_order id="{{id}}" kind="Optional" first="{{first}}" first-action="start" then="{{next}}" then-action="start"/>
+{{/each}}
 {{#each units}}
 {{#each unitOrders}}
     <rsc_order id="{{id}}" kind="{{kind}}" first="{{first}}" first-action="start" then="{{next}}" then-action="start"/>

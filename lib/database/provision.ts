@@ -1,6 +1,7 @@
 import { type CommandResult, failureCause, type RunOptions } from '../host/programs/run';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
+import type { VirtualAddresses } from './listeners';
 import type { TableContent } from './sqlite-migration';
 
 /** The database to create for xCAT on this node. */
@@ -36,8 +37,8 @@ export interface Provision {
   readonly account: string;
   /** The variable that xCAT's own set-up program takes its password from. */
   readonly passwordVariable: string;
-  /** Lists the prerequisites that this node lacks, each with advice. */
-  readonly missing: () => string[];
+  /** Lists the prerequisites that this node lacks, each with advice. `address` is the main virtual one. */
+  readonly missing: (address: string) => string[];
   /** What will be done, for the plan. */
   readonly plan: (wanted: WantedDatabase) => string[];
   /** Returns the line for cfgloc. */
@@ -57,7 +58,16 @@ export interface Provision {
    * @throws Failure `unit-start`, `db-provision`.
    */
   readonly start: (before: OriginalServerState, deadline: Deadline) => Promise<void>;
-  /** Makes the running server listen on the address, and gives the clients access. @throws Failure `unit-start`, `db-provision`. */
+  /**
+   * The virtual addresses that the running server's configuration lacks: the main one, and those of the other networks in which it
+   * listens. @throws Failure `db-provision`.
+   */
+  readonly missingListeners: (virtual: VirtualAddresses, deadline: Deadline) => Promise<string[]>;
+  /** Makes the server listen on those from its next start, unless it has a `manualListenSetting`. @throws Failure `db-provision`. */
+  readonly listen: (virtual: VirtualAddresses, deadline: Deadline) => Promise<void>;
+  /** What the administrator must do instead, where that setting is not in the shared data. */
+  readonly manualListenSetting?: () => string | undefined;
+  /** Gives the clients access, and restarts the server so that `listen` takes effect. @throws Failure `unit-start`, `db-provision`. */
   readonly open: (wanted: WantedDatabase, before: OriginalServerState, deadline: Deadline) => Promise<void>;
   /** The hosts from which xCAT's account has access, where the server keeps that with the account. @throws Failure `db-provision`. */
   readonly hosts: (deadline: Deadline) => Promise<string[]>;
@@ -69,14 +79,14 @@ export interface Provision {
   readonly dropAddress: (address: string, deadline: Deadline) => Promise<void>;
   /** Returns the addresses from which xCAT's account cannot use its database. @throws Failure `db-provision`. */
   readonly withoutAccess: (addresses: readonly string[], deadline: Deadline) => Promise<string[]>;
-  /** Reverts `open` and `admit`. `hosts` are those that had access before. @throws Failure `unit-start`, `db-provision`. */
+  /** Reverts `listen`, `open` and `admit`. `hosts` are those that had access before. @throws Failure `unit-start`, `db-provision`. */
   readonly close: (before: OriginalServerState, hosts: readonly string[], deadline: Deadline) => Promise<void>;
   /**
    * Prepares for xCAT to run on this node alone, without a virtual address: gives its account access from localhost, and reverts `open` and
    * `admit`. `hosts` are those that had access before the set-up, if known. @throws Failure `unit-start`, `db-provision`.
    */
   readonly localize: (
-    wanted: WantedDatabase,
+    wanted: WantedDatabase & { readonly virtual: readonly string[] },
     before: OriginalServerState,
     hosts: readonly string[] | undefined,
     deadline: Deadline,

@@ -11,7 +11,7 @@ import type { DatabaseLocation } from '../xcat/cfgloc';
  * data which this node is to use, if it can be read. @throws Error if Perl does not run.
  */
 export async function softwareProblems(
-  { database, restore }: SetupOptions,
+  { database, ip, restore }: SetupOptions,
   cfgloc: DatabaseLocation | undefined,
   deadline: Deadline,
 ): Promise<(Finding | string)[]> {
@@ -24,5 +24,5 @@ export async function softwareProblems(
     if (cfgloc?.engine === 'sqlite' && !restore?.backup) tools.push(databaseTool('sqlite'));
     Object.assign(installed, await moduleFacts(driver, deadline));
   }
-  return [...(provisionFor(database)?.missing() ?? []), ...[toolFinding(installed, tools, true)].filter(isProblem)];
+  return [...(provisionFor(database)?.missing(ip) ?? []), ...[toolFinding(installed, tools, true)].filter(isProblem)];
 }

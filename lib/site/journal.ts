@@ -15,7 +15,7 @@ export type StepId =
   | 'pre-copy'
   | 'vip'
   | 'data'
-  | `retire-${'copy' | 'references' | 'services' | 'stop' | 'last-copy' | 'cluster' | 'paths' | 'units' | 'start' | 'ssh' | 'records'}`
+  | `retire-${'copy' | 'references' | 'services' | 'stop' | 'last-copy' | 'cluster' | 'paths' | 'units' | 'start' | 'listeners' | 'ssh' | 'records'}`
   | 'stop-group'
   | 'restore-files'
   | 'restore-local'

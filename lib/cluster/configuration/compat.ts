@@ -16,6 +16,7 @@ const additions = {
   crm: [
     ['{{#each network}}', locations],
     ['{{#each addresses}}', locations],
+    ['{{#each databaseOrders}}', locations],
     ['{{#if levels}}', locations],
     ['{{#each units}}', locations],
     ['{{#each drbds}}', '{{#each filesystems}}'],
@@ -23,6 +24,7 @@ const additions = {
   pcs: [
     ['{{#each network}}', '{{#each members}}', '{{#each pings}}'],
     ['{{#each addresses}}', '{{#each members}}', '{{#each pings}}'],
+    ['{{#each databaseOrders}}', '{{#each pings}}'],
     ['{{#if levels}}', '{{#each members}}'],
     ['{{#each secrets}}', '{{#each members}}'],
     ['{{#each units}}', '{{#each pings}}'],
@@ -31,6 +33,7 @@ const additions = {
   cib: [
     ['{{#each network}}', '</resources>', '</constraints>'],
     ['{{#each addresses}}', '</resources>', '</constraints>'],
+    ['{{#each databaseOrders}}', '</constraints>'],
     ['{{#if levels}}', '</configuration>'],
     ['{{#each units}}', '</resources>', '</constraints>'],
     ['{{#each drbds}}', '{{#each pings}}'],

@@ -16,6 +16,7 @@ import {
   type Resource,
 } from './model';
 import { quoting, whyCrmAlters, whyUnstorable } from './quoting';
+import { db } from './resources';
 
 // The template engine is our own, because Handlebars would change or reject shell text that sites have in their copies, such as
 // `${X:-{{group}}}`.
@@ -44,7 +45,8 @@ export function render(model: ClusterModel, format: Format, templates?: string):
   const template = readTemplate(file);
   // Fill the template before upgrading it, so that an error reports the file's real line number.
   fill(template);
-  const unneeded = furtherLists.filter((name) => !model.further.some(({ list }) => list === name));
+  const unneeded: string[] = furtherLists.filter((name) => !model.further.some(({ list }) => list === name));
+  if (databaseOrders(model).length === 0) unneeded.push('databaseOrders');
   const filled = fill(upgradeTemplate(template, current, format, file, unneeded));
   // pcs adds provides=unfencing itself.
   if (format !== 'pcs' && model.fences.some(({ meta }) => meta.settings.length > 0) && !filled.includes('provides')) {
@@ -133,6 +135,12 @@ function endContinuations(text: string): string {
 /** The variables of a template: strings, booleans, and lists of nested scopes. */
 type Scope = Readonly<Record<string, unknown>>;
 
+/** The constraints that start further addresses before the database. */
+function databaseOrders({ further }: ClusterModel): Scope[] {
+  const all = further.flatMap(({ list, constraints }) => (list === 'addresses' ? constraints : []));
+  return all.flatMap(({ id, first, next }) => (next === db.name ? [{ id, first, next }] : []));
+}
+
 /** Returns the template variables. Sites' own templates depend on these names. */
 export function scopeOf(model: ClusterModel, format: Format): Scope {
   const { preference, arbiter, connectivity } = model;
@@ -156,6 +164,7 @@ export function scopeOf(model: ClusterModel, format: Format): Scope {
     meta: model.meta.settings,
     network: listed('network'),
     ...Object.fromEntries(furtherLists.map((name) => [name, listed(name)])),
+    databaseOrders: databaseOrders(model),
     filesystems: listed('filesystems'),
     orders: ofStorage.flatMap(({ id, first, 'first-action': firstAction, next }) =>
       first ? [{ id, first, firstAction, next }] : [],

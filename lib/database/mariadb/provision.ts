@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { removeFile, replaceFile } from '../../host/files/atomic-file';
 import { namesIn, readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
-import { prefixLength, sameNetwork } from '../../host/network/ip-address';
+import { familyOf, prefixLength, sameNetwork } from '../../host/network/ip-address';
 import { failureCause, run } from '../../host/programs/run';
 import { installedUnit } from '../../host/programs/unit-files';
 import { unitProcesses } from '../../host/programs/unit-processes';
@@ -11,8 +11,10 @@ import { restartUnit, startUnit } from '../../host/programs/units';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure, messageOf } from '../../ocf/failure';
 import { noLog } from '../../ocf/log';
+import { wordsOf } from '../../ocf/parameters';
 import { parseConnection } from '../../xcat/cfgloc';
 import { serverPathsOf } from '../../xcat/database-servers';
+import { addedAddresses, listensOn, type VirtualAddresses, withVirtualListeners } from '../listeners';
 import {
   databaseName,
   type FileLocation,
@@ -31,6 +33,7 @@ const account = 'xcatadmin';
 /** The option file directories of Debian and of the other distributions. The last file by name takes precedence. */
 const settingsDirectories = ['/etc/mysql/mariadb.conf.d', '/etc/my.cnf.d'];
 const settingsName = 'zz-xcatha.cnf';
+const listenEverywhere = 'write [mysqld] and bind-address=0.0.0.0 into /etc/my.cnf.d/zz-site.cnf, on both nodes';
 /** The data directory of a new installation on Ubuntu 26.04. An upgraded one keeps the usual directory. */
 const newDefaultData = '/var/lib/mariadb';
 
@@ -38,7 +41,7 @@ const newDefaultData = '/var/lib/mariadb';
 export const mariadbProvision: Provision = {
   account,
   passwordVariable: 'XCATMYSQLADMIN_PW',
-  missing() {
+  missing(virtualIp) {
     if (installedUnit(mariadbUnits()) === undefined) {
       return [`MariaDB is not installed (no unit ${mariadbUnits().join(' or ')}): install the package mariadb-server`];
     }
@@ -49,14 +52,15 @@ export const mariadbProvision: Provision = {
       ];
     }
     const address = settingsAreShared() ? undefined : configuredAddress();
-    if (address === undefined || !/^(127\.|localhost$|::1$)/.test(address)) return [];
-    return [
-      `MariaDB of this node listens at ${address} only: write [mysqld] and bind-address=0.0.0.0 into /etc/my.cnf.d/zz-site.cnf, on both nodes`,
-    ];
+    const listeners = listenersIn(address ?? '');
+    // A host name may stand for the virtual address.
+    const hasName = listeners.some((one) => one !== 'localhost' && familyOf(one) === undefined);
+    if (hasName || listensOn(listeners, virtualIp)) return [];
+    return [`MariaDB of this node listens at ${address} only: ${listenEverywhere}`];
   },
   plan: ({ address, clients }) => [
     'start MariaDB',
-    ...(settingsAreShared() ? [`${settingsFile()}: bind-address = 0.0.0.0`] : []),
+    ...(settingsAreShared() ? [`${settingsFile()}: listen on all addresses`] : []),
     `CREATE DATABASE ${databaseName}; let ${account} in from ${[address, ...clients].join(', ')}`,
   ],
   location: ({ address, password }) => `mysql:dbname=${databaseName};host=${address}|${account}|${password}`,
@@ -66,6 +70,9 @@ export const mariadbProvision: Provision = {
   fileLocations,
   locallyConfiguredFiles: async (deadline) => (settingsAreShared() ? [] : configuredLocations(deadline)),
   start,
+  missingListeners,
+  listen,
+  manualListenSetting: () => (settingsAreShared() ? undefined : listenEverywhere),
   open,
   hosts: accountHosts,
   admit,
@@ -147,16 +154,38 @@ async function start({ unit }: OriginalServerState, deadline: Deadline): Promise
   await startUnit(unit, deadline);
 }
 
+/** Without a bind-address, and with ::, MariaDB listens on all addresses of both families. */
+function listenersIn(bindAddress: string): string[] {
+  const value = bindAddress.replace(/["']/g, '');
+  return ['', 'NULL', '::'].includes(value) ? ['*'] : wordsOf(value);
+}
+
+/** The addresses that the server will listen on after its next start. */
+async function nextListeners(deadline: Deadline): Promise<string[]> {
+  const ours = /^bind-address = (.+)/m.exec(readLocalFile(settingsFile()) ?? '')?.[1];
+  return listenersIn(ours ?? (await sql('SELECT @@bind_address', deadline)));
+}
+
+async function missingListeners(virtual: VirtualAddresses, deadline: Deadline): Promise<string[]> {
+  const now = await nextListeners(deadline);
+  return addedAddresses(now, await withVirtualListeners(now, virtual, deadline), virtual);
+}
+
 /**
- * Makes MariaDB listen on all addresses. It can bind only one or all, and its own tools would not reach it on the virtual address alone.
+ * Makes MariaDB listen on all addresses, and on those of IPv6 if it had one. Before 10.11 it can bind only one or all, and it does not
+ * start if an address is missing.
  */
-async function open(_wanted: WantedDatabase, { unit }: OriginalServerState, deadline: Deadline): Promise<void> {
+async function listen(_virtual: VirtualAddresses, deadline: Deadline): Promise<void> {
   if (!settingsAreShared()) return;
+  const hasIpv6 = (await nextListeners(deadline)).some((one) => one === '*' || (familyOf(one) === 6 && one !== '::1'));
   await replaceFile(
     settingsFile(),
-    '# Made by xcatha-setup: xCAT reaches it at the virtual address.\n[mysqld]\nbind-address = 0.0.0.0\n',
+    `# Made by xcatha-setup: xCAT reaches it at the virtual address.\n[mysqld]\nbind-address = ${hasIpv6 ? '*' : '0.0.0.0'}\n`,
   );
-  await restartUnit(unit, deadline);
+}
+
+async function open(_wanted: WantedDatabase, { unit }: OriginalServerState, deadline: Deadline): Promise<void> {
+  if (settingsAreShared()) await restartUnit(unit, deadline);
 }
 
 async function create({ address, clients, password }: WantedDatabase, deadline: Deadline): Promise<void> {

@@ -9,6 +9,7 @@ import { Failure, messageOf } from '../../ocf/failure';
 import { noLog } from '../../ocf/log';
 import { wordsOf } from '../../ocf/parameters';
 import { type DatabaseConnection, parseCfgloc, parseConnection, readCfgloc } from '../../xcat/cfgloc';
+import { addedAddresses, listensOn, type VirtualAddresses, withVirtualListeners } from '../listeners';
 import {
   databaseName,
   type FileLocation,
@@ -37,7 +38,7 @@ export const postgresqlProvision: Provision = {
   missing,
   plan: ({ address, clients }) => [
     'start PostgreSQL',
-    `ALTER SYSTEM SET listen_addresses = '${listening(address)}'; ALTER SYSTEM SET lc_messages = 'C'`,
+    `add ${address} to listen_addresses; ALTER SYSTEM SET lc_messages = 'C'`,
     `pg_hba.conf: let ${account} in from ${[address, ...clients].join(', ')}`,
     `CREATE ROLE ${account}; CREATE DATABASE ${databaseName} OWNER ${account}`,
   ],
@@ -49,6 +50,8 @@ export const postgresqlProvision: Provision = {
   // Its configuration moves with the data.
   locallyConfiguredFiles: async () => [],
   start,
+  missingListeners,
+  listen,
   open,
   // PostgreSQL keeps the allowed hosts in pg_hba.conf, which `open` edits.
   hosts: async () => [],
@@ -57,7 +60,7 @@ export const postgresqlProvision: Provision = {
   dropAddress,
   withoutAccess,
   close: (before, _hosts, deadline) => close(before, deadline),
-  localize: (wanted, before, _hosts, deadline) => localize(wanted, before, deadline),
+  localize: (wanted, before, _hosts, deadline) => localize(wanted.virtual, before, deadline),
   exists,
   create,
   fill: (tables, _wanted, deadline, stop) =>
@@ -132,10 +135,6 @@ async function open(
   { unit }: OriginalServerState,
   deadline: Deadline,
 ): Promise<void> {
-  const listens = (await sql('SHOW listen_addresses', deadline)).split(',').map((each) => each.trim());
-  if (!listens.includes('*') && !listens.includes(address)) {
-    await sql(`ALTER SYSTEM SET listen_addresses = '${listening(address)}'`, deadline);
-  }
   // Monitors parse the server's reason for refusing a connection, so it must be in English.
   await sql("ALTER SYSTEM SET lc_messages = 'C'", deadline);
   await grantAccess([address, ...clients], mark, deadline);
@@ -150,7 +149,7 @@ async function admit({ address, clients }: WantedDatabase, deadline: Deadline): 
 }
 
 async function addAddress(wanted: WantedDatabase, deadline: Deadline): Promise<void> {
-  await editListeners((now) => (now.includes('*') ? now : [...now, wanted.address]), deadline);
+  await editListeners((now) => (listensOn(now, wanted.address) ? now : [...now, wanted.address]), deadline);
   await admit(wanted, deadline);
 }
 
@@ -160,9 +159,42 @@ async function dropAddress(address: string, deadline: Deadline): Promise<void> {
   await sql('SELECT pg_reload_conf()', deadline);
 }
 
+async function missingListeners(virtual: VirtualAddresses, deadline: Deadline): Promise<string[]> {
+  return addedAddresses(await nextListeners(deadline), await wantedListeners(virtual, deadline), virtual);
+}
+
+async function listen(virtual: VirtualAddresses, deadline: Deadline): Promise<void> {
+  const wanted = await wantedListeners(virtual, deadline);
+  await editListeners(() => wanted, deadline);
+}
+
+async function wantedListeners(virtual: VirtualAddresses, deadline: Deadline): Promise<string[]> {
+  const now = await nextListeners(deadline);
+  // Earlier releases set this value, unless postgresql.conf had *, and so closed the other networks.
+  const hidden = now.join() === `localhost,${virtual[0]?.ip}` ? await listenersInFile(deadline) : [];
+  const lost = hidden.includes('*')
+    ? []
+    : addedAddresses(now, await withVirtualListeners(hidden, virtual, deadline), virtual);
+  // After a removal, xCAT connects to localhost.
+  const local = listensOn(now, '127.0.0.1') ? [] : ['localhost'];
+  return withVirtualListeners([...local, ...now, ...lost], virtual, deadline);
+}
+
+/** The addresses that the server will listen on after its next start. */
+async function nextListeners(deadline: Deadline): Promise<string[]> {
+  return wordsOf((await before(deadline)).listens ?? (await sql('SHOW listen_addresses', deadline)));
+}
+
+/** The value in postgresql.conf and its includes, which ALTER SYSTEM overrides. */
+async function listenersInFile(deadline: Deadline): Promise<string[]> {
+  const query = `SELECT setting FROM pg_file_settings
+    WHERE name = 'listen_addresses' AND sourcefile NOT LIKE '%/postgresql.auto.conf' ORDER BY seqno DESC LIMIT 1`;
+  return wordsOf(await sql(query, deadline));
+}
+
 /** Changes the addresses that the server will listen on after its next start. */
 async function editListeners(edit: (now: string[]) => string[], deadline: Deadline): Promise<void> {
-  const now = wordsOf((await before(deadline)).listens ?? (await sql('SHOW listen_addresses', deadline)));
+  const now = await nextListeners(deadline);
   const wanted = [...new Set(edit(now))].join(',');
   if (wanted !== now.join(',')) await sql(`ALTER SYSTEM SET listen_addresses = ${text(wanted)}`, deadline);
 }
@@ -187,10 +219,6 @@ async function withoutAccess(addresses: readonly string[], deadline: Deadline): 
     deadline,
   );
   return answer.split('\n').filter(Boolean);
-}
-
-function listening(address: string): string {
-  return `localhost,${address}`;
 }
 
 async function grantAccess(addresses: readonly string[], ours: string, deadline: Deadline): Promise<void> {
@@ -296,17 +324,19 @@ async function close(before: OriginalServerState, deadline: Deadline): Promise<v
   await restartUnit(before.unit, deadline);
 }
 
-async function localize({ address }: WantedDatabase, before: OriginalServerState, deadline: Deadline): Promise<void> {
+async function localize(virtual: readonly string[], before: OriginalServerState, deadline: Deadline): Promise<void> {
   await start(before, deadline);
-  const now = await sql('SHOW listen_addresses', deadline);
-  const known = before.listens === listening(address) ? undefined : before.listens;
-  if (now === listening(address)) await listenAt(known, deadline);
+  const original = before.listens === undefined ? await listenersInFile(deadline) : wordsOf(before.listens);
+  const now = await nextListeners(deadline);
+  // A value that the administrator has extended since the set-up stays.
+  if (now.every((one) => ['localhost', ...virtual, ...original].includes(one)))
+    await listenAt(original.some((one) => virtual.includes(one)) ? undefined : before.listens, deadline);
   // Red Hat's default for localhost is ident authentication, which fails because xCAT runs as root, not as xcatadm.
   await grantAccess(['127.0.0.1', '::1'], localMark, deadline);
   await restartUnit(before.unit, deadline);
 }
 
-/** Reverts the settings of `open`. If `listens` is undefined, the value in postgresql.conf applies again. */
+/** Reverts the settings of `listen` and `open`. If `listens` is undefined, the value in postgresql.conf applies again. */
 async function listenAt(listens: string | undefined, deadline: Deadline): Promise<void> {
   const setting = listens === undefined ? 'RESET listen_addresses' : `SET listen_addresses = '${listens}'`;
   // One call each: ALTER SYSTEM cannot run in a transaction, which two statements in one call would form.

@@ -10,8 +10,10 @@ import { addressesToRegister, extraVipResources } from './resources';
 /** Further virtual addresses (--extra-vip). */
 export const extraVipsFeature: Feature = {
   optionProblems: extraVipProblems,
-  generated: async ({ extraVips = [] }) => ({ further: extraVipResources(extraVips.map(readVirtualAddress)) }),
-  resources: (context) => extraVipResources(addressesToRegister(context)),
+  generated: async ({ extraVips = [], database }) => ({
+    further: extraVipResources(extraVips.map(readVirtualAddress), database),
+  }),
+  resources: (context) => extraVipResources(addressesToRegister(context), context.database),
   optionsOfPair: ({ extraVips }, record) => ({
     extraVips: extraVips.map(({ ip, prefix, nic = record.nic, hostname }) =>
       [prefix === undefined ? ip : `${ip}/${prefix}`, nic, hostname ?? []].flat().join(),

@@ -1,6 +1,6 @@
 import { addressResourceId } from '../../cluster/configuration/followers';
 import { advertisedOperations, buildResource, type Companion, followerMeta } from '../../cluster/configuration/model';
-import { network, type ResourceDefinition, vip } from '../../cluster/configuration/resources';
+import { db, network, type ResourceDefinition, vip } from '../../cluster/configuration/resources';
 import { addressResources } from '../../cluster/state/followers';
 import { readVirtualAddress, type VirtualAddress, virtualAddressIn } from '../../host/network/virtual-address';
 import { type Cib, valuesOf } from '../../pacemaker/cib';
@@ -36,12 +36,13 @@ export function extraVipParameters(addresses: readonly VirtualAddress[]): Record
 
 /**
  * A further virtual address follows the main one as xcat-network follows the data. Outside the group it starts in parallel, and can be added,
- * restarted or deleted without restarting anything else. It starts before DNS and DHCP, which bind the addresses that they find.
+ * restarted or deleted without restarting anything else. It starts before DNS, DHCP and PostgreSQL, which bind the addresses that they find.
  */
-export function extraVipResources(addresses: readonly VirtualAddress[]): Companion[] {
+export function extraVipResources(addresses: readonly VirtualAddress[], engine?: string): Companion[] {
   return Object.entries(extraVipParameters(addresses)).map(([id, params]) => {
     const { type, actions, preset } = extraVipDefinition(id);
     const [withVip, beforeNetwork] = [`${id}-with-vip`, `${id}-before-network`];
+    const beforeDatabase = { id: `${id}-before-db`, first: id, next: db.name, kind: 'Optional' };
     return {
       resource: { ...buildResource(id, type, params, advertisedOperations(actions)), initial: Object.keys(preset) },
       hasOwnAgent: true,
@@ -49,6 +50,7 @@ export function extraVipResources(addresses: readonly VirtualAddress[]): Compani
       constraints: [
         { id: withVip, rsc: id, 'with-rsc': vip.name },
         { id: beforeNetwork, first: id, next: network.name, kind: 'Optional' },
+        ...(engine === 'postgresql' ? [beforeDatabase] : []),
       ],
       addition: `add resource ${id} beside the group, where ${vip.name} is`,
       list: 'addresses',

@@ -2,6 +2,7 @@ import { setStopped, startAgain } from '../../cluster/change/resource-settings';
 import { isAddressId } from '../../cluster/configuration/followers';
 import { groupId } from '../../cluster/configuration/model';
 import { registeredExtraVips } from '../../cluster/state/followers';
+import { provisionFor } from '../../database/provisions';
 import { changedStatements } from '../../host/files/changed-statements';
 import { heldAddresses } from '../../host/network/addresses';
 import { isIPv4 } from '../../host/network/ip-address';
@@ -217,6 +218,23 @@ async function recordWarnings({ addresses }: Retirement, site: SiteTable): Promi
   );
   return records.length > 0 ? [`change or delete these DNS records of your own: ${sampleText(records)}`] : [];
 }
+
+/** PostgreSQL would log a warning about the missing address at each start. MariaDB listens on all addresses. */
+export const listeners: Step<never, Retirement> = {
+  id: 'retire-listeners',
+  name: "PostgreSQL's addresses",
+  title: (context) => `PostgreSQL is not configured for ${addressList(context)}`,
+  applies: ({ addresses, settings }) => addresses.length > 0 && settings.database === 'postgresql',
+  check: async (context) => StepPlan.todo(`remove ${addressList(context)} from listen_addresses`),
+
+  async run({ context: { addresses }, warn }) {
+    for (const { ip } of addresses) {
+      await provisionFor('postgresql')
+        .dropAddress(ip, Deadline.in(limitMs))
+        .catch((error: unknown) => warn(`listen_addresses may still have ${ip}: ${messageOf(error)}`));
+    }
+  },
+};
 
 export const ssh: Step<never, Retirement> = {
   id: 'retire-ssh',

@@ -132,7 +132,10 @@ function resourceIds({ registered }: Retirement): string[] {
 
 /** The constraints that name the retired resources. `own` are the set-up's, and the locations of a single resource, such as bans. */
 function constraintsOn(context: Retirement, cib: Cib): Record<'own' | 'foreign', XmlElement[]> {
-  const generated = [...unitResources(registeredUnits(cib)), ...extraVipResources(context.registered.extraVips)];
+  const generated = [
+    ...unitResources(registeredUnits(cib)),
+    ...extraVipResources(context.registered.extraVips, context.settings.database),
+  ];
   const ids = generated.flatMap((one) => one.constraints.map(({ id }) => id));
   const isOwn = ({ name, attributes: { id = '', rsc } }: XmlElement) =>
     ids.includes(id) || (name === 'rsc_location' && rsc !== undefined);

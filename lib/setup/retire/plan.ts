@@ -1,5 +1,5 @@
 import { outdatedPaths, type Retired } from '../../cluster/state/retired';
-import { references, services, ssh } from '../../features/extra-vips/retire';
+import { listeners, references, services, ssh } from '../../features/extra-vips/retire';
 import type { Retirement } from '../../features/feature';
 import { retirables } from '../../features/features';
 import { firstCopy, lastCopy, paths } from '../../features/shares/retire';
@@ -31,6 +31,7 @@ export const retirementPlan: readonly Step<unknown, Retirement>[] = [
   paths,
   units,
   start,
+  listeners,
   ssh,
   records,
 ];

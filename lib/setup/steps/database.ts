@@ -10,6 +10,7 @@ import { startXcatd, stopXcatd } from '../../site/local-services';
 import {
   isActiveHere,
   needsActivation,
+  plannedAddresses,
   type RemovalContext,
   type SetupContext,
   type Step,
@@ -64,17 +65,20 @@ export const database: Step<DatabaseMemo> = {
     }
     if (context.database === 'sqlite') return StepPlan.done('/etc/xcat/*.sqlite');
     const { ip } = context.address;
-    const isReached = locationNow().host === ip && (await withoutAccess(context, clients)).length === 0;
-    if (isReached) return StepPlan.done(`${cfglocFile} has host=${ip}`);
-    return StepPlan.todo(
-      `make ${context.database} listen on ${ip}, and grant xCAT access from ${[ip, ...clients].join(', ')}`,
+    const { added, warnings } = await listenerChanges(context);
+    const isReached = locationNow().host === ip && added.length + (await withoutAccess(context, clients)).length === 0;
+    if (isReached) return { ...StepPlan.done(`${cfglocFile} has host=${ip}`), warnings };
+    const listeners = [...new Set([ip, ...added])].join(', ');
+    const plan = StepPlan.todo(
+      `make ${context.database} listen on ${listeners}, and grant xCAT access from ${[ip, ...clients].join(', ')}`,
       `${cfglocFile}: host=${ip}; restart xcatd`,
     );
+    return { ...plan, warnings };
   },
 
   async run(work) {
     const { context, memo, note, progress } = work;
-    if (context.mode === 'join') return admitClients(context.database, context.address.ip);
+    if (context.mode === 'join') return extendAccess(context);
     const provision = provisionOf(context);
     const deadline = Deadline.in(limitMs);
     const known = memo ?? { server: await provision.before(deadline) };
@@ -104,6 +108,7 @@ async function migrateTables(
     );
   }
   await note({ ...known, created: true });
+  await provision.listen(plannedAddresses(context), deadline);
   await provision.open(wanted, known.server, deadline);
   await provision.create(wanted, deadline);
   await createTables(names, provision.location(wanted), deadline, stop);
@@ -127,6 +132,7 @@ async function listenOnVip(
   await stopXcatd();
   await note({ ...known, hosts: known.hosts ?? (await provision.hosts(deadline)) });
   progress(`making ${context.database} listen on ${wanted.address}`);
+  await provision.listen(plannedAddresses(context), deadline);
   await provision.open(wanted, known.server, deadline);
   await provision.admit(wanted, deadline);
   return withHost(cfgloc, wanted.address);
@@ -137,7 +143,7 @@ async function listenOnVip(
  * run repeats this.
  */
 export async function useLocalhost(
-  { database, ip, journal }: RemovalContext,
+  { database, ip, virtual, journal }: RemovalContext,
   progress: (text: string) => void,
 ): Promise<void> {
   const text = readLocalFile(cfglocFile);
@@ -153,7 +159,12 @@ export async function useLocalhost(
   const hosts = moved?.created ? [] : moved?.hosts;
   // An upgrade may have given the server another unit since.
   const { unit } = await provision.before(deadline);
-  await provision.localize(wanted, { ...moved?.server, unit }, hosts, deadline);
+  await provision.localize(
+    { ...wanted, virtual: virtual.map((one) => one.ip) },
+    { ...moved?.server, unit },
+    hosts,
+    deadline,
+  );
   await putCfgloc(withHost(text, 'localhost'));
 }
 
@@ -172,12 +183,35 @@ async function clientAddresses(): Promise<string[]> {
   return clients.flatMap(({ addresses }) => addresses);
 }
 
-/** On the running management node: clients that were added since the set-up, such as new service nodes, get access now. */
+/** The virtual addresses that the set-up adds to the server's listeners, or a warning if it cannot. Neither if the server is stopped. */
+async function listenerChanges(context: SetupContext): Promise<{ added: string[]; warnings: string[] }> {
+  const provision = provisionOf(context);
+  const missing = await provision.missingListeners(plannedAddresses(context), Deadline.in(lookMs)).catch(() => []);
+  const advice = provision.manualListenSetting?.();
+  if (advice === undefined || missing.length === 0) return { added: missing, warnings: [] };
+  return { added: [], warnings: [`${context.database} does not listen on ${missing.join(', ')}: ${advice}`] };
+}
+
+/** On the running management node: provides for service nodes and virtual addresses that were added since the set-up. */
 async function checkAccess(context: SetupContext): Promise<StepPlan> {
   if (context.database === 'sqlite' || !isActiveHere(context)) return StepPlan.unneeded('they are in the shared data');
   const missing = await withoutAccess(context, await clientAddresses());
-  if (missing.length === 0) return StepPlan.done('all nodes and service nodes have access');
-  return StepPlan.todo(`grant xCAT access to ${context.database} from ${missing.join(', ')}`);
+  const { added, warnings } = await listenerChanges(context);
+  const plan = missing.length > 0 ? [`grant xCAT access to ${context.database} from ${missing.join(', ')}`] : [];
+  if (added.length > 0) {
+    plan.push(`make ${context.database} listen on ${added.join(', ')}`);
+    warnings.push(
+      `${context.database} listens on ${added.join(', ')} only from its next start: if service nodes need that, move the management node`,
+    );
+  }
+  const state = plan.length > 0 ? StepPlan.todo(...plan) : StepPlan.done('all nodes and service nodes have access');
+  return { ...state, warnings };
+}
+
+async function extendAccess(context: SetupContext): Promise<void> {
+  await admitClients(context.database, context.address.ip);
+  if (context.database !== 'sqlite' && (await listenerChanges(context)).added.length > 0)
+    await provisionOf(context).listen(plannedAddresses(context), Deadline.in(lookMs));
 }
 
 /** Grants database access to all clients that lack it. This is not rolled back if the run fails later. */

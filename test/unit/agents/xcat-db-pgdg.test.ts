@@ -104,7 +104,7 @@ test('a crash beside a trial upgrade is for the administrator to decide', async 
 
 test('a passive node judges by the shared data', async (t) => {
   node(t, ['13', '16'], { 13: { written: 1 } }, '/shared');
-  t.strictSame(postgresqlProvision.missing(), []);
+  t.strictSame(postgresqlProvision.missing('10.0.0.100'), []);
   t.strictSame(postgresql.bootUnits(), ['postgresql-16', 'postgresql-13']);
   t.strictSame(await postgresql.dataBelow('/shared', Deadline.in(60_000)), [
     { unit: 'postgresql-13', data: '/shared/var/lib/pgsql/13/data' },

@@ -73,6 +73,17 @@ test("all formats have the addresses, also by a site's copy of older templates",
   }
 });
 
+test('a further address starts before the database only with PostgreSQL, also with older templates', async (t) => {
+  const modelFor = (engine: 'postgresql' | 'mariadb') =>
+    buildModel(usual, { further: extraVipResources(addresses, engine) });
+  for (const format of formats) {
+    for (const directory of [templates, join(sourceTree, 'test/unit/cluster/templates-3e3a6b7')])
+      t.match(render(modelFor('postgresql'), format, directory), /^(?=.*10\.1\.0\.100-before-db).*xcat-db\b/m, format);
+    t.notMatch(render(modelFor('mariadb'), format, templates), '-before-db', format);
+  }
+  t.same(reconcile(modelFor('postgresql'), await registered(modelFor('postgresql'))).changes, []);
+});
+
 test('a template without a place for them is refused only if there are any', async (t) => {
   const text = readFileSync(join(templates, 'group.pcs'), 'utf8')
     .replace(/^\{\{#each addresses\}\}.*?^\{\{\/each\}\}\n(?! {2}meta)/gms, '')

@@ -1,0 +1,104 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { type Test, test } from 'tap';
+import { mariadbProvision } from '../../../lib/database/mariadb/provision';
+import { postgresqlProvision } from '../../../lib/database/postgresql/provision';
+import { Deadline } from '../../../lib/ocf/deadline';
+import { machine } from '../agents/machine';
+
+const virtual = ['10.0.0.100', '10.1.0.100', '10.2.0.100'].map((ip) => ({ ip, prefix: 24 }));
+const limit = () => Deadline.in(600_000);
+const unit = 'postgresql@15-main';
+
+/** A PostgreSQL with listen_addresses in postgresql.conf, and perhaps from ALTER SYSTEM. Returns a reader of the value that applies. */
+function postgresql(t: Test, inFile: string, altered?: string): () => string {
+  const autoConf = '/var/lib/postgresql/15/main/postgresql.auto.conf';
+  const runuser = (_args: readonly string[], input: string) => {
+    const change = /^ALTER SYSTEM (?:RESET listen|SET (listen.*);)/.exec(input);
+    if (change) writeFileSync(autoConf, change[1] ?? '');
+    if (input.includes('pg_file_settings')) return inFile;
+    return input.startsWith('SHOW listen') ? (altered ?? inFile) : 'md5';
+  };
+  machine(t, {
+    files: { '/usr/bin/pg_lsclusters': '', [autoConf]: altered ? `listen_addresses = '${altered}'` : '' },
+    units: { [unit]: { processes: ['postgres'] } },
+    programs: {
+      runuser,
+      pg_lsclusters: () => '15 main 5432 online postgres /var/lib/postgresql/15/main',
+      getent: ([, name]) => (name === 'mn1-b' ? '10.1.0.1 STREAM mn1-b' : ''),
+    },
+  });
+  return () => /'(.*)'/.exec(readFileSync(autoConf, 'utf8'))?.[1] ?? inFile;
+}
+
+function removeSetup(): Promise<void> {
+  const wanted = { address: '10.0.0.100', virtual: virtual.map(({ ip }) => ip), clients: [], password: '' };
+  return postgresqlProvision.localize(wanted, { unit }, [], limit());
+}
+
+for (const [before, after] of Object.entries({
+  localhost: 'localhost,10.0.0.100',
+  'localhost, 10.0.0.1, 10.1.0.1': 'localhost,10.0.0.100,10.1.0.100',
+  'mn1-b,192.0.2.1': 'localhost,10.1.0.100,192.0.2.1,10.0.0.100',
+  '0.0.0.0': '0.0.0.0',
+  '*': '*',
+})) {
+  test(`PostgreSQL on ${before} listens on ${after} after the set-up, and as before after a removal`, async (t) => {
+    const listeners = postgresql(t, before);
+    await postgresqlProvision.listen(virtual, limit());
+    t.equal(listeners(), after);
+    t.strictSame(await postgresqlProvision.missingListeners(virtual, limit()), []);
+    await removeSetup();
+    t.equal(listeners(), before);
+  });
+}
+
+test('PostgreSQL gets back the network that an earlier release closed', async (t) => {
+  const listeners = postgresql(t, 'localhost,10.0.0.1,10.1.0.1', 'localhost,10.0.0.100');
+  t.strictSame(await postgresqlProvision.missingListeners(virtual, limit()), ['10.1.0.100']);
+  await postgresqlProvision.listen(virtual, limit());
+  t.equal(listeners(), 'localhost,10.0.0.100,10.1.0.100');
+});
+
+test("an administrator's later listen_addresses survives a set-up and a removal", async (t) => {
+  const own = 'localhost,10.0.0.100,192.0.2.1';
+  const listeners = postgresql(t, 'localhost,10.1.0.1', own);
+  await postgresqlProvision.listen(virtual, limit());
+  await removeSetup();
+  t.equal(listeners(), own);
+});
+
+for (const [before, missing, after] of [
+  ['10.0.0.100,10.1.0.1', ['10.1.0.100'], '0.0.0.0'],
+  ['127.0.0.1', ['10.0.0.100'], '0.0.0.0'],
+  ['NULL', [], '*'],
+] as const) {
+  test(`MariaDB with the bind-address ${before} gets ${after}`, async (t) => {
+    const directory = '/etc/mysql/mariadb.conf.d';
+    machine(t, {
+      files: { [`${directory}/50-server.cnf`]: '', '/usr/bin/mariadb': '' },
+      programs: { mariadb: () => before },
+    });
+    t.strictSame(await mariadbProvision.missingListeners(virtual, limit()), missing);
+    await mariadbProvision.listen(virtual, limit());
+    t.match(readFileSync(`${directory}/zz-xcatha.cnf`, 'utf8'), `bind-address = ${after}\n`);
+    t.strictSame(await mariadbProvision.missingListeners(virtual, limit()), []);
+  });
+}
+
+test("MariaDB with local option files is refused if they bind only the host's own addresses", async (t) => {
+  const file = '/etc/my.cnf.d/site.cnf';
+  machine(t, {
+    files: { '/etc/os-release': 'ID=rocky\nVERSION_ID="9.5"\n', [file]: '' },
+    units: { mariadb: { processes: ['mariadbd'] } },
+  });
+  for (const [value, problems] of Object.entries({
+    '10.0.0.1,10.1.0.1': 1,
+    localhost: 1,
+    '10.0.0.100': 0,
+    '"0.0.0.0"': 0,
+    '::': 0,
+  })) {
+    writeFileSync(file, `[mysqld]\nbind-address=${value}\n`);
+    t.equal(mariadbProvision.missing('10.0.0.100').length, problems, value);
+  }
+});
