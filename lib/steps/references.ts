@@ -13,6 +13,7 @@ import {
 import { applyChanges, changeLines, undoChanges } from '../xcat/references/change';
 import type { TableRows } from '../xcat/references/rows';
 import { runningNodeCommands } from '../xcat/references/running-nodes';
+import { serviceNodeRange } from '../xcat/references/service-nodes';
 import type { AttributeChange } from '../xcat/tables';
 import type { StepIo } from './step';
 
@@ -99,12 +100,13 @@ export function runningNodeLines(found: References): string[] {
 }
 
 /** Returns the commands that update running nodes, or none if no node can have received a replaced address. */
-export function nodeCommands({ addressing: { exchange }, tables, changes, files, shared }: References): string[] {
+export function nodeCommands({ addressing, tables, changes, files, shared }: References): string[] {
+  const { exchange } = addressing;
   const nodes = tables.nodelist?.flatMap(({ node }) => node ?? []) ?? [];
   const wasGiven = ({ attribute, found }: AttributeChange) => attribute !== 'conserver' && found.split(',').some(isOld);
   const isOld = (server: string) => exchange.has(server.toLowerCase());
   const isNeeded = nodes.length > 0 && (files.length > 0 || changes.some(wasGiven));
-  return isNeeded ? runningNodeCommands(exchange, nodes, shared) : [];
+  return isNeeded ? runningNodeCommands(exchange, nodes, shared, serviceNodeRange(tables, addressing)) : [];
 }
 
 /** Whether conserver may send consoles to a single host. goconserver on a management node serves all, whatever the table says. */

@@ -20,6 +20,11 @@ export interface AttributeChange {
 /** xCAT replaces this keyword by the address of the management node or service node, as seen from the node. */
 export const xcatmasterKeyword = '<xcatmaster>';
 
+/** Whether a value of tftpserver stands for whichever host answers by DHCP. */
+export function meansOwnServer(tftpserver: string): boolean {
+  return tftpserver === '' || tftpserver === xcatmasterKeyword;
+}
+
 /**
  * Returns the site attributes that should name the virtual address but do not. Other name servers listed beside it are kept. With
  * site.externaldns, or with service nodes that serve DNS, only `ownAddresses` are replaced. dhcpinterfaces must name the interface and not
@@ -66,18 +71,19 @@ export function networkContains({ net, mask = '' }: Row, address: string): boole
 }
 
 /**
- * Returns the networks whose tftpserver must change. The network of the virtual address must name that address, and no network may name
- * this node's own address, which does not move in a failover. In other networks an empty value already means the management node, and any
- * other server is left alone.
+ * Returns the networks whose tftpserver must change. No network may name this node's own address, which does not move in a failover. The
+ * network of the virtual address must name that address, unless it is one of `ofServiceNodes`, whose DHCP servers use the value too.
  */
 export function wrongTftpServers(
   networks: readonly Row[],
   vip: string,
   ownAddresses: readonly string[],
+  ofServiceNodes: readonly string[] = [],
 ): AttributeChange[] {
   return networks.flatMap((row): AttributeChange[] => {
     const found = row.tftpserver ?? '';
-    const wanted = networkContains(row, vip) ? vip : exchanged(found, ownAddresses, xcatmasterKeyword);
+    const needsVip = networkContains(row, vip) && !ofServiceNodes.includes(row.netname ?? '');
+    const wanted = needsVip ? vip : exchanged(found, ownAddresses, xcatmasterKeyword);
     return found === wanted
       ? []
       : [{ table: 'networks', object: row.netname ?? '', attribute: 'tftpserver', found, wanted }];

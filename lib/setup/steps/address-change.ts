@@ -190,13 +190,11 @@ async function leftoverWarnings(context: SetupContext, site: SiteTable): Promise
     (record) => labelOf(record) !== oldName && labelOf(record.replace(/.* /, '')) !== newName,
   );
   const defined = (await readTable('hosts', deadline)).find(({ ip }) => ip === from.ip && ip !== to.ip)?.node;
-  const hasServiceNodes = (await readTable('servicenode', deadline)).length > 0;
   return [
     files.length > 0 && `these files of yours keep naming ${old}: ${sampleText(files)}`,
     unsearched.length > 0 && `there was no time to search ${sampleText(unsearched)} for ${old}`,
     foreign.length > 0 && `these DNS records keep pointing to ${old}: ${sampleText(foreign)}`,
     defined && `xCAT's node ${defined} keeps ${from.ip}, which makehosts would write: run chdef ${defined} ip=${to.ip}`,
-    hasServiceNodes && `service nodes keep using ${old}: afterwards, run updatenode service -P servicenode`,
     `replace ${old} yourself in /etc/xcatha.conf on both nodes, in images, and on other hosts such as DHCP relays, firewalls and name servers; then make a new backup`,
   ].flatMap((text) => text || []);
 }

@@ -44,6 +44,7 @@ import { bootFilePaths, findBootFiles, wordsToReplace } from '../../xcat/referen
 import { corrections, readServerTables, type TableReader, uncorrectable } from '../../xcat/references/corrections';
 import { missingNetworks } from '../../xcat/references/extra-networks';
 import { type TableRows, withChanges } from '../../xcat/references/rows';
+import { serviceNodeRange } from '../../xcat/references/service-nodes';
 import { oneHostAdvice, oneHostSettings } from '../../xcat/references/single-host-settings';
 import type { AttributeChange } from '../../xcat/tables';
 import { checkOldTables, restoreOldTables } from '../compat/old-tables';
@@ -121,6 +122,9 @@ function warningsOf(found: References, { mode }: SetupContext): string[] {
       (path) => `nodes now mount ${path} from the virtual address: share it with --share, or mount it on both hosts`,
     ),
     nodeCommands(found).length > 0 && runningNodesWarning,
+    changes.some(({ attribute }) => attribute === 'master') &&
+      serviceNodeRange(tables, addressing) !== '' &&
+      'service nodes lose the database at the old address, and cannot serve their nodes then: run the commands of the plan right afterwards, in their order',
   ].flatMap((text) => text || []);
 }
 

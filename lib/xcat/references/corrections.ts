@@ -8,6 +8,7 @@ import { missingServerAttributes, nodesOf, strandedNodes } from './defaults';
 import { extraNetworkServers } from './extra-networks';
 import { cellOf, exchangedAttributes, rowsByKey, type TableRows, withChanges } from './rows';
 import { serverTables } from './schema';
+import { serviceNetworks } from './service-nodes';
 
 /** Each request starts a Perl program and a child of xcatd. Too many at once can make the other programs of a check time out. */
 const requestsAtOnce = 4;
@@ -37,16 +38,17 @@ export function corrections(
 ): AttributeChange[] {
   const { master, exchange, stranded } = addressing;
   const single = [...exchange.keys(), ...stranded];
+  const ofServiceNodes = serviceNetworks(tables, addressing);
   // Each rule sees what those before it have changed.
   const rules: ((now: TableRows) => AttributeChange[])[] = [
     () => first,
     (now) => exchangedAttributes(now, exchange),
     ({ site = [], noderes = [], networks = [] }) => [
       ...wrongSiteAttributes(site, noderes, master, single),
-      ...wrongTftpServers(networks, master, single),
+      ...wrongTftpServers(networks, master, single, ofServiceNodes),
       ...wrongServers(networks, master, single),
     ],
-    (now) => extraNetworkServers(now, addressing),
+    (now) => extraNetworkServers(now, addressing, ofServiceNodes),
     (now) => masterOfAll(now, addressing),
     (now) => missingServerAttributes(now, addressing),
   ];

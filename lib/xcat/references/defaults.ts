@@ -7,7 +7,7 @@ import { enabledRows, type TableRows } from './rows';
 // Without an xcatmaster, nodeset writes the host's first address in the node's network into its boot files, and that is never a virtual one.
 
 /** A node, with the attributes that it has itself or from its groups. */
-interface Node {
+export interface Node {
   readonly name: string;
   readonly groups: readonly string[];
   readonly ip: string | undefined;

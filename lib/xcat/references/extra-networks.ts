@@ -1,7 +1,7 @@
 import { dottedMask, isIPv4, networkAddress, prefixLength, sameNetwork } from '../../host/network/ip-address';
 import type { VirtualAddress } from '../../host/network/virtual-address';
 import type { Row } from '../client';
-import type { AttributeChange } from '../tables';
+import { type AttributeChange, meansOwnServer, xcatmasterKeyword } from '../tables';
 import type { Addressing } from './addressing';
 import { enabledRows, type TableRows } from './rows';
 
@@ -24,13 +24,16 @@ export function missingNetworks(networks: readonly Row[], addresses: readonly Vi
   return missing;
 }
 
-const xcatmasterKeyword = '<xcatmaster>';
-
 /**
- * Enters each further address as the tftpserver of its network, unless that is another host. Without nameservers of its own, the network
- * would get the main address from the site table, which its nodes may not reach. IPv6 gets none: makedhcp writes an invalid statement for them.
+ * Enters each further address as the tftpserver of its network, unless that is another host or the network is one of `ofServiceNodes`.
+ * Without nameservers of its own, the network would get the main address from the site table, which its nodes may not reach. IPv6 gets
+ * none: makedhcp writes an invalid statement for them.
  */
-export function extraNetworkServers(tables: TableRows, { master, extraVips, retired }: Addressing): AttributeChange[] {
+export function extraNetworkServers(
+  tables: TableRows,
+  { master, extraVips, retired }: Addressing,
+  ofServiceNodes: readonly string[] = [],
+): AttributeChange[] {
   const siteServers = enabledRows(tables, 'site').find(({ key }) => key === 'nameservers')?.value ?? '';
   const inherited = siteServers.split(',').map((server) => server.trim());
   return enabledRows(tables, 'networks').flatMap((row) => {
@@ -43,7 +46,7 @@ export function extraNetworkServers(tables: TableRows, { master, extraVips, reti
     if (ip === undefined) return [];
     const servers = inherited.map((server) => (server === master ? ip : server)).join(',');
     return [
-      ...(tftpserver === '' || tftpserver === xcatmasterKeyword ? change('tftpserver', ip) : []),
+      ...(meansOwnServer(tftpserver) && !ofServiceNodes.includes(object) ? change('tftpserver', ip) : []),
       ...(!nameservers && isIPv4(ip) && inherited.includes(master) ? change('nameservers', servers) : []),
     ];
   });

@@ -1,5 +1,6 @@
 import { statSync } from 'node:fs';
 import { isBelow } from '../../host/files/paths';
+import { shellWord } from '../../host/programs/shell-word';
 import { attempt } from '../../ocf/failure';
 import { databaseEngines, servedPaths, standardPaths } from '../layout';
 import { groupedBy } from './change';
@@ -23,11 +24,13 @@ const files = [
 /**
  * The commands with which an administrator makes running nodes use the new addresses. `nodes`: all that are defined; the hosts among them
  * are left out. In /etc/fstab only mounts of the `shared` paths change, since other exports stay on their host.
+ * `serviceNodes` is their node range. They come first: xdsh reaches their nodes through their xcatd, which needs the database.
  */
 export function runningNodeCommands(
   exchange: ServerReplacements,
   nodes: readonly string[],
   shared: readonly string[],
+  serviceNodes = '',
 ): string[] {
   const range = ['all', ...nodes.filter((node) => exchange.has(node.toLowerCase())).map((node) => `-${node}`)].join(
     ',',
@@ -39,11 +42,20 @@ export function runningNodeCommands(
   const anywhere = scripts((old, address) => `s#(^|[ \\t=@,]|//)(${old})([^-_.[:alnum:]]|$)#\\1${address}\\3#g`);
   const paths = anyOf(shared.filter((path) => /^[\w./-]+$/.test(path) && isMountable(path)));
   const mounts = scripts((old, address) => `s#^(${old}):(${paths})([/[:blank:]])#${address}:\\2\\3#`);
-  return [
+  const edits = [
     `ls -d ${files.join(' ')} 2>/dev/null | xargs -r sed -i --follow-symlinks -E ${anywhere}`,
     `sed -i --follow-symlinks -E ${mounts} /etc/fstab`,
     "systemctl try-restart 'rsyslog*.service' 'chrony*.service' 'ntp*.service'",
-  ].map((command) => `xdsh ${range} "${command}"`);
+  ];
+  const on = (targets: string, commands: readonly string[]): string[] =>
+    commands.map((command) => `xdsh ${targets} "${command}"`);
+  if (serviceNodes === '') return on(range, edits);
+  return [
+    `updatenode ${shellWord(serviceNodes)} -P servicenode`,
+    // The postscript writes cfgloc, but a running xcatd keeps the old address.
+    ...on(shellWord(serviceNodes), [...edits, 'systemctl restart xcatd']),
+    ...on(range, edits),
+  ];
 }
 
 /** No node mounts a single file, the management node's configuration, or its database. */
