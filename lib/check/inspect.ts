@@ -20,6 +20,7 @@ import { nameChecks } from '../site/rules/names';
 import { networkdCheck, resolverCheck } from '../site/rules/network-managers';
 import { nodeChecks } from '../site/rules/nodes';
 import { runningChecks } from '../site/rules/running';
+import { serviceNodeCheck } from '../site/rules/service-nodes';
 import { serviceChecks, serviceSettingChecks } from '../site/rules/services';
 import { storageChecks } from '../site/rules/storage';
 import { upgradeChecks } from '../site/rules/upgrades';
@@ -55,7 +56,7 @@ export const checkGroups: Readonly<Record<string, readonly [about: string, check
   network: ['the virtual IP address', [...networkChecks, networkdCheck, sshCheck, ...extraVipChecks]],
   names: ['names', [...nameChecks, resolverCheck]],
   database: ['the database', databaseChecks],
-  xcat: ['xCAT', xcatChecks],
+  xcat: ['xCAT', [...xcatChecks, serviceNodeCheck]],
   services: ['services', [...serviceChecks, ...unitChecks, ...serviceSettingChecks, firewallCheck]],
   certificates: ['certificates', certificateChecks],
   upgrades: ['upgrades', upgradeChecks],

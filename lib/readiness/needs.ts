@@ -16,12 +16,13 @@ import { programOf } from '../services/packages';
 import { running } from '../services/running';
 import { tftpPort } from '../services/xcatd/service';
 import { namedInterfaces } from '../site/facts/node-differences';
+import { locateServiceNodes, type ServiceNode } from '../site/facts/service-nodes';
 import { type Settings, virtualAddressesOf } from '../site/facts/settings';
 import { fileOwners, storageFacts } from '../site/facts/shared-directory';
 import { type Versions, versionsHere } from '../site/facts/versions';
 import { databaseContext } from '../site/local-services';
 import { parseConnection, readCfgloc } from '../xcat/cfgloc';
-import { readTable, type SiteTable, serviceNodes } from '../xcat/client';
+import { readTable, type SiteTable } from '../xcat/client';
 import type { DatabaseEngine } from '../xcat/layout';
 import { modulesInUse } from '../xcat/perl-modules';
 import type { OwnAddress } from '../xcat/records/node-record';
@@ -59,9 +60,11 @@ export interface Needs {
   readonly interfaces?: NamedInterfaces | undefined;
   /** The owners of shared files, and the active node's names for them. */
   readonly owners?: (FileOwners & { readonly accounts: Accounts }) | undefined;
-  /** These two are also missing if the active node runs an earlier release. */
+  /** These three are also missing if the active node runs an earlier release. */
   readonly web?: WebNeeds | undefined;
   readonly gateways?: readonly Gateway[] | undefined;
+  /** For a drill, which may run on a passive node. */
+  readonly serviceNodes?: readonly ServiceNode[] | undefined;
 }
 
 /** Validated strictly, because the passive node passes these names to perl, ldd, systemctl and the C library as root. */
@@ -85,6 +88,7 @@ const needsShape = fields<Needs>({
   owners: optional(fields({ ...ownersFields, accounts: accountsShape })),
   web: optional(webShape),
   gateways: optional(gatewaysShape),
+  serviceNodes: optional(listOf(fields({ name: line, ip: optional(matching(/^[\d.]+$/)) }))),
 });
 
 export async function readNeeds(node: string, deadline: Deadline): Promise<Needs | undefined> {
@@ -106,18 +110,17 @@ export async function publishNeeds(settings: Settings, deadline: Deadline): Prom
   const owners = await ifKnown(
     cached('owners', async () => fileOwners(directory, await storageFacts(directory, limit()), limit()), { key }),
   );
-  const hasServiceNodes = async () => (await serviceNodes(limit())).length > 0;
-  const isLocal =
-    database !== 'sqlite' &&
-    (await ifKnown(cached('service-nodes', hasServiceNodes, { key, maxSeconds: 600 }))) === false;
   const services = await neededServices(database, accounts, deadline);
   const held = await heldAddresses(deadline);
   const ofTables = { key, maxSeconds: 600 };
+  const locate = (): Promise<ServiceNode[]> => locateServiceNodes(virtual, limit());
+  const serviceNodes = database === 'sqlite' ? undefined : await ifKnown(cached('service-node-list', locate, ofTables));
   const heldVirtual = held.filter(({ ip }) => virtual.includes(ip));
   const gateways = await ifKnown(cached('gateways', () => gatewayAddresses(heldVirtual, limit()), ofTables));
   const needs: Needs = {
     services,
-    localService: isLocal ? database : undefined,
+    localService: serviceNodes?.length === 0 ? database : undefined,
+    serviceNodes,
     versions: await comparedVersions(database, undefined, deadline),
     addresses: held.flatMap(({ nic, ip, prefix }) => (virtual.includes(ip) ? [] : [{ nic, ip, prefix }])),
     modules: await ifKnown(cached('modules-in-use', () => modulesInUse(database, deadline), { key })),

@@ -24,7 +24,7 @@ import { activePlacement } from '../services/dhcp/placement';
 import { sshState } from '../services/ssh';
 import { attachedSet } from '../xcat/attached';
 import { cfglocFile, parseCfgloc } from '../xcat/cfgloc';
-import { databaseInUse, type Row, readTable } from '../xcat/client';
+import { databaseInUse, type Row, readTable, siteOf } from '../xcat/client';
 import { serverPathsOf } from '../xcat/database-servers';
 import { unfinishedImages } from '../xcat/files/images';
 import { missingFiles } from '../xcat/files/missing';
@@ -46,6 +46,7 @@ import { networkdLinks, resolverObstacle } from './facts/network-managers';
 import { engineHere, inventoryHere } from './facts/own-xcat';
 import { packagedFileFacts } from './facts/packaged-files';
 import { resolvingFacts } from './facts/resolving';
+import { askServiceNode, locateServiceNodes } from './facts/service-nodes';
 import { flushingFacts, missingKeaDdns, namedVariantsInUse, nfsFacts, roleServiceFacts } from './facts/services';
 import { configuredSettings, requestedSettings, type Settings, virtualAddressesOf } from './facts/settings';
 import { delegationFacts, fileOwners, type StorageFacts, storageFacts } from './facts/shared-directory';
@@ -62,7 +63,7 @@ import {
   withFiles,
 } from './facts/unshared-paths';
 import { versionsHere } from './facts/versions';
-import { certificateFacts, cfglocText, requireXcatd, tableFacts } from './facts/xcat';
+import { certificateFacts, cfglocText, misansweredAddresses, requireXcatd, tableFacts } from './facts/xcat';
 import type { Finding } from './finding';
 import { Journal, lockFile } from './journal';
 import { databaseContext } from './local-services';
@@ -244,6 +245,21 @@ export function siteQuestions(deadline: Deadline, request?: SetupOptions) {
     }),
     tables,
     addressing,
+    misanswered: ofSetup(async (own) => {
+      if ((await role()) !== 'active') return [];
+      return misansweredAddresses(
+        valueOrSkip(await tables()).site,
+        virtualAddressesOf(own).map(({ ip }) => ip),
+      );
+    }),
+    /** What the xcatd of each service node answers. With SQLite none can use the database, and none is asked. */
+    serviceNodes: ofSetup(async (own) => {
+      if ((await role()) !== 'active' || own.database === 'sqlite') return [];
+      const { xcatdPort } = siteOf(valueOrSkip(await tables()).site);
+      const virtual = virtualAddressesOf(own).map(({ ip }) => ip);
+      const nodes = await locateServiceNodes(virtual, deadline);
+      return Promise.all(nodes.map((node) => askServiceNode(node, xcatdPort, virtual)));
+    }),
     /** The boot files that name a single host. */
     bootFiles: ofSetup(async ({ attachments }) => {
       if ((await role()) !== 'active') return [];

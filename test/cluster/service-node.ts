@@ -15,7 +15,16 @@ export async function letServiceNodeIn(t: Test, site: Site, active: LabNode): Pr
   t.notOk(await serviceNodeReads(site, active), 'nobody has let it in yet');
   t.match(await clientsOf(active), { state: 'warning', evidence: `no access: ${name} (${address})` });
   await site.setUp(active.name);
-  t.match(await clientsOf(active), { state: 'ok' });
+  const findings = await check(active);
+  t.match(
+    findings.find(({ id }) => id === 'database-clients'),
+    { state: 'ok' },
+  );
+  t.match(
+    findings.find(({ id }) => id === 'service-nodes'),
+    { state: 'warning', evidence: `${name}: no answer` },
+    'it runs no xcatd',
+  );
   t.ok(await serviceNodeReads(site, active), 'a service node works on the database');
 }
 

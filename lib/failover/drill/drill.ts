@@ -19,7 +19,7 @@ import { waitForRequests } from '../requests';
 import { moveFailure, waitUntilSettled, waitWithProgress } from '../with-pacemaker';
 import { startGuard } from './guard';
 import type { DrillPlan } from './plan';
-import { type Proof, prove, type ServedUrl, servedUrls } from './proofs';
+import { type Proof, prove, proveServiceNode, type ServedUrl, servedUrls } from './proofs';
 
 const stepIds = ['move', 'prove', 'clear', 'move-back', 'prove-back'] as const;
 type StepId = (typeof stepIds)[number];
@@ -67,6 +67,8 @@ export class Drill {
   private readonly proofs: DrillReport['services'][number][] = [];
   private site: SiteTable = unknownSite;
   private urls: readonly ServedUrl[] = [];
+  /** The service nodes that did not work before the first move. They fail the drill, but say nothing about a node's readiness. */
+  private failedBefore: readonly string[] = [];
 
   /** `waitMs`: how long the move back waits for running xCAT requests. */
   constructor(
@@ -82,6 +84,8 @@ export class Drill {
     await startGuard();
     await this.readSite();
     this.urls = await servedUrls(this.plan.ip, this.plan.web);
+    const before = await Promise.all(this.proveServiceNodes(Deadline.in(0)));
+    this.failedBefore = before.flatMap(({ service, result }) => (result === 'failed' ? service : []));
     for (const constraint of found.leftovers) await clearConstraint(constraint);
     if (stop.aborted) throw new Failure('failover-interrupted', 'interrupted; nothing was moved');
     const away = moveTo(standby);
@@ -162,16 +166,29 @@ export class Drill {
       webPorts: this.plan.webPorts,
       isHere: node === found.node,
     };
-    const answers = await Promise.all(services.map((service) => prove(service, target, this.work.stop)));
+    const answers = await Promise.all([
+      ...services.map((service) => prove(service, target, this.work.stop)),
+      ...this.proveServiceNodes(),
+    ]);
     const now = await clusterSituation();
     // Otherwise the answers may be another node's.
     if (now.activeNode !== node) throw new Error(`the management node did not stay on ${node}`);
     const proofs = [...answers, ...units.map((id) => unitProof(id, now))];
     this.proofs.push(...proofs.map((proof) => ({ node, ...proof })));
     const failing = proofs.filter(({ result }) => result === 'failed');
-    if (failing.length === 0) return clearFailedDrill(node);
-    await this.noteFailure(node, failing.map(({ service, detail }) => `${service}: ${detail}`).join(', '));
-    throw new Error(`${listText(failing.map(({ service }) => service))} failed`);
+    const caused = failing.filter(({ service }) => !this.failedBefore.includes(service));
+    if (caused.length === 0) await clearFailedDrill(node);
+    else await this.noteFailure(node, caused.map(({ service, detail }) => `${service}: ${detail}`).join(', '));
+    if (failing.length === 0) return;
+    const since = caused.length === 0 ? ', as before the drill: see xcatha-setup check' : '';
+    throw new Error(`${listText(failing.map(({ service }) => service))} failed${since}`);
+  }
+
+  private proveServiceNodes(deadline?: Deadline): Promise<Proof>[] {
+    const { ip, extraIps, serviceNodes } = this.plan;
+    return serviceNodes.map((node) =>
+      proveServiceNode(node, { ip, extraIps, site: this.site }, this.work.stop, deadline),
+    );
   }
 
   /** Keeps the node from counting as ready. An interrupted drill proves nothing. */

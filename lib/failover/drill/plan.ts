@@ -13,6 +13,7 @@ import type { WebNeeds } from '../../readiness/web-server';
 import { type ServiceName, serviceNames } from '../../services/catalogue';
 import { roleServices } from '../../services/required/role-services';
 import { forecastMove } from '../../site/facts/forecast';
+import type { ServiceNode } from '../../site/facts/service-nodes';
 import { configuredSettings, type Settings } from '../../site/facts/settings';
 import { findingText, listText, mergeFindings } from '../../site/finding';
 import type { Waiting } from '../../site/reporter';
@@ -37,6 +38,7 @@ export interface DrillPlan extends Pick<FailoverPlan, 'parameters' | 'stops'> {
   readonly web: WebNeeds | undefined;
   /** The web server's other ports that clients reach now. */
   readonly webPorts: readonly number[];
+  readonly serviceNodes: readonly ServiceNode[];
   /** The ids of the running resources of the site's units. */
   readonly units: readonly string[];
 }
@@ -75,7 +77,7 @@ export async function planDrill(
   const { node, cib, parameters, situation } = found;
   if (!force) await requireRoomForTakeover(found, parameters, deadline);
   const { ip, extraVips, directory } = configuredSettings(cib) as Settings;
-  const web = (await readNeeds(home, deadline))?.web;
+  const { web, serviceNodes = [] } = (await readNeeds(home, deadline)) ?? {};
   const closedPorts = (await readVerdicts(deadline)).get(standby)?.closedPorts;
   return {
     ...{ found, parameters, home, standby, readiness, ip, directory },
@@ -83,6 +85,7 @@ export async function planDrill(
     extraIps: extraVips.map((extra) => extra.ip).filter(isIPv4),
     services: await servicesInUse(found, ip, directory, deadline),
     web,
+    serviceNodes,
     webPorts: await servedPorts(ip, web, closedPorts),
     units: situation.units.filter(isStarted).map(({ id }) => id),
   };

@@ -1,13 +1,13 @@
 import { askDhcpServer, askTftpServer, askTimeServer } from '../../host/network/datagrams';
 import { acceptsConnections, askNameServer, askWebServer, probeSocket } from '../../host/network/service-requests';
-import { run } from '../../host/programs/run';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
-import { printable } from '../../ocf/parameters';
 import type { WebNeeds } from '../../readiness/web-server';
 import type { ServiceName } from '../../services/catalogue';
 import { askControlPorts } from '../../services/dhcp/dhcpd';
+import { askServiceNode, type ServiceNode } from '../../site/facts/service-nodes';
 import type { SiteTable } from '../../xcat/client';
+import { askRemoteXcatd } from '../../xcat/remote-xcatd';
 
 // The requests with which a drill tests each service. None needs credentials, so a passive node can send them all.
 
@@ -58,16 +58,39 @@ const requests: Readonly<Record<ServiceName, (target: ProofTarget, deadline: Dea
 };
 
 /** Retries the request until the service answers, the deadline passes, or `stop` is aborted. Never throws. */
-export async function prove(
+export function prove(
   service: ServiceName,
   target: ProofTarget,
   stop: AbortSignal,
   deadline: Deadline = Deadline.in(patienceMs),
 ): Promise<Proof> {
+  return retried(service, (limit) => requests[service](target, limit), stop, deadline);
+}
+
+/** Like `prove`, for the xcatd of a service node, which has to reconnect to the database after a move. */
+export function proveServiceNode(
+  node: ServiceNode,
+  { ip, extraIps, site }: Pick<ProofTarget, 'ip' | 'extraIps' | 'site'>,
+  stop: AbortSignal,
+  deadline: Deadline = Deadline.in(patienceMs),
+): Promise<Proof> {
+  const ask = async (): Promise<Answer> => {
+    const { fault } = await askServiceNode(node, site.xcatdPort, [ip, ...extraIps]);
+    return answer('lsxcatd -d on the service node', fault === undefined, fault);
+  };
+  return retried(node.name, ask, stop, deadline);
+}
+
+async function retried(
+  service: string,
+  ask: (deadline: Deadline) => Promise<Answer>,
+  stop: AbortSignal,
+  deadline: Deadline,
+): Promise<Proof> {
   let last: Answer = { result: 'failed', detail: '' };
   const isDecided = async (): Promise<boolean> => {
     // Each attempt has its own deadline, so that the last one is not cut short with a misleading error.
-    last = await requests[service](target, Deadline.in(patienceMs)).catch(
+    last = await ask(Deadline.in(patienceMs)).catch(
       (error: unknown): Answer => ({ result: 'failed', detail: messageOf(error) }),
     );
     return last.result !== 'failed' || stop.aborted;
@@ -88,22 +111,11 @@ async function answersAt(host: string, port: number, request: string | Uint8Arra
   return (await probeSocket({ host, port }, request, replyMs)) === 'answers';
 }
 
-/** xCAT's default policy allows everybody this command, and xcatd reads that policy from its database. */
 async function askXcatd({ ip, site }: ProofTarget, deadline: Deadline): Promise<Answer> {
-  const input = '<xcatrequest><command>lsxcatd</command><arg>-d</arg></xcatrequest>\n';
-  const done = new AbortController();
-  let reply = '';
-  // xcatd keeps the connection open for further requests.
-  const onOutput = (piece: string): void => {
-    reply += piece;
-    if (reply.includes('<serverdone')) done.abort();
-  };
-  // openssl follows the host's crypto policy, as xcatd does.
-  const args = ['s_client', '-quiet', '-connect', `${ip}:${site.xcatdPort}`];
-  const { missing } = await run('openssl', args, { input, onOutput, stop: done.signal, deadline });
-  const engine = /dbengine=(\w+)/.exec(reply)?.[1];
-  const error = missing ? 'openssl is not installed' : /<error>([^<]+)/.exec(reply)?.[1];
-  return answer('lsxcatd -d', engine !== undefined, engine ? `database ${engine}` : error && printable(error));
+  const reply = await askRemoteXcatd(ip, site.xcatdPort, deadline);
+  return 'error' in reply
+    ? answer('lsxcatd -d', false, reply.error)
+    : answer('lsxcatd -d', true, `database ${reply.engine}`);
 }
 
 async function askHttp(

@@ -34,6 +34,17 @@ export function askTimeServer(server: Endpoint, limitMs: number): Promise<boolea
   return exchange(server, request, ([first = 0]) => (first & 7) === serverMode, limitMs);
 }
 
+/** The address from which xcatd acknowledges a flow control request; undefined if it does not. */
+export async function flowControlSource(server: Endpoint, limitMs: number): Promise<string | undefined> {
+  let source: string | undefined;
+  const isReply = (reply: Buffer, sender: Endpoint): boolean => {
+    if (reply.includes('resourcerequest')) source = sender.address;
+    return source !== undefined;
+  };
+  await exchange(server, Buffer.from('resourcerequest: xcatd\n'), isReply, limitMs);
+  return source;
+}
+
 /** Whether a DHCP server on another host answers a DHCPINFORM (RFC 2131), which asks for no lease. Throws if the client port is taken. */
 export function askDhcpServer(server: Endpoint, limitMs: number): Promise<boolean> {
   const own = ownAddressDetails().find(({ family, address, cidr }) => {
@@ -64,7 +75,7 @@ interface ExchangeOptions {
 async function exchange(
   server: Endpoint,
   request: Buffer,
-  isReply: (reply: Buffer) => boolean,
+  isReply: (reply: Buffer, sender: Endpoint) => boolean,
   limitMs: number,
   { from = { address: '0.0.0.0', port: 0 }, repliesFromElsewhere }: ExchangeOptions = {},
 ): Promise<boolean> {
@@ -79,7 +90,7 @@ async function exchange(
         () => undefined,
       );
     const answered = new Promise<boolean>((resolve) => {
-      socket.on('message', (reply) => isReply(reply) && resolve(true));
+      socket.on('message', (reply, sender) => isReply(reply, sender) && resolve(true));
       socket.on('error', () => resolve(false));
       socket.send(request, server.port, server.address);
     });

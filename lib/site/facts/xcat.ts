@@ -1,9 +1,12 @@
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
+import { flowControlSource } from '../../host/network/datagrams';
+import { isIPv4 } from '../../host/network/ip-address';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { cfglocFile } from '../../xcat/cfgloc';
+import { isEnabled, type Row, siteOf } from '../../xcat/client';
 import { configurationDirectory, xcatdUnit } from '../../xcat/layout';
 import { readServerTables } from '../../xcat/references/corrections';
 
@@ -34,6 +37,18 @@ export type Tables = Awaited<ReturnType<typeof tableFacts>>;
 /** @throws Error unless xcatd runs on this node, since xCAT's commands would only wait for it. */
 export function requireXcatd(): void {
   if (unitProcesses(xcatdUnit).length === 0) throw new Error('xcatd does not run on this node');
+}
+
+const flowControlMs = 3000;
+
+/** The virtual IPv4 addresses at which xcatd answers flow control requests from another address. None unless site.useflowcontrol is on. */
+export async function misansweredAddresses(site: readonly Row[], virtual: readonly string[]): Promise<string[]> {
+  if (!site.some((row) => row.key === 'useflowcontrol' && isEnabled(row) && /^(1|yes)$/i.test(row.value ?? '')))
+    return [];
+  const port = siteOf(site).xcatdPort;
+  const addresses = virtual.filter(isIPv4);
+  const sources = await Promise.all(addresses.map((address) => flowControlSource({ address, port }, flowControlMs)));
+  return addresses.filter((address, at) => (sources[at] ?? address) !== address);
 }
 
 /** A certificate of xCAT's. */

@@ -29,7 +29,7 @@ export const xcatChecks: readonly Check[] = [
       return problem(look.xcatd.why, 'docs/exit-reasons.md, xcat-services; crm_mon -1rf says what the cluster does');
     const { engine, host } = look.xcatd.known;
     const { database } = settingsOrSkip(look);
-    if (engineOf(engine) === database) return ok(`${engine}${host ? ` at ${host}` : ''}`);
+    if (engineOf(engine) === database) return flowControlFinding(look) ?? ok(`${engine}${host ? ` at ${host}` : ''}`);
     return problem(
       `xcatd works on ${engine}, the group says ${database}`,
       'check /etc/xcat/cfgloc: this is not the right data',
@@ -94,6 +94,15 @@ export function attributesFinding(look: Facts, only?: (wrong: AttributeChange) =
     table === 'site' || (table === 'networks' && attribute === 'tftpserver');
   const byHand = wrong.length > shownRows ? '' : `; for the tables alone: ${wrong.map(commandText).join('; ')}`;
   return (wrong.some(isNeeded) ? problem : warning)(firstFew(wrong.map(wrongText)), `${setUpAgain}${byHand}`);
+}
+
+function flowControlFinding(look: Facts): Finding | undefined {
+  const addresses = valueIfKnown(look.misanswered) ?? [];
+  if (addresses.length === 0) return undefined;
+  return warning(
+    `xcatd answers flow control requests to ${listText(addresses)} from another address, so booting nodes hang`,
+    'an nftables rule is missing, which the next start of the address adds: install nftables on both nodes, and move the management node',
+  );
 }
 
 function uncorrectableFinding(look: Facts): Finding | undefined {

@@ -44,6 +44,7 @@ const skippedOnPassive = [
     'dead-addresses',
     'site-domain',
     'policy-trust',
+    'service-nodes',
   ],
   ...['services-flush', 'site-units'],
   'dhcp-addresses',

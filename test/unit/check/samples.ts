@@ -215,6 +215,8 @@ export async function goodLook(changes: Partial<CheckFacts> = {}, edits: Edits =
         ['10.88.0.1'],
       ),
     },
+    misanswered: { known: [] },
+    serviceNodes: { known: [] },
     bootFiles: { known: [] },
     deadAddresses: { known: [] },
     tables: {

@@ -28,6 +28,36 @@ export const xcatDefects: readonly Defect[] = [
     evidence: /^site\.dnsupdaters names mn1 but not mn2$/,
     look: site({ dnsupdaters: '10.88.0.1' }),
   },
+  {
+    id: 'xcatd-answers',
+    state: 'warning',
+    evidence: /flow control requests to 10\.88\.0\.100 from another/,
+    look: () => ({ misanswered: { known: ['10.88.0.100'] } }),
+  },
+  {
+    id: 'service-nodes',
+    state: 'warning',
+    evidence: /^sn2: no answer$/,
+    look: () => ({
+      serviceNodes: {
+        known: [
+          { name: 'sn1', fault: undefined },
+          { name: 'sn2', fault: 'no answer' },
+        ],
+      },
+    }),
+  },
+  {
+    id: 'service-nodes',
+    state: 'warning',
+    evidence: /^networks net: tftpserver is 10\.88\.0\.100, so service nodes/,
+    look: tables({
+      nodelist: [{ node: 'sn1' }, { node: 'cn1' }],
+      hosts: [{ node: 'cn1', ip: '10.88.0.11' }],
+      noderes: [{ node: 'cn1', servicenode: 'sn1' }],
+      servicenode: [{ node: 'sn1', dhcpserver: '1', tftpserver: '1' }],
+    }),
+  },
   { id: 'site-domain', state: 'warning', evidence: /not set/, look: site({ domain: '' }) },
   {
     id: 'tables-address',
