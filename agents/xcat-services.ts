@@ -2,8 +2,9 @@ import { waitingForLeases } from '../lib/host/storage/storage';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
 import type { KnownValues, ParameterTable, ParameterValues } from '../lib/ocf/parameters';
 import { ReturnCode } from '../lib/ocf/return-codes';
-import { type MonitoredState, monitoredServices, outdatedOutcome, watchServices } from '../lib/services/actions/health';
+import { type MonitoredState, monitoredState, outdatedOutcome, watchServices } from '../lib/services/actions/health';
 import { catalogue, serviceNames } from '../lib/services/catalogue';
+import { repeatsReason } from '../lib/services/faults/notes';
 import { type Running, recallRunning } from '../lib/services/running';
 import {
   exceptProblem,
@@ -64,7 +65,7 @@ const parameters = {
     reloadable: true,
     shortdesc: 'when to regenerate configuration',
     longdesc:
-      'Whether a start regenerates the configuration of DNS, DHCP and the console server from the xCAT tables (makehosts, makedns -n, makedhcp -n and -a, makeconservercf or makegocons). That discards edits by hand, so a copy is kept first. auto: only if the shared data has none, has one for another DHCP server or distribution, or the server rejects it. always: at every start. never: not at all.',
+      'Whether a start regenerates the configuration of DNS, DHCP and the console server from the xCAT tables (makehosts, makedns -n, makedhcp -n and -a, makeconservercf or makegocons). That discards edits by hand, so a copy is kept first. auto: only if the shared data has none, or has one for another DHCP server or distribution. always: at every start. never: not at all.',
   },
   database: {
     type: 'string',
@@ -124,24 +125,23 @@ async function monitor(values: Values, context: ActionContext): Promise<Outcome>
   if (context.isProbe)
     await (await import('../lib/services/required/reports.js')).reportServices(state, asked, context);
   if (!state) return { code: ReturnCode.notRunning };
-  const watched = { ...state, database: values.database, services: monitoredServices(state, asked) };
+  const expected = () => monitoredState(recallRunning(context.instance) ?? state, asked, values.database);
   const problem = await (context.depth < 10
-    ? watchServices(watched, values.critical, context)
-    : watchDeeply(state, watched, asked, values, context));
-  const outcome = problem ?? outdatedOutcome(watched);
+    ? watchServices(expected, values.critical, context)
+    : watchDeeply(state, expected, asked, values, context));
+  let outcome = problem ?? outdatedOutcome(expected(), context.instance);
   const missing = (state.missing ?? []).filter(({ name }) => asked.names.includes(name));
-  if (missing.length === 0) return outcome;
-  return (await import('../lib/services/required/required-services.js')).withMissing(
-    outcome,
-    missing,
-    context.instance,
-  );
+  if (missing.length > 0) {
+    const { withMissing } = await import('../lib/services/required/required-services.js');
+    outcome = withMissing(outcome, missing, context.instance);
+  }
+  return { ...outcome, isLogged: repeatsReason(context.instance, context.depth, outcome.reason) };
 }
 
-/** Depth 10 also sends a request to each service, maintains the units, and records the services for the next node. */
+/** Depth 10 also sends a request to each service, checks its configuration, maintains the units, and records the services. */
 async function watchDeeply(
   state: Running,
-  watched: MonitoredState,
+  expected: () => MonitoredState,
   asked: RequestedServices,
   { critical, database }: Values,
   context: ActionContext,
@@ -149,10 +149,15 @@ async function watchDeeply(
   const { withAnswers, xcatdElsewhere } = await import('../lib/services/actions/deep-health.js');
   const { maintainUnits } = await import('../lib/services/actions/unit-maintenance.js');
   const { recordServices } = await import('../lib/services/required/reports.js');
-  const problem = await watchServices(watched, critical, context, (found) =>
-    withAnswers(found, watched, () => isDatabaseSilent(database, context), context.deadline),
-  );
-  if (!problem) await maintainUnits(watched, context);
+  const { startRepaired, withReviews } = await import('../lib/services/actions/repairs.js');
+  await startRepaired(expected(), context);
+  const problem = await watchServices(expected, critical, context, async (found, known) => {
+    const answered = await withAnswers(found, known, () => isDatabaseSilent(database, context), context.deadline);
+    return withReviews(answered, known, context);
+  });
+  const watched = expected();
+  // As on a single host, new TFTP options wait for a start of xcatd.
+  if (!problem) await maintainUnits({ ...watched, site: state.site }, context);
   await recordServices(state, asked, context);
   return problem ?? xcatdElsewhere(context.node, watched, context.deadline);
 }

@@ -36,6 +36,7 @@ export const extended: readonly string[] = [
   // Variations of what other files cover.
   'sweep/setup',
   'conformance/vip-addresses',
+  'conformance/services-faults',
   'cluster/size',
   'cluster/places',
   'cluster/extra-vips',

@@ -19,6 +19,10 @@ const roles: Readonly<Record<string, Role>> = {
     const { serveStorageRequest } = await import('../host/storage/storage-child.js');
     write(serveStorageRequest(readFileSync(0, 'utf8')));
   },
+  /** Reads a service's configuration, in a process that may hang. */
+  async 'read-config'({ args: [request = ''], write }) {
+    write((await import('../services/faults/configuration.js')).serveConfiguration(request));
+  },
   /** Announces a virtual address after the start of xcat-vip has returned. */
   async announce({ args }) {
     await (await import('../host/network/neighbours.js')).announce(args);
@@ -59,7 +63,7 @@ const roles: Readonly<Record<string, Role>> = {
     return (await import('./boot-cleanup.js')).runBootCleanup(say);
   },
 
-  // Started by hooks in the units of the DHCP and DNS servers.
+  // Started by hooks in the units of the DHCP, DNS and console servers.
   async dhcp({ args, say }) {
     const { correctDhcpConfiguration } = await import('../services/dhcp/configuration.js');
     for (const line of await correctDhcpConfiguration(args[0])) say(line);
@@ -69,6 +73,9 @@ const roles: Readonly<Record<string, Role>> = {
   },
   async dns({ say }) {
     for (const line of await (await import('../services/dns/addresses.js')).correctRunningDns()) say(line);
+  },
+  async 'unit-started'({ args: [unit = ''] }) {
+    await (await import('../services/actions/review-config.js')).afterUnitStart(unit);
   },
 
   // Started by a drill, to clean up if the drill is killed.

@@ -28,6 +28,8 @@ export interface Outcome {
   readonly code: ReturnCode;
   readonly id?: string;
   readonly reason?: string;
+  /** An earlier run of this monitor has logged the same reason. */
+  readonly isLogged?: boolean;
 }
 
 /** The context in which an action runs: its resource, node, deadline and log. */

@@ -135,7 +135,7 @@ async function perform<T extends ParameterTable>(
 function withIgnored(outcome: Outcome, problems: readonly string[], action: string, log: Log): Outcome {
   if (problems.length === 0) return outcome;
   const reason = `${problems.join('; ')}; ignored until it is corrected`;
-  if (outcome.reason) return { ...outcome, reason: `${outcome.reason}; ${reason}` };
+  if (outcome.reason) return { ...outcome, isLogged: false, reason: `${outcome.reason}; ${reason}` };
   if (outcome.code !== ReturnCode.success) return outcome;
   if (action === 'monitor') return { code: ReturnCode.degraded, id: 'parameter-ignored', reason };
   log.warning(reason);
@@ -162,12 +162,12 @@ function outcomeOf(error: unknown, action: string): Outcome {
 }
 
 /** Writes the reason, if any, to the log and as the exit reason that Pacemaker records (`ocf-exit-reason:`). Returns the code. */
-function report({ code, id, reason }: Outcome, prefix: string, log: Log, around: AgentProcess): ReturnCode {
+function report({ code, id, reason, isLogged }: Outcome, prefix: string, log: Log, around: AgentProcess): ReturnCode {
   if (reason) {
     const line = reasonLine(id, reason);
     around.stderr(`${prefix}${line}\n`);
-    if (code === ReturnCode.degraded) log.warning(line);
-    else log.error(line);
+    if (code !== ReturnCode.degraded) log.error(line);
+    else if (!isLogged) log.warning(line);
   }
   return code;
 }

@@ -1,3 +1,4 @@
+import { withFields } from '../host/files/json';
 import { forget, recall, remember } from '../host/run-state';
 import type { SiteTable } from '../xcat/client';
 import type { RoleState } from './role-state';
@@ -25,6 +26,11 @@ export async function saveSite(site: SiteTable, roleState: RoleState): Promise<v
 /** Saves the settings for the set-up, without leaving run-time state on the node. @throws Failure `storage-*`. */
 export function saveInitialSite(site: SiteTable, roleState: RoleState): Promise<void> {
   return roleState.write(name, site);
+}
+
+/** The settings that this node has saved last, if any. Does not access the storage. */
+export function lastSavedSite(): SiteTable | undefined {
+  return withFields<SiteTable>(recall(memory), { master: 'string', xcatdPort: 'number', installPort: 'number' });
 }
 
 /** Whether the settings differ from those that this node has saved last. Does not access the storage. */

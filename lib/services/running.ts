@@ -6,7 +6,7 @@ import { unitProcesses } from '../host/programs/unit-processes';
 import { forget, ResourceMemory, recall, remember } from '../host/run-state';
 import type { Attachment } from '../host/storage/attachment';
 import type { ActionContext } from '../ocf/agent';
-import { forgetSavedSite } from '../role-state/saved-site';
+import { forgetSavedSite, lastSavedSite } from '../role-state/saved-site';
 import { attachedSet } from '../xcat/attached';
 import type { SiteTable } from '../xcat/client';
 import { nodeRecordFile } from '../xcat/records/node-record';
@@ -50,10 +50,8 @@ export interface Running {
   readonly attachedDirectories?: readonly Attachment[];
   /** Warnings about parts of the role state that could not be restored, for example on a full disk. */
   readonly restoreWarnings?: readonly string[];
-  /** Notices about configurations that were regenerated because the service rejected them, with the path of each backup. */
+  /** Notices about configurations that an earlier release has regenerated at its start, with the path of each backup. */
   readonly replaced?: readonly string[];
-  /** The services whose configuration has already been backed up. */
-  readonly backedUp?: readonly ServiceName[];
   /** /etc/hosts has been restored, so it may now be saved for the next node. */
   readonly hostsRestored?: boolean;
   /** xcatd was seen to run its in.tftpd. */
@@ -152,6 +150,11 @@ export function forgetSite(): void {
 export function recallRunning(resource: string): Running | undefined {
   const known = running.recall(resource);
   return known && { ...known, ...cachedSite() };
+}
+
+/** Returns the site settings that were read last. Those of the state are from the start. */
+export function latestSite({ site }: Running): SiteTable {
+  return lastSavedSite() ?? site;
 }
 
 /** Whether a start of any resource of the agent is under way on this node. */

@@ -20,7 +20,7 @@ import { consoleServerInUse, isConsoleServer } from './consoles';
 import { chooseDhcp, dhcpUnits } from './dhcp/dhcpd';
 import { roleIsExported, roleUsesNfs } from './nfs/service';
 import { packageOf } from './packages';
-import type { Service } from './service';
+import { hookCommand, type Service } from './service';
 
 /** The services that a resource is to run. */
 export interface RequestedServices {
@@ -188,7 +188,7 @@ export function ownedUnitNames(services: readonly ServiceInstance[]): string[] {
  */
 function settingsFor(unit: string): string[] {
   const name = serviceNames.find((each) => unitsOf(each).includes(unit));
-  const { supervisor, settings, hooks, data, stopsAtOnce }: Partial<Service> = name ? catalogue[name] : {};
+  const { supervisor, settings, hooks, data, generator, stopsAtOnce }: Partial<Service> = name ? catalogue[name] : {};
   return [
     // `always` also covers SIGTERM, which systemd does not count as a failure.
     ...(supervisor === 'systemd' ? ['Restart=always', 'RestartSec=1s'] : []),
@@ -196,5 +196,6 @@ function settingsFor(unit: string): string[] {
     ...(stopsAtOnce ? ['ExecStop=', 'KillSignal=SIGTERM'] : []),
     ...(settings?.[unit] ?? []),
     ...(hooks?.(unit) ?? []),
+    ...(generator ? [`ExecStartPost=-${hookCommand('unit-started', unit)}`] : []),
   ];
 }

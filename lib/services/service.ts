@@ -103,8 +103,6 @@ export interface ConfigGenerator {
   readonly writes: readonly string[];
   /** The commands that write the configuration before the unit runs. They start or restart the unit themselves. */
   readonly before: readonly (readonly string[])[];
-  /** Returns the command that validates the configuration of a unit's daemon. */
-  readonly test?: (unit: string, site: SiteTable) => readonly string[];
   /** The commands that need the running unit. */
   readonly after?: readonly (readonly string[])[];
   /** Returns why the configuration cannot be generated, in which case the service has nothing to do. */

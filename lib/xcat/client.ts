@@ -1,7 +1,6 @@
-import { uptimeSeconds } from '../host/clock';
 import { trimSlash } from '../host/files/paths';
 import { listenersAmong } from '../host/network/ports';
-import { findProcesses, processStartTime } from '../host/programs/processes';
+import { findProcesses, isRunnable, parentOf } from '../host/programs/processes';
 import { type CommandResult, failureCause, failureText, type RunOptions, run } from '../host/programs/run';
 import { rememberStuckChild, sharedStorage, storageLimitMs } from '../host/storage/storage';
 import { Deadline } from '../ocf/deadline';
@@ -38,15 +37,23 @@ export async function make([command = '', ...args]: readonly string[], deadline:
 /** xcatd counts as hung if it neither accepts nor finishes a request for this long: `busy` with other requests, `idle` with only ours. */
 const standstillMs = { busy: 30_000, idle: 15_000 };
 
-/** From this many requests on, xcatd counts as full: it serves some 64 at a time, unless site.xcatmaxconnections says otherwise. */
-const fullRequestCount = 60;
-/** A saturated xcatd counts as working while one of its requests is younger than this. */
-const freshSeconds = 600;
+/** How many requests xcatd serves at a time, unless site.xcatmaxconnections says otherwise. */
+const usualCapacity = 64;
+/** The share of its capacity from which xcatd counts as full. Some connections have not sent their request yet. */
+const fullShare = 0.9;
 
-/** Whether xcatd accepts no more requests because it is at its connection limit, rather than hung. */
-function isSaturated(requests: readonly number[]): boolean {
-  const since = uptimeSeconds() - freshSeconds;
-  return requests.length >= fullRequestCount && requests.some((pid) => (processStartTime(pid) ?? 0) > since);
+/**
+ * Returns how many requests xcatd serves at a time, without sending it one. It reads the setting only when it starts, so its own message,
+ * which it logs twice a minute while it is full, comes before the table. Never throws.
+ */
+async function capacity(deadline: Deadline): Promise<number> {
+  const args = ['--identifier=xcat', '--since=-60s', '--output=cat', '--no-pager'];
+  const { stdout } = await run('journalctl', args, { deadline, timeoutMs: 3000 });
+  const logged = [...stdout.matchAll(/being throttled.* allowed \((\d+)\)/g)].at(-1)?.[1];
+  if (logged !== undefined) return Number(logged);
+  const rows = await readTableFile('site', deadline).catch(() => []);
+  const set = rows.filter(isEnabled).find(({ key }) => key === 'xcatmaxconnections')?.value;
+  return Math.min(Number(set) || usualCapacity, usualCapacity);
 }
 
 /** The requests that xcatd is processing: each has a process, with this title once it has read the policy from the database. */
@@ -65,12 +72,25 @@ async function ask(command: string, args: readonly string[], deadline: Deadline)
   let served = requestsUnderWay();
   let progress: number | undefined;
   const began = performance.now();
+  let slots = usualCapacity;
+  let lookup: Promise<void> | undefined;
+  const isFull = () => served.length >= fullShare * slots;
   const watch = setInterval(() => {
     const now = requestsUnderWay();
-    if (now.join() !== served.join()) progress = performance.now();
+    // On an overloaded host, the client itself may still be waiting for a processor.
+    const isClientBusy = findProcesses((words) => words.includes(command)).some(
+      (pid) => parentOf(pid) === process.pid && isRunnable(pid),
+    );
+    if (isClientBusy || now.join() !== served.join()) progress = performance.now();
     served = now;
     const limit = served.length > 1 ? standstillMs.busy : standstillMs.idle;
-    if (!isSaturated(served) && performance.now() - (progress ?? began) > limit) hung.abort();
+    const stillMs = performance.now() - (progress ?? began);
+    if (served.length > 1 && stillMs > standstillMs.idle) {
+      lookup ??= capacity(deadline.within(standstillMs.busy - standstillMs.idle)).then((found) => {
+        slots = found;
+      });
+    }
+    if (!isFull() && stillMs > limit) hung.abort();
   }, 1000);
   try {
     const limits = { deadline, timeoutMs: deadline.remaining(), stop: hung.signal };
@@ -78,8 +98,9 @@ async function ask(command: string, args: readonly string[], deadline: Deadline)
     if (!answer.timedOut && !hung.signal.aborted) return answer;
   } finally {
     clearInterval(watch);
+    await lookup;
   }
-  if ((progress === undefined && !isSaturated(served)) || hung.signal.aborted) {
+  if ((progress === undefined && !isFull()) || hung.signal.aborted) {
     throw new Failure('xcatd-hung', 'xcatd does not answer a request: it hangs (its main process, or its database)');
   }
   const text = `xcatd is busy with ${served.length} requests, and did not answer a request in time`;
@@ -96,7 +117,7 @@ function requestFailure(answer: CommandResult): Failure {
       }
       return new Failure(
         'xcatd-denies',
-        `xcatd denies every request, as it does when it cannot read its database (${failureCause(answer)})`,
+        `xcatd denies root's requests; check its database and the policy table (${failureCause(answer)})`,
       );
     case 104:
       return certificates(
@@ -137,14 +158,18 @@ export type Row = Readonly<Record<string, string>>;
 export async function readTable(table: string, deadline: Deadline): Promise<Row[]> {
   const answer = await ask('tabdump', [table], deadline);
   const failure = answer.code === 0 ? undefined : requestFailure(answer);
-  if (failure?.id === 'xcatd-certificates') throw failure;
+  if (
+    failure?.id === 'xcatd-certificates' ||
+    (failure && /Permission denied for request/.test(answer.stdout + answer.stderr))
+  )
+    throw failure;
   return rowsIn(answer, table);
 }
 
 /** The timeout of a command that runs without xcatd and loads all plugins itself. */
 const bypassMs = 30_000;
 
-/** The rows of one of SQLite's tables while no xcatd runs. @throws Failure `xcat-table`. */
+/** The rows of a table, read without xcatd. There are none if a database server is down. @throws Failure `xcat-table`. */
 export async function readTableFile(table: string, deadline: Deadline): Promise<Row[]> {
   const options = { deadline, timeoutMs: bypassMs, env: { XCATBYPASS: '1' } };
   return rowsIn(await xcat('tabdump', [table], options), table);

@@ -37,6 +37,11 @@ export function isSuspended(pid: number): boolean {
   return ['T', 't'].includes(statFields(pid)?.[0] ?? '');
 }
 
+/** Whether a process is running or waiting for a processor. */
+export function isRunnable(pid: number): boolean {
+  return statFields(pid)?.[0] === 'R';
+}
+
 /** PF_EXITING of the kernel's linux/sched.h, as /proc/PID/stat shows it: the thread will never run its program again. */
 const exiting = 0x4;
 

@@ -1,5 +1,6 @@
 import type { Deadline } from '../../ocf/deadline';
 import { explain, type OutputLine, outputLines } from './error-line';
+import { redact } from './redact';
 import { run } from './run';
 
 /** Lines that systemd logs for any unit that fails or ends, whatever the cause. */
@@ -24,12 +25,25 @@ export async function unitError(unit: string, since: number, deadline: Deadline,
   return journalError(await recentLines(unit, deadline, since), logFile);
 }
 
+/** What a unit's processes have logged during its last run, without secrets. */
+export async function lastRunText(unit: string, deadline: Deadline): Promise<string> {
+  await run('journalctl', ['--sync'], { deadline, timeoutMs: 2000 });
+  const own = lastRun(await recentLines(unit, deadline)).filter(({ byManager }) => !byManager);
+  return own.map(({ text }) => redact(text)).join('\n');
+}
+
 /** The latest lines in the journal of a unit, of earlier starts too; none when the journal cannot be asked. */
 export async function recentLines(unit: string, deadline: Deadline, since = 0): Promise<JournalLine[]> {
   const format = ['-o', 'json', '--output-fields=_PID,PRIORITY,MESSAGE', '--no-pager'];
-  const args = ['-u', `${unit}.service`, '-n', '200', ...format];
+  const args = [...journalMatches(`${unit}.service`), '-n', '200', ...format];
   const journal = await run('journalctl', args, { deadline, timeoutMs: 3000 });
   return journal.code === 0 ? parseJournal(journal.stdout, since) : [];
+}
+
+/** ISC dhcpd logs through syslog, and after an error it is often gone before journald has looked up its unit. */
+function journalMatches(unit: string): string[] {
+  if (!['isc-dhcp-server.service', 'dhcpd.service'].includes(unit)) return ['-u', unit];
+  return [`_SYSTEMD_UNIT=${unit}`, '+', `UNIT=${unit}`, '_PID=1', '+', 'SYSLOG_IDENTIFIER=dhcpd'];
 }
 
 /** Extracts the cause of a failure from journal lines: the daemon's own error if there is one, otherwise systemd's report of its exit. */

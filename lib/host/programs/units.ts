@@ -65,10 +65,58 @@ const pauseSeconds = 3;
  */
 export async function changingUnits(units: readonly string[], since: number, deadline: Deadline): Promise<string[]> {
   if (units.length === 0) return [];
-  const properties = '--property=ActiveState,Job,StateChangeTimestampMonotonic';
-  const { stdout } = await systemctl(['show', properties, ...units.map((unit) => `${unit}.service`)], deadline);
-  const states = stdout.split('\n\n');
+  const states = (await unitStates(units, deadline)) ?? [];
   return units.filter((_unit, index) => isChanging(states[index] ?? '', since, uptimeSeconds()));
+}
+
+/** Returns the `systemctl show` output of each unit, or undefined if systemd does not answer in time. */
+async function unitStates(units: readonly string[], deadline: Deadline): Promise<string[] | undefined> {
+  const properties = '--property=ActiveState,SubState,Job,StateChangeTimestampMonotonic,NRestarts';
+  const { stdout, timedOut } = await systemctl(['show', properties, ...units.map(unitName)], deadline);
+  return timedOut ? undefined : stdout.split('\n\n');
+}
+
+/** What holds for at least one unit of a service. */
+interface UnitActivity {
+  /** As for changingUnits. Also true if systemd is too busy to say. */
+  readonly isChanging: boolean;
+  /** It was stopped cleanly. */
+  readonly isStopped: boolean;
+  /** It has failed, or it is systemd that restarts it. */
+  readonly hasCrashed: boolean;
+}
+
+const crashed = /^SubState=(auto-restart|failed)/m;
+
+export async function unitActivity(units: readonly string[], since: number, deadline: Deadline): Promise<UnitActivity> {
+  const states = await unitStates(units, deadline);
+  if (!states) return { isChanging: !deadline.passed(), isStopped: false, hasCrashed: false };
+  const isRetry = (state: string) => /^ActiveState=activating$/m.test(state) && /^NRestarts=[1-9]/m.test(state);
+  return {
+    isChanging: states.some((state) => isChanging(state, since, uptimeSeconds())),
+    isStopped: states.some((state) => /^ActiveState=inactive$/m.test(state)),
+    hasCrashed: states.some((state) => crashed.test(state) || isRetry(state)),
+  };
+}
+
+/** Ends systemd's attempts to restart units that cannot start. An attempt that is under way may finish: it may be an administrator's. */
+export async function endRestartLoop(units: readonly string[], deadline: Deadline): Promise<void> {
+  let states: readonly string[] = [];
+  const isBetweenAttempts = async () => {
+    states = (await unitStates(units, deadline)) ?? [];
+    return states.every((state) => crashed.test(state) || !/^ActiveState=(de)?activating$/m.test(state));
+  };
+  await waitUntil(isBetweenAttempts, deadline.within(5000), 200);
+  await resetUnits(
+    units.filter((_unit, index) => crashed.test(states[index] ?? '')),
+    deadline,
+  );
+}
+
+/** Stops units and resets their start rate limit, which would refuse the next start. */
+export async function resetUnits(units: readonly string[], deadline: Deadline): Promise<void> {
+  if (units.length === 0) return;
+  for (const verb of ['stop', 'reset-failed']) await systemctl([verb, ...units.map(unitName)], deadline);
 }
 
 /** The test of changingUnits for one unit, from its `systemctl show` output. `since` and `now` are in seconds after boot. */

@@ -1,17 +1,16 @@
 import { uptimeSeconds } from '../../host/clock';
-import { type ListeningPorts, listeningPorts } from '../../host/network/ports';
+import { type ListeningPorts, listenersAmong, listeningPorts } from '../../host/network/ports';
 import { isSuspended } from '../../host/programs/processes';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import type { ActionContext, Outcome } from '../../ocf/agent';
-import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/return-codes';
 import type { SiteTable } from '../../xcat/client';
-import { xcatdUnit } from '../../xcat/layout';
 import { catalogue, type ServiceName } from '../catalogue';
-import { isStarting, type Running } from '../running';
+import { isTolerable, note, notesOf, type Problem } from '../faults/notes';
+import { isStarting, latestSite, type Running } from '../running';
 import type { RequestedServices, ServiceInstance } from '../selection';
-import { holderText, xcatdIsStarting, xcatdIsUp, xcatdProblem } from '../xcatd/service';
+import { holderText, xcatdIsUp, xcatdProblem } from '../xcatd/service';
 
 /** Time of a monitor reserved for evaluating a request, ms. */
 export const verdictMs = 2000;
@@ -19,13 +18,18 @@ export const verdictMs = 2000;
 /** The expected state of a resource on this node. `database` is the engine from the parameter of that name. */
 export type MonitoredState = Running & { readonly database: string };
 
-/** Leaves out services that now belong to another resource, and those that wait for xcatd or a start to generate their configuration. */
-export function monitoredServices(
-  { services, site, pendingConfig = [] }: Running,
-  asked: RequestedServices,
-): ServiceInstance[] {
+/**
+ * Returns what a monitor expects, by the latest site settings. It leaves out services that now belong to another resource or to other hosts,
+ * and those that wait for xcatd or a start to generate their configuration.
+ */
+export function monitoredState(state: Running, asked: RequestedServices, database: string): MonitoredState {
+  const { pendingConfig = [] } = state;
+  const site = latestSite(state);
   const arePending = pendingConfig.length > 0 && (isStarting() || !xcatdIsUp(site));
-  return services.filter(({ name }) => asked.names.includes(name) && !(arePending && pendingConfig.includes(name)));
+  const services = state.services
+    .filter(({ name }) => asked.names.includes(name) && !catalogue[name].externalReason?.(site))
+    .filter(({ name }) => !(arePending && pendingConfig.includes(name)));
+  return { ...state, site, services, database };
 }
 
 /** Checks a service's processes and ports in /proc, without running any program. Returns the problem, if any. */
@@ -64,70 +68,68 @@ export function portProblem(
     const text = `${protocol} port ${ports.join(' or ')}`;
     const holder = ports.map((port) => holderText(protocol, port)).find((found) => found !== undefined);
     if (holder) return new Failure('port-taken', `${name}: ${text} is held by ${holder}; stop it`);
+    if (portOf && listenersAmong(pids).length > 0)
+      return new Failure('site-changed', `${name} runs, but not on ${text}, where the site table sends the nodes`);
     return new Failure('service-down', `${name}: no process listens on ${text}`);
   }
   return undefined;
 }
 
-/** Time of a monitor reserved for a final check of services that were being restarted, ms. */
-const finalCheckMs = 3000;
-
 export type Problems = ReadonlyMap<ServiceName, Failure>;
 
 /**
- * Checks the services, and returns undefined if all are healthy. A service that an administrator, a package or an xCAT command is
- * restarting may take the rest of the action's time: a restart must not count as a failure, since the third within an hour moves the
- * management node. `critical` names the services whose loss is a failure. `deepCheck` adds to the problems that /proc shows.
+ * Checks the services, and returns undefined if all are healthy. `critical` names those whose loss is a failure. `deepCheck` adds to the
+ * problems that /proc shows. A service that is being restarted may take the rest of the action's time.
  * @throws the Failure of a critical service; `service-down` for several problems.
  */
 export async function watchServices(
-  known: MonitoredState,
+  expected: () => MonitoredState,
   critical: readonly string[],
-  context: ActionContext,
-  deepCheck?: (found: Problems) => Promise<Problems>,
+  action: ActionContext,
+  deepCheck?: (found: Problems, known: MonitoredState) => Promise<Problems>,
 ): Promise<Outcome | undefined> {
+  const context = { ...action, deadline: action.deadline.reserving(verdictMs / 4) };
+  // After a long wait, requests would fail only for lack of time.
+  const timeForRequests = context.deadline.within(context.deadline.remaining() / 2);
   for (;;) {
-    const since = uptimeSeconds();
+    const [known, since] = [expected(), uptimeSeconds()];
     const found = problemsNow(known);
-    const problems = deepCheck ? await deepCheck(found) : found;
+    const faults = knownFaults(known, found, context);
+    const answered = deepCheck && !timeForRequests.passed() ? await deepCheck(found, known) : found;
+    const problems = new Map<ServiceName, Problem>([...answered, ...faults]);
     if (problems.size === 0) return undefined;
-    const { changingUnits } = await import('../../host/programs/units.js');
-    const units = known.services.filter(({ name }) => isLoss(problems.get(name))).flatMap((service) => service.units);
-    const change = async (after: number) =>
-      (units.includes(xcatdUnit) && xcatdIsStarting()) ||
-      (await changingUnits(units, after, context.deadline)).length > 0;
-    const patience = context.deadline.reserving(finalCheckMs);
-    if (units.length === 0 || patience.passed() || !(await change(since)))
-      return verdict(await withCauses(problems, known, critical, context.deadline), critical);
-    await waitUntil(async () => !(await change(Number.POSITIVE_INFINITY)), patience, 300);
+    const areSettled = await Promise.all(
+      known.services.map(async (service) => {
+        const { name } = service;
+        const problem = answered.get(name);
+        if (!problem || faults.has(name) || (isTolerable(problem) && !deepCheck)) return true;
+        const { diagnose } = await import('./diagnosis.js');
+        const symptom = { service, problem, since, isDown: found.has(name), isCritical: critical.includes(name) };
+        const explained = await diagnose(symptom, known, context);
+        if (explained) problems.set(name, explained);
+        // It may have come back while the monitor was looking for the cause.
+        return explained && (!symptom.isDown || serviceProblem(service, known, listeningPorts()));
+      }),
+    );
+    if (areSettled.every(Boolean) || context.deadline.passed()) return verdict(problems, critical);
   }
 }
 
-/** Older log entries do not explain why a service has just ended, ms. */
-const recentLogMs = 120_000;
-
-/** Adds the error from its journal to the problem of each critical service whose unit has ended. */
-async function withCauses(
-  problems: Problems,
+/** Returns the faults of the shared data that are known to keep services down. The deep monitor gets none, and so examines them anew. */
+function knownFaults(
   { services }: MonitoredState,
-  critical: readonly string[],
-  deadline: Deadline,
-): Promise<Problems> {
-  const { unitError } = await import('../../host/programs/unit-log.js');
-  const explained = new Map(problems);
-  for (const { name, units } of services.filter((service) => critical.includes(service.name))) {
-    const problem = problems.get(name);
-    if (problem?.id !== 'service-down' || catalogue[name].inKernel) continue;
-    const unit = units.find((one) => unitProcesses(one).length === 0);
-    const cause = unit && (await unitError(unit, Date.now() - recentLogMs, deadline.reserving(verdictMs)));
-    if (cause) explained.set(name, new Failure('service-down', `${problem.message}: ${cause}`));
+  found: Problems,
+  { instance, depth }: ActionContext,
+): Map<ServiceName, Problem> {
+  const notes = notesOf(instance);
+  const faults = new Map<ServiceName, Problem>();
+  for (const { name } of services) {
+    const { down, restartingSince } = notes[name] ?? {};
+    if (!found.has(name) && (down || restartingSince))
+      note(instance, name, { down: undefined, restartingSince: undefined });
+    else if (down && depth < 10) faults.set(name, down);
   }
-  return explained;
-}
-
-/** Whether the problem could be caused by a restart in progress. A hung process cannot. */
-function isLoss(problem: Failure | undefined): boolean {
-  return problem !== undefined && !['xcatd-hung', 'service-hung'].includes(problem.id);
+  return faults;
 }
 
 function problemsNow(known: MonitoredState): Problems {
@@ -140,23 +142,21 @@ function problemsNow(known: MonitoredState): Problems {
   return problems;
 }
 
-/** Problems that neither a restart nor a failover would solve. They are reported as degraded. */
-const tolerable = ['xcatd-busy', 'xcatd-waits', 'master-changed', 'storage-delayed'];
-
-function verdict(problems: Problems, critical: readonly string[]): Outcome {
-  const reason = [...problems.values()].map((problem) => problem.message).join('; ');
-  const failed = [...problems].find(
-    ([name, problem]) => critical.includes(name) && !tolerable.includes(problem.id),
-  )?.[1];
+function verdict(problems: ReadonlyMap<ServiceName, Problem>, critical: readonly string[]): Outcome {
+  const failed = [...problems].find(([name, problem]) => critical.includes(name) && !isTolerable(problem))?.[1];
+  const all = [...problems.values()];
+  const first = failed ?? all.find(isTolerable);
+  const reason = [...new Set([first ?? [], all].flat())].map(({ message }) => message).join('; ');
   if (failed) throw problems.size === 1 ? failed : new Failure('service-down', reason);
-  const [only] = problems.size === 1 ? problems.values() : [];
-  if (only && tolerable.includes(only.id)) return { code: ReturnCode.degraded, id: only.id, reason };
+  if (first) return { code: ReturnCode.degraded, id: first.id, reason };
   return { code: ReturnCode.degraded, id: 'service-degraded', reason };
 }
 
 /** Returns degraded if the start replaced a configuration, or could not generate or restore something; otherwise success. */
-export function outdatedOutcome({ services, restoreWarnings = [], replaced = [] }: Running): Outcome {
-  if (replaced.length > 0) return { code: ReturnCode.degraded, id: 'config-replaced', reason: replaced.join('; ') };
+export function outdatedOutcome({ services, restoreWarnings = [], replaced = [] }: Running, resource: string): Outcome {
+  const notes = notesOf(resource);
+  const notices = [...replaced, ...services.flatMap(({ name }) => notes[name]?.replaced?.message ?? [])];
+  if (notices.length > 0) return { code: ReturnCode.degraded, id: 'config-replaced', reason: notices.join('; ') };
   const made = services.filter(({ outdated }) => outdated !== undefined);
   const reasons = made.map(({ name, outdated }) => `${name} may lack entries: ${outdated}`);
   if (reasons.length > 0) {

@@ -1,6 +1,5 @@
 import { withLockOrTimeout } from '../../host/lock';
 import type { Attachment } from '../../host/storage/attachment';
-import type { ActionContext } from '../../ocf/agent';
 import { messageOf } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import type { RoleState } from '../../role-state/role-state';
@@ -25,9 +24,9 @@ export function generateConfigurations(
   site: SiteTable,
   roleState: RoleState | undefined,
   context: ServiceContext,
-): Promise<ReadonlyMap<ServiceName, string | undefined>> {
+): Promise<ReadonlyMap<ServiceName, unknown>> {
   return withLockOrTimeout('/run/xcatha-making.lock', context.deadline, async () => {
-    const problems = new Map<ServiceName, string | undefined>();
+    const problems = new Map<ServiceName, unknown>();
     for (const resource of running.resources()) {
       const state = running.recall(resource);
       if (!state) continue;
@@ -36,7 +35,7 @@ export function generateConfigurations(
         try {
           recordStarted(resource, service.name, await generate(service, resource, state, site, roleState, context));
         } catch (error) {
-          problems.set(service.name, messageOf(error));
+          problems.set(service.name, error);
         }
       }
     }
@@ -57,8 +56,7 @@ async function generate(
   const { log } = context;
   // Where the site table names another DHCP server than expected, its directories are attached now.
   const { attachedDirectories } = await restoreServiceData(resource, [service], state.site, roleState, log);
-  const isBackedUp = state.backedUp?.includes(service.name);
-  const outdated = isBackedUp ? undefined : await backUp(service, attachedDirectories, roleState, log);
+  const outdated = await backUp(service, attachedDirectories, roleState, log);
   const made = await (outdated
     ? startOnOldConfig(service, site, outdated, context)
     : generateAndStart(service, site, context));
@@ -93,34 +91,6 @@ async function startOnOldConfig(
 ): Promise<ServiceInstance | undefined> {
   const started = await startService(service, site, 'asItIs', context);
   return started && { ...started, outdated };
-}
-
-/**
- * Schedules regeneration for a service that does not start on its old configuration. That configuration may have manual edits, so xCAT must
- * not overwrite it unless it has been backed up. Returns whether regeneration was scheduled.
- */
-export async function scheduleRegeneration(
-  service: NonXcatdService,
-  problem: string,
-  attached: readonly Attachment[],
-  roleState: RoleState | undefined,
-  { log, instance }: ActionContext,
-): Promise<boolean> {
-  const notices: string[] = [];
-  try {
-    const kept = roleState && (await backUpConfiguration(service, attached, roleState));
-    if (kept !== undefined) notices.push(`${service.name}'s bad configuration is kept in ${kept}: ${problem}`);
-  } catch (error) {
-    log.warning(`${service.name} keeps its configuration, which could not be backed up: ${messageOf(error)}`);
-    return false;
-  }
-  for (const text of notices) log.warning(text);
-  updateState(instance, ({ pendingConfig = [], replaced = [], backedUp = [] }) => ({
-    pendingConfig: [...pendingConfig, service.name],
-    replaced: [...replaced, ...notices],
-    backedUp: [...backedUp, service.name],
-  }));
-  return true;
 }
 
 /** Switches to the DHCP server that the site table selects, if the saved settings named the other, and schedules its configuration. */

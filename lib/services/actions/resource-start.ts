@@ -2,11 +2,10 @@ import { takeOverUnits } from '../../host/programs/owned-units';
 import { identify } from '../../host/programs/processes';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { disableAtBoot } from '../../host/programs/units';
-import type { Attachment } from '../../host/storage/attachment';
 import type { ActionContext } from '../../ocf/agent';
 import { raceTimeout } from '../../ocf/deadline';
 import { Failure, messageOf } from '../../ocf/failure';
-import { openRoleState, type RoleState, restoreOrWarn } from '../../role-state/role-state';
+import { openRoleState, restoreOrWarn } from '../../role-state/role-state';
 import { restoreRootKeys } from '../../role-state/root-keys';
 import { restoreHostsEntries } from '../../role-state/saved-hosts';
 import { readSavedSite, saveSite } from '../../role-state/saved-site';
@@ -17,6 +16,9 @@ import { saveConsoleServer } from '../consoles';
 import { type RestoredData, restoreServiceData } from '../data/restore';
 import { watchForChanges } from '../data/save-state';
 import { adoptInterfaces } from '../dhcp/adopt-interfaces';
+import { readConfiguration } from '../faults/configuration';
+import { forgetNotes } from '../faults/notes';
+import { sharedFault } from '../faults/shared-fault';
 import { nfsRuns } from '../nfs/service';
 import { prepareNfs, startWithoutNfs, takeOverNfs } from '../nfs/start';
 import { restoreTimeConfig } from '../ntp/time-config';
@@ -30,6 +32,7 @@ import {
   ownedUnits,
   type RequestedServices,
   requestedForAction,
+  type ServiceInstance,
   type ServiceOptions,
   serviceNamesOf,
   withChosenDhcp,
@@ -37,16 +40,12 @@ import {
 import { updateTftp } from '../tftp';
 import { installFlushHook } from '../xcatd/flush-hook';
 import { runsTftp, xcatdIsUp } from '../xcatd/service';
-import { cancelGeneration, correctDhcp, generateConfigurations, scheduleRegeneration } from './pending-config';
-import {
-  isConfigurationAtFault,
-  isNonXcatd,
-  type NonXcatdService,
-  startService,
-  stopConflictingUnits,
-} from './start-service';
+import { cancelGeneration, correctDhcp, generateConfigurations } from './pending-config';
+import { recordWorking } from './review-config';
+import { excuseFailure, type StartConditions, startOrFallBack } from './start-recovery';
+import { isNonXcatd, type NonXcatdService, startService, stopConflictingUnits } from './start-service';
 import { startXcatd } from './start-xcatd';
-import { type ServiceContext, serviceContext } from './with-retries';
+import { serviceContext } from './with-retries';
 
 // The steps of a start of xcat-services. start-service.ts has the start of a single service.
 
@@ -56,18 +55,15 @@ const otherServiceMs = 30_000;
 /** For services that have no data, or start on whatever configuration they have. */
 const noData: RestoredData = { attachedDirectories: [], pendingConfig: [] };
 
-interface Startup {
+interface Startup extends StartConditions {
   readonly options: ServiceOptions;
-  readonly context: ActionContext;
-  readonly retry: ServiceContext;
-  readonly roleState: RoleState | undefined;
   readonly asked: RequestedServices;
   /** The resource's state before any service was touched. */
   readonly state: Running;
-  /** The latest site settings that were known then. */
-  readonly site: SiteTable;
   /** Why critical services did not come up. */
   readonly failures: string[];
+  /** The services that did not come up, critical or not. */
+  readonly failed: Set<ServiceName>;
 }
 
 /** Chooses the services, and takes over their units for the cluster, unless that was done at boot. */
@@ -111,9 +107,20 @@ export async function prepareStart(options: ServiceOptions, context: ActionConte
     listeners: [],
   };
   running.remember(instance, state);
+  if (!known) forgetNotes(instance);
   await takeOverUnits(ownedUnits(services), deadline);
   const retry = serviceContext(options, context);
-  return { options, context, retry, roleState, asked, state, site: cachedSite()?.site ?? site, failures: [] };
+  return {
+    options,
+    context,
+    retry,
+    roleState,
+    asked,
+    state,
+    site: cachedSite()?.site ?? site,
+    failures: [],
+    failed: new Set(),
+  };
 }
 
 /**
@@ -127,18 +134,18 @@ export async function startServices(startup: Startup): Promise<boolean> {
   const others = plain.filter((service) => !bootServers.includes(service));
   const { bootServersUp, bootFiles } = startBootServers(bootServers, startup);
   const restored = restoreAll(others, startup);
-  const rejected = restored.then((data) => startAll(others.filter(needsNoXcatd), data, startup, bootFiles));
+  const unconfigured = restored.then((data) => startAll(others.filter(needsNoXcatd), data, startup, bootFiles));
   const results = await Promise.allSettled([
     bootServersUp,
     startWithoutNfs(state, asked, context),
-    rejected,
+    unconfigured,
     // It resets the previous node's connections, whose clients then find the web server up.
     startup.roleState && bootFiles.then(() => startClientTracking(asked, context)),
     hasXcatd(startup) ? startXcatdAndConsoles(restored, startup) : undefined,
   ]);
   for (const result of results) if (result.status === 'rejected') throw result.reason;
   await followTimeConfig(startup);
-  return (await restored).pendingConfig.length + (await rejected).length > 0;
+  return (await restored).pendingConfig.length + (await unconfigured).length > 0;
 }
 
 /** Last, because DNS and DHCP must not wait for a restart of the time service. The node keeps the time without it. */
@@ -168,7 +175,7 @@ function startBootServers(services: readonly NonXcatdService[], startup: Startup
  * Has xCAT generate the configurations that were not in the shared data. If that is not allowed, the services start on the existing ones.
  */
 export async function generateMissingConfig(startup: Startup, isConfigPending: boolean): Promise<void> {
-  const { options, context, retry, roleState, state, failures } = startup;
+  const { options, context, retry, roleState } = startup;
   const { deadline, log, instance } = context;
   if (!hasXcatd(startup) && !(isConfigPending && xcatdIsUp(startup.site))) return;
   // Another resource may have just started xcatd, and not read its site table yet.
@@ -192,8 +199,8 @@ export async function generateMissingConfig(startup: Startup, isConfigPending: b
   for (const [name, problem] of made) {
     if (problem === undefined) continue;
     // A service of the other resource is reported by that one's monitor.
-    const isOwn = serviceNamesOf(state.services).includes(name);
-    if (isOwn && options.critical.includes(name)) failures.push(problem);
+    const own = running.recall(instance)?.services.find((service) => service.name === name);
+    if (own) await giveUp(own, problem, startup);
     else log.warning(`continuing without ${name}`);
   }
   if (roleState) await saveConsoleServer(roleState);
@@ -202,10 +209,17 @@ export async function generateMissingConfig(startup: Startup, isConfigPending: b
 }
 
 /** @throws Failure `services-failed` if a critical service did not come up. */
-export async function finishStart({ context, asked, state, failures }: Startup): Promise<void> {
+export async function finishStart({ context, asked, state, failures, failed, roleState }: Startup): Promise<void> {
   // An upgrade may have enabled them since, as some of xCAT's commands do.
   await disableAtBoot(ownedUnitNames(state.services), context.deadline);
   const started = updateState(context.instance, () => ({ tftp: runsTftp() }));
+  if (started && roleState) {
+    const site = cachedSite()?.site ?? started.site;
+    const working = started.services.filter(({ name }) => !failed.has(name) && !started.pendingConfig?.includes(name));
+    await Promise.all(working.map((service) => recordWorking(service, site, roleState))).catch((error: unknown) =>
+      context.log.warning(`the accepted configuration was not saved: ${messageOf(error)}`),
+    );
+  }
   if (failures.length > 0) throw new Failure('services-failed', failures.join('; '));
   if (started) await recordServices(started, asked, context);
 }
@@ -244,17 +258,17 @@ async function restoreAll(
 
 /**
  * Starts in parallel the services that need no new configuration: DHCP once `bootFiles` are served, and NFS after DNS. Returns those that
- * rejected their old configuration, and now wait for a new one.
+ * have lost their configuration, and now wait for a new one.
  */
 async function startAll(
   services: readonly NonXcatdService[],
-  { attachedDirectories, pendingConfig }: RestoredData,
+  { pendingConfig }: RestoredData,
   startup: Startup,
   bootFiles?: Promise<void>,
 ): Promise<ServiceName[]> {
-  const rejected: ServiceName[] = [];
+  const lost: ServiceName[] = [];
   const start = async (service: NonXcatdService) => {
-    if ((await startOne(service, attachedDirectories, startup)) === 'rejected') rejected.push(service.name);
+    if ((await startOne(service, startup)) === 'lost') lost.push(service.name);
   };
   const ready = services.filter(({ name }) => !pendingConfig.includes(name));
   const named = Promise.all(ready.filter(({ name }) => name === 'named').map(start));
@@ -265,39 +279,50 @@ async function startAll(
     await start(service);
   };
   await Promise.all([named, ...ready.filter(({ name }) => name !== 'named').map(startOther)]);
-  return rejected;
+  return lost;
 }
 
-/** Starts a service on its existing configuration, and records the result. If it rejects that configuration, regeneration is scheduled. */
-async function startOne(
-  service: NonXcatdService,
-  attached: readonly Attachment[],
-  startup: Startup,
-): Promise<'rejected' | undefined> {
-  const { options, context, retry, roleState, state, site, failures } = startup;
-  const { instance, log } = context;
-  const canRegenerate = catalogue[service.name].generator !== undefined && options.regenerate !== 'never';
-  // Without a test of its configuration, only a repeated failure points to that.
-  const firstTries = catalogue[service.name].generator?.test ? 1 : Math.min(2, retry.retries);
-  let isRejected = false;
-  const startOrGiveUp = () =>
-    startService(service, site, 'asItIs', { ...retry, retries: firstTries }).catch(async (error: unknown) => {
-      isRejected = await isConfigurationAtFault(service, site, error, context.deadline);
-      if (isRejected || retry.retries <= firstTries) throw error;
-      return startService(service, site, 'asItIs', { ...retry, retries: retry.retries - firstTries });
-    });
+/** Starts a service, and records the result. If it has no configuration left to start on, xCAT is to generate one. */
+async function startOne(service: NonXcatdService, startup: Startup): Promise<'lost' | undefined> {
+  const { options, context, retry, roleState, state, site } = startup;
+  const { instance, deadline } = context;
+  const { name } = service;
+  const start = () =>
+    catalogue[name].generator ? startOrFallBack(service, startup) : startService(service, site, 'asItIs', retry);
   try {
-    const start = canRegenerate ? startOrGiveUp : () => startService(service, site, 'asItIs', retry);
-    const started = await (service.name === 'nfs' ? takeOverNfs(service, state, roleState, context, start) : start());
-    recordStarted(instance, service.name, started);
+    recordStarted(
+      instance,
+      name,
+      await (name === 'nfs' ? takeOverNfs(service, state, roleState, context, start) : start()),
+    );
   } catch (error) {
-    if (isRejected && (await scheduleRegeneration(service, messageOf(error), attached, roleState, context)))
-      return 'rejected';
-    if (state.missing?.some(({ name }) => name === service.name)) recordStarted(instance, service.name, undefined);
-    else if (options.critical.includes(service.name)) failures.push(messageOf(error));
-    else log.warning(`${service.name} is not critical: continuing without it`);
+    const current = await readConfiguration(service, site, deadline).catch(() => undefined);
+    if (current?.isLost && options.regenerate !== 'never') {
+      updateState(instance, ({ pendingConfig = [] }) => ({ pendingConfig: [...pendingConfig, name] }));
+      return 'lost';
+    }
+    if (state.missing?.some((one) => one.name === name)) recordStarted(instance, name, undefined);
+    else await giveUp(service, error, startup);
   }
   return undefined;
+}
+
+/** Goes on without a service. The start will fail if the service is critical and may work on another node. */
+async function giveUp(service: ServiceInstance, error: unknown, startup: Startup): Promise<void> {
+  const { options, context, failed, failures } = startup;
+  failed.add(service.name);
+  if (!options.critical.includes(service.name))
+    context.log.warning(`${service.name} is not critical: continuing without it`);
+  else if (!(await excuseFailure(service, error, startup))) failures.push(messageOf(error));
+}
+
+/** Whether xcatd may keep running although it refuses root's requests. It still serves the compute nodes then. */
+async function excuseRefusal(refusal: Failure, startup: Startup): Promise<boolean> {
+  const xcatd = { name: 'xcatd', units: unitsOf('xcatd') } as const;
+  const fault = await sharedFault(xcatd, refusal, startup.site, startup.roleState);
+  const isExcused = await excuseFailure(xcatd, fault ?? refusal, startup);
+  if (isExcused) startup.failed.add('xcatd');
+  return isExcused;
 }
 
 /** Starts xcatd on the expected data, restores names and keys, and starts the console server. */
@@ -319,14 +344,17 @@ async function startXcatdAndConsoles(restored: Promise<RestoredData>, startup: S
     consoles.catch(() => undefined);
   };
   const [{ site: told, databaseHost }] = await Promise.all([
-    startXcatd(options.database, startup.site, retry, startConsoles),
+    startXcatd(options.database, startup.site, retry, {
+      onUp: startConsoles,
+      isExcused: (refusal) => excuseRefusal(refusal, startup),
+    }),
     keys,
   ]);
   const { site, hasWrongMaster } = await cacheSiteTable(told, context);
   updateState(instance, () => ({ databaseHost }));
   if (roleState) await saveSite(site, roleState);
   await updateTftp(site, deadline).catch((error: unknown) => log.warning(messageOf(error)));
-  const makehosts = hasWrongMaster ? 'never' : options.regenerate;
+  const makehosts = hasWrongMaster || startup.failed.has('xcatd') ? 'never' : options.regenerate;
   const names = restoreHostsEntries(site, makehosts, state.hostsRestored === true, roleState, deadline);
   const [hostsRestored] = await Promise.all([restoreOrWarn('names in /etc/hosts', names, warnings), consoles]);
   updateState(instance, ({ restoreWarnings = [] }) => ({

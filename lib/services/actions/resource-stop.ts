@@ -15,6 +15,7 @@ import { stopClientTracking } from '../clients/client-tracker-unit';
 import { detachServiceData, notUsedBy, saveServiceDirectories } from '../data/directories';
 import { roleFiles, saveRoleFiles } from '../data/role-files';
 import { saveTrigger } from '../data/save-state';
+import { forgetNotes } from '../faults/notes';
 import { handOverNfs, saveExportsBeforeStop } from '../nfs/stop';
 import { lastRecorded } from '../required/reports';
 import { forgetSite, type Running, recallRunning, running, updateState } from '../running';
@@ -159,6 +160,7 @@ export async function finishStop(shutdown: Shutdown): Promise<void> {
     forgetSite();
     await restoreOwnFiles('xcatd', savedLines ?? undefined);
   }
+  forgetNotes(instance);
   lastRecorded.forget(instance);
   running.forget(instance);
 }

@@ -1,4 +1,3 @@
-import { isInstalled, run } from '../../host/programs/run';
 import { unitError } from '../../host/programs/unit-log';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { restartUnit, startUnit, stopUnit } from '../../host/programs/units';
@@ -8,6 +7,7 @@ import { predatesSharedData } from '../../xcat/attached';
 import { make, type SiteTable } from '../../xcat/client';
 import { belongsToRole, catalogue, conflictingUnits, type ServiceName } from '../catalogue';
 import { startDuringRecall } from '../data/delegations';
+import { isTolerable } from '../faults/notes';
 import type { ServiceInstance } from '../selection';
 import type { ConfigGenerator } from '../service';
 import { askService } from './deep-health';
@@ -19,7 +19,6 @@ const visibleLimitMs = 10_000;
 const answerLimitMs = 2000;
 /** How long conflicting units may take to stop, ms. */
 const endLimitMs = 20_000;
-const testLimitMs = 20_000;
 /** The most time reserved for starting a service on its old configuration if generation fails, ms. */
 const fallbackReserveMs = 25_000;
 
@@ -149,28 +148,6 @@ async function configure(generator: ConfigGenerator, site: SiteTable, deadline: 
   }
 }
 
-/**
- * Whether a failed start may have been caused by the service's configuration. If not, for example when its port is taken, regenerating
- * would only lose the site's edits.
- */
-export async function isConfigurationAtFault(
-  { name, units: [unit = ''] }: NonXcatdService,
-  site: SiteTable,
-  error: unknown,
-  deadline: Deadline,
-): Promise<boolean> {
-  const [program, ...args] = catalogue[name].generator?.test?.(unit, site) ?? [];
-  // dhcpd's test does not look at the interfaces.
-  if (
-    program === undefined ||
-    !isInstalled(program) ||
-    /No subnet declaration|Not configured to listen/.test(messageOf(error))
-  )
-    return true;
-  const { code, timedOut } = await run(program, args, { deadline, timeoutMs: testLimitMs });
-  return code !== 0 && !timedOut;
-}
-
 /** Stops the units that conflict with a service, and the service itself if it was started on this node's local data. */
 export async function stopConflictingUnits(service: NonXcatdService, deadline: Deadline): Promise<void> {
   const rivals = conflictingUnits(service).filter((rival) => unitProcesses(rival).length > 0);
@@ -185,10 +162,11 @@ function unitsOnLocalData({ name, units }: NonXcatdService): readonly string[] {
 
 async function requireServing(service: NonXcatdService, site: SiteTable, deadline: Deadline): Promise<void> {
   await waitUntil(() => portProblem(service, site) === undefined, deadline.within(visibleLimitMs), 50);
-  const found =
-    portProblem(service, site) ??
-    catalogue[service.name].problem?.() ??
-    (await askService(service.name, site, deadline));
+  const answerProblem = async () => {
+    const problem = await askService(service.name, site, deadline);
+    return problem && !isTolerable(problem) ? problem : undefined;
+  };
+  const found = portProblem(service, site) ?? catalogue[service.name].problem?.() ?? (await answerProblem());
   if (found) throw new Failure('not-visible', `${service.name} was started, but ${found.message}`);
 }
 

@@ -6,28 +6,34 @@ import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { attempt, Failure } from '../../ocf/failure';
 import { predatesSharedData } from '../../xcat/attached';
 import { parseCfgloc, readCfgloc } from '../../xcat/cfgloc';
-import { type DatabaseInUse, databaseInUse, readSite, type SiteTable } from '../../xcat/client';
+import { type DatabaseInUse, databaseInUse, readSite, readTableFile, type SiteTable, siteOf } from '../../xcat/client';
 import { xcatdUnit } from '../../xcat/layout';
 import { holderText, orphanedTftp, xcatdProblem, xcatdProcesses, xcatdStopTimeoutMs } from '../xcatd/service';
 import { databaseProblem } from './deep-health';
 import { wakeSuspended } from './stop-service';
 import { runWithRetries, type ServiceContext } from './with-retries';
 
+interface StartEvents {
+  /** Called as soon as xcatd listens, before it is queried. */
+  readonly onUp: () => void;
+  /** Decides whether the start succeeds although xcatd refuses the queries. */
+  readonly isExcused: (refusal: Failure) => Promise<boolean>;
+}
+
 /**
- * Starts xcatd and verifies that it uses the expected database, since it would also start on a passive node's empty local tables. Calls
- * `onUp` as soon as xcatd listens, before that check. `saved` has the expected ports. Returns the site settings and the database host
- * (undefined with SQLite).
+ * Starts xcatd and verifies that it uses the expected database, since it would also start on a passive node's empty local tables.
+ * `saved` has the expected ports. Returns the site settings and the database host (undefined with SQLite).
  * @throws Failure `wrong-data`, or the reason why xcatd does not start.
  */
 export async function startXcatd(
   database: string,
   saved: SiteTable,
   context: ServiceContext,
-  onUp: () => void,
+  events: StartEvents,
 ): Promise<{ readonly site: SiteTable; readonly databaseHost: string | undefined }> {
-  const [inUse, site] = await runWithRetries('start xcatd', (deadline) => tryStart(saved, deadline, onUp), context);
+  const [inUse, site] = await runWithRetries('start xcatd', (deadline) => tryStart(saved, deadline, events), context);
   const databaseHost = await hostInCfgloc(context.deadline);
-  const problem = databaseProblem(inUse, { database, databaseHost });
+  const problem = inUse && databaseProblem(inUse, { database, databaseHost });
   if (!problem) return { site, databaseHost };
   await stopUnit(xcatdUnit, context.deadline, xcatdStopTimeoutMs);
   throw problem;
@@ -41,8 +47,8 @@ async function hostInCfgloc(deadline: Deadline): Promise<string | undefined> {
 async function tryStart(
   saved: SiteTable,
   deadline: Deadline,
-  onUp: () => void,
-): Promise<readonly [DatabaseInUse, SiteTable]> {
+  { onUp, isExcused }: StartEvents,
+): Promise<readonly [DatabaseInUse | undefined, SiteTable]> {
   const there = xcatdProcesses();
   if (there.length === 0) requireFreePorts(saved);
   // An incomplete xcatd, or one that works on this node's own data, is stopped first.
@@ -56,7 +62,12 @@ async function tryStart(
     await untilListening(saved.xcatdPort, isUp, deadline);
     onUp();
     // Query sequentially: xCAT's clients are expensive, and other services have been waiting for xcatd too.
-    const questions = databaseInUse(deadline).then(async (inUse) => [inUse, await readSite(deadline)] as const);
+    const questions = databaseInUse(deadline)
+      .then(async (inUse) => [inUse, await readSite(deadline)] as const)
+      .catch(async (error: unknown) => {
+        if (!(error instanceof Failure && (await isExcused(error)))) throw error;
+        return [undefined, await readTableFile('site', deadline).then(siteOf, () => saved)] as const;
+      });
     const [answers] = await Promise.all([questions, isUp]);
     return answers;
   } catch (error) {

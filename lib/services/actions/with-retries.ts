@@ -17,6 +17,8 @@ export interface ServiceContext {
   readonly hurried?: boolean;
   /** Called when a try has failed and another will follow. */
   readonly onRetry?: () => void;
+  /** Asked after each failed try. If true, no other follows. */
+  readonly isFutile?: (error: unknown) => Promise<boolean>;
 }
 
 export function serviceContext(options: ServiceOptions, { deadline, log }: ActionContext): ServiceContext {
@@ -30,7 +32,7 @@ export function serviceContext(options: ServiceOptions, { deadline, log }: Actio
 export async function runWithRetries<T>(
   what: string,
   work: (deadline: Deadline) => Promise<T>,
-  { deadline, log, retries, retryDelayMs, onRetry }: ServiceContext,
+  { deadline, log, retries, retryDelayMs, onRetry, isFutile }: ServiceContext,
 ): Promise<T> {
   for (let attempt = 1; ; attempt++) {
     try {
@@ -39,7 +41,7 @@ export async function runWithRetries<T>(
       if (attempt > 1) recordRetry(undefined);
       return result;
     } catch (error) {
-      if (attempt >= Math.max(1, retries) || deadline.remaining() <= retryDelayMs) {
+      if ((await isFutile?.(error)) || attempt >= Math.max(1, retries) || deadline.remaining() <= retryDelayMs) {
         log.error(`${what} [Failed]: ${messageOf(error)}`);
         if (attempt > 1) recordRetry(undefined);
         throw error;

@@ -133,13 +133,17 @@ export async function backUpConfiguration(
     ...existingPaths([...files, ...siteDirectories.filter((path) => !isBelow(path, own)).map((path) => `${path}/`)]),
   ];
   if (former.length === 0) return undefined;
-  const time = new Date().toISOString().replace(/[:.]/g, '-');
-  const kept = join(recordsDirectory(directory), 'kept', `${name}-${time}`);
+  const kept = newKeptDirectory(directory, name);
   const work = (...words: string[]) => runOnStorage(directory, words, deadline, kept);
   await work('/bin/mkdir', '--parents', '--mode=0700', '--', kept);
   // A chroot of dhcpd, as on SUSE, has /proc mounted in it.
   await work('/bin/cp', '--archive', '--one-file-system', '--parents', '--', ...former, kept);
   return kept;
+}
+
+/** Returns a new path on the shared directory for a copy of a service's configuration. */
+export function newKeptDirectory(directory: string, name: string): string {
+  return join(recordsDirectory(directory), 'kept', `${name}-${new Date().toISOString().replace(/[:.]/g, '-')}`);
 }
 
 export async function runOnStorage(

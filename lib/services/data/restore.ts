@@ -176,7 +176,7 @@ async function createSiteDirectories(
 }
 
 /** A file that is new on this node gets the service's group, so that the service can read it. */
-async function restoreFile(path: string, text: string, { groups }: Accounts): Promise<void> {
+export async function restoreFile(path: string, text: string, { groups }: Accounts): Promise<void> {
   const isNew = !existsSync(path);
   if (isNew) mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
   await replaceFile(path, text, 0o640);

@@ -52,7 +52,6 @@ export const dhcpd: Service = {
   generator: {
     writes: [...iscFiles, ...kea.files],
     before: [['makedhcp', '-n']],
-    test: (unit) => (unitNames(iscUnit).includes(unit) ? ['dhcpd', '-t'] : ['kea-dhcp4', '-t', kea.namesNode[0]]),
     after: [['makedhcp', '-a']],
     runsOnOldConfig: true,
   },

@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs';
 import { isBelow } from '../../host/files/paths';
 import { askNameServer } from '../../host/network/service-requests';
 import { run } from '../../host/programs/run';
@@ -8,6 +7,7 @@ import { currentAttachments } from '../../xcat/attached';
 import type { SiteTable } from '../../xcat/client';
 import { hookCommand, runBy, type Service } from '../service';
 import { namedConfigurations } from './named-conf';
+import type { ZoneAnswer } from './own-zone';
 
 const configurations = namedConfigurations({});
 /** Red Hat's manual tells sites to add their zones to the second file. */
@@ -50,7 +50,6 @@ export const named: Service = {
   generator: {
     writes: configurations,
     before: [['makedns', '-n']],
-    test: (_unit, site) => ['named-checkconf', '-z', '-j', ...namedConfigurations(site).filter(existsSync).slice(0, 1)],
     impossibleReason: ({ domain }) =>
       domain === undefined ? 'site.domain is not set, so makedns has nothing to generate' : undefined,
     // makedns fails on a single invalid name in /etc/hosts, which must not stop the management node.
@@ -82,7 +81,21 @@ async function answerProblem(
   deadline: Deadline,
   limitMs = answerLimitMs,
 ): Promise<Failure | undefined> {
-  const answers = async () => (await askNameServer(master, domain, deadline)) !== undefined;
-  if (await waitUntil(answers, deadline.within(limitMs), 20)) return undefined;
-  return new Failure('dns-silent', `the name server at ${master} does not answer for ${domain}`);
+  const { askForZone } = await import('./own-zone.js');
+  let answer = 'silent' as ZoneAnswer;
+  const answers = async () => {
+    answer = await askForZone(master, domain, deadline.limit(loadingMs));
+    return answer === 'served' || answer === 'foreign';
+  };
+  if (!(await waitUntil(answers, deadline.within(limitMs), 20))) {
+    if (answer === 'closed') return new Failure('dns-silent', `named does not listen on ${master}`);
+    const how = answer === 'SERVFAIL' ? 'answers SERVFAIL' : 'does not answer';
+    return new Failure('dns-silent', `the name server at ${master} ${how} for ${domain}`);
+  }
+  // A site may have named forward its domain.
+  if (answer === 'served' || (await askNameServer(master, domain, deadline))) return undefined;
+  return new Failure(
+    'site-changed',
+    `named runs, but does not serve ${domain}; after a change of site.domain, run makedns -n`,
+  );
 }

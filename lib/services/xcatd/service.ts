@@ -72,8 +72,14 @@ function problemAmong(
   if (stopped) {
     return new Failure('xcatd-hung', `xcatd hangs: its process ${stopped.pid} is stopped (SIGSTOP): ${stopped.title}`);
   }
-  for (const port of [site.xcatdPort, site.installPort]) {
+  for (const [port, owner] of [
+    [site.xcatdPort, xcatdTitles[0]],
+    [site.installPort, xcatdTitles[4]],
+  ] as const) {
     if (ports.heldBy(pids, 'tcp', port)) continue;
+    // xcatd reads its ports when it starts, which may have been before or after the site table was last read here.
+    const owners = processes.filter(({ title }) => title.startsWith(owner)).map(({ pid }) => pid);
+    if (listenersAmong(owners).some(({ protocol }) => protocol === 'tcp')) continue;
     const holder = holderText('tcp', port);
     if (holder) return new Failure('port-taken', `tcp port ${port} of xcatd is held by ${holder}; stop it`);
     return new Failure('xcatd-child', `xcatd does not hold tcp port ${port}`);
@@ -114,14 +120,14 @@ export function xcatdWaitingToEnd(): number[] {
 }
 
 /** Matches the processes that start a new xcatd (through systemd or restartxcatd) until it listens, or that regenerate its certificates. */
-const startupCommands = /^(\S*perl )?(\S*\/)?(xcatconfig( |$)|xcatd -p )|^xcatd: plugin init/;
+const startupCommands = /^(\S*perl )?(\S*\/)?((xcatconfig|restartxcatd)( |$)|xcatd -p )|^xcatd: plugin init/;
 
 /**
  * Whether xcatd is starting or has only just started, so that missing processes may still appear. systemd does not know of a start by
- * restartxcatd.
+ * restartxcatd. A start also counts if it was recent `at` an earlier time, in seconds after boot.
  */
-export function xcatdIsStarting(): boolean {
-  const since = uptimeSeconds() - startupSeconds;
+export function xcatdIsStarting(at: number): boolean {
+  const since = Math.min(at, uptimeSeconds()) - startupSeconds;
   const isNew = (pid: number) => (processStartTime(pid) ?? 0) > since;
   return findProcesses((words) => startupCommands.test(words)).length > 0 || findProcesses(isMain).some(isNew);
 }

@@ -17,13 +17,15 @@ import { isEnabledAtBoot } from '../../host/programs/units';
 import { checkAttachable, strayMountTexts } from '../../host/storage/attaching';
 import { type Attachment, attachmentState, keptNewerDirectories } from '../../host/storage/attachment';
 import { freeSpace } from '../../host/storage/directory';
-import type { Deadline } from '../../ocf/deadline';
+import { Deadline } from '../../ocf/deadline';
 import { attempt, messageOf } from '../../ocf/failure';
 import { corosyncConf, hasQuorumDevice } from '../../pacemaker/corosync';
 import { serviceProblem } from '../../services/actions/health';
+import { pendingRejection } from '../../services/actions/review-config';
 import { catalogue } from '../../services/catalogue';
+import { notesOf } from '../../services/faults/notes';
 import { roleIsExported } from '../../services/nfs/service';
-import { running } from '../../services/running';
+import { latestSite, type Running, running } from '../../services/running';
 import { ownedUnitNames } from '../../services/selection';
 import { currentAttachments } from '../../xcat/attached';
 import type { DatabaseEngine } from '../../xcat/layout';
@@ -204,17 +206,27 @@ export function nameFacts(settings: Settings | undefined) {
   return { ...names, lost: wanted.filter((setting) => !isInPlace(setting)).map(missingSettingText) };
 }
 
-/** The services that xcat-services has started on this node, each with any problem that /proc shows. */
-export function serviceFacts() {
-  const started = running.all();
-  if (started.length === 0) return [];
+const checkersMs = 20_000;
+
+/** The services that xcat-services has started on this node, each with any problem that /proc or its checker shows. */
+export async function serviceFacts() {
   const listening = listeningPorts();
-  const facts = started.flatMap((known) =>
-    known.services.map((service) => ({
-      name: service.name,
-      units: service.units,
-      problem: serviceProblem(service, known, listening)?.message,
-    })),
+  const deadline = Deadline.in(checkersMs);
+  const factsOf = (resource: string, known: Running) => {
+    const site = latestSite(known);
+    const own = known.services.filter(({ name }) => !catalogue[name].externalReason?.(site));
+    return own.map(async (service) => {
+      const { name, units } = service;
+      const loss = serviceProblem(service, { ...known, site }, listening);
+      const problem = loss ? (notesOf(resource)[name]?.down ?? loss) : await pendingRejection(service, site, deadline);
+      return { name, units, problem: problem?.message };
+    });
+  };
+  const facts = await Promise.all(
+    running.resources().flatMap((resource) => {
+      const known = running.recall(resource);
+      return known ? factsOf(resource, known) : [];
+    }),
   );
   // Until its next start, a resource still lists a service that another resource has taken over.
   return facts.filter(({ name }, at) => facts.findIndex((other) => other.name === name) === at);

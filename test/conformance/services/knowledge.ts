@@ -8,7 +8,7 @@ export const knowledge: Cases = {
   'interfaces of other names': otherInterfaces,
   'edits by hand go only on request, and leave a copy': keptEdits,
   'a site without consoles is asked once; its first one is there on the next node': laterConsoles,
-  'DNS that does not run on what it knew, while xcatd is away': unmadeWithoutXcatd,
+  'DNS whose configuration is lost without a copy, while xcatd is away': unmadeWithoutXcatd,
   'DNS that xcat-network has taken over outlasts a stop of xcat-services': takenOver,
 };
 
@@ -142,18 +142,15 @@ async function unmadeWithoutXcatd(t: Test, agents: AgentNode): Promise<void> {
   succeeds(t, await agents.call(agent, 'start', network, beside));
   succeeds(t, await agents.call(agent, 'stop', network, beside));
   await node.run(['systemctl', 'stop', 'xcatd']);
-  await node.writeFile(`${sharedDirectory}/etc/bind/named.conf`, 'not a configuration\n');
+  await node.run(['rm', `${sharedDirectory}/etc/bind/named.conf`, `${notes}/accepted-named.json`]);
   succeeds(t, await agents.call(agent, 'start', network, beside), 'what else there is starts');
-  ends(t, await monitor(), 190, 'config-replaced', 'it waits for xcatd, which is missed by its own resource');
+  succeeds(t, await monitor(), 'it waits for xcatd, which is missed by its own resource');
   await node.run(['systemctl', 'start', 'xcatd']);
   ends(t, await monitor(), 1, 'service-down', 'nobody has xcatd make it');
   succeeds(t, await agents.call(agent, 'stop', network, beside));
   succeeds(t, await agents.call(agent, 'start', network, beside), 'what the cluster does then');
   t.match(await node.run(['dig', '+short', '@10.88.0.100', 'cn1.xl.test']), '10.88.0.11');
-  const replaced = await monitor();
-  ends(t, replaced, 190, 'config-replaced', 'it is told where the former one is');
-  const [kept = ''] = /\/shared\/xcat\/\.xcatha\/kept\/named-\S+/.exec(replaced.reason ?? '') ?? [];
-  t.equal(await node.readFile(`${kept.replace(/:$/, '')}/etc/bind/named.conf`), 'not a configuration\n');
+  succeeds(t, await monitor());
   succeeds(t, await agents.call(agent, 'stop', network, beside));
 }
 

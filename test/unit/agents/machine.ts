@@ -13,6 +13,7 @@ import type { Agent } from '../../../lib/ocf/agent';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { runAction } from '../../../lib/ocf/dispatch';
 import type { ParameterTable } from '../../../lib/ocf/parameters';
+import { serveConfiguration } from '../../../lib/services/faults/configuration';
 import { sourceTree } from '../support';
 import { Systemd, type Units } from './systemd';
 
@@ -60,8 +61,8 @@ const usualFiles = {
 
 /** Programs that change nothing, or whose changes are noted as they make them. */
 const unnoted = [
-  /^(cat|stat|dd|rm|xcatha internal storage|ip -j|timeout \S+ \S+ arping|systemctl (is-|show)|journalctl)/,
-  /^(lsxcatd|tabdump|mariadbd --version|mariadb .* SELECT )/,
+  /^(cat|stat|dd|rm|xcatha internal (storage|read-config)|ip -j|timeout \S+ \S+ arping|systemctl (is-|show)|journalctl)/,
+  /^(lsxcatd|tabdump|conserver -S|mariadbd --version|mariadb .* SELECT )/,
 ];
 
 /**
@@ -90,7 +91,10 @@ export function machine(t: Test, { files = {}, programs = {}, units = {} }: Equi
       hostname = name;
       return undefined;
     },
-    xcatha: ([, role], input) => (role === 'storage' ? serveStorageRequest(input) : undefined),
+    xcatha: ([, role, request = ''], input) => {
+      if (role === 'read-config') return serveConfiguration(request);
+      return role === 'storage' ? serveStorageRequest(input) : undefined;
+    },
     ...programs,
   };
   const answer: Program = ([program = '', ...args], input) => {
@@ -105,8 +109,8 @@ export function machine(t: Test, { files = {}, programs = {}, units = {} }: Equi
     replace(fs, filesBelow(root, isRefused)),
     replace(childProcess, { spawn: spawner((program) => program in known, answer) }),
     replace(process, {
-      kill: (pid: number) => {
-        if (!systemd.kill(pid)) throw systemError('ESRCH', `kill ${pid}`);
+      kill: (pid: number, signal?: string) => {
+        if (signal !== 'SIGHUP' && !systemd.kill(pid)) throw systemError('ESRCH', `kill ${pid}`);
       },
     }),
     replace(os, { hostname: () => hostname, networkInterfaces: addresses }),
@@ -238,7 +242,7 @@ const storageTools: Readonly<Record<string, Program>> = {
       return '';
     }),
   rm: ([, , path = '']) => {
-    fs.rmSync(path, { force: true });
+    fs.rmSync(path, { force: true, recursive: true });
     return undefined;
   },
 };

@@ -302,7 +302,7 @@ test('a stop asks twice for the end of the path unit', async (t) => {
   t.equal(mn1.changes().filter((change) => change === stop).length, 2);
 });
 
-test("one failed start does not cost the console server's configuration", async (t) => {
+test("failed starts do not cost the console server's configuration", async (t) => {
   const mn1 = await node(t);
   for (const action of ['start', 'stop'] as const) await mn1.run(agent, action);
   mn1.changes();
@@ -310,7 +310,7 @@ test("one failed start does not cost the console server's configuration", async 
   mn1.refuse(start);
   await mn1.run(agent, 'start');
   const attempts = mn1.changes().filter((change) => [start, 'makeconservercf'].includes(change));
-  t.strictSame(attempts.slice(0, 3), [start, start, 'makeconservercf']);
+  t.strictSame(attempts, Array(5).fill(start));
 });
 
 test('a makehosts that ends while xcatd is stopping is saved', async (t) => {

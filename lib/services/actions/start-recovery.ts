@@ -1,0 +1,125 @@
+import { endRestartLoop, resetUnits } from '../../host/programs/units';
+import { bootId } from '../../host/run-state';
+import type { ActionContext } from '../../ocf/agent';
+import { Failure, messageOf, succeeds } from '../../ocf/failure';
+import type { RoleState } from '../../role-state/role-state';
+import type { SiteTable } from '../../xcat/client';
+import { catalogue } from '../catalogue';
+import { runOnStorage } from '../data/directories';
+import { adaptedFiles, installFiles, keepEdits, readAccepted } from '../faults/accepted-config';
+import { readConfiguration } from '../faults/configuration';
+import { failedNodes, recordFailedStart } from '../faults/failed-starts';
+import { isSharedFault, note } from '../faults/notes';
+import { failureEverywhere, mayBeShared, sharedFault } from '../faults/shared-fault';
+import { recordStarted } from '../running';
+import type { ServiceInstance } from '../selection';
+import { type NonXcatdService, startService } from './start-service';
+import type { ServiceContext } from './with-retries';
+
+// What a start does about a service that does not come up.
+
+export interface StartConditions {
+  readonly context: ActionContext;
+  readonly retry: ServiceContext;
+  readonly roleState: RoleState | undefined;
+  /** The latest site settings that were known at the beginning. */
+  readonly site: SiteTable;
+}
+
+/**
+ * Starts a service on its configuration, or else on the last one that it accepted.
+ * @throws the fault of the shared data that keeps it down, or as startService.
+ */
+export async function startOrFallBack(
+  service: NonXcatdService,
+  conditions: StartConditions,
+): Promise<ServiceInstance | undefined> {
+  const { retry, roleState, site, context } = conditions;
+  let fault: Failure | undefined;
+  const isFutile = async (error: unknown) => {
+    fault = error instanceof Failure ? await sharedFault(service, error, site, roleState) : undefined;
+    return fault !== undefined;
+  };
+  try {
+    return await startService(service, site, 'asItIs', { ...retry, isFutile });
+  } catch (error) {
+    try {
+      const started =
+        fault?.id !== 'zone-rejected' && (await startOnAccepted(service, messageOf(fault ?? error), conditions));
+      if (started) return started;
+    } catch (again) {
+      context.log.warning(
+        `${service.name} does not start on its last accepted configuration either: ${messageOf(again)}`,
+      );
+      // So the edit is not the cause.
+      throw error;
+    }
+    throw fault ?? error;
+  }
+}
+
+/**
+ * Sets the edited files aside, and starts on the accepted ones. Returns undefined if there are none, or if this is no takeover: the
+ * administrator may then still be editing. If the start fails, the edits are put back. @throws as startService; Failure `storage-*`.
+ */
+async function startOnAccepted(
+  service: NonXcatdService,
+  cause: string,
+  { retry, roleState, site, context }: StartConditions,
+): Promise<ServiceInstance | undefined> {
+  const { name, units } = service;
+  const { deadline, log, instance, node } = context;
+  const accepted = roleState && (await readAccepted(service, roleState));
+  const current = accepted && (await readConfiguration(service, site, deadline));
+  if (!roleState || !accepted || !current || current.digest === accepted.digest) return undefined;
+  const isTakeover = accepted.boot !== bootId() || (await failedNodes(name, roleState)).some((other) => other !== node);
+  if (!isTakeover && !current.isLost) return undefined;
+
+  const files = await adaptedFiles(service, accepted, site, roleState);
+  const { kept, edits } = await keepEdits(service, files, roleState);
+  const where = Object.keys(edits).length > 0 ? `${name}'s edit is kept in ${kept}; it` : name;
+  const message = `${where} runs on its last accepted configuration (${cause.replace(`${name} is down: `, '')})`;
+  log.warning(`trying the last configuration that ${name} accepted; edited files are kept in ${kept}`);
+  let started: ServiceInstance | undefined;
+  try {
+    await resetUnits(units, deadline);
+    await installFiles(service, files, roleState);
+    started = await startService(service, site, 'asItIs', { ...retry, retries: 1 });
+  } catch (error) {
+    await installFiles(service, edits, roleState);
+    await runOnStorage(roleState.directory, ['/bin/rm', '-rf', '--', kept], deadline);
+    throw error;
+  }
+  log.warning(message);
+  note(instance, name, {
+    replaced: { message, kept, digest: (await readConfiguration(service, site, deadline))?.digest },
+  });
+  return started;
+}
+
+/** Records a failed start. Returns whether the resource may start all the same, because a failover would not help. Throws system errors. */
+export async function excuseFailure(
+  service: ServiceInstance,
+  error: unknown,
+  { roleState, context }: StartConditions,
+): Promise<boolean> {
+  const { instance, node, deadline, log } = context;
+  if (!(error instanceof Failure) || !roleState) return false;
+  let fault = isSharedFault(error) ? error : undefined;
+  if (!fault && mayBeShared(service, error)) {
+    if (node) await succeeds(recordFailedStart(service.name, node, roleState));
+    fault = await failureEverywhere(service, error, roleState).catch(() => undefined);
+  }
+  if (!fault) return false;
+  const { id, message } = fault;
+  log.warning(`continuing, because a failover would not help: ${message}`);
+  note(instance, service.name, { failedAtStart: true });
+  if (service.name === 'xcatd') return true;
+  await endRestartLoop(service.units, deadline);
+  // Kea's other daemons are monitored only if they are configured.
+  const companions = catalogue[service.name].companionUnits?.() ?? [];
+  const units = service.units.filter((unit, index) => index === 0 || companions.includes(unit));
+  recordStarted(instance, service.name, { ...service, units });
+  note(instance, service.name, { down: { id, message } });
+  return true;
+}

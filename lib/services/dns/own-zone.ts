@@ -1,0 +1,33 @@
+import { createSocket } from 'node:dgram';
+import { raceTimeout } from '../../ocf/deadline';
+
+/** `closed`: nothing listens at the address. `foreign`: the server answers, but has no such zone. */
+export type ZoneAnswer = 'served' | 'foreign' | 'SERVFAIL' | 'closed' | 'silent';
+
+/** Asks a name server about a domain without recursion, which Node's resolver cannot. The answer then depends on no forwarder. */
+export async function askForZone(server: string, domain: string, limitMs: number, port = 53): Promise<ZoneAnswer> {
+  const socket = createSocket(server.includes(':') ? 'udp6' : 'udp4');
+  const answer = new Promise<ZoneAnswer>((resolve) => {
+    socket.on('error', () => resolve('closed'));
+    socket.on('message', (reply) => resolve(meaningOf(reply)));
+    socket.on('connect', () => socket.send(soaQuery(domain)));
+    socket.connect(port, server);
+  });
+  return raceTimeout(answer, limitMs, 'silent').finally(() => socket.close());
+}
+
+/** RFC 1035, section 4.1: an id, no flags, and one question of type SOA and class IN. */
+function soaQuery(domain: string): Buffer {
+  const labels = domain
+    .split('.')
+    .filter(Boolean)
+    .map((label) => Buffer.from(label));
+  const header = [0, 1, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0];
+  return Buffer.from([...header, ...labels.flatMap((label) => [label.length, ...label]), 0, 0, 6, 0, 1]);
+}
+
+function meaningOf([, , flags = 0, status = 0]: Buffer): ZoneAnswer {
+  const [authoritative, serverFailure] = [0x04, 2];
+  if ((status & 0x0f) === serverFailure) return 'SERVFAIL';
+  return flags & authoritative ? 'served' : 'foreign';
+}

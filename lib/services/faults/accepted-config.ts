@@ -1,0 +1,115 @@
+import { join } from 'node:path';
+import { withFields } from '../../host/files/json';
+import { withLockOrTimeout } from '../../host/lock';
+import { bootId } from '../../host/run-state';
+import { sharedStorage } from '../../host/storage/storage';
+import type { RoleState } from '../../role-state/role-state';
+import type { SiteTable } from '../../xcat/client';
+import { newKeptDirectory, runOnStorage } from '../data/directories';
+import { afterMove, formerHostsFor } from '../data/peer-addresses';
+import { accountsOf, dataOf, saveServiceFiles } from '../data/record';
+import { restoreFile } from '../data/restore';
+import {
+  type ConfiguredInterfaces,
+  configuredInterfaces,
+  interfacesHere,
+  renamingFor,
+  withRenamedInterfaces,
+} from '../dhcp/interface-names';
+import type { ServiceInstance } from '../selection';
+import type { Configuration } from './configuration';
+
+type Files = Configuration['files'];
+
+/** The copy, in the role state, of the last configuration that a service has accepted. */
+export interface AcceptedConfig extends ConfiguredInterfaces, Pick<Configuration, 'files' | 'digest'> {
+  readonly unit: string | undefined;
+  /** The boot id of the node that last ran the service. A start under another one is a takeover. */
+  readonly boot: string;
+}
+
+/** Undefined if there is none for this server program, as just after an upgrade of xcatha. @throws Failure `storage-*`. */
+export async function readAccepted(
+  { name, units }: ServiceInstance,
+  roleState: RoleState,
+): Promise<AcceptedConfig | undefined> {
+  const accepted = withFields<AcceptedConfig>(await roleState.read(`accepted-${name}`), {
+    files: 'object',
+    digest: 'string',
+    boot: 'string',
+  });
+  return accepted?.unit === units[0] ? accepted : undefined;
+}
+
+/** @throws Failure `storage-*`. */
+export function saveAccepted(
+  { name, units: [unit] }: ServiceInstance,
+  { files, digest }: Configuration,
+  roleState: RoleState,
+): Promise<void> {
+  const interfaces = name === 'dhcpd' ? configuredInterfaces(Object.values(files), interfacesHere()) : {};
+  const accepted: AcceptedConfig = { unit, boot: bootId(), digest, ...interfaces, files };
+  // A monitor and the unit's hook may save at the same time.
+  return withLockOrTimeout('/run/xcatha-accepting.lock', roleState.deadline, () =>
+    roleState.write(`accepted-${name}`, accepted),
+  );
+}
+
+/** Returns the accepted files with this node's interfaces and addresses; none if they do not fit it. @throws Failure `storage-*`. */
+export async function adaptedFiles(
+  { name }: ServiceInstance,
+  accepted: AcceptedConfig,
+  { master }: SiteTable,
+  roleState: RoleState,
+): Promise<Files> {
+  const data = await dataOf(name, roleState);
+  const renaming = renamingFor(accepted, interfacesHere());
+  if (!data || !renaming) return {};
+  const hosts = await formerHostsFor(master, roleState);
+  const adapted = Object.entries(accepted.files).map(([path, former]) => {
+    const text = withRenamedInterfaces(former, renaming);
+    return [path, data.namesNode?.includes(path) ? afterMove(text, hosts, data) : text];
+  });
+  return Object.fromEntries(adapted);
+}
+
+/** Copies the files that differ from `wanted` to a new directory. Returns it, and their texts. @throws Failure `storage-*`. */
+export async function keepEdits(
+  { name }: ServiceInstance,
+  wanted: Files,
+  { directory, deadline }: RoleState,
+): Promise<{ readonly kept: string; readonly edits: Files }> {
+  const storage = sharedStorage(directory, deadline);
+  const kept = newKeptDirectory(directory, name);
+  const edits: Record<string, string> = {};
+  for (const [path, text] of Object.entries(wanted)) {
+    const found = await storage.read(path);
+    if (found === null || found === text) continue;
+    await storage.write(join(kept, path), found);
+    edits[path] = found;
+  }
+  return { kept, edits };
+}
+
+/** Replaces configuration files of a service, each atomically. @throws Failure `storage-*`; system errors. */
+export async function installFiles({ name }: ServiceInstance, files: Files, roleState: RoleState): Promise<void> {
+  const { directory, deadline } = roleState;
+  const storage = sharedStorage(directory, deadline);
+  const data = await dataOf(name, roleState);
+  if (!data) return;
+  const accounts = accountsOf(data);
+  const [group = 0] = Object.values(accounts.groups);
+  for (const [path, text] of Object.entries(files)) {
+    const found = await storage.read(path);
+    if (found === text) continue;
+    if (data.files?.includes(path)) {
+      await restoreFile(path, text, accounts);
+      continue;
+    }
+    const create = ['/usr/bin/install', '-D', `--group=${group}`, '--mode=0640', '--', '/dev/null', path];
+    if (found === null) await runOnStorage(directory, create, deadline);
+    const { stdout: target } = await storage.run(['/usr/bin/realpath', '--', path]);
+    await storage.write(target.trimEnd() || path, text);
+  }
+  await saveServiceFiles([name], roleState);
+}

@@ -1,0 +1,63 @@
+import { ResourceMemory } from '../../host/run-state';
+import { attempt, type Failure } from '../../ocf/failure';
+import type { ServiceName } from '../catalogue';
+
+// What a resource's actions have found out about its services, so that a monitor of depth 0 need not run a program to report it again.
+
+export type Problem = Pick<Failure, 'id' | 'message'>;
+
+export interface ServiceNotes {
+  /** The fault of the shared data that keeps the service down. */
+  readonly down?: Problem | undefined;
+  /** When a monitor first gave up waiting for its restart, in seconds after boot. */
+  readonly restartingSince?: number | undefined;
+  /** The resource has started without it, and it has not worked since. */
+  readonly failedAtStart?: boolean | undefined;
+  /** The digest of the configuration and zone files that last passed their checks. */
+  readonly reviewed?: string | undefined;
+  /** The start has set an edit aside in `kept`. `digest` is that of the configuration that replaced it. */
+  readonly replaced?:
+    | { readonly message: string; readonly kept: string; readonly digest: string | undefined }
+    | undefined;
+}
+
+type Notes = Readonly<Partial<Record<ServiceName, ServiceNotes>>> & {
+  /** The reason that the monitor of each depth returned last. */
+  readonly reasons?: Readonly<Record<number, string | undefined>>;
+};
+
+const memory = new ResourceMemory<Notes>('service-faults', 'xcat-services', {});
+
+export function notesOf(resource: string): Notes {
+  return memory.recall(resource) ?? {};
+}
+
+/** Never throws: on a full /run, the next monitor finds out again. */
+export function note(resource: string, name: ServiceName, change: ServiceNotes): void {
+  const notes = notesOf(resource);
+  attempt(() => memory.remember(resource, { ...notes, [name]: { ...notes[name], ...change } }));
+}
+
+/** Records a monitor's reason, and returns whether its previous run gave the same. Never throws. */
+export function repeatsReason(resource: string, depth: number, reason: string | undefined): boolean {
+  const notes = notesOf(resource);
+  if (notes.reasons?.[depth] === reason) return true;
+  attempt(() => memory.remember(resource, { ...notes, reasons: { ...notes.reasons, [depth]: reason } }));
+  return false;
+}
+
+export function forgetNotes(resource: string): void {
+  memory.forget(resource);
+}
+
+/** Whether a problem is one of those that shared-fault.ts finds. */
+export function isSharedFault({ id }: Problem): boolean {
+  return ['config-rejected', 'zone-rejected', 'policy-denies', 'certificate-missing', 'fails-everywhere'].includes(id);
+}
+
+/** Whether neither a restart nor a failover would solve a problem, so that it only makes the resource degraded. */
+export function isTolerable(problem: Problem): boolean {
+  const changes = ['config-invalid', 'site-changed', 'master-changed'];
+  const delays = ['service-restarting', 'xcatd-busy', 'xcatd-waits', 'storage-delayed'];
+  return isSharedFault(problem) || [...changes, ...delays].includes(problem.id);
+}

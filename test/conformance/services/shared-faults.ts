@@ -1,0 +1,140 @@
+import type { Test } from 'tap';
+import { waitFor } from '../../lab/processes';
+import { type AgentNode, ends, type Parameters, sharedDirectory, succeeds } from '../agent-node';
+import { act, agent, type Cases, running, xcat } from './stage';
+
+/** Mistakes in the shared data, with the real servers and their checkers. One host plays both nodes. */
+export const sharedFaults: Cases = {
+  'a typing error in dhcpd.conf stops only DHCP, and a takeover serves the entries made before it': dhcpTypo,
+  'a missing interface in site.dhcpinterfaces stops only DHCP': missingInterface,
+  'errors in an include, a zone and conserver.cf are named before a start meets them': unloadedErrors,
+  'a switch to Kea is followed, and a typing error in its file stops only DHCP': keaTypo,
+  'a policy that denies root fails neither a monitor nor a start': deniedRoot,
+  'a monitor that meets a restart, a new domain or a new port does not fail': ordinaryChanges,
+};
+
+const few = { services: 'xcatd,named,dhcpd' };
+
+function shell({ node }: AgentNode, script: string): Promise<string> {
+  return xcat(node, 'sh', '-c', script);
+}
+
+/** Restarts the resource as if another node had run it. */
+async function takeOver(t: Test, agents: AgentNode, parameters: Parameters): Promise<void> {
+  succeeds(t, await act(agents, 'stop', parameters));
+  await shell(agents, `sed -i 's/"boot":"/&other-/' ${sharedDirectory}/.xcatha/luggage/accepted-*.json`);
+  succeeds(t, await act(agents, 'start', parameters), 'takeover');
+}
+
+/** Asserts that a monitor is degraded, and returns its reason. */
+async function degraded(t: Test, agents: AgentNode, depth: number, id: string, says: RegExp): Promise<string> {
+  const outcome = await agents.monitor(agent, {}, depth);
+  ends(t, outcome, 190, id);
+  t.match(outcome.reason, says, outcome.reason);
+  return outcome.reason ?? '';
+}
+
+async function dhcpTypo(t: Test, agents: AgentNode): Promise<void> {
+  const { node } = agents;
+  const file = '/etc/dhcp/dhcpd.conf';
+  succeeds(t, await act(agents, 'start', few));
+  await shell(agents, `echo 'host pdu { fixed-address 10.88.0.77; }' >>${file}; systemctl restart isc-dhcp-server`);
+  const good = await node.readFile(file);
+  const bad = `${good}host typo { fixed-address 10.88.0.78 }\n`;
+  await node.run(['tee', file], { input: bad });
+  await node.exec(['systemctl', 'restart', 'isc-dhcp-server']);
+  for (const depth of [0, 0, 10])
+    await degraded(t, agents, depth, 'config-rejected', /dhcpd\.conf line \d+: semicolon/);
+  t.strictSame(await running(node, ['named', 'isc-dhcp-server']).then(withoutXcatd), ['named'], 'no restart loop');
+  t.equal(await node.readFile(file), bad);
+
+  await takeOver(t, agents, few);
+  const [, kept] = /kept in (\S+);/.exec(await degraded(t, agents, 10, 'config-replaced', /semicolon/)) ?? [];
+  t.strictSame([await node.readFile(file), await node.readFile(kept + file)], [good, bad]);
+  await shell(agents, `sed -i '/^host pdu/d' ${file}; systemctl restart isc-dhcp-server`);
+  succeeds(t, await agents.monitor(agent, few, 10), 'the next edit ends the notice');
+}
+
+function withoutXcatd(names: readonly string[]): string[] {
+  return names.filter((name) => !name.includes('xcatd'));
+}
+
+async function missingInterface(t: Test, agents: AgentNode): Promise<void> {
+  succeeds(t, await act(agents, 'start', few));
+  const [, before = ''] = /^"dhcpinterfaces","(.*?)"/m.exec(await shell(agents, 'tabdump site')) ?? [];
+  await shell(agents, 'chdef -t site dhcpinterfaces=eth7; makedhcp -n; true');
+  for (const depth of [0, 10]) await degraded(t, agents, depth, 'config-rejected', /eth7.*site\.dhcpinterfaces/);
+  await takeOver(t, agents, few);
+  await degraded(t, agents, 0, 'config-replaced', /eth7/);
+  await shell(agents, `chdef -t site 'dhcpinterfaces=${before}'`);
+}
+
+async function unloadedErrors(t: Test, agents: AgentNode): Promise<void> {
+  const { node } = agents;
+  const chosen = { services: 'xcatd,named,conserver' };
+  const [main, include, zone] = ['/etc/bind/named.conf', '/etc/bind/own.conf', '/etc/bind/db.own'];
+  succeeds(t, await act(agents, 'start', chosen));
+  await node.writeFile(zone, '$TTL 60\n@ SOA ns root 1 60 60 60 60\n@ NS ns\nns A 10.88.0.100\n');
+  await node.writeFile(include, `zone "own.test" { type master; file "${zone}"; };\n`);
+  await shell(agents, `echo 'include "${include}";' >>${main}; rndc reconfig`);
+  succeeds(t, await agents.monitor(agent, chosen, 10));
+
+  await shell(agents, `echo 'pdu A 10.88.0.777' >>${zone}`);
+  await degraded(t, agents, 10, 'zone-rejected', /db\.own:5/);
+  await shell(
+    agents,
+    `sed -i s/777/77/ ${zone}; sed -i 's/master;/master/' ${include}; echo 'console x { typo y; }' >>/etc/conserver.cf`,
+  );
+  await degraded(t, agents, 10, 'config-invalid', /own\.conf:1: .*conserver\.cf:\d+/);
+  await shell(agents, "sed -i '/typo y/d' /etc/conserver.cf");
+  await takeOver(t, agents, chosen);
+  await degraded(t, agents, 0, 'config-replaced', /own\.conf:1: /);
+  const query = () => node.run(['dig', '+short', '@10.88.0.100', 'pdu.own.test']);
+  t.equal(await waitFor(query, Boolean, 'the zone is loaded'), '10.88.0.77\n', 'the zone data is the newest');
+  await shell(agents, `sed -i /own.conf/d ${main}; rm ${include} ${zone}`);
+}
+
+async function keaTypo(t: Test, agents: AgentNode): Promise<void> {
+  succeeds(t, await act(agents, 'start', few));
+  await shell(agents, 'chdef -t site dhcpbackend=kea; systemctl stop isc-dhcp-server; makedhcp -n');
+  for (const depth of [0, 10]) succeeds(t, await agents.monitor(agent, few, depth));
+  await shell(agents, "sed -i '0,/,$/s/,$//' /etc/kea/kea-dhcp4.conf; systemctl restart kea-dhcp4-server; true");
+  await degraded(t, agents, 0, 'config-rejected', /kea-dhcp4\.conf:\d+/);
+  await takeOver(t, agents, few);
+  await degraded(t, agents, 0, 'config-replaced', /kea-dhcp4\.conf:\d+/);
+  await shell(agents, 'chtab -d key=dhcpbackend site');
+}
+
+async function deniedRoot(t: Test, agents: AgentNode): Promise<void> {
+  const alone = { services: 'xcatd' };
+  succeeds(t, await act(agents, 'start', alone));
+  await shell(agents, 'chdef -t policy 1 rule=deny');
+  await degraded(t, agents, 10, 'policy-denies', /rule 1 /);
+  for (const action of ['stop', 'start'] as const) succeeds(t, await act(agents, action, alone), action);
+  await shell(agents, 'chtab priority=1 policy.rule=allow');
+  succeeds(t, await agents.monitor(agent, alone, 10));
+}
+
+async function ordinaryChanges(t: Test, agents: AgentNode): Promise<void> {
+  succeeds(t, await act(agents, 'start', few));
+  for (const script of [
+    'systemctl restart named isc-dhcp-server xcatd',
+    'chdef -t site domain=new.test; makedns -n; chdef -t site domain=xl.test; makedns -n; makedhcp -n',
+    // The stand-in has no restartxcatd.
+    'chdef -t site xcatiport=4002; restartxcatd || systemctl restart xcatd',
+    'chdef -t site xcatiport=3002; restartxcatd || systemctl restart xcatd',
+  ]) {
+    let hasEnded = false;
+    const command = shell(agents, `(${script}) </dev/null >/dev/null 2>&1`).finally(() => {
+      hasEnded = true;
+    });
+    const watch = async (depth: number) => {
+      const outcomes = [];
+      while (!hasEnded) outcomes.push(await agents.monitor(agent, few, depth));
+      outcomes.push(await agents.monitor(agent, few, depth));
+      return outcomes.filter(({ code }) => code !== 0 && code !== 190).map(({ reason }) => reason);
+    };
+    const [, ...failures] = await Promise.all([command, watch(0), watch(10)]);
+    t.strictSame(failures, [[], []], script);
+  }
+}

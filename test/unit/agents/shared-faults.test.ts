@@ -1,0 +1,232 @@
+import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { type Test, test } from 'tap';
+import { agent } from '../../../agents/xcat-services';
+import { agent as sharedData } from '../../../agents/xcat-shareddata';
+import { findProcesses } from '../../../lib/host/programs/processes';
+import { afterUnitStart } from '../../../lib/services/actions/review-config';
+import { saveChanges } from '../../../lib/services/data/save-state';
+import { xcatdTitles } from '../../../lib/services/xcatd/service';
+import { serviceFacts } from '../../../lib/site/facts/host';
+import { type Machine, machine, type Program } from './machine';
+
+// Faults of the shared data and of the host. The console server stands for every service that has a configuration.
+
+const file = '/etc/conserver.cf';
+const good = 'console node1 {\n}\n# by hand\n';
+const bad = `${good}typo\n`;
+const luggage = '/shared/.xcatha/luggage';
+const acceptedFile = `${luggage}/accepted-conserver.json`;
+const manifest = { layout: 1, set: 'our-set', database: 'sqlite', xcatVersion: '2.17', paths: ['/etc/xcat'] };
+const well = { code: 0, reason: '' };
+const rejected = { code: 190, reason: /^\[config-rejected\] conserver is down: \/etc\/conserver\.cf:4: / };
+const denial = { code: 1, stderr: 'Error: Permission denied for request' };
+
+/** A node with the started resource. `world` is what a test may change. */
+async function node(t: Test) {
+  const world = {
+    isHostBroken: false,
+    unitState: '',
+    rule: 'allow',
+    site: '',
+    lsxcatd: 'dbengine=SQLite\n' as ReturnType<Program>,
+    checks: 0,
+  };
+  const text = () => readFileSync(file, 'utf8');
+  const mn1: Machine = machine(t, {
+    files: {
+      [file]: good,
+      '/etc/hosts': '',
+      '/var/lib/xcatha/set.json': '{"set":"our-set"}',
+      '/shared/.xcatha/manifest.json': JSON.stringify(manifest),
+      '/shared/etc/xcat/site.sqlite': '',
+    },
+    units: {
+      xcatd: { processes: xcatdTitles, ports: [3001, 3002] },
+      conserver: { processes: ['/usr/sbin/conserver'], ports: [782] },
+      apache2: { processes: ['/usr/sbin/apache2'], ports: [80] },
+    },
+    programs: {
+      ...Object.fromEntries(['makehosts', 'makeconservercf', 'mkdir', 'cp'].map((name) => [name, () => ''])),
+      lsxcatd: () => world.lsxcatd,
+      tabdump: ([table]) =>
+        table === 'policy'
+          ? `#priority,name,rule\n1,root,${world.rule}\n`
+          : `#key,value\nmaster,10.0.0.1\n${world.site}`,
+      conserver: () => {
+        world.checks++;
+        return text().includes('typo') ? { code: 1, stderr: `ERROR: unknown keyword [${file}:4]` } : undefined;
+      },
+      systemctl: (args, input) => {
+        if (args[0] === 'show') return world.unitState;
+        const fails = args.join(' ') === 'start conserver.service' && (world.isHostBroken || text().includes('typo'));
+        return fails ? { code: 1, stderr: 'failed' } : mn1.systemd.systemctl(args, input);
+      },
+    },
+  });
+  const run = (action: 'start' | 'stop' | 'monitor', depth: 0 | 10 = 0) =>
+    mn1.run(agent, action, { critical: 'xcatd,conserver,http' }, depth);
+  const restart = () => run('stop').then(() => run('start'));
+  const takeOver = () => {
+    writeFileSync(acceptedFile, readFileSync(acceptedFile, 'utf8').replace('this-boot', 'other-boot'));
+    return restart();
+  };
+  const edit = (edited: string) => {
+    writeFileSync(file, edited);
+    return saveChanges();
+  };
+  await mn1.run(sharedData, 'start', { directory: '/shared', links: '/etc/xcat' });
+  t.strictSame(await run('start'), well);
+  writeFileSync('/proc/uptime', '3000.00 900.00\n');
+  mn1.changes();
+  return { mn1, world, run, restart, takeOver, edit, text };
+}
+
+test('a typing error keeps only its own service down, and is left alone by a restart in place', async (t) => {
+  const { mn1, run, restart, edit, text } = await node(t);
+  await edit(bad);
+  mn1.systemd.end('conserver');
+  t.match(await run('monitor'), rejected);
+  t.strictSame(await restart(), well);
+  t.match(await run('monitor', 10), rejected);
+  t.strictSame([mn1.systemd.running(), text()], [['xcatd', 'apache2'], bad]);
+  t.notOk(mn1.changes().includes('makeconservercf'));
+  await edit(good);
+  t.strictSame(
+    [await run('monitor', 10), await run('monitor')],
+    [well, well],
+    'the deep monitor starts it once repaired',
+  );
+  mn1.systemd.end('conserver');
+  t.match(await run('monitor'), { code: 1 }, 'a later crash is a failure');
+});
+
+test('a known fault is checked and logged once, and hides no failure of another service', async (t) => {
+  const { mn1, world, run, edit } = await node(t);
+  await edit(bad);
+  mn1.systemd.end('conserver');
+  world.unitState = 'ActiveState=activating\nSubState=auto-restart\n';
+  await run('monitor');
+  t.ok(mn1.changes().includes('systemctl stop conserver.service'), "systemd's restart loop is ended");
+  const before = [world.checks, mn1.log(), []];
+  t.match(await run('monitor'), rejected);
+  t.strictSame([world.checks, mn1.log(), mn1.changes()], before);
+  mn1.systemd.end('apache2');
+  t.match(await run('monitor'), { code: 1, reason: /^\[service-down\] http/ });
+});
+
+test('an error that is not loaded yet is named by status and the deep monitor', async (t) => {
+  const { run, edit } = await node(t);
+  await edit(bad);
+  const reason = /conserver would not start: \/etc\/conserver\.cf:4/;
+  t.match((await serviceFacts()).find(({ name }) => name === 'conserver')?.problem, reason);
+  t.match(await run('monitor', 10), { code: 190, reason });
+});
+
+test('a takeover serves what the server last started on, and keeps the edit', async (t) => {
+  const { mn1, run, takeOver, edit, text } = await node(t);
+  await edit(`${good}# later\n`);
+  mn1.systemd.kill(process.pid);
+  await afterUnitStart('conserver');
+  mn1.systemd.begin('agent', process.pid);
+  await edit(bad);
+  t.strictSame(await takeOver(), well);
+  const [, kept] = /^\[config-replaced\] .* kept in (\S+);/.exec((await run('monitor', 10)).reason) ?? [];
+  t.strictSame([text(), mn1.files()[kept + file]], [`${good}# later\n`, bad]);
+  await edit(good);
+  t.strictSame(await run('monitor', 10), well);
+});
+
+test('the notice of a kept edit ends when the copy is deleted', async (t) => {
+  const { run, takeOver, edit } = await node(t);
+  await edit(bad);
+  await takeOver();
+  t.match(await run('monitor', 10), { code: 190 });
+  rmSync('/shared/.xcatha/kept', { recursive: true });
+  t.strictSame(await run('monitor', 10), well);
+});
+
+test('a takeover on a broken host fails, and puts a valid edit back', async (t) => {
+  const { mn1, world, takeOver, edit, text } = await node(t);
+  await edit(`${good}# valid\n`);
+  world.isHostBroken = true;
+  t.match(await takeOver(), { code: 1, reason: /^\[services-failed\]/ });
+  t.equal(text(), `${good}# valid\n`);
+  t.match(mn1.files()[`${luggage}/service-conserver.json`], '# valid');
+});
+
+test('after an upgrade, a rejected file without an accepted copy is not regenerated, and a good one is saved', async (t) => {
+  const { mn1, run, restart, edit } = await node(t);
+  rmSync(acceptedFile);
+  await edit(bad);
+  t.strictSame(await restart(), well);
+  t.match(await run('monitor', 10), rejected);
+  t.notOk(mn1.changes().includes('makeconservercf') || existsSync(acceptedFile));
+  await edit(good);
+  await run('monitor', 10);
+  t.match(mn1.files()[acceptedFile], '# by hand');
+});
+
+test('a start that fails for no known reason fails over once, and again after the service has worked', async (t) => {
+  const { mn1, world, run, restart } = await node(t);
+  world.isHostBroken = true;
+  for (const turn of ['first', 'second']) t.match(await restart(), { code: 1 }, `${turn} failure on one node`);
+  writeFileSync(`${luggage}/failed-conserver.json`, '["mn2"]');
+  t.strictSame(await restart(), well);
+  const reason = /^\[fails-everywhere\] conserver failed on mn2 and mn1/;
+  for (const depth of [0, 10] as const) t.match(await run('monitor', depth), { code: 190, reason });
+  world.isHostBroken = false;
+  t.strictSame(await run('monitor', 10), well);
+  mn1.systemd.end('conserver');
+  t.match(await run('monitor'), { code: 1 });
+});
+
+test("xcatd's denial is degraded if the policy table explains it, and a failure if not", async (t) => {
+  const { world, run, restart } = await node(t);
+  Object.assign(world, { lsxcatd: denial, rule: 'deny' });
+  t.strictSame(await restart(), well);
+  t.match(await run('monitor', 10), { code: 190, reason: /^\[policy-denies\] rule 1 / });
+  world.rule = 'allow';
+  t.match(await run('monitor', 10), { code: 1, reason: /^\[xcatd-denies\]/ });
+});
+
+test('bad certificates fail over once, and then xcatd keeps running', async (t) => {
+  const { world, run, restart } = await node(t);
+  world.lsxcatd = { code: 255 };
+  t.match(await restart(), { code: 1, reason: /^\[xcatd-certificates\]/ });
+  writeFileSync(`${luggage}/failed-xcatd.json`, '["mn2"]');
+  t.strictSame(await restart(), well);
+  t.match(await run('monitor', 10), { code: 190, reason: /^\[fails-everywhere\] .*different authorities/ });
+});
+
+test('a certificate that is missing on the shared directory is named, and causes no failover', async (t) => {
+  const { world, run, restart } = await node(t);
+  mkdirSync('/shared/root/.xcat', { recursive: true });
+  writeFileSync('/shared/root/.xcat/ca.pem', '');
+  world.lsxcatd = { ...denial, stdout: 'Warning: the client certificates under /root/.xcat/ are not setup' };
+  t.match(await run('monitor', 10), { code: 190, reason: /^\[certificate-missing\] \S+client-cred\.pem/ });
+  t.strictSame(await restart(), well);
+});
+
+test('ports in the site table that the servers do not use yet are no failure', async (t) => {
+  const { world, run } = await node(t);
+  const [installMonitor] = findProcesses((words) => words === 'xcatd: install monitor');
+  symlinkSync('socket:[3002]', `/proc/${installMonitor}/fd/3`);
+  world.site = 'xcatdport,4001\nxcatiport,4002\nhttpport,8080\n';
+  await saveChanges();
+  t.match(await run('monitor'), { code: 190, reason: /^\[site-changed\] http runs, but not on tcp port 8080[^;]*$/ });
+});
+
+for (const [what, unitState, request] of [
+  ['a restart', 'ActiveState=deactivating\nJob=7\n', 'lsdef'],
+  ["xCAT's command", 'ActiveState=inactive\n', 'makeconservercf'],
+] as const) {
+  test(`a service that ${what} keeps down for longer than a monitor waits is degraded, and fails after minutes`, async (t) => {
+    const { mn1, world, run } = await node(t);
+    mn1.systemd.end('conserver');
+    mn1.systemd.begin(`xcatd SSL: ${request} for root@localhost`, 6_000_000);
+    world.unitState = unitState;
+    t.match(await run('monitor'), { code: 190, reason: /^\[service-restarting\]/ });
+    writeFileSync('/proc/uptime', '3400.00 900.00\n');
+    t.match(await run('monitor'), { code: 1, reason: /^\[service-down\]/ });
+  });
+}
