@@ -60,6 +60,7 @@ export const extended: readonly string[] = [
   'cluster/remove',
   // Further faults and maintenance on a pair, beside those of cluster/life-postgresql, cluster/comeback and the conformance tests.
   'cluster/network',
+  'cluster/ordinary-day',
   'cluster/outages',
   'cluster/shared-storage',
   'cluster/week',
@@ -85,6 +86,7 @@ const longestFirst: readonly string[] = [
   'sweep/setup',
   'cluster/quick-start-el9',
   'cluster/quick-start-ubuntu24',
+  'cluster/ordinary-day',
   'cluster/comeback',
   'cluster/shared-storage',
   'cluster/life-mariadb',

@@ -1,0 +1,126 @@
+import { setTimeout as setFileTimeout, type Test, teardown, test } from 'tap';
+import { waitIdle } from '../bench/idle';
+import type { LabNode } from '../lab';
+import { waitUntil } from '../lab/processes';
+import { liveIn } from './lived-in';
+import { serviceUnits } from './names';
+import { countedFailures, runMonitors } from './ordinary-day/monitors';
+import { missingOffers, type Offer, offers } from './ordinary-day/offers';
+import { type Row, selectRows } from './ordinary-day/rows';
+import { Site } from './site';
+
+// What works on a single host works on the pair, and a mistake costs no more than it would there. Each row runs before the set-up and
+// after it. ROWS=new-hosts,dhcpd-typo selects rows.
+setFileTimeout(3_600_000);
+const rows = selectRows(process.env.ROWS, Boolean(process.env.LAB_XCAT));
+
+const preamble = `exec 2>&1; . /etc/profile.d/xcat.sh; mkdir -p /shared/saved; cd /shared/saved; set -e
+save() { cp --dereference "$@" .; }
+restore() { for file; do cat "$(basename "$file")" >"$file"; done; }`;
+
+/** The exit code of a row's command, and the units that were stopped or restarted before its repair. */
+interface Cost {
+  readonly code: number | null;
+  readonly interrupted: readonly string[];
+}
+
+let site: Site;
+const onSingleHost = new Map<string, Cost>();
+
+teardown(() => site?.lab.down());
+
+test('a lived-in site serves everything', async (t) => {
+  site = await Site.fresh(process.env.LAB ?? 'ordinary-day', (line) => t.comment(line));
+  const node = site.lab.node('mn1');
+  await liveIn(site, node);
+  // As xCAT's guide advises, so that makehosts -n keeps the host's name.
+  await site.xcat(node, 'mkdef', node.name, 'groups=management', `ip=${node.address}`);
+  await servesAllBut(t, node, node.address, []);
+});
+
+for (const [name, row] of rows) {
+  test(`single host: ${name} has the effect that the table gives`, async (t) => {
+    const node = site.lab.node('mn1');
+    const { breaks = [], fails = false } = row;
+    const interruptions = await watchUnits(node);
+    const { code, stdout } = await shell(node, row.command);
+    t.equal(code !== 0, fails, `the command ${fails ? 'fails' : 'succeeds'}`, { stdout });
+    await servesAllBut(t, node, node.address, breaks);
+    t.strictSame(await missingOffers(site, node, node.address, breaks), breaks, 'the rest is not served');
+    onSingleHost.set(name, { code, interrupted: await interruptions() });
+    await repair(t, node, node.address, row);
+  });
+}
+
+test('after the set-up, the pair serves everything', async (t) => {
+  for (const { name } of site.lab.nodes) await site.setUp(name);
+  await servesAllBut(t, await site.waitActive(), site.lab.vip, []);
+  await waitIdle(site);
+});
+
+for (const [name, row] of rows) {
+  test(`pair: ${name} costs no more than on a single host`, async (t) => {
+    const node = await site.waitActive();
+    const single = onSingleHost.get(name);
+    const interruptions = await watchUnits(node);
+    const { code, stdout } = await shell(node, row.command);
+    t.equal(code, single?.code, 'the exit code is the same', { stdout });
+    await runMonitors(site, node);
+    if (row.isRecovered) await waitIdle(site);
+    await servesAllBut(t, node, site.lab.vip, row.breaks ?? []);
+    const others = (await interruptions()).filter((unit) => !single?.interrupted.includes(unit));
+    t.strictSame(others, [], 'no other service is interrupted');
+    if (row.reported) t.match(await status(node), row.reported, 'status gives the cause');
+    if (!t.passing()) t.comment(await status(node));
+
+    const active = site.lab.node(site.holders()[0] ?? node.name);
+    await repair(t, active, site.lab.vip, row);
+    if (row.reported) {
+      await runMonitors(site, active);
+      t.notMatch(await status(active), row.reported, 'the repair clears the report');
+    }
+    t.strictSame(site.holders(), [node.name], 'the management node has not moved');
+    const failures = await countedFailures(node);
+    if (!row.isRecovered) t.strictSame(failures, [], 'no failure counts towards a move');
+    if (failures.length > 0) await node.run(['crm_resource', '--cleanup']).then(() => waitIdle(site));
+  });
+}
+
+function shell(node: LabNode, script: string): ReturnType<LabNode['exec']> {
+  return node.exec(['bash', '-c', `${preamble}\n${script}`], { timeoutMs: 300_000 });
+}
+
+async function status(node: LabNode): Promise<string> {
+  return (await node.exec(['xcatha-setup', 'status'], { timeoutMs: 120_000 })).stdout;
+}
+
+async function repair(t: Test, node: LabNode, address: string, row: Row): Promise<void> {
+  if (!row.repair) return;
+  const { code, stdout } = await shell(node, row.repair);
+  t.equal(code, 0, 'the repair succeeds', { stdout });
+  await servesAllBut(t, node, address, []);
+}
+
+/** Waits, because a server that has just been restarted may not answer yet. */
+async function servesAllBut(t: Test, node: LabNode, address: string, broken: readonly Offer[]): Promise<void> {
+  let missing = offers.filter((offer) => !broken.includes(offer));
+  const message = `it serves ${missing.join(', ')}`;
+  const isServed = async () => {
+    missing = await missingOffers(site, node, address, missing);
+    return missing.length === 0;
+  };
+  await waitUntil(isServed, 120_000, message).catch(() => undefined);
+  t.strictSame(missing, [], message);
+}
+
+/** Returns a function that lists the running units that have been stopped or restarted since. */
+async function watchUnits(node: LabNode): Promise<() => Promise<string[]>> {
+  const units = [...serviceUnits(site.names), 'xcatha-tftp'];
+  const states = async () =>
+    (await node.run(['systemctl', 'show', '--property=InvocationID,ActiveState', ...units])).trim().split('\n\n');
+  const before = await states();
+  return async () => {
+    const now = await states();
+    return units.filter((_unit, index) => before[index]?.includes('=active') && now[index] !== before[index]);
+  };
+}
