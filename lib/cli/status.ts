@@ -3,7 +3,8 @@ import { elapsedSeconds, type LastMove, type MoveEvent } from '../check/status/l
 import { buildStatusReport, type GroupState, type StatusReport, statusCode, statusFacts } from '../check/status/report';
 import { remedyText } from '../cluster/remedy';
 import { isInTransition } from '../cluster/state/situation';
-import { localTime, localTimeOf } from '../pacemaker/time';
+import { eventTimeText, isConfirmation } from '../pacemaker/fencing/history';
+import { localTime } from '../pacemaker/time';
 import { readinessText } from '../readiness/verdict';
 import { type Finding, findingLines, findingText } from '../site/finding';
 import { replicationText } from '../site/rules/replication';
@@ -125,13 +126,14 @@ function resourceLine({ id, role, node, since, managed }: StatusReport['members'
   return `${id.padEnd(16)} ${role}${place}${time}${managed ? '' : ' (not managed)'}`;
 }
 
-function fencingLine({ at, target, action, status }: StatusReport['fencing'][number]): string {
-  return `${localTimeOf(at) || 'now'}: ${action} of ${target}: ${status}`;
+function fencingLine(event: StatusReport['fencing'][number]): string {
+  const { target, action, status } = event;
+  return `${eventTimeText(event)}: ${action} of ${target}: ${isConfirmation(event) ? 'confirmed by an administrator' : status}`;
 }
 
-function serviceLines({ services, members, activeNode, thisNode }: StatusReport, terminal: Terminal): string[] {
+function serviceLines({ state, services, members, activeNode, thisNode }: StatusReport, terminal: Terminal): string[] {
   if (services.length === 0) {
-    return activeNode !== undefined && activeNode !== thisNode ? [`run this command on ${activeNode} to see them`] : [];
+    return state === 'running' && activeNode !== thisNode ? [`run this command on ${activeNode} to see them`] : [];
   }
   const isChanging = members.some((member) => member.node === thisNode && isInTransition(member));
   const down = (problem: string) =>

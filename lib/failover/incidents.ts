@@ -1,5 +1,6 @@
 import { type FailedAction, failedText, type Situation } from '../cluster/state/situation';
 import { Failure } from '../ocf/failure';
+import { isUndated } from '../pacemaker/fencing/history';
 import { epochSecondsOf } from '../pacemaker/time';
 
 // Finds what went wrong during a move by comparing the cluster's state before and after it.
@@ -17,9 +18,9 @@ export function incidents(before: Situation, now: Situation): string[] {
   const began = Math.floor(Date.now() / 1000 - process.uptime());
   const stops = newFailures(before, now).filter(({ task }) => task === 'stop');
   const fencing = now.fencing.filter(
-    ({ target, at, status }) =>
-      !(epochSecondsOf(at) < began) &&
-      !before.fencing.some((old) => old.target === target && old.at === at && old.status === status),
+    (event) =>
+      (isUndated(event) || !(epochSecondsOf(event.at) < began)) &&
+      !before.fencing.some((old) => old.target === event.target && old.at === event.at && old.status === event.status),
   );
   const fencingTexts = fencing.map(({ target, status }) =>
     status === 'success' ? `${target} was fenced` : `the cluster tried to fence ${target}`,

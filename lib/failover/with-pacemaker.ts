@@ -11,6 +11,7 @@ import { readReadiness } from '../readiness/exchange';
 import { readinessText } from '../readiness/verdict';
 import { forecastMove } from '../site/facts/forecast';
 import { findingText } from '../site/finding';
+import { nodeFinding } from '../site/rules/takeover-obstacles';
 import { runStage } from '../steps/runner';
 import {
   clearCommand,
@@ -166,11 +167,16 @@ export async function waitWithProgress({ show, stop }: FailoverIo): Promise<Situ
   }
 }
 
-export function waitingText({ allResources }: Situation): string {
-  const texts = allResources
+export function waitingText(situation: Situation): string {
+  const texts = situation.allResources
     .filter(isInTransition)
     .map(({ id, role, nodes }) => `${id} is ${role.toLowerCase()} on ${nodes.join(' and ')}`);
-  return texts.join(', ') || 'waiting for the cluster';
+  return unfencedTexts(situation)[0] ?? (texts.join(', ') || 'waiting for the cluster');
+}
+
+/** The nodes whose fencing holds up every move, with what to do about it. */
+function unfencedTexts({ nodes }: Situation): string[] {
+  return nodes.flatMap((node) => (node.unclean && nodeFinding(node.name, node)) || []).map((one) => findingText(one));
 }
 
 /** Explains why the group did not reach its target, with the exit reasons of the actions that have failed since `before`. */
@@ -183,7 +189,7 @@ export async function moveFailure(
   const why = newFailures(before.situation, now)
     .filter(({ resource, task }) => task !== 'stop' && now.resources.some(({ id }) => id === resource))
     .map(failedText);
-  why.push(...incidents(before.situation, now));
+  why.push(...incidents(before.situation, now), ...unfencedTexts(now));
   const critical = unitStates(before.cib, now).filter((unit) => unit.critical);
   why.push(
     ...critical.flatMap(({ failures }) => failures.filter(({ node }) => targets.includes(node)).map(failedText)),

@@ -2,7 +2,7 @@ import { operations } from '../cluster/state/history';
 import { type Cluster, passiveNodes } from '../site/facts/cluster';
 import type { Forecast } from '../site/facts/forecast';
 import { ageText, type Finding, warning } from '../site/finding';
-import { takeoverObstacles } from '../site/rules/takeover-obstacles';
+import { nodeFinding, takeoverObstacles } from '../site/rules/takeover-obstacles';
 import { compareTimer } from './comparison/refresh';
 import { failedDrillFinding, failedDrillId } from './failed-drill';
 import { staleSeconds, type Verdict } from './messages';
@@ -31,9 +31,11 @@ export interface Published {
 
 /** One entry for each node that is meant to take over; none unless the group runs. `now`: seconds since 1970. */
 export function readinessOf(cluster: Cluster, forecast: Forecast, published: Published, now: number): Readiness[] {
+  const { nodes, activeNode } = cluster.situation;
+  const unfenced = nodes.flatMap((one) => (one.name === activeNode && one.unclean && nodeFinding(one.name, one)) || []);
   return passiveNodes(cluster).map((node) => {
     const tested = withDrill(readinessByVerdict(cluster, node, published, now), failedDrillFinding(cluster.cib, node));
-    const obstacles = takeoverObstacles(cluster, forecast, node);
+    const obstacles = [...unfenced, ...takeoverObstacles(cluster, forecast, node)];
     if (obstacles.length === 0) return tested;
     const unfit = obstacles.map(({ severity, evidence, remedy = '' }) => ({
       id: 'cluster-nodes',

@@ -4,6 +4,7 @@ import { plannedFencing } from '../cluster/configuration/arbiter';
 import { exposedSecretWarnings, type FenceRequest, strippedValueWarnings } from '../cluster/configuration/fencing';
 import { unusedDevices } from '../cluster/fencing/gaps';
 import { isArbitrated } from '../cluster/fencing/plan';
+import { remedyText } from '../cluster/remedy';
 import type { Deadline } from '../ocf/deadline';
 import { type Cib, findResource } from '../pacemaker/cib';
 import { fenceId } from '../pacemaker/fencing/devices';
@@ -37,7 +38,7 @@ export function fencingWarnings(cib: Cib, fences: readonly FenceRequest[]): stri
     .map((fence) => {
       const differing = differingParameters(fence, cib).join(', ');
       const detail = differing && `, with another ${differing}`;
-      return `--fence ${fence.node}: the cluster has ${fenceId(fence.node)} already, which stays as it is${detail}: change it there, or delete it first`;
+      return `--fence ${fence.node}: the cluster has ${fenceId(fence.node)} already, which stays as it is${detail}: change it with ${remedyText({ editSecret: fenceId(fence.node) })}`;
     });
   const planned = plannedFencing(readFencing(cib), fences);
   const unused = planned.nodes.flatMap(({ name }) =>

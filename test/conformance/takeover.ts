@@ -123,9 +123,9 @@ const blocked: [Edit, RegExp][] = [
   ],
   [
     (cib) => settled(all(result('fence-mn1', 'start_0', 1), failCount('fence-mn1', 'INFINITY', 'x_0'))(cib)),
-    /^mn1 cannot be fenced: fence-mn1 has failed/,
+    /^fencing of mn1 may fail \(start of fence-mn1 on mn2/,
   ],
-  [failCount('fence-mn1', 'INFINITY'), /^mn1 cannot be fenced: fence-mn1 would be stopped on mn2/],
+  [failCount('fence-mn1', 'INFINITY'), /^fencing of mn1 may fail: fence-mn1 would be stopped on mn2/],
   [setting('fence-mn1', 'target-role', 'Stopped'), /^mn1 cannot be fenced: fence-mn1 is disabled/],
   [
     all(rule('low', 'rsc="fence-mn1"', onMn2, '-5'), setting('fence-mn1', 'resource-stickiness', '100')),

@@ -1,6 +1,7 @@
 import { groupStarts, latest, type OperationRecord } from '../../cluster/state/history';
 import type { Notice } from '../../cluster/state/log';
 import type { FencingEvent } from '../../cluster/state/situation';
+import { isConfirmation } from '../../pacemaker/fencing/history';
 import { epochSecondsOf, localTime, localTimeOf } from '../../pacemaker/time';
 
 /** One event in the timeline of a move. */
@@ -171,19 +172,26 @@ function explainFencing(
   const whole = epochSecondsOf(event.at);
   const logged = notices.find((one) => one.what === 'fenced' && one.subject === target && Math.abs(one.at - whole) < 2);
   const at = logged?.at ?? whole;
-  const noticeOf = (what: Notice['what']) =>
-    notices.findLast((one) => one.what === what && one.subject === target && isShortlyBefore(one.at, at));
+  const ofTarget = notices.filter((one) => one.subject === target && one.at <= at);
+  // A confirmation may come hours after the loss.
+  const joined = ofTarget.findLast(({ what }) => what === 'joined')?.at ?? 0;
+  const isRelated = (time: number) => (isConfirmation(event) ? time > joined : isShortlyBefore(time, at));
+  const noticeOf = (what: Notice['what']) => ofTarget.findLast((one) => one.what === what && isRelated(one.at));
   const failure = failureBehind(target, at, history);
   const reason = wasUnseen(target, at, notices) ? unseenReason : noticeOf('unclean')?.details?.[0];
   // Every fenced node is logged as lost, so that is the cause only if nothing else is on record, and the node did not ask itself.
   const hasLeft = reason === undefined ? !relay.test(client) : lostReason.test(reason);
   const lost = hasLeft ? noticeOf('lost') : undefined;
   const ownReason = failure ? failureText(failure) : lost ? 'the cluster had lost it' : (reason ?? 'cause unknown');
-  const why = controller.test(client) || relay.test(client) ? ownReason : `${client} asked for it`;
+  const isRequested = !(controller.test(client) || relay.test(client) || isConfirmation(event));
+  const why = isRequested ? `${client} asked for it` : ownReason;
+  const what = isConfirmation(event)
+    ? `was confirmed to be off by an administrator (${localTimeOf(event.at)})`
+    : `was fenced (${action}${by === '' ? '' : ` by ${by}`}, ${localTimeOf(event.at)})`;
   const beginning = failure ? [failed(failure)] : lost ? [{ event: 'lost', at: lost.at, exact: lost.exact }] : [];
   return [
     reason === unseenReason ? undefined : target,
-    `${target} was fenced (${action}${by === '' ? '' : ` by ${by}`}, ${localTimeOf(event.at)}): ${why}`,
+    `${target} ${what}: ${why}`,
     [...beginning, { event: 'fenced', at, exact: logged?.exact ?? false }],
   ];
 }

@@ -13,6 +13,7 @@ import { leaseWaits } from '../../host/storage/delays';
 import { Deadline } from '../../ocf/deadline';
 import { ReturnCode } from '../../ocf/return-codes';
 import { fencingState } from '../../pacemaker/cib';
+import { distinctEvents } from '../../pacemaker/fencing/history';
 import { readFencing } from '../../pacemaker/fencing/topology';
 import { localTime, localTimeOf } from '../../pacemaker/time';
 import { verdictQuestions } from '../../readiness/check';
@@ -22,6 +23,7 @@ import { answersTo, fact, once, valueIfKnown } from '../../site/fact';
 import type { Cluster } from '../../site/facts/cluster';
 import { type Finding, mergeFindings } from '../../site/finding';
 import { unlistedFinding, unlistedNodes } from '../../site/rules/cluster';
+import { failedDeviceFindings } from '../../site/rules/failed-devices';
 import { type OwnRuns, unfinishedRun } from '../../site/rules/host';
 import { cleanupWithStorage, probeFinding } from '../../site/rules/placement-causes';
 import {
@@ -125,7 +127,7 @@ export function buildStatusReport(found: StatusFacts) {
   const place = activeNode ?? members[0]?.node;
   const isLost = situation?.nodes.some(({ name, unclean }) => name === place && unclean);
   const isLeaving = isLost || members.some((member) => isStopped(member, place, history));
-  const fencing = situation?.fencing ?? [];
+  const fencing = distinctEvents(situation?.fencing ?? []);
   const isNode = (node: string) => situation?.nodes.some(({ name }) => name === node);
   const starts = members.flatMap(({ since }) => since ?? []);
   const state = isLost ? 'unknown' : groupStateOf(facts);
@@ -280,6 +282,7 @@ function notesOf(cluster: Cluster, found: StatusFacts): Note[] {
     ...startObstacles(cluster, found),
     ...unlistedNodes(cluster, found.corosync ?? '').map(unlistedFinding),
     ...fencingGaps(cluster, found),
+    ...failedDeviceFindings(cluster),
   ];
   const stuck = whyNoSuccessor(cluster, found, general);
   const lock = resources.length > 0 ? shutdownLockFinding(cluster.cib) : undefined;

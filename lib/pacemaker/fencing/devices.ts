@@ -126,6 +126,16 @@ export function isSbd({ agent }: Pick<Device, 'agent'>): boolean {
   return agent === 'fence_sbd' || agent === 'external/sbd';
 }
 
+/** Whether a device uses fence_ipmilan, under any of its names. */
+export function isIpmi({ agent }: Device): boolean {
+  return /^fence_(ipmilan(plus)?|idrac|ilo[345]|imm)$/.test(agent);
+}
+
+/** Whether a device is part of the host that it fences. */
+export function isBmc(device: Device): boolean {
+  return isIpmi(device) || /^(fence_(redfish|ilo.*|drac5?|rs[ab]|amt(_ws)?)|external\/ipmi)$/.test(device.agent);
+}
+
 /** Without unfencing no node registers with the storage, so there is no access to take away. */
 export function lacksUnfencing({ traits, providesUnfencing }: Device): boolean {
   return traits.needsUnfencing && !providesUnfencing;

@@ -3,16 +3,25 @@ import { pingId } from '../../cluster/configuration/model';
 import { fencingGap, spentArbiters, unusedDevices } from '../../cluster/fencing/gaps';
 import { arbitratedDevices, isArbitrated } from '../../cluster/fencing/plan';
 import { joinRemedies, type Remedy, remedy } from '../../cluster/remedy';
-import { failedText } from '../../cluster/state/situation';
 import { type Cib, fencingState, findResource, valuesOf } from '../../pacemaker/cib';
 import { hasQuorumDevice } from '../../pacemaker/corosync';
-import { arbiterId, type Device, hostsOf, isArbiterId, isSbd, watchdogId } from '../../pacemaker/fencing/devices';
+import {
+  arbiterId,
+  type Device,
+  hostsOf,
+  isArbiterId,
+  isBmc,
+  isSbd,
+  mayFence,
+  watchdogId,
+} from '../../pacemaker/fencing/devices';
+import { eventTimeText } from '../../pacemaker/fencing/history';
 import { longestDelayMs, missingParameters, secondsText } from '../../pacemaker/fencing/timing';
 import { deviceOf, type Fencing, hasArbiter, levelsFor, readFencing } from '../../pacemaker/fencing/topology';
-import { localTimeOf } from '../../pacemaker/time';
 import { NotApplicable, valueIfKnown } from '../fact';
 import { type Finding, listText, mergeFindings, ok, problem, warning } from '../finding';
 import { type Check, check, clusterOrSkip, type Facts, obstaclesFor } from '../site';
+import { failedDeviceFinding } from './failed-devices';
 import { startupFinding } from './takeover-obstacles';
 
 const risk = 'a node that is cut off may still write to the shared data';
@@ -38,6 +47,7 @@ export const fencingChecks: readonly Check[] = [
     }
     return mergeFindings(
       ok(devices.join(', ') || 'each node has a watchdog that ends it by itself (SBD without a disk)'),
+      powerLossNote(fencing, clusterNodes),
       ...gaps.map((gap) =>
         problem(gap.evidence, remedy`a takeover from that node is blocked or unsafe: ${gap.remedy}`),
       ),
@@ -123,9 +133,14 @@ export const fencingChecks: readonly Check[] = [
     );
   }),
   check('fencing-failures', 'no fencing device and no fencing action has failed', (look) => {
-    const { cib, situation } = clusterOrSkip(look);
+    const cluster = clusterOrSkip(look);
+    const { cib, situation } = cluster;
     const watched = fencingState(cib).enabled ? readFencing(cib).devices.filter(({ isEnabled }) => isEnabled) : [];
-    const failed = situation.failures.filter(({ resource }) => watched.some(({ id }) => id === resource));
+    const failed = watched.flatMap((device) =>
+      situation.failures
+        .filter(({ resource }) => resource === device.id)
+        .map((one) => failedDeviceFinding(cluster, device, one)),
+    );
     // Only the latest event for each node counts, so a failure followed by a success is ignored.
     const latest = situation.fencing.filter(
       (event, at, all) => all.findIndex(({ target }) => target === event.target) === at,
@@ -134,10 +149,8 @@ export const fencingChecks: readonly Check[] = [
     const forget =
       'check the device of that node, unless the network was gone (fence-xcatha refuses then; the log says so); after the repair: stonith_admin --cleanup --history NODE';
     return mergeFindings(
-      ok(latest.map(({ target, action, at }) => `${target}: ${action} ${localTimeOf(at)}`).join('; ') || 'none'),
-      ...failed.map((one) =>
-        problem(failedText(one), remedy`repair the device or its network, then ${{ cleanup: one.resource }}`),
-      ),
+      ok(latest.map((event) => `${event.target}: ${event.action} ${eventTimeText(event)}`).join('; ') || 'none'),
+      ...failed,
       ...bad.map(({ target, action, status }) => problem(`${action} of ${target}: ${status}`, forget)),
     );
   }),
@@ -150,6 +163,28 @@ function fencingOrSkip(look: Facts): Fencing {
 /** The enabled devices that another node operates. */
 function actingDevices({ devices }: Fencing): Device[] {
   return devices.filter(({ kind, isEnabled }) => isEnabled && kind !== 'arbiter' && kind !== 'watchdog');
+}
+
+/** A note, not a warning: many sites accept that a power loss needs an administrator. */
+function powerLossNote(fencing: Fencing, nodes: readonly string[]): Finding | undefined {
+  const exposed = nodes.filter((node) => needsItsBmc(fencing, node));
+  if (exposed.length === 0) return undefined;
+  return {
+    ...ok(
+      `only a BMC fences ${listText(exposed)}, so nothing fails over when a host loses power together with its BMC`,
+    ),
+    remedy: 'to cover that, add a PDU (xcatha-setup --fence all=AGENT:…) or an SBD disk (xcatha-setup --sbd)',
+  };
+}
+
+/** Whether every way to fence a node that has no power includes its BMC. */
+function needsItsBmc(fencing: Fencing, node: string): boolean {
+  const usable = fencing.devices.filter(
+    (device) => device.isEnabled && mayFence(device, node) && device.kind !== 'arbiter' && device.kind !== 'kdump',
+  );
+  const levels = levelsFor(fencing, node).map(({ devices }) => usable.filter(({ id }) => devices.includes(id)));
+  const ways = levels.length > 0 ? levels.filter((way) => way.length > 0) : usable.map((device) => [device]);
+  return ways.length > 0 && ways.every((way) => way.some(isBmc));
 }
 
 /** Whether every fencing level that can harm a node has an arbiter. */

@@ -1,7 +1,7 @@
 import { pingId } from '../../cluster/configuration/model';
 import { fencingGap } from '../../cluster/fencing/gaps';
 import { remedy } from '../../cluster/remedy';
-import { failedText, isStarted, type ResourceStatus } from '../../cluster/state/situation';
+import { isStarted, type ResourceStatus } from '../../cluster/state/situation';
 import type { CrmHandler } from '../../host/storage/drbd-configuration';
 import {
   attributesOfNode,
@@ -19,6 +19,7 @@ import type { Cluster } from '../facts/cluster';
 import type { Loss } from '../facts/forecast';
 import { crmHandlers } from '../facts/replication';
 import { type Finding, listText, problem } from '../finding';
+import { failedDeviceFinding } from './failed-devices';
 
 // What the scheduler takes for granted when a node is lost: that the others keep quorum, and that they can fence it.
 
@@ -70,7 +71,7 @@ export function votesFinding(
   return problem(evidence, 'corosync-quorumtool -s shows the votes: bring the missing nodes back');
 }
 
-/** Why the other nodes could not fence the lost one. `after` holds the resources as the scheduler would place them, if that is known. */
+/** Why the other nodes could not, or might not, fence the lost one. `after` holds the resources as the scheduler would place them, if that is known. */
 export function fencingFindings(cluster: Cluster, loss: Loss, after: readonly ResourceStatus[] | undefined): Finding[] {
   const { node, corosync, traits } = loss;
   if (!fencingState(cluster.cib).enabled) return [];
@@ -87,47 +88,49 @@ export function fencingFindings(cluster: Cluster, loss: Loss, after: readonly Re
   if (!gap) return [];
   const found = [...faults.values()].filter((fault) => fault !== undefined);
   if (found.length === 0) return [problem(gap.evidence, gap.remedy)];
-  return found.map((fault) => ({
-    ...fault,
-    evidence: `${node} cannot be fenced: ${fault.evidence}`,
-  }));
+  return found;
 }
 
 function deviceFault(
-  { cib, situation }: Cluster,
-  { id, kind, params, isEnabled }: Device,
+  cluster: Cluster,
+  device: Device,
   lost: string,
   after: readonly ResourceStatus[] | undefined,
 ): Finding | undefined {
+  const { cib, situation } = cluster;
+  const { id, kind, params, isEnabled } = device;
+  const cannot = `${lost} cannot be fenced`;
   const survivors = situation.nodes.flatMap(({ name, online }) => (online && name !== lost ? [name] : []));
   const isInstance = (one: ResourceStatus) => one.id.replace(/:\d+$/, '') === id;
   const instances = situation.allResources.filter(isInstance);
   // Diskless SBD needs no running resource.
   if (kind === 'watchdog') return undefined;
-  if (!isEnabled) return problem(`${id} is disabled`, { enableDevice: id });
+  if (!isEnabled) return problem(`${cannot}: ${id} is disabled`, { enableDevice: id });
 
   const failure = situation.failures.find((one) => one.resource === id && survivors.includes(one.node));
   if (failure && !instances.some((one) => isStarted(one) && one.nodes.some((node) => survivors.includes(node)))) {
-    const advice = remedy`repair the device or its network, then ${{ cleanup: id }}`;
-    return { ...problem(`${id} has failed (${failedText(failure)})`, advice), id: 'fencing-failures' };
+    return { ...failedDeviceFinding(cluster, device, failure), id: 'fencing-failures' };
   }
   // The fencer does not use a device that has a negative score on its node, even if the resource runs there.
   const bans = situation.bans.filter(({ resource }) => resource === id || resource === instances[0]?.group);
   if (survivors.every((name) => bans.some(({ node }) => node === name))) {
     const ids = bans.filter(({ node }) => node !== lost).map((ban) => constraintWith(cib, ban.id));
-    return problem(`${id} has a negative score on ${listText(survivors)} by the constraint ${listText(ids)}`, {
-      deleteConstraint: ids.join(' '),
-    });
+    return problem(
+      `${cannot}: ${id} has a negative score on ${listText(survivors)} by the constraint ${listText(ids)}`,
+      {
+        deleteConstraint: ids.join(' '),
+      },
+    );
   }
   if (after && !after.some((one) => isInstance(one) && isStarted(one))) {
     const advice = remedy`crm_mon -1rf and crm_simulate --live-check --show-scores show why; after a failure, ${{ cleanup: id }}`;
-    return problem(`${id} would be stopped on ${listText(survivors)}`, advice);
+    return problem(`fencing of ${lost} may fail: ${id} would be stopped on ${listText(survivors)}`, advice);
   }
   const reachesNothing = (node: string) =>
     attributesOfNode(cib, node).some(({ attributes }) => attributes.name === pingId && attributes.value === '0');
   if (kind !== 'arbiter' || !params.ping || !survivors.every(reachesNothing)) return undefined;
   return problem(
-    `${id} would refuse, because ${listText(survivors)} reaches no --ping address (${params.ping}; ${pingId} is 0)`,
+    `${cannot}: ${id} would refuse, because ${listText(survivors)} reaches no --ping address (${params.ping}; ${pingId} is 0)`,
     'repair the network, or if the address has changed, run xcatha-setup again with --ping ADDRESS',
   );
 }

@@ -35,3 +35,9 @@ test('earlier incidents and failed monitors do not count', async (t) => {
 test('a fencing from before the command does not count, although this node has only just learnt of it', async (t) => {
   t.strictSame(incidents(await situation(''), await situation(fenced('04:00:00', 'success', '2020-12-01'))), []);
 });
+
+test('a new fencing counts although Pacemaker 2.1.2 dates it to 1970', async (t) => {
+  const now = await situation(fenced('04:00:00', 'success', '1970-01-03'));
+  t.strictSame(incidents(await situation(''), now), ['mn1 was fenced']);
+  t.strictSame(incidents(now, now), []);
+});

@@ -9,3 +9,12 @@ test('a slow move names the resources that it waits for', async (t) => {
   t.equal(waitingText(starting.situation), 'xcat-db is starting on mn2');
   t.equal(waitingText((await clusterOf()).situation), 'waiting for the cluster');
 });
+
+test('a move that waits for a fencing names the node and the way out', async (t) => {
+  const { situation } = await clusterOf();
+  const nodes = situation.nodes.map((node) => (node.name === 'mn2' ? { ...node, online: false, unclean: true } : node));
+  t.match(
+    waitingText({ ...situation, nodes }),
+    /^mn2 has failed and is not yet fenced: .*stonith_admin --confirm mn2$/,
+  );
+});

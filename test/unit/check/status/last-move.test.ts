@@ -42,6 +42,12 @@ test('an administrator had it fenced, or it was long ago, or failed', async (t) 
   t.equal(lastMove(history, [{ ...fenced, status: 'failed' }], 'mn1')?.from, undefined);
 });
 
+test('stonith_admin --confirm is not given as the cause of a move', async (t) => {
+  const lost = { what: 'lost', subject: 'mn2', at: at - 1800, exact: true } as const;
+  const move = lastMove([operated('mn1', 'start', at)], [{ ...fenced, by: 'a human' }], 'mn1', [lost]);
+  t.match(move?.why, /^mn2 was confirmed to be off by an administrator \(.*\): the cluster had lost it$/);
+});
+
 test('a node was fenced, and the group has been moved twice since: the last move is none of the fencing', async (t) => {
   const history = [operated('mn2', 'stop', at + 118), operated('mn1', 'start', at + 120)];
   t.match(lastMove(history, [fenced], 'mn1'), { at: at + 120, from: 'mn2', why: /^cause unknown: .*stopped cleanly/ });

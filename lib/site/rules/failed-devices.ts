@@ -1,0 +1,33 @@
+import { remedy, remedyText } from '../../cluster/remedy';
+import { type FailedAction, failedText, isStarted } from '../../cluster/state/situation';
+import { fencingState } from '../../pacemaker/cib';
+import { type Device, mayFence, readDevices } from '../../pacemaker/fencing/devices';
+import type { Cluster } from '../facts/cluster';
+import { type Finding, listText, problem } from '../finding';
+
+// Pacemaker still fences with a device that has failed or is stopped. So a failure only shows that the fencing may fail.
+
+/** One finding for each enabled fencing device that has failed, and has not been started on that node since. */
+export function failedDeviceFindings(cluster: Cluster): Finding[] {
+  const { cib, situation } = cluster;
+  const devices = fencingState(cib).enabled ? readDevices(cib).filter(({ isEnabled }) => isEnabled) : [];
+  return devices.flatMap((device) => {
+    const running = situation.allResources.filter((one) => one.id.replace(/:\d+$/, '') === device.id && isStarted(one));
+    const failure = situation.failures.find(
+      ({ resource, node }) => resource === device.id && !running.some(({ nodes }) => nodes.includes(node)),
+    );
+    return failure ? [failedDeviceFinding(cluster, device, failure)] : [];
+  });
+}
+
+export function failedDeviceFinding({ clusterNodes }: Cluster, device: Device, failure: FailedAction): Finding {
+  const { id, params } = device;
+  const targets = clusterNodes.filter((node) => node !== failure.node && mayFence(device, node));
+  const subject = targets.length > 0 ? `fencing of ${listText(targets)}` : 'fencing';
+  // As text, because an earlier release on the other node does not know this action.
+  const edit = `; if its password has changed, enter the new one with ${remedyText({ editSecret: id })}`;
+  return problem(
+    `${subject} may fail (${failedText(failure)})`,
+    remedy`repair the device or its network, then ${{ cleanup: id }}${(params.password ?? params.passwd) ? edit : ''}`,
+  );
+}
